@@ -1,4 +1,4 @@
-# Quokka's build: one file, non-recursive. `make -j2` builds a release; VARIANT=asan|tsan builds beside it.
+# Quokka's build: one file, non-recursive. `make -j2` builds a release; VARIANT=debug|asan|tsan builds beside it.
 #
 #   all unit-test integration-test install-test mixed-test faults simulation broken-guards check tidy format asan tsan thread-safety fuzz bench install deb tar clean
 #
@@ -38,12 +38,17 @@ else ifeq ($(VARIANT),asan)
   CXXFLAGS += -O0 -g1 -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined \
     -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
   TEST_CXXFLAGS := -Wno-thread-safety
+else ifeq ($(VARIANT),debug)
+  # The quickest build: clang, no optimization and no sanitizers.
+  CXX := $(CLANGXX)
+  CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
+  TEST_CXXFLAGS := -Wno-thread-safety
 else ifeq ($(VARIANT),tsan)
   CXX := g++
   CPPFLAGS += -DQUOKKA_SANITIZED
   CXXFLAGS += -O1 -g -fsanitize=thread -Wno-tsan -Wno-maybe-uninitialized
 else
-  $(error VARIANT is one of release, asan, tsan, guards; not '$(VARIANT)')
+  $(error VARIANT is one of release, debug, asan, tsan, guards; not '$(VARIANT)')
 endif
 
 SOURCES := $(sort $(shell find protocol coord broker tools integration-tests -name '*.cc' 2>/dev/null))
