@@ -157,6 +157,7 @@ struct BrokerConfig {
   std::string quokka_admin_host;         // of /metrics and /health
   int32_t quokka_admin_port = 0;         // 0: a free one; -1: none
   bool quokka_admin_port_given = false;  // set by the user: then it must be had
+  std::vector<std::string> quokka_admin_allowed_hosts;  // Host headers that the HTTP port accepts besides the names of this machine
   int32_t quokka_requests_in_flight_max = 0;
   int64_t quokka_connection_bytes_max = 0;
 
