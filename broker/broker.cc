@@ -17,13 +17,16 @@
 #include "broker/handlers/traffic.h"
 #include "broker/insight/insight.h"
 #include "broker/insight_pages.h"
+#include "broker/net/host_addresses.h"
 #include "broker/net/server.h"
 #include "broker/node/node.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/security/current_security.h"
 #include "broker/start_summary.h"
 #include "coord/session/zookeeper_client.h"
+#include "protocol/base/ip_address.h"
 #include "protocol/base/log.h"
+#include "protocol/base/serial.h"
 #include "protocol/client/sasl_streams.h"
 #include "protocol/client/tcp_streams.h"
 
@@ -34,7 +37,7 @@ namespace {
 // Of connections that have still to send answers.
 constexpr Duration kStopDeadline = Duration::seconds(10), kStopExpected = Duration::seconds(1);
 
-ConnectionSettings connection_settings(const BrokerConfig& config) {
+ConnectionSettings connection_settings(const BrokerConfig& config, const HostAddresses& hosts) {
   ConnectionSettings settings;
   settings.all = {config.max_connections, config.max_connection_creation_rate};
   settings.listeners = config.listener_limits;
@@ -42,7 +45,7 @@ ConnectionSettings connection_settings(const BrokerConfig& config) {
   settings.rate_window = windows.average;
   settings.delay_max = windows.sample;
   settings.per_ip = config.max_connections_per_ip;
-  settings.per_ip_overrides = config.max_connections_per_ip_overrides;
+  settings.per_ip_overrides = hosts.by_address(config.max_connections_per_ip_overrides);
   return settings;
 }
 
@@ -78,7 +81,7 @@ std::vector<ListenerSettings> listener_settings(const Listeners& listeners, cons
   return all;
 }
 
-ServerSettings server_settings(const BrokerConfig& config, const ConfigSources& sources) {
+ServerSettings server_settings(const BrokerConfig& config, const HostAddresses& hosts) {
   ServerSettings settings;
   settings.socket_listen_backlog_size = config.socket_listen_backlog_size;
   settings.socket_send_buffer_bytes = config.socket_send_buffer_bytes;
@@ -86,8 +89,8 @@ ServerSettings server_settings(const BrokerConfig& config, const ConfigSources& 
   settings.socket_request_max_bytes = config.socket_request_max_bytes;
   settings.queued_max_request_bytes = config.queued_max_request_bytes;
   settings.connections_max_idle = Duration::millis(config.connections_max_idle_ms);
-  settings.connections = connection_settings(config);
-  settings.unauthenticated_connections_max = integer_in(*sources.effective("quokka.connections.unauthenticated.max"));
+  settings.connections = connection_settings(config, hosts);
+  settings.unauthenticated_connections_max = config.quokka_connections_unauthenticated_max;
   if (config.quokka_requests_in_flight_max > 0) settings.requests_in_flight_max = static_cast<size_t>(config.quokka_requests_in_flight_max);
   if (config.quokka_connection_bytes_max > 0) settings.connection_bytes_max = static_cast<size_t>(config.quokka_connection_bytes_max);
   return settings;
@@ -107,22 +110,19 @@ struct Broker::Parts final : public CallSource {
   Result<std::vector<ListenerEndpoint>> set_listeners(const Listeners& listeners) override;
   Status try_listeners(const Listeners& listeners, const ConfigSources& wanted) override {
     const Result<SecurityByListener> secured = security.of(listeners, wanted, node.credentials());
-    return secured ? server->try_listeners(listener_settings(listeners, *secured, has_authorizer())) : secured.error();
+    return secured ? server->try_listeners(listener_settings(listeners, *secured, config.has_authorizer)) : secured.error();
   }
   void close_removed_listeners() override { server->close_removed_listeners(kStopDeadline); }
-  void follow_security() override { security.follow(node.settings(), coordination.wall_now()); }
-  Status try_security(const ConfigSources& wanted) override { return security.try_out(wanted, coordination.wall_now()); }
+  void follow_security() override;
+  Status try_security(const ConfigSources& wanted) override;
   void start() override { server->start(keys_served_first()); }
   void admit_clients() override { server->admit_all(); }
   void reconfigure(const BrokerConfig& now) override;
-  void limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) override {
-    server->set_ip_connection_rate(address, per_second);
-  }
+  void limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) override;
   void stop(Task done) override;
   NodePorts node_ports();
   // The streams with the login of brokers, if they need one.
   Streams& with_login(Streams& plain, Loop& loop);
-  bool has_authorizer() const { return !node.settings().effective("authorizer.class.name").value_or("").empty(); }
   void look_at_certificates();
   void sample_history();
   Status start_admin();
@@ -130,12 +130,14 @@ struct Broker::Parts final : public CallSource {
   // What the ports are made by.
   const BrokerConfig config;
   CurrentSecurity security;
+  HostAddresses limited_hosts;
   bool started = false, stopped = false;
   MonoTime exec_at;
 
   SystemRandom random;
   PosixDisk disk;
   ThreadPool pool;
+  Serial host_lookups{pool};
   EventLoops loops;
   EventLoop coordination{"zookeeper"};
   std::vector<std::unique_ptr<TcpStreams>> loop_streams;
@@ -228,7 +230,8 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 }
 
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
-  server = std::make_unique<Server>(server_settings(node.config(), node.settings()), handled_keys(),
+  if (const Status resolved = limited_hosts.resolve(node.config().max_connections_per_ip_overrides); !resolved) return resolved.error();
+  server = std::make_unique<Server>(server_settings(node.config(), limited_hosts), handled_keys(),
                                     Server::Ports{loops, pool, handler, metrics, &node.refusals()});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
@@ -246,7 +249,7 @@ Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& lis
 Result<std::vector<ListenerEndpoint>> Broker::Parts::set_listeners(const Listeners& listeners) {
   Result<SecurityByListener> secured = security.of(listeners, node.settings(), node.credentials());
   if (!secured) return secured.error();
-  Result<std::vector<uint16_t>> bound = server->set_listeners(listener_settings(listeners, *secured, has_authorizer()));
+  Result<std::vector<uint16_t>> bound = server->set_listeners(listener_settings(listeners, *secured, config.has_authorizer));
   if (!bound) return bound.error();
   security.open(*std::move(secured), coordination.wall_now());
   ports = *std::move(bound);
@@ -264,7 +267,36 @@ void Broker::Parts::reconfigure(const BrokerConfig& now) {
   pool.resize(std::max(2, now.background_threads));
   if (!server) return;
   server->use_loops(now.num_network_threads + now.num_io_threads);
-  server->set_connection_limits(connection_settings(now));
+  server->set_connection_limits(connection_settings(now, limited_hosts));
+}
+
+// These two run on the pool after or before each change of the configs, so they also resolve the hosts that connection limits name.
+void Broker::Parts::follow_security() {
+  const ConfigSources sources = node.settings();
+  security.follow(sources, coordination.wall_now());
+  const Result<BrokerConfig> now = make_broker_config(sources);
+  if (!now) return;
+  limited_hosts.retain(now->max_connections_per_ip_overrides);
+  if (const Status resolved = limited_hosts.resolve(now->max_connections_per_ip_overrides); !resolved) log_error("{}", resolved.error().message);
+  server->set_connection_limits(connection_settings(*now, limited_hosts));
+}
+
+Status Broker::Parts::try_security(const ConfigSources& wanted) {
+  const Result<BrokerConfig> next = make_broker_config(wanted);
+  if (!next) return next.error();
+  if (Status resolved = limited_hosts.resolve(next->max_connections_per_ip_overrides); !resolved) return resolved;
+  return security.try_out(wanted, coordination.wall_now());
+}
+
+void Broker::Parts::limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) {
+  if (!address) return server->set_ip_connection_rate(std::nullopt, per_second);
+  if (const std::optional<std::string> numeric = canonical_ip_address(*address)) return server->set_ip_connection_rate(numeric, per_second);
+  // Kafka stores quotas under host names as well.
+  host_lookups.run([this, host = *address, per_second] {
+    const Result<std::string> found = address_of_host(host);
+    if (!found) return log_error("Ignoring connection_creation_rate of {}, because that host cannot be resolved: {}", host, found.error().message);
+    server->set_ip_connection_rate(*found, per_second);
+  });
 }
 
 Status Broker::Parts::start_admin() {
@@ -284,13 +316,15 @@ Status Broker::Parts::start_admin() {
   AdminSettings settings;
   settings.host = config.quokka_admin_host;
   settings.port = static_cast<uint16_t>(config.quokka_admin_port);
-  const Result<AdminSecurity> secured = security.open_admin(node.settings());
-  if (!secured) return secured.error();
-  settings.user = secured->user;
-  settings.password = secured->password;
-  settings.tls = secured->tls;
+  if (config.quokka_admin_tls) {
+    const Result<AdminSecurity> secured = security.open_admin(node.settings());
+    if (!secured) return secured.error();
+    settings.tls = secured->tls;
+  }
+  settings.user = config.quokka_admin_user;
+  settings.password = config.quokka_admin_password;
   add_insight_pages(pages, *node.insight(), !settings.password.empty());
-  admin_uses_tls = secured->tls != nullptr;
+  admin_uses_tls = config.quokka_admin_tls;
   admin = std::make_unique<AdminEndpoint>(settings, pages);
   Result<uint16_t> port = admin->start();
   if (!port && !config.quokka_admin_port_given) {

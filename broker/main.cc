@@ -21,6 +21,7 @@
 #include "broker/zookeeper_access.h"
 #include "protocol/base/log.h"
 #include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 
 namespace {
 
@@ -68,9 +69,11 @@ void reread(Broker& broker, const CommandLine& command_line, const StartEnvironm
 
 int run(const CommandLine& command_line, const StartEnvironment& environment, const sigset_t& signals) {
   name_kerberos_configuration(environment.java_properties);
+  set_jvm_properties(environment.java_properties);
+  if (const Status status = check_jvm_options(environment.java_properties, JvmFeature::process); !status) return refuse(status.error().message);
   Result<LoadedConfig> config = load(command_line, environment);
   if (!config) return refuse(config.error().message);
-  if (const Status status = check_security(config->sources, config->config.listeners); !status) return refuse(status.error().message);
+  if (const Status status = check_security(config->sources, config->config); !status) return refuse(status.error().message);
   const ConfigSources& sources = config->sources;
   const Result<ZookeeperSecurity> zookeeper =
       security_of_zookeeper([&sources](const std::string& key) { return sources.fixed.contains(key) ? sources.effective(key) : std::nullopt; },

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/case_conv.hpp>
-#include <cstdlib>
 #include <vector>
 
+#include "protocol/base/text_parts.h"
 #include "protocol/client/name_resolver.h"
 #include "protocol/client/waiting_loop.h"
 #include "protocol/security/bearer_client.h"
 #include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -38,14 +39,13 @@ void leave_out_unknown(std::vector<HostPort>& servers) {
 
 std::string value(const Properties& properties, const char* key, const char* otherwise = "") {
   const auto found = properties.find(key);
-  return found == properties.end() ? otherwise : found->second;
+  return found == properties.end() ? otherwise : std::string(trimmed(found->second));
 }
 
 // sasl.jaas.config, or else what the section KafkaClient of the JAAS file in KAFKA_OPTS has for the mechanism, as with Kafka's tools.
 Result<std::string> jaas_of(const Properties& properties, const std::string& mechanism) {
   if (const auto own = properties.find("sasl.jaas.config"); own != properties.end()) return own->second;
-  const char* const options = std::getenv("KAFKA_OPTS");
-  const Result<std::vector<JaasEntry>> entries = jaas_section(java_properties_in(options == nullptr ? "" : options), "KafkaClient");
+  const Result<std::vector<JaasEntry>> entries = jaas_section(*jvm_properties(), "KafkaClient");
   if (!entries) return entries.error();
   return login_for(mechanism, *entries);
 }
@@ -60,8 +60,9 @@ Status secure(const Properties& properties, BlockingClientSettings& settings) {
     return found == properties.end() ? std::nullopt : std::optional(found->second);
   };
   if (protocol.ends_with("SSL")) {
-    const TlsSettings tls = read_tls_settings(given);
-    Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(tls, TlsContext::Side::client);
+    const Result<TlsSettings> tls = read_tls_settings(given);
+    if (!tls) return tls.error();
+    Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(*tls, TlsContext::Side::client);
     if (!context) return context.error();
     settings.tls = std::make_shared<CurrentTls>(*std::move(context));
   }

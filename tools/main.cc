@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 #include "tools/tools.h"
 
 namespace {
@@ -112,7 +113,8 @@ int print_completion(const std::string& shell) {
 
 int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // a reader that went away is an error of a write
-  if (const char* const options = std::getenv("KAFKA_OPTS")) quokka::name_kerberos_configuration(quokka::java_properties_in(options));
+  quokka::set_jvm_properties(quokka::java_properties_of_environment([](const char* name) { return std::getenv(name); }));
+  quokka::name_kerberos_configuration(*quokka::jvm_properties());
   std::vector<std::string> arguments(argv + 1, argv + argc);
   const Tool* tool = find(argv[0]);
   if (tool == nullptr && !arguments.empty()) {

@@ -4,7 +4,7 @@
 
 #include "coord/session/connect_string.h"
 #include "protocol/base/text_parts.h"
-#include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -17,12 +17,11 @@ constexpr Duration kCloseTimeout = Duration::seconds(2);
 Result<std::unique_ptr<ToolSession>> ToolSession::open(const std::string& ensemble, const Properties& tls) {
   const Result<ConnectString> connect = parse_connect_string(ensemble);
   if (!connect) return connect.error();
-  const char* const options = std::getenv("KAFKA_OPTS");
   const auto given = [&tls](const std::string& key) {
     const auto found = tls.find(key);
     return found == tls.end() ? std::nullopt : std::optional<std::string>(trimmed(found->second));
   };
-  const Result<ZookeeperSecurity> security = security_of_zookeeper(given, java_properties_in(options == nullptr ? "" : options));
+  const Result<ZookeeperSecurity> security = security_of_zookeeper(given, *jvm_properties());
   if (!security) return security.error();
   return std::unique_ptr<ToolSession>(new ToolSession(ensemble, *connect, *security));
 }

@@ -6,10 +6,13 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "broker/config/authorizer_config.h"
 #include "broker/config/broker_keys.h"
 #include "broker/config/config_rules.h"
 #include "broker/config/given_settings.h"
+#include "broker/config/listener_security_config.h"
 #include "broker/config/protocol_version.h"
+#include "broker/config/security_warnings.h"
 
 namespace quokka {
 namespace {
@@ -18,11 +21,11 @@ Result<std::map<std::string, int32_t>> parse_ip_overrides(std::string_view text)
   std::map<std::string, int32_t> overrides;
   for (std::string_view part : between_commas(text)) {
     size_t colon = part.rfind(':');
-    const int32_t count = colon == std::string::npos ? -1 : number_in<int32_t>(part.substr(colon + 1)).value_or(-1);
+    const int32_t count = colon == std::string::npos ? -1 : number_in<int32_t>(trimmed(part.substr(colon + 1))).value_or(-1);
     if (colon == 0 || count < 0)
       return Error{ErrorCode::INVALID_CONFIG, "Invalid value " + std::string(part) +
                                                   " for configuration max.connections.per.ip.overrides: entries have the form host:count"};
-    overrides[std::string(part.substr(0, colon))] = count;
+    overrides[std::string(trimmed(part.substr(0, colon)))] = count;
   }
   return overrides;
 }
@@ -136,6 +139,16 @@ Status check_given_values(const Properties& given) {
   return {};
 }
 
+// The configs of listeners are parsed here only to be validated: broker/security parses them when it opens a listener.
+Status set_security(BrokerConfig& config, const ConfigSources& sources) {
+  if (!sources.effective("delegation.token.secret.key"))
+    config.delegation_token_secret_key = sources.effective("delegation.token.master.key").value_or("");
+  for (const ListenerEndpoint& each : config.listeners.bound)
+    if (const auto parsed = listener_security_config(sources, each); !parsed) return parsed.error();
+  if (const auto parsed = peer_security_config(sources, config.listeners); !parsed) return parsed.error();
+  return set_authorizer_config(config, sources);
+}
+
 // Prefixes of keys that belong to plugins, which have keys of their own.
 bool is_plugin_key(std::string_view name) {
   for (std::string_view prefix : {"listener.name.", "rsm.config.", "rlmm.config.", "config.providers", "authorizer.zookeeper.", "kafka.metrics.",
@@ -180,8 +193,8 @@ Result<BrokerConfig> make_broker_config(const ConfigSources& sources) {
     Status status = check_given_values(*given);
     if (!status) return status.error();
   }
-  Status refused = refuse_what_would_weaken(sources.fixed);
-  if (!refused) return refused.error();
+  for (const Properties* given : {&sources.fixed, &sources.cluster_default, &sources.broker})
+    if (const Status refused = refuse_what_would_weaken(*given); !refused) return refused.error();
 
   BrokerConfig config;
   Properties effective = effective_properties(sources);
@@ -212,6 +225,7 @@ Result<BrokerConfig> make_broker_config(const ConfigSources& sources) {
                                              value_for(each, "max.connection.creation.rate", sources, config.max_connection_creation_rate)};
 
   status = check_together(config, effective);
+  if (status) status = set_security(config, sources);
   if (!status) return status.error();
   return config;
 }
@@ -229,7 +243,7 @@ ConfigRemarks remarks_on(const Properties& given) {
   ConfigRemarks remarks;
   for (const auto& [name, value] : given) {
     const ConfigKey* key = find_broker_key(name);
-    if (name == "super.users" || name == "allow.everyone.if.no.acl.found") continue;  // the authorizer's own
+    if (is_authorizer_key(name)) continue;
     if (!key) {
       if (is_plugin_key(name)) {
         remarks.not_acted_upon.push_back(name);
@@ -259,7 +273,8 @@ Result<LoadedConfig> load_broker_config(const std::string& path, const std::vect
   loaded.config = std::move(*config);
   loaded.remarks = remarks_on(loaded.sources.fixed);
   for (std::string& remark : given->remarks()) loaded.remarks.warnings.push_back(std::move(remark));
-  if (loaded.sources.effective("quokka.strict.config") == "true") {
+  for (std::string& warning : security_warnings(loaded.sources.fixed, loaded.config.listeners)) loaded.remarks.warnings.push_back(std::move(warning));
+  if (loaded.config.quokka_strict_config) {
     for (const std::string& warning : loaded.remarks.warnings)
       if (warning.starts_with("unknown key")) return Error{ErrorCode::INVALID_CONFIG, warning + " (quokka.strict.config is set)"};
   }

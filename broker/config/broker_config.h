@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -105,6 +106,10 @@ struct BrokerConfig {
   int64_t replica_lag_time_max_ms = 0;
   std::optional<int32_t> replica_socket_receive_buffer_bytes;  // unless set, as the kernel sees fit
   int32_t replica_socket_timeout_ms = 0;
+  int64_t leader_replication_throttled_rate = INT64_MAX;
+  int64_t follower_replication_throttled_rate = INT64_MAX;
+  int64_t replica_alter_log_dirs_io_max_bytes_per_second = INT64_MAX;
+  std::optional<int32_t> num_replica_alter_log_dirs_threads;
   int32_t replication_quota_window_num = 0;
   int32_t replication_quota_window_size_seconds = 0;
   int32_t quota_window_num = 0;
@@ -153,6 +158,21 @@ struct BrokerConfig {
   int32_t offsets_retention_minutes = 0;
   int64_t offsets_retention_check_interval_ms = 0;
 
+  // Security. The TLS and SASL configs of each listener are in listener_security_config.h.
+  bool has_authorizer = false;
+  std::set<std::string, std::less<>> super_users;
+  bool allow_everyone_if_no_acl_found = false;
+  std::string delegation_token_secret_key;  // empty: delegation tokens are disabled
+  int64_t delegation_token_max_lifetime_ms = 0;
+  int64_t delegation_token_expiry_time_ms = 0;
+  int64_t delegation_token_expiry_check_interval_ms = 0;
+  std::string password_encoder_secret;
+  std::string password_encoder_old_secret;
+  std::optional<std::string> password_encoder_keyfactory_algorithm;
+  std::string password_encoder_cipher_algorithm;
+  int32_t password_encoder_key_length = 0;
+  int32_t password_encoder_iterations = 0;
+
   // Ours
   std::string quokka_admin_host;         // of /metrics and /health
   int32_t quokka_admin_port = 0;         // 0: a free one; -1: none
@@ -160,6 +180,11 @@ struct BrokerConfig {
   std::vector<std::string> quokka_admin_allowed_hosts;  // Host headers that the HTTP port accepts besides the names of this machine
   int32_t quokka_requests_in_flight_max = 0;
   int64_t quokka_connection_bytes_max = 0;
+  std::string quokka_admin_user;
+  std::string quokka_admin_password;  // empty: the HTTP port needs none
+  bool quokka_admin_tls = false;
+  int32_t quokka_connections_unauthenticated_max = 0;
+  bool quokka_strict_config = false;
 
   // Transactions
   int32_t transaction_state_log_load_buffer_size = 0;

@@ -53,11 +53,13 @@ const KeyEffect& effect_of(const ConfigKey& key) {
 
 bool is_acted_upon(const ConfigKey& key) {
   const KeyEffect::Kind kind = effect_of(key).kind;
-  return kind == KeyEffect::Kind::at_start || kind == KeyEffect::Kind::at_once || kind == KeyEffect::Kind::on_loading;
+  return kind == KeyEffect::Kind::at_start || kind == KeyEffect::Kind::at_once || kind == KeyEffect::Kind::on_loading ||
+         kind == KeyEffect::Kind::built_in_only;
 }
 
 bool is_name_of(const ConfigKey& key, std::string_view name) {
   const std::string_view own = key.name;
+  if (name != own && without_listener_prefix(name) != own) return own.starts_with("sasl.oauthbearer.");  // It has the prefix of a mechanism.
   return name == own || own == "max.connections" || own == "max.connection.creation.rate" || own == "connections.max.reauth.ms" ||
          own.starts_with("ssl.") || own.starts_with("sasl.");
 }
@@ -72,7 +74,11 @@ const ConfigKey* find_broker_key(std::string_view name) {
   if (const ConfigKey* key = find_in(broker_keys(), name)) return key;
   if (const ConfigKey* key = find_in(kQuokkaKeys.keys, name)) return key;
   std::string_view base = without_listener_prefix(name);
-  return base.empty() ? nullptr : find_in(broker_keys(), base);
+  if (base.empty()) return nullptr;
+  if (const ConfigKey* key = find_in(broker_keys(), base)) return key;
+  // Kafka looks through the prefix of a mechanism for every key. Only security configs can depend on one.
+  const std::string_view rest = base.substr(base.find('.') + 1);
+  return rest.starts_with("sasl.") || rest.starts_with("ssl.") ? find_in(broker_keys(), rest) : nullptr;
 }
 
 std::vector<std::string_view> broker_key_synonyms(std::string_view name) {

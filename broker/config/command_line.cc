@@ -1,10 +1,12 @@
 #include "broker/config/command_line.h"
 
+#include <algorithm>
 #include <boost/program_options.hpp>
 #include <exception>
 #include <string_view>
 
 #include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -54,6 +56,9 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
 
 Result<StartEnvironment> read_environment(const char* (*lookup)(const char* name)) {
   auto value = [&](const char* name) { return std::string(lookup(name) ? lookup(name) : ""); };
+  const auto has_security_option = [](const std::string& options) {
+    return std::ranges::any_of(java_properties_in(options), [](const auto& each) { return find_jvm_option(each.first) != nullptr; });
+  };
   StartEnvironment environment;
   environment.log.directory = value("LOG_DIR");
   environment.log.console = value("QUOKKA_LOG_CONSOLE") != "no";
@@ -62,10 +67,10 @@ Result<StartEnvironment> read_environment(const char* (*lookup)(const char* name
     if (!parsed) return Error{ErrorCode::INVALID_CONFIG, "QUOKKA_LOG_LEVEL=" + level + ": it is one of TRACE, DEBUG, INFO, WARN, ERROR, OFF"};
     environment.log.level = *parsed;
   }
-  environment.java_properties = java_properties_in(value("KAFKA_OPTS"));
+  environment.java_properties = java_properties_of_environment(lookup);
   for (const char* name : {"KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_JMX_OPTS", "JMX_PORT",
                            "KAFKA_OPTS", "EXTRA_ARGS"})
-    if (!value(name).empty() && (name != std::string_view("KAFKA_OPTS") || environment.java_properties.empty()))
+    if (!value(name).empty() && !has_security_option(value(name)))
       environment.ignored += (environment.ignored.empty() ? "" : ", ") + std::string(name);
   return environment;
 }

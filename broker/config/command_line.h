@@ -25,7 +25,7 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
 
 struct StartEnvironment {
   LogSettings log;  // a file in LOG_DIR if that is set; the console unless QUOKKA_LOG_CONSOLE=no; the level in QUOKKA_LOG_LEVEL
-  Properties java_properties;  // the options -Dname=value in KAFKA_OPTS
+  Properties java_properties;  // the options -Dname=value that Kafka's JVM would get
   std::string ignored;  // names of variables that are set and mean something to Java only, for one line in the log; "" if none is
 };
 

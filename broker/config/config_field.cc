@@ -13,6 +13,7 @@ void convert(const std::string& text, bool& value) { value = text == "true"; }
 void convert(const std::string& text, double& value) { value = std::stod(text); }
 void convert(const std::string& text, std::string& value) { value = text; }
 void convert(const std::string& text, std::optional<std::string>& value) { value = text; }
+void convert(const std::string& text, std::optional<int32_t>& value) { value = number_in<int32_t>(text); }
 
 template <class Config>
 void set(Config& config, const ConfigField& field, const std::string& text) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -45,13 +46,15 @@ struct KeyEffect {
     topic_default,  // it is the default of the topic key `counterpart`, which says the rest
     on_loading,     // the loading of the configuration itself depends on it
     refused,        // any other value than the default refuses the start
+    built_in_only,  // it names a Java class or provider: a listener that would use it accepts only the values in `built_in`
     kraft_only,     // it has no effect in a cluster that is coordinated by ZooKeeper
     not_needed,     // it tunes something that Kafka's implementation has and this one does not: nothing is lost
   };
 
   Kind kind = Kind::none;
-  const char* text = "";   // at_start, at_once: the member that has the value, "" if it is read by the key's name; refused: the reason
+  const char* text = "";   // at_start, at_once: the member that has the value; refused: the reason
   ConfigField field = {};  // that member, if a conversion by type is enough
+  std::span<const std::string_view> built_in = {};
 };
 
 enum class ShownMode : uint8_t { always, when_set };

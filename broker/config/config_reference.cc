@@ -2,6 +2,7 @@
 
 #include "broker/config/broker_keys.h"
 #include "broker/config/keys/key_tables.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -29,6 +30,7 @@ Every key of Apache Kafka 3.9 and Quokka's own. [Configuration](configuration.md
 | at start | acts upon it; a change in ZooKeeper takes effect when the broker starts again |
 | not yet | accepts it without effect, which the log says |
 | refused | does not start with another value than the default |
+| built-in only | names a Java class or provider. The broker does not start if a listener would use another value than those listed |
 | not needed | accepts it; it tunes a part of Kafka that Quokka does not have |
 | KRaft | accepts it; it has no effect in a cluster with ZooKeeper |
 )";
@@ -57,6 +59,7 @@ std::string type_text(ConfigType type) {
 }
 
 std::string allowed_text(const ConfigKey& key) {
+  if (key.effect.kind == KeyEffect::Kind::built_in_only) return key.effect.built_in.empty() ? "unset" : joined_words(key.effect.built_in);
   const AllowedValues& allowed = key.allowed;
   switch (allowed.kind) {
     case AllowedValues::Kind::range: {
@@ -105,6 +108,8 @@ std::string_view effect_text(const ConfigKey& key) {
       return "not yet";
     case KeyEffect::Kind::refused:
       return "refused";
+    case KeyEffect::Kind::built_in_only:
+      return "built-in only";
     case KeyEffect::Kind::not_needed:
       return "not needed";
     case KeyEffect::Kind::kraft_only:
@@ -134,6 +139,37 @@ std::string table_of(const KeyTable& table) {
   return text;
 }
 
+constexpr std::string_view kAuthorizerKeys = R"(
+## Authorizer
+
+Kafka's `AclAuthorizer` reads these keys itself. They apply at the start, from the properties file only.
+
+| key | default | Quokka | meaning |
+|---|---|---|---|
+| `super.users` | | yes | Principals that may do everything, separated by semicolons. |
+| `allow.everyone.if.no.acl.found` | `false` | yes | Whether a resource without ACLs is open to everybody. |
+| `authorizer.zookeeper.url`, `authorizer.zookeeper.ssl.*` | the broker's | refused | A separate ZooKeeper connection for ACLs. |
+| other `authorizer.zookeeper.*` keys | the broker's | not needed | Timeouts of that connection. |
+)";
+
+std::string jvm_option_table() {
+  std::string text = R"(
+## JVM options
+
+These `-D` options restrict access to Kafka. The broker reads them from [the variables that reach Kafka's JVM](configuration.md#environment-variables).
+The first row that matches applies. A refused option stops the start if the broker uses the feature that it restricts.
+
+| option | Quokka | meaning |
+|---|---|---|
+)";
+  for (const JvmOption& option : jvm_options()) {
+    std::string effect = option.effect == JvmOption::Effect::obeyed ? "yes" : option.effect == JvmOption::Effect::rejected ? "refused" : "not needed";
+    if (!option.harmless_value.empty()) effect += ", unless `" + std::string(option.harmless_value) + "`";
+    text += "| `" + std::string(option.name) + "` | " + effect + " | " + std::string(option.meaning) + " |\n";
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string config_reference() {
@@ -141,6 +177,8 @@ std::string config_reference() {
   page += table_of(kTopicKeys);
   for (const KeyTable* table : kKafkasBrokerKeys) page += table_of(*table);
   page += table_of(kQuokkaKeys);
+  page += kAuthorizerKeys;
+  page += jvm_option_table();
   return page;
 }
 

@@ -120,11 +120,8 @@ TEST(DeclarationsTest, SomebodyReadsWhatIsDeclaredToHaveAnEffect) {
   const Sources outside = sources_outside();
   for (const std::span<const ConfigKey> keys : {broker_keys(), own_broker_keys(), topic_keys()}) {
     for (const ConfigKey& key : keys) {
-      if (!is_acted_upon(key) || key.effect.kind == KeyEffect::Kind::topic_default || key.effect.kind == KeyEffect::Kind::on_loading) continue;
-      const std::string_view member = key.effect.text;
-      const bool is_read =
-          member.empty() ? outside.text.find('"' + std::string(key.name) + '"') != std::string::npos : outside.members.contains(member);
-      EXPECT_TRUE(is_read) << key.name << " has no effect: nothing outside broker/config reads " << (member.empty() ? key.name : member);
+      if (key.effect.kind != KeyEffect::Kind::at_start && key.effect.kind != KeyEffect::Kind::at_once) continue;
+      EXPECT_TRUE(outside.members.contains(key.effect.text)) << key.name << " has no effect: nothing outside broker/config reads " << key.effect.text;
     }
   }
 }

@@ -1,10 +1,13 @@
 #include "broker/config/stored_settings.h"
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 #include <utility>
 
+#include "broker/config/authorizer_config.h"
 #include "broker/config/broker_keys.h"
+#include "broker/config/listener_keys.h"
 #include "broker/config/topic_keys.h"
 #include "broker/config/topic_settings.h"
 #include "protocol/base/guard.h"
@@ -120,24 +123,62 @@ std::vector<StoredSetting> settings_of(const Levels& levels, const StoredSetting
   return all;
 }
 
-}  // namespace
+bool restricts_access(const std::string& name) { return is_security_key(name) || is_authorizer_key(name); }
 
-Result<SettingsInForce> stored_settings_at_start(const Properties& fixed, BrokerId self, const StoredSettings& stored) {
-  SettingsInForce made;
+bool has_secure_listener(const ConfigSources& sources) {
+  const Result<BrokerConfig> config = make_broker_config(sources);
+  return config && std::ranges::any_of(config->listeners.bound, [](const auto& each) { return each.protocol != SecurityProtocol::PLAINTEXT; });
+}
+
+struct MergedSettings {
+  SettingsInForce in_force;
+  std::string lost_security;  // why a stored security config is not in force; "" if all are
+};
+
+MergedSettings merge_stored(const Properties& fixed, BrokerId self, const StoredSettings& stored) {
+  MergedSettings merged;
+  SettingsInForce& made = merged.in_force;
   made.sources.fixed = fixed;
-  if (!guard_on("H65 b")) return made;
+  if (!guard_on("H65 b")) return merged;
   const Levels levels(self);
   std::vector<StoredSetting> settings = settings_of(levels, stored, made.remarks);
-  for (const StoredSetting& setting : add_what_fits(made.sources, std::move(settings))) made.remarks.push_back(remark(setting));
+  for (const StoredSetting& setting : add_what_fits(made.sources, std::move(settings))) {
+    made.remarks.push_back(remark(setting));
+    if (restricts_access(setting.name))
+      merged.lost_security = "The security config " + setting.name + " in znode " + setting.level->znode + " cannot be obeyed: " + setting.reason;
+  }
+  if (!stored.broker && has_secure_listener(made.sources))
+    merged.lost_security = "Znode " + levels.broker.znode + " cannot be parsed, and it may hold security configs of this broker's listeners";
   for (const Level* level : {&levels.cluster_default, &levels.broker})
     for (const std::string& name : names_without_effect(made.sources.*level->place))
       made.remarks.push_back(name + ", which is stored in znode " + level->znode + ", has no effect" + suggestion(name));
-  return made;
+  return merged;
+}
+
+// Falling back to server.properties could admit clients that the stored configs have kept out so far.
+void keep_stored_security(const ConfigSources& known, ConfigSources& next) {
+  for (const auto place : {&ConfigSources::cluster_default, &ConfigSources::broker}) {
+    std::erase_if(next.*place, [](const auto& each) { return restricts_access(each.first); });
+    for (const auto& each : known.*place)
+      if (restricts_access(each.first)) (next.*place).insert(each);
+  }
+}
+
+}  // namespace
+
+Result<SettingsInForce> stored_settings_at_start(const Properties& fixed, BrokerId self, const StoredSettings& stored) {
+  MergedSettings merged = merge_stored(fixed, self, stored);
+  if (merged.lost_security.empty()) return std::move(merged.in_force);
+  return invalid_config(merged.lost_security + ". Correct the znode with kafka-configs.sh --zookeeper or zookeeper-shell.sh");
 }
 
 SettingsInForce stored_settings_while_running(const ConfigSources& known, BrokerId self, const StoredSettings& stored) {
-  Result<SettingsInForce> made = stored_settings_at_start(known.fixed, self, stored);
-  if (!made) return {known, {made.error().message}};
+  MergedSettings merged = merge_stored(known.fixed, self, stored);
+  SettingsInForce* const made = &merged.in_force;
+  if (!merged.lost_security.empty()) {
+    keep_stored_security(known, made->sources);
+    made->remarks.push_back(merged.lost_security + ". The dynamic security configs stay as they were, and this broker will not start again like this");
+  }
   const Levels levels(self);
   for (const Level* level : {&levels.cluster_default, &levels.broker}) {
     const Properties &before = known.*level->place, &now = made->sources.*level->place;
@@ -150,7 +191,7 @@ SettingsInForce stored_settings_while_running(const ConfigSources& known, Broker
       if (!follows_while_running(name))
         made->remarks.push_back("The change of " + name + " in znode " + level->znode + " takes effect when this broker starts again");
   }
-  return *std::move(made);
+  return std::move(*made);
 }
 
 RereadProperties reread_properties(const Properties& in_force, const Properties& file) {
@@ -158,9 +199,11 @@ RereadProperties reread_properties(const Properties& in_force, const Properties&
   const auto compare = [&](const std::string& name, const std::string* before, const std::string* now) {
     if (before != nullptr && now != nullptr && *before == *now) return;
     const ConfigKey* key = find_broker_key(name);
+    if (is_authorizer_key(name)) return reread.postponed.push_back(name);
     if (key == nullptr && now != nullptr) reread.unknown.push_back(name);
     if (key == nullptr) return;
-    const bool counts_at_once = key->effect.kind == KeyEffect::Kind::at_once || key->effect.kind == KeyEffect::Kind::topic_default;
+    const bool counts_at_once = key->effect.kind == KeyEffect::Kind::at_once || key->effect.kind == KeyEffect::Kind::topic_default ||
+                                key->effect.kind == KeyEffect::Kind::built_in_only;
     (counts_at_once ? reread.changed : reread.postponed).push_back(name);
     if (!counts_at_once) return;
     if (now != nullptr)

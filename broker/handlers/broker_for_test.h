@@ -104,9 +104,9 @@ struct BrokerForTest {
     configs = std::make_unique<ConfigStore>(*n.session, loop);
     control_requests = std::make_unique<ControlRequests>(ControlRequests::Ports{control, pool, loop, *n.session, broker_epoch});
     topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random});
-    authorizer = std::make_unique<Authorizer>(authorizer_settings(configuration.get()->sources).value());
+    authorizer = std::make_unique<Authorizer>(authorizer_settings(configuration.get()->config));
     rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
-    token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->sources),
+    token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->config),
                                                          DelegationTokenStore::Ports{*n.session, loop, random, tokens});
     services = std::make_unique<Services>(Services::Parts{&identity,
                                                           &features,

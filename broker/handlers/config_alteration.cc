@@ -108,7 +108,7 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
   const auto leads_to = std::make_shared<std::optional<ConfigSnapshot>>();
   const auto edit = [wanted, whose, leads_to, self = parts_.identity.id,
                      settings = parts_.configuration.get()](const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
-    const StoredPasswords passwords(settings->sources);
+    const StoredPasswords passwords(settings->config);
     const Properties stored = now ? *now : Properties();
     const OpenedSettings opened = passwords.open(stored);
     const Properties kept = wanted.replaces ? hidden_settings(whose, settings->sources.fixed, self, opened) : Properties();

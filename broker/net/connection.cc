@@ -303,10 +303,11 @@ void Connection::finish_frame() {
   size_filled_ = 0;
   if (std::exchange(is_first_frame_, false)) {
     // The handshake of TLS is done by now.
-    if (const std::string shown = names_ ? transport_->peer_name() : std::string(); !shown.empty()) {
-      const std::optional<std::string> name = names_->name_of(shown);
-      if (!name) return refuse(name_of_api(frame_.bytes()), "no rule of ssl.principal.mapping.rules fits its certificate, " + shown);
+    if (const std::optional<DistinguishedName> shown = names_ ? transport_->peer_name() : std::nullopt) {
+      const std::optional<std::string> name = names_->name_of(shown->java);
+      if (!name) return refuse(name_of_api(frame_.bytes()), "no rule of ssl.principal.mapping.rules fits its certificate, " + shown->java);
       peer_->principal = "User:" + *name;
+      if (const auto former = names_->former_name_of(shown->decoded); former && former != name) peer_->former_principal = "User:" + *former;
     }
     if (auto foreign = recognise_foreign_frame(frame_.bytes())) return answer_foreign(*foreign);
   }

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <boost/asio/ip/address.hpp>
 
 #include "broker/net/advertised_address.h"
 #include "broker/net/connection.h"
@@ -304,13 +303,7 @@ void Server::use_loops(int count) { core_->use_loops(core_->loops.grow(count)); 
 void Server::set_connection_limits(ConnectionSettings settings) { core_->limits->set(std::move(settings)); }
 
 void Server::set_ip_connection_rate(const std::optional<std::string>& address, std::optional<int32_t> per_second) {
-  if (!address) return core_->limits->set_ip_rate(std::nullopt, per_second);
-  boost::system::error_code error;
-  const auto parsed = boost::asio::ip::make_address(*address, error);
-  if (error) return log_warn("Ignoring connection_creation_rate of {}: it is no IP address, and names of hosts are not looked up", *address);
-  const bool is_v4 = parsed.is_v6() && parsed.to_v6().is_v4_mapped();
-  core_->limits->set_ip_rate(is_v4 ? boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, parsed.to_v6()).to_string() : parsed.to_string(),
-                             per_second);
+  core_->limits->set_ip_rate(address, per_second);
 }
 
 size_t Server::connections() const { return static_cast<size_t>(core_->limits->total()); }

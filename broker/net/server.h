@@ -58,7 +58,7 @@ class Server {
 
   // Any thread: limits that change while the server runs.
   void set_connection_limits(ConnectionSettings settings);
-  // connection_creation_rate of an address, or of all that have none of their own; without a value there is no limit.
+  // connection_creation_rate of a canonical_ip_address, or of all that have none of their own; without a value there is no limit.
   void set_ip_connection_rate(const std::optional<std::string>& address, std::optional<int32_t> per_second);
 
   // Any thread.

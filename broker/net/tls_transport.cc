@@ -44,7 +44,7 @@ class TlsTransport final : public Transport {
   }
   std::string local_address() const override { return plain_->local_address(); }
   bool is_ready() const override { return tls_.is_ready(); }
-  std::string peer_name() const override { return tls_.peer_name(); }
+  std::optional<DistinguishedName> peer_name() const override { return tls_.peer_name(); }
   std::string problem() const override { return tls_.problem(); }
 
  private:

@@ -6,10 +6,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
 #include "protocol/base/function.h"
+#include "protocol/security/distinguished_name.h"
 
 namespace quokka {
 
@@ -47,8 +49,8 @@ class Transport {
   virtual std::string local_address() const = 0;
   // False until the handshake of TLS is done.
   virtual bool is_ready() const { return true; }
-  // The name in the certificate that the peer has shown, known once something was read; "" without one.
-  virtual std::string peer_name() const { return {}; }
+  // The name in the certificate that the peer has shown, known once something was read; nullopt without one.
+  virtual std::optional<DistinguishedName> peer_name() const { return std::nullopt; }
   // Why the last operation failed; "" if errno tells.
   virtual std::string problem() const { return {}; }
 };

@@ -20,12 +20,11 @@ namespace quokka {
 
 namespace {
 
-LogDirectories::Settings log_settings(const BrokerConfig& config, const ConfigSources& sources) {
+LogDirectories::Settings log_settings(const BrokerConfig& config) {
   LogDirectories::Settings settings;
   settings.log_dirs = config.log_dirs;
   settings.recovery_threads_per_directory = config.num_recovery_threads_per_data_dir;
-  if (const auto threads = sources.effective("num.replica.alter.log.dirs.threads"))
-    settings.move_threads = static_cast<int32_t>(integer_in(*threads));
+  if (config.num_replica_alter_log_dirs_threads) settings.move_threads = *config.num_replica_alter_log_dirs_threads;
   settings.recovery_point_interval = Duration::millis(config.log_flush_offset_checkpoint_interval_ms.value_or(0));
   settings.high_watermark_interval = Duration::millis(config.replica_high_watermark_checkpoint_interval_ms);
   settings.log_start_interval = Duration::millis(config.log_flush_start_offset_checkpoint_interval_ms);
@@ -34,12 +33,6 @@ LogDirectories::Settings log_settings(const BrokerConfig& config, const ConfigSo
   settings.initial_delay = Duration::millis(config.log_initial_task_delay_ms);
   settings.flush_check_interval = Duration::millis(std::clamp<int64_t>(config.log_flush_scheduler_interval_ms, 10, settings.flush_interval.to_millis()));
   return settings;
-}
-
-// Bytes a second. Kafka knows the key in ZooKeeper only, not in the properties file.
-int64_t rate_of_moves(ConfigSources sources) {
-  sources.fixed.clear();
-  return integer_in(sources.effective("replica.alter.log.dirs.io.max.bytes.per.second").value());
 }
 
 // One of Kafka's words in any case, as the settings were checked to be.
@@ -89,11 +82,11 @@ Node::Parts::Parts(LoadedConfig loaded, NodePorts given)
       ports(std::move(given)),
       coordination(ports.coordination.loop),
       pool(ports.pool),
-      directories(ports.disk, pool, coordination, ports.random, log_settings(config, sources)),
-      authorizer(authorizer_settings(sources).value(), &refusals) {
+      directories(ports.disk, pool, coordination, ports.random, log_settings(config)),
+      authorizer(authorizer_settings(config), &refusals) {
   configuration.on_change([this](const ConfigSnapshotPtr& now) {
     on_configuration(now);
-    directories.moves().set_rate(rate_of_moves(now->sources));
+    directories.moves().set_rate(now->config.replica_alter_log_dirs_io_max_bytes_per_second);
   });
 }
 
@@ -126,12 +119,9 @@ void Node::Parts::build_cleaner() {
 }
 
 void Node::Parts::build_replication() {
-  const std::string name = std::to_string(self.value);
   const Duration request_timeout = Duration::millis(config.request_timeout_ms);
   const InterBrokerVersions versions = inter_broker_versions(config.inter_broker_protocol_version);
-  throttles = std::make_unique<ReplicationThrottles>(config, self, topic_configs);
-  for (const std::string& broker : {std::string(znodes::kDefaultEntity), name})
-    throttles->on_broker_config(broker, configs->config(znodes::ConfigEntity{znodes::ConfigType::brokers, broker, {}}.path()));
+  throttles = std::make_unique<ReplicationThrottles>(configuration.get()->config, self, topic_configs);
   controller_channel =
       std::make_unique<ControllerChannel>(coordination, ports.coordination.streams, view, link_settings("controller", request_timeout));
   isr_proposer = std::make_unique<IsrProposer>(self, broker_epoch, coordination, *controller_channel, *session, versions.alter_partition);

@@ -32,7 +32,7 @@ void Node::Parts::load_configs(StepDone done) {
     stored_settings.cluster_default = stored(std::string(znodes::kDefaultEntity));
     const std::optional<Properties> own = stored(std::to_string(self.value));
     open_own_settings(own);
-    if (own && StoredPasswords(sources).renewed(*own)) renew_passwords();
+    if (own && StoredPasswords(config).renewed(*own)) renew_passwords();
     if (Status status = take_stored_settings(); !status) return done(std::move(status));
     load_topic_configs(std::move(done));
   });
@@ -42,7 +42,7 @@ void Node::Parts::open_own_settings(const std::optional<Properties>& stored) {
   stored_settings.broker = std::nullopt;
   stored_settings.unreadable.clear();
   if (!stored) return;
-  OpenedSettings opened = StoredPasswords(sources).open(*stored);
+  OpenedSettings opened = StoredPasswords(config).open(*stored);
   stored_settings.broker = std::move(opened.settings);
   stored_settings.unreadable = std::move(opened.unreadable);
 }
@@ -50,7 +50,7 @@ void Node::Parts::open_own_settings(const std::optional<Properties>& stored) {
 // Passwords that were encoded with password.encoder.old.secret are written anew, once there is a controller: no settings are written without one.
 void Node::Parts::renew_passwords() {
   const znodes::ConfigEntity own{znodes::ConfigType::brokers, std::to_string(self.value), std::nullopt};
-  const auto edit = [passwords = StoredPasswords(sources)](const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+  const auto edit = [passwords = StoredPasswords(config)](const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
     if (!now) return now.error();
     return passwords.renewed(*now).value_or(*now);
   };
@@ -109,7 +109,7 @@ void Node::Parts::load_security(StepDone done) {
     for (const auto& [path, settings] : *found)
       if (const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path); entity && settings) credentials.set(*entity, *settings);
     rules = std::make_unique<RuleStore>(*session, coordination, pool, authorizer);
-    token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(sources),
+    token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(config),
                                                          DelegationTokenStore::Ports{*session, coordination, ports.random, credentials.tokens()});
     token_store->start([this, done = std::move(done)](Status status) mutable {
       if (!status || !authorizer.enabled()) return done(std::move(status));
@@ -125,7 +125,6 @@ void Node::Parts::on_config(const znodes::ConfigEntity& entity, const znodes::Co
   credentials.set(entity, stored);
   if (entity.type == znodes::ConfigType::ips) return limit_connections_of(ports.calls, entity, stored);
   if (entity.type == znodes::ConfigType::brokers) {
-    throttles->on_broker_config(entity.entity, stored);
     if (entity.entity == znodes::kDefaultEntity)
       stored_settings.cluster_default = stored;
     else if (entity.entity == std::to_string(self.value))
@@ -136,7 +135,7 @@ void Node::Parts::on_config(const znodes::ConfigEntity& entity, const znodes::Co
   } else if (entity.type == znodes::ConfigType::topics && topic_configs.set(entity.entity, stored)) {
     control.run([this, topic = entity.entity] { replicas->reconfigure(topic, topic_configs.settings_of(topic)); });
     const auto unclean = stored.find("unclean.leader.election.enable");
-    if (controller && unclean != stored.end() && unclean->second == "true") controller->unclean_election_enabled(entity.entity);
+    if (controller && unclean != stored.end() && boolean_in(unclean->second) == true) controller->unclean_election_enabled(entity.entity);
   }
 }
 
@@ -175,6 +174,7 @@ void Node::Parts::on_configuration(const ConfigSnapshotPtr& now) {
   sources = now->sources;
   topic_configs.set_broker(sources);
   ports.calls.reconfigure(now->config);
+  if (throttles) throttles->set_rates(now->config);
   if (!replicas) return;  // nothing is built yet
   if (cleaner) cleaner->reconfigure(cleaner_settings(now->config));
   fetchers->resize(now->config.num_replica_fetchers);

@@ -80,25 +80,22 @@ TEST_F(ReplicationThrottleTest, WithoutALimitNobodyWaits) {
 }
 
 TEST_F(ReplicationThrottleTest, RatesComeFromTheBrokersOwnSettingsOrThoseOfAllBrokers) {
-  BrokerConfig config;
-  config.replication_quota_window_num = 11;
-  config.replication_quota_window_size_seconds = 1;
-  ReplicationThrottles throttles(config, self, topics_);
-  EXPECT_EQ(throttles.leader().limit(), ReplicationThrottle::unlimited);
-  throttles.on_broker_config("<default>", {{leader_rate, "100"}, {follower_rate, " 200 "}});
+  ConfigSources sources;
+  sources.fixed = {{"zookeeper.connect", "localhost:2181"}, {leader_rate, "5"}};
+  ReplicationThrottles throttles(make_broker_config(sources).value(), self, topics_);
+  EXPECT_EQ(throttles.leader().limit(), ReplicationThrottle::unlimited) << "the key has no effect in server.properties";
+  sources.cluster_default = {{leader_rate, "100"}, {follower_rate, " 200 "}};
+  throttles.set_rates(make_broker_config(sources).value());
   EXPECT_EQ(throttles.leader().limit(), 100);
   EXPECT_EQ(throttles.follower().limit(), 200);
-  throttles.on_broker_config("7", {{leader_rate, "10"}});
-  throttles.on_broker_config("8", {{leader_rate, "9"}});
+  sources.broker = {{leader_rate, "10"}};
+  throttles.set_rates(make_broker_config(sources).value());
   EXPECT_EQ(throttles.leader().limit(), 10);
   EXPECT_EQ(throttles.follower().limit(), 200);
-  throttles.on_broker_config("7", {});
-  EXPECT_EQ(throttles.leader().limit(), 100);
-  LogCapture log;
-  throttles.on_broker_config("<default>", {{leader_rate, "fast"}, {follower_rate, "-1"}});
+  sources.broker = sources.cluster_default = {};
+  throttles.set_rates(make_broker_config(sources).value());
   EXPECT_EQ(throttles.leader().limit(), ReplicationThrottle::unlimited);
   EXPECT_EQ(throttles.follower().limit(), ReplicationThrottle::unlimited);
-  EXPECT_TRUE(log.contains("Invalid value fast"));
 }
 
 TEST(ThrottledReplicasTest, AreNamedByPartitionAndBroker) {

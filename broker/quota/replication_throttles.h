@@ -17,15 +17,11 @@ class ReplicationThrottles {
   ReplicationThrottle& leader() { return leader_; }
   ReplicationThrottle& follower() { return follower_; }
 
-  // The whole dynamic configuration of a broker or of all ("<default>"). One thread. A rate that cannot be understood is left out, and said.
-  void on_broker_config(const std::string& broker, const Properties& dynamic);
+  // Applies the two replication.throttled.rate configs. One thread.
+  void set_rates(const BrokerConfig& config);
   void collect(MetricSink& sink, MonoTime now);
 
  private:
-  void set_limit(ReplicationThrottle& throttle, const char* key);
-
-  const BrokerId self_;
-  ConfigSources dynamic_;  // without what the properties file has, where these keys mean nothing
   ReplicationThrottle leader_, follower_;
 };
 

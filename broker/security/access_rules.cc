@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/base/ip_address.h"
+
 namespace quokka {
 namespace {
 
@@ -35,7 +37,7 @@ void AccessRules::set(const ResourcePattern& resource, const std::vector<AccessR
   for (const AccessRule& rule : rules) {
     std::vector<ByHost>& hosts = target[rule.principal];
     auto at = std::find_if(hosts.begin(), hosts.end(), [&](const ByHost& each) { return each.host == rule.host; });
-    if (at == hosts.end()) at = hosts.insert(hosts.end(), ByHost{rule.host, 0, 0});
+    if (at == hosts.end()) at = hosts.insert(hosts.end(), ByHost{rule.host, 0, 0, canonical_ip_address(rule.host).value_or(rule.host)});
     (rule.permission == Permission::deny ? at->denied : at->allowed) |= bit(rule.operation);
   }
 }
@@ -68,11 +70,12 @@ const AccessRules::OfType* AccessRules::find(ResourceType type) const {
 
 void AccessRules::add_up(const Resource& resource, const Subject& subject, Sum& sum) {
   sum.any = true;
-  for (const std::string_view principal : {subject.principal, kEverybody}) {
+  for (const std::string_view principal : {subject.principal, subject.former_principal, kEverybody}) {
+    if (principal.empty()) continue;
     const auto found = resource.find(principal);
     if (found == resource.end()) continue;
     for (const ByHost& each : found->second) {
-      if (each.host != kWildcard && each.host != subject.host) continue;
+      if (each.host != kWildcard && each.address != subject.host) continue;
       sum.allowed |= each.allowed;
       sum.denied |= each.denied;
     }
@@ -114,7 +117,8 @@ bool AccessRules::denies_everywhere(const Subject& subject, Operation operation,
 bool AccessRules::allows_somewhere(const Subject& subject, Operation operation, ResourceType type) const {
   const OfType* rules = find(type);
   if (rules == nullptr || denies_everywhere(subject, operation, type)) return false;
-  for (const std::string_view principal : {subject.principal, kEverybody}) {
+  for (const std::string_view principal : {subject.principal, subject.former_principal, kEverybody}) {
+    if (principal.empty()) continue;
     const auto granted = rules->grants.find(principal);
     if (granted == rules->grants.end()) continue;
     for (const Grant& each : granted->second) {

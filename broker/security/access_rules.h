@@ -20,7 +20,8 @@ namespace quokka {
 // Who asks.
 struct Subject {
   std::string_view principal;
-  std::string_view host;
+  std::string_view host;                   // as Peer::address spells it
+  std::string_view former_principal = {};  // see Peer::former_principal
 };
 
 enum class Verdict : uint8_t {
@@ -54,6 +55,7 @@ class AccessRules {
   struct ByHost {
     std::string host;
     Mask allowed = 0, denied = 0;
+    std::string address;  // `host` as Peer::address spells it
   };
   struct Hash {
     using is_transparent = void;

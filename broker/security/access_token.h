@@ -13,8 +13,9 @@ namespace quokka {
 // Kafka's keys with the prefix sasl.oauthbearer.
 struct TokenRules {
   std::string subject_claim = "sub";
+  std::string scope_claim = "scope";
   std::string issuer;                  // "": any
-  std::vector<std::string> audiences;  // of which the token must name one; none: any
+  std::vector<std::string> audiences;  // of which the token must name one; none: it must name no audience
   Duration clock_skew = Duration::seconds(30);
 };
 

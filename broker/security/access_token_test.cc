@@ -22,16 +22,14 @@ const std::string kRsaToken =
 const std::string kCurveToken =
     "eyJhbGciOiJFUzI1NiJ9." + kRfcClaims + ".DtEhU3ljbEg8L38VWAfUAqOyKAM6-Xx-F4GawxaepmXFCgfTjDxw5djxLa8ISlSApmWQxfKTUJqPP3-Kg6NU1Q";
 
-TEST(AccessToken, TheExamplesOfTheStandardAreValid) {
+TEST(AccessToken, TheSignaturesInTheExamplesOfTheStandardAreValid) {
   const auto keys = WebKeys::parse(kRfcKeys);
   ASSERT_TRUE(keys) << keys.error().message;
   TokenRules rules;
   rules.subject_claim = "iss";
   for (const std::string& token : {kRsaToken, kCurveToken}) {
-    const auto checked = check_token(token, **keys, rules, {1'300'000'000'000});
-    ASSERT_TRUE(checked) << checked.error().message;
-    EXPECT_EQ(checked->subject, "joe");
-    EXPECT_EQ(checked->expires.ms, 1'300'819'380'000);
+    // Claims are checked after the signature. The examples lack one that Kafka requires.
+    EXPECT_EQ(check_token(token, **keys, rules, {1'300'000'000'000}).error().message, "the token does not say when it was issued (iat)");
     std::string changed = token;
     changed[token.size() - 10] = changed[token.size() - 10] == 'A' ? 'B' : 'A';
     EXPECT_EQ(check_token(changed, **keys, rules, {1'300'000'000'000}).error().message, "the signature of the token is wrong");
@@ -46,7 +44,7 @@ TEST(AccessToken, EachClaimIsChecked) {
   rules.audiences = {"kafka", "brokers"};
   const std::string good = R"("exp":1700000100,"iss":"https://login","aud":["other","kafka"])";
   const auto problem = [&](const std::string& claims) {
-    const auto checked = check_token(issuer.sign("{" + claims + "}"), *keys, rules, kNow);
+    const auto checked = check_token(issuer.sign(R"({"iat":1699999000,)" + claims + "}"), *keys, rules, kNow);
     return checked ? "valid for " + checked->subject : checked.error().message;
   };
   EXPECT_EQ(problem(R"("sub":"alice",)" + good), "valid for alice");
@@ -64,7 +62,7 @@ TEST(AccessToken, EachClaimIsChecked) {
 TEST(AccessToken, OnlyKnownKeysAndAlgorithmsCount) {
   const TokenIssuer issuer("k1"), next("k2"), impostor("k1");
   const auto keys = WebKeys::parse(issuer.key_set()).value();
-  const std::string claims = R"({"sub":"alice","exp":1700000100})";
+  const std::string claims = R"({"sub":"alice","iat":1699999000,"exp":1700000100})";
   const auto code = [&](const std::string& token) { return check_token(token, *keys, {}, kNow).code(); };
   EXPECT_EQ(code(issuer.sign(claims)), ErrorCode::NONE);
   EXPECT_EQ(code(issuer.sign(R"({"alg":"RS256"})", claims)), ErrorCode::NONE) << "it names no key, so each is tried";

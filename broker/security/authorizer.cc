@@ -4,7 +4,6 @@
 #include "broker/security/access_names.h"
 #include "protocol/base/audit_log.h"
 #include "protocol/base/log.h"
-#include "protocol/base/text_parts.h"
 #include "protocol/messages/api_table.h"
 
 namespace quokka {
@@ -56,6 +55,10 @@ std::shared_ptr<const AccessRules> Authorizer::rules() const {
   return rules_;
 }
 
+bool Authorizer::is_super_user(const Client& client) const {
+  return settings_.super_users.contains(client.principal) || settings_.super_users.contains(client.former_principal);
+}
+
 void Authorizer::publish(AccessRules rules) {
   rules.seal();
   auto now = std::make_shared<const AccessRules>(std::move(rules));
@@ -87,15 +90,16 @@ void Authorizer::note_denial(const Client& client, Operation operation, Resource
 }
 
 bool Authorizer::allows(const Client& client, Operation operation, ResourceType type, std::string_view name, Purpose purpose) const {
-  const bool is_super_user = settings_.super_users.contains(client.principal);
-  const Verdict verdict = is_super_user ? Verdict::allowed : rules()->judge({client.principal, client.host}, operation, type, name);
+  const bool is_super = is_super_user(client);
+  const Verdict verdict =
+      is_super ? Verdict::allowed : rules()->judge({client.principal, client.host, client.former_principal}, operation, type, name);
   const bool allowed = verdict == Verdict::allowed || (verdict == Verdict::no_rules && settings_.allows_without_rules);
   if (!allowed && purpose == Purpose::access && refusals_ != nullptr) note_denial(client, operation, type, name, verdict);
   const LogLevel level = allowed ? LogLevel::debug : LogLevel::info;
   if (purpose == Purpose::access && audits(level))
     log_audit(level, fmt::format("Principal = {} is {} operation = {} from host = {} on resource = {}:LITERAL:{} for request = {}, because {}",
                                  client.principal, allowed ? "Allowed" : "Denied", quokka::name(operation), client.host, quokka::name(type), name,
-                                 quokka::name(static_cast<ApiKey>(client.api_key)), is_super_user ? "it is a super user" : reason(verdict)));
+                                 quokka::name(static_cast<ApiKey>(client.api_key)), is_super ? "it is a super user" : reason(verdict)));
   if (!allowed && operation == Operation::cluster_action && is_sent_by_brokers_only(static_cast<ApiKey>(client.api_key)))
     log_warn_every_for(
         client.principal, Duration::seconds(60),
@@ -107,9 +111,9 @@ bool Authorizer::allows(const Client& client, Operation operation, ResourceType 
 }
 
 bool Authorizer::allows_somewhere(const Client& client, Operation operation, ResourceType type) const {
-  if (settings_.super_users.contains(client.principal)) return true;
+  if (is_super_user(client)) return true;
   const std::shared_ptr<const AccessRules> now = rules();
-  const Subject subject{client.principal, client.host};
+  const Subject subject{client.principal, client.host, client.former_principal};
   if (settings_.allows_without_rules) return !now->denies_everywhere(subject, operation, type);
   return now->allows_somewhere(subject, operation, type);
 }
@@ -121,24 +125,6 @@ int32_t Access::operations(int32_t operations, ResourceType type, std::string_vi
     if ((operations >> number & 1) != 0 && authorizer_->allows(client_, static_cast<Operation>(number), type, name, Authorizer::Purpose::listing))
       allowed |= 1 << number;
   return allowed;
-}
-
-Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view text) {
-  std::set<std::string, std::less<>> users;
-  while (!text.empty()) {
-    const size_t end = text.find(';');
-    const std::string_view user = trimmed(text.substr(0, end));
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    if (user.empty()) continue;
-    if (user.find(",User:") != std::string_view::npos)
-      return invalid_config("super.users: '" + std::string(user) + "' would be one user. Put semicolons between users, not commas");
-    const size_t colon = user.find(':');
-    if (colon == 0 || colon == std::string_view::npos || colon + 1 == user.size())
-      return invalid_config("super.users: '" + std::string(user) +
-                            "' is no principal. Principals have the form User:name and stand between semicolons");
-    users.emplace(user);
-  }
-  return users;
 }
 
 }  // namespace quokka

@@ -31,8 +31,9 @@ class Authorizer {
   enum class Purpose : uint8_t { access, listing };
   struct Client {
     std::string principal, host;
-    int16_t api_key = 0;  // what it asks for
-    std::string id{};     // its client id
+    int16_t api_key = 0;             // what it asks for
+    std::string id{};                // its client id
+    std::string former_principal{};  // see Peer::former_principal
   };
 
   Authorizer() = default;
@@ -52,6 +53,7 @@ class Authorizer {
   void replace_all(const std::vector<Change>& all) EXCLUDES(mutex_);
 
  private:
+  bool is_super_user(const Client& client) const;
   void publish(AccessRules rules) EXCLUDES(mutex_);
   void note_denial(const Client& client, Operation operation, ResourceType type, std::string_view name, Verdict verdict) const;
 
@@ -66,7 +68,9 @@ class Access {
  public:
   // On the connection's own loop.
   Access(const Authorizer& authorizer, Call& call) : authorizer_(authorizer.enabled() ? &authorizer : nullptr) {
-    if (authorizer_ != nullptr) client_ = {call.peer().principal, call.peer().address, call.api_key(), std::string(call.client_id())};
+    if (authorizer_ == nullptr) return;
+    const Peer& peer = call.peer();
+    client_ = {peer.principal, peer.address, call.api_key(), std::string(call.client_id()), peer.former_principal};
   }
 
   bool allows(Operation operation, ResourceType type, std::string_view name) const {
@@ -87,8 +91,5 @@ class Access {
   const Authorizer* authorizer_;  // nullptr: everything is allowed
   Authorizer::Client client_;
 };
-
-// super.users: "User:admin;User:CN=broker,O=Example". INVALID_CONFIG for what is no principal.
-Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view text);
 
 }  // namespace quokka

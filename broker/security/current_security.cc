@@ -1,5 +1,7 @@
 #include "broker/security/current_security.h"
 
+#include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
 #include <utility>
 
 #include "protocol/base/log.h"
@@ -12,11 +14,24 @@ constexpr const char* kAdmin = "the HTTP port";
 
 std::string owner_of(const std::string& listener) { return "listener " + listener; }
 
+// Obeys ssl.allow.dn.changes=false and ssl.allow.san.changes=false.
+Status check_identity_stays(const ListenerSecurity& open, const ListenerSecurity& next) {
+  if (!open.tls) return {};
+  const std::shared_ptr<const TlsContext> before = open.tls->get(), after = next.tls->get();
+  const std::string owner = owner_of(open.listener.listener);
+  if (!next.config.allows_dn_changes && !boost::iequals(before->subject(), after->subject()))
+    return invalid_config(owner + ": the distinguished name of the new certificate is not " + before->subject() +
+                          ", and ssl.allow.dn.changes is false");
+  if (!next.config.allows_san_changes && !std::ranges::includes(after->host_names(), before->host_names()))
+    return invalid_config(owner + ": the new certificate lacks a subject alternative name of the current one, and ssl.allow.san.changes is false");
+  return {};
+}
+
 }  // namespace
 
 CurrentSecurity::CurrentSecurity(const ConfigSources& sources, Listeners listeners)
     : first_(std::move(listeners)), peers_(security_of_peers(sources, first_).value()) {
-  if (peers_.tls) certificates_.watch(kPeers, peers_.tls_settings, TlsContext::Side::client, peers_.tls);
+  if (peers_.tls) certificates_.watch(kPeers, *peers_.config.tls, TlsContext::Side::client, peers_.tls);
   certificates_.watch(peers_.tokens);
 }
 
@@ -37,7 +52,7 @@ Result<SecurityByListener> CurrentSecurity::of(const Listeners& listeners, const
 void CurrentSecurity::open(SecurityByListener listeners, WallTime now) {
   for (const auto& [name, each] : listeners) {
     if (listeners_.contains(name)) continue;
-    if (each.tls) certificates_.watch(owner_of(name), each.tls_settings, TlsContext::Side::server, each.tls);
+    if (each.tls) certificates_.watch(owner_of(name), *each.config.tls, TlsContext::Side::server, each.tls);
     if (each.token_keys) certificates_.watch(each.token_keys, now);
   }
   listeners_ = std::move(listeners);
@@ -47,7 +62,7 @@ Result<AdminSecurity> CurrentSecurity::open_admin(const ConfigSources& sources) 
   Result<AdminSecurity> secured = security_of_admin(sources);
   if (!secured) return secured;
   admin_ = *secured;
-  if (admin_->tls) certificates_.watch(kAdmin, admin_->tls_settings, TlsContext::Side::server, admin_->tls);
+  certificates_.watch(kAdmin, admin_->tls_settings, TlsContext::Side::server, admin_->tls);
   return secured;
 }
 
@@ -71,7 +86,7 @@ void CurrentSecurity::follow(const ConfigSources& wanted, WallTime now) {
   if (next->peers) use(*std::move(next->peers), now);
   if (next->admin) {
     use(kAdmin, TlsContext::Side::server, next->admin->tls_settings, *next->admin->tls, admin_->tls);
-    admin_->made_from = std::move(next->admin->made_from);
+    admin_->tls_settings = std::move(next->admin->tls_settings);
   }
 }
 
@@ -79,17 +94,18 @@ Result<CurrentSecurity::Next> CurrentSecurity::next_of(const ConfigSources& sour
   static const Credentials none;  // listeners keep those that they have
   Next next;
   for (const auto& [name, open] : listeners_) {
-    if (security_keys_of(sources, name) == open.made_from) continue;
+    if (const auto config = listener_security_config(sources, open.listener); config && *config == open.config) continue;
     Result<ListenerSecurity> made = security_of(sources, open.listener, none);
     if (!made) return made.error();
+    if (const Status kept = check_identity_stays(open, *made); !kept) return kept.error();
     next.listeners.emplace(name, *std::move(made));
   }
-  if (security_keys_of(sources, first_.inter_broker) != peers_.made_from) {
+  if (const auto config = peer_security_config(sources, first_); !config || *config != peers_.config) {
     Result<PeerSecurity> made = security_of_peers(sources, first_);
     if (!made) return made.error();
     next.peers = *std::move(made);
   }
-  if (admin_ && admin_->tls && security_keys_of(sources, "") != admin_->made_from) {
+  if (const auto tls = broker_wide_tls_settings(sources); admin_ && (!tls || *tls != admin_->tls_settings)) {
     Result<AdminSecurity> made = security_of_admin(sources);
     if (!made) return made.error();
     next.admin = *std::move(made);
@@ -124,7 +140,7 @@ void CurrentSecurity::use(const std::string& owner, TlsContext::Side side, const
 }
 
 void CurrentSecurity::use(PeerSecurity next, WallTime now) {
-  if (peers_.tls) use(kPeers, TlsContext::Side::client, next.tls_settings, *next.tls, peers_.tls);
+  if (peers_.tls) use(kPeers, TlsContext::Side::client, *next.config.tls, *next.tls, peers_.tls);
   if (peers_.login) {
     // The next change of settings tries again.
     if (const Status first = next.tokens ? next.tokens->renew(now) : Status(); !first)
@@ -133,11 +149,11 @@ void CurrentSecurity::use(PeerSecurity next, WallTime now) {
     peers_.tokens = std::move(next.tokens);
     certificates_.watch(peers_.tokens);
   }
-  peers_.made_from = std::move(next.made_from);
+  peers_.config = std::move(next.config);
 }
 
 void CurrentSecurity::use(ListenerSecurity& open, ListenerSecurity next, WallTime now) {
-  if (open.tls) use(owner_of(open.listener.listener), TlsContext::Side::server, next.tls_settings, *next.tls, open.tls);
+  if (open.tls) use(owner_of(open.listener.listener), TlsContext::Side::server, *next.config.tls, *next.tls, open.tls);
   if (open.sasl) {
     if (next.token_keys) {
       if (open.token_keys) next.token_keys->begin_with(*open.token_keys);
@@ -146,7 +162,7 @@ void CurrentSecurity::use(ListenerSecurity& open, ListenerSecurity next, WallTim
     open.sasl->change(next.sasl->settings());
     open.token_keys = std::move(next.token_keys);
   }
-  open.made_from = std::move(next.made_from);
+  open.config = std::move(next.config);
 }
 
 }  // namespace quokka

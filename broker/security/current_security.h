@@ -29,7 +29,7 @@ class CurrentSecurity {
   Result<SecurityByListener> of(const Listeners& listeners, const ConfigSources& sources, const Credentials& credentials) const;
   // Tells that these listeners are open now.
   void open(SecurityByListener listeners, WallTime now);
-  // Once, for the HTTP port.
+  // Once, if the HTTP port serves HTTPS.
   Result<AdminSecurity> open_admin(const ConfigSources& sources);
 
   // Whether follow() would take these settings. Key stores that changed under the same name are used at once, and are an error if they cannot be.

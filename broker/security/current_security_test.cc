@@ -146,9 +146,21 @@ TEST_F(SecurityChanges, BrokersAreNotParted) {
 
 TEST_F(SecurityChanges, UsersOfAllListenersCountAsWell) {
   ConfigSources changed = sources;
-  const std::string all = users("secret", "user_bob=\"wonderland\"");
-  changed.fixed["listener.name.*.plain.sasl.jaas.config"] = all;
-  EXPECT_NE(security_keys_of(changed, "SASL_SSL"), security_keys_of(sources, "SASL_SSL")) << "the change would not be seen";
+  changed.fixed.erase(kUsers);
+  changed.fixed["listener.name.*.plain.sasl.jaas.config"] = users("secret", "user_bob=\"wonderland\"");
+  security->follow(changed, {});
+  EXPECT_TRUE(logs_in("bob", "wonderland"));
+}
+
+TEST_F(SecurityChanges, AnotherSubjectIsRejectedOnlyIfThatIsConfigured) {
+  ConfigSources wanted = with(kClientsStore, directory + "/other.pem");
+  EXPECT_EQ(refusal(wanted), "");
+  for (const char* key : {"ssl.allow.dn.changes", "ssl.allow.san.changes"}) {
+    wanted.fixed[key] = "False ";
+    EXPECT_NE(refusal(wanted).find(key), std::string::npos);
+    wanted.fixed[key] = "true";
+    EXPECT_EQ(refusal(wanted), "");
+  }
 }
 
 TEST_F(SecurityChanges, NewUsersLogInAndFormerOnesDoNot) {

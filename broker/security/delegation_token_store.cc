@@ -302,15 +302,12 @@ void DelegationTokenStore::notify(const std::string& id, Task done) {
                   });
 }
 
-DelegationTokenStore::Settings delegation_token_settings(const ConfigSources& sources) {
-  const auto number = [&](const char* key) { return integer_in(sources.effective(key).value()); };
+DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& config) {
   DelegationTokenStore::Settings settings;
-  std::optional<std::string> secret = sources.effective("delegation.token.secret.key");
-  if (!secret) secret = sources.effective("delegation.token.master.key");  // its former name
-  settings.secret = secret.value_or("");
-  settings.lifetime_ms_max = number("delegation.token.max.lifetime.ms");
-  settings.renewal_ms = number("delegation.token.expiry.time.ms");
-  settings.expiry_check_interval = Duration::millis(number("delegation.token.expiry.check.interval.ms"));
+  settings.secret = config.delegation_token_secret_key;
+  settings.lifetime_ms_max = config.delegation_token_max_lifetime_ms;
+  settings.renewal_ms = config.delegation_token_expiry_time_ms;
+  settings.expiry_check_interval = Duration::millis(config.delegation_token_expiry_check_interval_ms);
   return settings;
 }
 

@@ -108,6 +108,6 @@ class DelegationTokenStore final : public ZookeeperListener {
 };
 
 // From delegation.token.*.
-DelegationTokenStore::Settings delegation_token_settings(const ConfigSources& sources);
+DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& config);
 
 }  // namespace quokka

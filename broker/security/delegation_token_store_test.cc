@@ -207,11 +207,12 @@ TEST_F(DelegationTokenStoreTest, TheStartOutlivesAnExpiredSession) {
 
 TEST(DelegationTokenSettings, TheFormerNameOfTheSecretCounts) {
   ConfigSources sources;
-  EXPECT_EQ(delegation_token_settings(sources).secret, "");
-  sources.fixed = {{"delegation.token.master.key", "old"}};
-  EXPECT_EQ(delegation_token_settings(sources).secret, "old");
+  sources.fixed["zookeeper.connect"] = "localhost:2181";
+  EXPECT_EQ(delegation_token_settings(make_broker_config(sources).value()).secret, "");
+  sources.fixed["delegation.token.master.key"] = "old";
+  EXPECT_EQ(delegation_token_settings(make_broker_config(sources).value()).secret, "old");
   sources.fixed["delegation.token.secret.key"] = "new";
-  EXPECT_EQ(delegation_token_settings(sources).secret, "new");
+  EXPECT_EQ(delegation_token_settings(make_broker_config(sources).value()).secret, "new");
 }
 
 TEST(DelegationTokens, EachMechanismHasItsCredential) {

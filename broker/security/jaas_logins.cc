@@ -1,17 +1,22 @@
 #include "broker/security/jaas_logins.h"
 
 #include <algorithm>
-#include <cctype>
-#include <utility>
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
 
-std::string in_lower_case(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
+// Kafka runs every module of a section for every mechanism. So a module that cannot be used stands in for all mechanisms, and fails each listener
+// that uses the section.
+std::string entry_for_mechanism(const char* mechanism, const std::vector<JaasEntry>& entries, const Properties& java_properties) {
+  const auto unusable = std::ranges::find_if(entries, [&](const JaasEntry& each) {
+    const bool is_known = each.built_in_module() || each.module == "org.apache.zookeeper.server.auth.DigestLoginModule";
+    return !is_known || !check_login_module_allowed(java_properties, each.module);
+  });
+  return unusable == entries.end() ? login_for(mechanism, entries) : text_of({unusable->module, {}});
 }
 
 }  // namespace
@@ -20,17 +25,16 @@ Status add_jaas_logins(const Properties& java_properties, ConfigSources& sources
   const Result<JaasSections> sections = jaas_file(java_properties);
   if (!sections) return sections.error();
   // As in Kafka, the section of a listener takes the place of the general one, also for mechanisms that it lacks: these get an empty value.
-  const auto add = [&sources](const std::string& listener, const std::vector<JaasEntry>& entries) {
+  const auto add = [&](const std::string& listener, const std::vector<JaasEntry>& entries) {
     for (const char* mechanism : {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"}) {
-      const std::string key = in_lower_case(mechanism) + ".sasl.jaas.config";
-      std::string login = login_for(mechanism, entries);
-      if (!sources.of_listener(listener, key)) sources.fixed["listener.name." + in_lower_case(listener) + "." + key] = std::move(login);
+      // The listener keeps its letter case, which ListenerKeys judges.
+      const std::string key = "listener.name." + listener + "." + boost::to_lower_copy(std::string(mechanism)) + ".sasl.jaas.config";
+      if (!sources.fixed.contains(boost::to_lower_copy(key))) sources.fixed.emplace(key, entry_for_mechanism(mechanism, entries, java_properties));
     }
   };
   const std::string all_listeners = "KafkaServer", one_listener = "." + all_listeners;
   for (const auto& [name, entries] : *sections)
     if (name.ends_with(one_listener)) add(name.substr(0, name.size() - one_listener.size()), entries);
-  // At the end, since it would count as a login of each listener.
   if (const auto found = sections->find(all_listeners); found != sections->end()) add("*", found->second);
   return {};
 }

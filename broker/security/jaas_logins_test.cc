@@ -51,10 +51,10 @@ TEST_F(JaasLoginsTest, EachMechanismOfEachListenerGetsItsEntry) {
 }
 
 TEST_F(JaasLoginsTest, WhatIsNearerToTheListenerCounts) {
-  const std::string file = file_ + "logins.KafkaServer { a.PlainLoginModule required user_bob=b; };";
-  EXPECT_EQ(settings_with(file)->of_listener("LOGINS", kPlain), "a.PlainLoginModule required user_bob=\"b\";");
+  const std::string file = file_ + "logins.KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_bob=b; };";
+  EXPECT_EQ(settings_with(file)->of_listener("LOGINS", kPlain), "org.apache.kafka.common.security.plain.PlainLoginModule required user_bob=\"b\";");
   EXPECT_EQ(settings_with(file)->of_listener("LOGINS", "scram-sha-256.sasl.jaas.config"), "") << "not those of the general section";
-  const Properties given = {{"listener.name.LOGINS.plain.sasl.jaas.config", "given"}};
+  const Properties given = {{"listener.name.logins.plain.sasl.jaas.config", "given"}};
   EXPECT_EQ(settings_with(file, given)->of_listener("LOGINS", kPlain), "given");
   EXPECT_EQ(settings_with(file_, given)->of_listener("LOGINS", kPlain), "given");
 }

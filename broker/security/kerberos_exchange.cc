@@ -47,6 +47,7 @@ Result<SaslExchange::Step> KerberosExchange::take_choice(std::string_view messag
   Result<std::string> user = service_->names.short_name(context_.client());
   if (!user) return refusal(user.error().message);
   user_ = *std::move(user);
+  former_user_ = service_->names.short_name(context_.client(), &with_ascii_case).value();
   return Step{std::nullopt, true};
 }
 

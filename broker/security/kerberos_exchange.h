@@ -27,6 +27,7 @@ class KerberosExchange final : public SaslExchange {
 
   Result<Step> next(std::string_view message, WallTime now) override;
   std::string principal() const override { return "User:" + user_; }
+  std::string former_principal() const override { return "User:" + former_user_; }
   bool waits() const override { return true; }
   std::string reason() const override { return reason_; }
 
@@ -38,7 +39,7 @@ class KerberosExchange final : public SaslExchange {
   const std::shared_ptr<const KerberosService> service_;
   GssContext context_;
   bool has_offered_ = false;
-  std::string user_, reason_;
+  std::string user_, former_user_, reason_;
 };
 
 }  // namespace quokka

@@ -1,6 +1,5 @@
 #include "broker/security/kerberos_names.h"
 
-#include <algorithm>
 #include <cctype>
 #include <utility>
 
@@ -92,9 +91,9 @@ Result<KerberosNames::Rule> KerberosNames::parse_rule(const std::string& text) {
   }
   take("/");
   if (take("L"))
-    rule.letters = Rule::Case::lower;
+    rule.letters = LetterCase::lower;
   else if (take("U"))
-    rule.letters = Rule::Case::upper;
+    rule.letters = LetterCase::upper;
   if (!left.empty()) return invalid_request("'" + std::string(left) + "' follows its end");
   return rule;
 }
@@ -129,7 +128,7 @@ Result<std::optional<std::string>> KerberosNames::apply(const Rule& rule, const 
   return Name(*std::move(replaced));
 }
 
-Result<std::string> KerberosNames::short_name(const std::string& principal) const {
+Result<std::string> KerberosNames::short_name(const std::string& principal, CaseMapping with_case) const {
   const auto nameless = [&](const std::string& why) {
     return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, why + " (sasl.kerberos.principal.to.local.rules)"};
   };
@@ -143,10 +142,7 @@ Result<std::string> KerberosNames::short_name(const std::string& principal) cons
     // Other rules are not tried: a name that looks like another principal's must not slip through.
     if (name->empty() || name->find_first_of("/@") != std::string::npos)
       return nameless("the rule " + rule.text + " makes '" + *name + "' of the principal " + principal + ", which is not a simple name");
-    if (rule.letters != Rule::Case::as_is)
-      std::transform(name->begin(), name->end(), name->begin(),
-                     [&](unsigned char c) { return static_cast<char>(rule.letters == Rule::Case::lower ? std::tolower(c) : std::toupper(c)); });
-    return *std::move(name);
+    return with_case(*name, rule.letters);
   }
   return nameless("no rule names the principal " + principal + ". DEFAULT names those of the realm " +
                   (default_realm_.empty() ? "that krb5.conf calls default_realm, which is missing" : default_realm_));

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/security/letter_case.h"
 #include "protocol/base/java_pattern.h"
 #include "protocol/base/result.h"
 
@@ -26,7 +27,7 @@ class KerberosNames {
   static Result<KerberosNames> parse(const std::vector<std::string>& rules, std::string default_realm);
 
   // The name without "User:". The error says why the client has none; it is refused, as in Kafka.
-  Result<std::string> short_name(const std::string& principal) const;
+  Result<std::string> short_name(const std::string& principal, CaseMapping with_case = &with_java_case) const;
 
  private:
   struct Rule {
@@ -37,7 +38,7 @@ class KerberosNames {
     std::optional<JavaPattern> pattern, replaced;
     JavaPattern::Replacement replacement;
     bool replaces_all = false;
-    enum class Case { as_is, lower, upper } letters = Case::as_is;
+    LetterCase letters = LetterCase::as_is;
   };
 
   // The error's message is only why.

@@ -1,9 +1,7 @@
 #include "broker/security/principal_mapping.h"
 
-#include <algorithm>
-#include <cctype>
-
 #include "protocol/base/text_parts.h"
+#include "protocol/security/distinguished_name.h"
 
 namespace quokka {
 namespace {
@@ -49,7 +47,7 @@ Result<PrincipalMapping> PrincipalMapping::parse(std::string_view rules) {
       if (!change) return unreadable(shown, ": its replacement names a group that the pattern lacks");
       rule.change = {*compiled, *change};
       if (left.starts_with('L') || left.starts_with('U')) {
-        rule.letters = left[0] == 'L' ? Rule::Case::lower : Rule::Case::upper;
+        rule.letters = left[0] == 'L' ? LetterCase::lower : LetterCase::upper;
         left.remove_prefix(1);
       }
     }
@@ -62,7 +60,7 @@ Result<PrincipalMapping> PrincipalMapping::parse(std::string_view rules) {
   return mapping;
 }
 
-std::optional<std::string> PrincipalMapping::name_of(const std::string& distinguished_name) const {
+std::optional<std::string> PrincipalMapping::name_of(const std::string& distinguished_name, CaseMapping with_case) const {
   for (const Rule& rule : rules_) {
     if (!rule.change) return distinguished_name;
     // A later rule must not name whom this one might have named.
@@ -72,14 +70,14 @@ std::optional<std::string> PrincipalMapping::name_of(const std::string& distingu
     // As Kafka: a pattern that also fits a part of the name is replaced in each such part.
     Result<std::string> name = rule.change->pattern.replace(distinguished_name, rule.change->replacement, true);
     if (!name) return std::nullopt;
-    const auto change = [&name](int (*to)(int)) {
-      std::transform(name->begin(), name->end(), name->begin(), [to](unsigned char c) { return static_cast<char>(to(c)); });
-    };
-    if (rule.letters == Rule::Case::lower) change(&std::tolower);
-    if (rule.letters == Rule::Case::upper) change(&std::toupper);
-    return *std::move(name);
+    return with_case(*name, rule.letters);
   }
   return std::nullopt;
+}
+
+std::optional<std::string> PrincipalMapping::former_name_of(const std::string& decoded_name) const {
+  const std::optional<std::string> name = name_of(decoded_name, &with_ascii_case);
+  return name ? std::optional(without_java_only_escapes(*name)) : std::nullopt;
 }
 
 }  // namespace quokka

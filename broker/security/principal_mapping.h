@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/security/letter_case.h"
 #include "protocol/base/java_pattern.h"
 #include "protocol/base/result.h"
 
@@ -21,7 +22,10 @@ class PrincipalMapping {
   static Result<PrincipalMapping> parse(std::string_view rules);
 
   // The name without "User:". nullopt if no rule fits, or a pattern takes too long. Such a client is refused, as in Kafka.
-  std::optional<std::string> name_of(const std::string& distinguished_name) const;
+  std::optional<std::string> name_of(const std::string& distinguished_name, CaseMapping with_case = &with_java_case) const;
+  // The name as releases up to 61bf79a spelled it, from DistinguishedName::decoded. The rules see Java's escapes here too, so that a value such as
+  // "CN=admin" inside another attribute cannot match a rule for the CN.
+  std::optional<std::string> former_name_of(const std::string& decoded_name) const;
 
  private:
   struct Rule {
@@ -30,7 +34,7 @@ class PrincipalMapping {
       JavaPattern::Replacement replacement;
     };
     std::optional<Change> change;  // nullopt: DEFAULT
-    enum class Case { as_is, lower, upper } letters = Case::as_is;
+    LetterCase letters = LetterCase::as_is;
   };
 
   std::vector<Rule> rules_;

@@ -1,5 +1,7 @@
 #include "broker/security/rule_store.h"
 
+#include "broker/config/authorizer_config.h"
+
 #include <gtest/gtest.h>
 
 #include "broker/security/access_names.h"

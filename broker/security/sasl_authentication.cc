@@ -53,7 +53,7 @@ void SaslAuthentication::take(CallPtr& call, Pool& pool) {
           ->close("the client sends " + std::string(name(key)) + " before it has authenticated; it needs security.protocol=SASL_...");
     return;
   }
-  if (session_ends_ > MonoTime() && call->loop().now() > session_ends_)
+  if (session_ends_ > MonoTime() && call->loop().now() >= session_ends_)
     std::exchange(call, nullptr)->close("the session of the client has ended, and it did not authenticate again");
 }
 
@@ -124,7 +124,8 @@ Duration SaslAuthentication::complete(Call& call) {
   const std::shared_ptr<const SaslSettings> settings = server_->settings();
   const auto longest = settings->sessions_max.find(mechanism_);
   Duration session = longest == settings->sessions_max.end() ? Duration() : longest->second;
-  if (const std::optional<WallTime> expires = exchange_->expires()) {
+  const std::optional<WallTime> expires = exchange_->expires();
+  if (expires) {
     // A token may have expired within the tolerated clock difference. 0 would mean a session without an end.
     const Duration left = Duration::millis(std::max<int64_t>(1, expires->ms - call.loop().wall_now().ms));
     session = session > Duration() ? std::min(session, left) : left;
@@ -132,9 +133,12 @@ Duration SaslAuthentication::complete(Call& call) {
   principal_ = exchange_->principal();
   call.peer().has_delegation_token = exchange_->has_delegation_token();
   call.peer().principal = principal_;
+  call.peer().former_principal = exchange_->former_principal() == principal_ ? "" : exchange_->former_principal();
   exchange_.reset();
   // Also for clients that cannot authenticate again: they connect again.
   session_ends_ = session > Duration() ? call.loop().now() + session : MonoTime();
+  // As in Kafka, a token that is valid only thanks to the clock skew authenticates, but no request is served with it.
+  if (expires && *expires <= call.loop().wall_now()) session_ends_ = call.loop().now();
   return session;
 }
 

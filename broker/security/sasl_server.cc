@@ -130,12 +130,13 @@ class BearerExchange final : public SaslExchange {
       problem_ = token.error().message;
       return Step{R"({"status":"invalid_token"})", false};
     }
-    if (!parts->acts_as.empty() && parts->acts_as != token->subject)
+    if (!parts->acts_as.empty() && parts->acts_as != trimmed(token->subject))
       return failed("Authentication failed: Client requested an authorization id that is different from the user of the token");
     token_ = *std::move(token);
     return Step{"", true};
   }
-  std::string principal() const override { return "User:" + token_.subject; }
+  std::string principal() const override { return "User:" + std::string(trimmed(token_.subject)); }
+  std::string former_principal() const override { return "User:" + token_.subject; }
   std::optional<WallTime> expires() const override { return token_.expires; }
 
  private:

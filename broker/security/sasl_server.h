@@ -36,6 +36,8 @@ class SaslExchange {
   virtual Result<Step> next(std::string_view message, WallTime now) = 0;
   // "User:alice", once it is complete.
   virtual std::string principal() const = 0;
+  // See Peer::former_principal. It may equal principal().
+  virtual std::string former_principal() const { return principal(); }
   virtual bool has_delegation_token() const { return false; }
   // Whether next() may wait for files, so that an event loop must not call it.
   virtual bool waits() const { return false; }

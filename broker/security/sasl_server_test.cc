@@ -46,7 +46,7 @@ class TokenLogin : public ::testing::Test {
   }
 
   const TokenIssuer first{"k1"}, second{"k2"};
-  const std::string claims = R"({"sub":"alice,bob","exp":1700000100})";
+  const std::string claims = R"({"sub":"alice,bob","iat":1699999000,"exp":1700000100})";
   std::string directory;
   std::shared_ptr<TokenKeys> keys;
   Credentials credentials;

@@ -20,13 +20,15 @@
 #include "protocol/security/jaas.h"
 #include "protocol/security/java_key_store.h"
 #include "protocol/security/key_store.h"
+#include "protocol/security/trust_store.h"
 
 using namespace quokka;
 
 namespace {
 
 constexpr WallTime kNow{1'700'000'000'000};
-constexpr std::string_view kClaims = R"({"sub":"alice","aud":["kafka"],"iss":"us","nbf":1699999999.5,"exp":1700000100})";
+constexpr std::string_view kClaims =
+    R"({"sub":"alice","aud":["kafka"],"iss":"us","iat":1699999000,"scope":["a"],"nbf":1699999999.5,"exp":1700000100})";
 constexpr std::string_view kHeader = R"({"alg":"RS256","kid":"k1","typ":"JWT"})";
 constexpr std::string_view kPlainLogin("\0alice\0wonderland", 17);
 
@@ -112,10 +114,11 @@ void read_jaas(const std::string& text) { (void)parse_jaas(text); }
 void read_keys(const std::string& text) {
   if (text.find("-----BEGIN ") == std::string::npos && !is_java_key_store(text)) return;
   (void)read_key_store(text, "", "secret1");
+  (void)read_trust_store(text, "");
 }
 void read_mapping(const std::string& text) {
   const Result<PrincipalMapping> mapping = PrincipalMapping::parse(text);
-  if (mapping) (void)mapping->name_of("CN=Al,OU=x");
+  if (mapping) (void)mapping->name_of("CN=\xc3\x84l,OU=x");
 }
 void read_kerberos_rule(const std::string& text) {
   const Result<KerberosNames> names = KerberosNames::parse({text}, "EXAMPLE.COM");

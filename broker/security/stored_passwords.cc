@@ -13,12 +13,12 @@ bool is_stored_encrypted(std::string_view setting) {
                      [&](const ConfigKey& key) { return key.sensitive() && key.update != UpdateMode::read_only && setting.ends_with(key.name); });
 }
 
-StoredPasswords::StoredPasswords(const ConfigSources& sources) : old_secret_(sources.effective("password.encoder.old.secret").value_or("")) {
-  encoding_.secret = sources.effective("password.encoder.secret").value_or("");
-  encoding_.key_factory = sources.effective("password.encoder.keyfactory.algorithm").value_or(encoding_.key_factory);
-  encoding_.cipher = *sources.effective("password.encoder.cipher.algorithm");
-  encoding_.key_bits = static_cast<int32_t>(integer_in(*sources.effective("password.encoder.key.length")));
-  encoding_.iterations = static_cast<int32_t>(integer_in(*sources.effective("password.encoder.iterations")));
+StoredPasswords::StoredPasswords(const BrokerConfig& config) : old_secret_(config.password_encoder_old_secret) {
+  encoding_.secret = config.password_encoder_secret;
+  encoding_.key_factory = config.password_encoder_keyfactory_algorithm.value_or(encoding_.key_factory);
+  encoding_.cipher = config.password_encoder_cipher_algorithm;
+  encoding_.key_bits = config.password_encoder_key_length;
+  encoding_.iterations = config.password_encoder_iterations;
 }
 
 OpenedSettings StoredPasswords::open(const Properties& stored) const {

@@ -24,7 +24,7 @@ struct OpenedSettings {
 class StoredPasswords {
  public:
   // password.encoder.*
-  explicit StoredPasswords(const ConfigSources& sources);
+  explicit StoredPasswords(const BrokerConfig& config);
 
   // With either secret.
   OpenedSettings open(const Properties& stored) const;

@@ -11,7 +11,8 @@ StoredPasswords passwords_with(const std::string& secret, const std::string& old
   ConfigSources sources;
   if (!secret.empty()) sources.fixed["password.encoder.secret"] = secret;
   if (!old_secret.empty()) sources.fixed["password.encoder.old.secret"] = old_secret;
-  return StoredPasswords(sources);
+  sources.fixed["zookeeper.connect"] = "localhost:2181";
+  return StoredPasswords(make_broker_config(sources).value());
 }
 
 TEST(StoredPasswords, OnlyPasswordsAreEncrypted) {

@@ -1,12 +1,13 @@
 #include "coord/session/zookeeper_security.h"
 
-#include <algorithm>
 #include <array>
-#include <cctype>
+#include <boost/algorithm/string/predicate.hpp>
 #include <utility>
 
+#include "protocol/base/text_parts.h"
 #include "protocol/security/digest_md5.h"
 #include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -17,10 +18,6 @@ constexpr const char* kServerPrincipal = "zookeeper.server.principal";
 constexpr const char* kServiceName = "zookeeper/zk-sasl-md5";
 
 using Given = std::function<std::optional<std::string>(const std::string& key)>;
-
-bool are_equal_words(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
-}
 
 // The values of zookeeper.*: those in server.properties, then those that ZooKeeper's Java client takes from system properties of other names.
 class ZookeeperKeys {
@@ -47,8 +44,13 @@ class ZookeeperKeys {
     if (std::optional<std::string> value = given_(key)) return value;
     for (const auto& [name, java_name] : kJavaNames)
       if (const auto found = java_.find(java_name); name == key && found != java_.end()) return found->second;
-    if (key == "zookeeper.ssl.protocol") return "TLSv1.2";
-    return key == "zookeeper.ssl.endpoint.identification.algorithm" ? std::optional<std::string>("https") : std::nullopt;
+    return std::nullopt;
+  }
+  // False if the key is not set.
+  Result<bool> flag(const std::string& key) const {
+    const std::string word = find(key).value_or("false");
+    if (const std::optional<bool> value = boolean_in(word)) return *value;
+    return invalid_config(key + " or its JVM option is '" + word + "': it must be true or false");
   }
 
  private:
@@ -56,16 +58,38 @@ class ZookeeperKeys {
   const Properties& java_;
 };
 
+// The versions that zookeeper.ssl.protocol enables if zookeeper.ssl.enabled.protocols is not set. Empty stands for the default.
+Result<std::vector<std::string>> versions_of_protocol(const std::string& protocol) {
+  for (const char* version : {"TLSv1.2", "TLSv1.3"})
+    if (boost::iequals(protocol, version)) return std::vector<std::string>{version};
+  if (protocol.empty() || boost::iequals(protocol, "TLS") || boost::iequals(protocol, "SSL")) return std::vector<std::string>();
+  return invalid_config("zookeeper.ssl.protocol=" + protocol + ": it must be TLSv1.2, TLSv1.3 or TLS");
+}
+
+// The JVM option for the key takes true and false.
+Result<bool> verifies_host_names(const ZookeeperKeys& keys) {
+  const std::string key = "zookeeper.ssl.endpoint.identification.algorithm", word = keys.find(key).value_or("https");
+  if (word.empty() || boost::iequals(word, "https")) return !word.empty();
+  if (const std::optional<bool> flag = boolean_in(word)) return *flag;
+  return invalid_config(key + "=" + word + ": it must be HTTPS, or empty to turn hostname verification off");
+}
+
 Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
-  if (keys.find("zookeeper.ssl.client.enable") != "true") return {};
-  security.tls_settings = read_tls_settings([&](const std::string& key) { return keys.find("zookeeper." + key); });
-  if (!keys.find("zookeeper.ssl.enabled.protocols")) {
-    const std::string protocol = keys.find("zookeeper.ssl.protocol").value_or("");
-    if (protocol.starts_with("TLSv")) security.tls_settings.enabled_protocols = {protocol};
+  const Result<bool> is_enabled = keys.flag("zookeeper.ssl.client.enable");
+  if (!is_enabled) return is_enabled.error();
+  if (!*is_enabled) return {};
+  if (Status obeyed = check_jvm_options(keys.java(), JvmFeature::zookeeper_tls); !obeyed) return obeyed;
+  Result<TlsSettings> settings = read_tls_settings([&](const std::string& key) { return keys.find("zookeeper." + key); });
+  if (!settings) return settings.error();
+  if (settings->enabled_protocols.empty()) {
+    Result<std::vector<std::string>> versions = versions_of_protocol(keys.find("zookeeper.ssl.protocol").value_or("TLSv1.2"));
+    if (!versions) return versions.error();
+    settings->enabled_protocols = *std::move(versions);
   }
-  // "true" is the system property's word for it.
-  const std::string checks = keys.find("zookeeper.ssl.endpoint.identification.algorithm").value_or("");
-  security.tls_settings.checks_host_name = are_equal_words(checks, "https") || checks == "true";
+  const Result<bool> verifies = verifies_host_names(keys);
+  if (!verifies) return verifies.error();
+  settings->checks_host_name = *verifies;
+  security.tls_settings = *std::move(settings);
   Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(security.tls_settings, TlsContext::Side::client);
   if (!context) return invalid_config("zookeeper.ssl.client.enable=true: " + context.error().message);
   security.tls = std::make_shared<CurrentTls>(*std::move(context));
@@ -96,7 +120,7 @@ Status read_login(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   if (!entries) return entries.error();
   if (entries->empty()) return {};
   const JaasEntry& entry = entries->front();
-  if (keys.java_value("zookeeper.sasl.client", "true") != "true")
+  if (boolean_in(keys.java_value("zookeeper.sasl.client", "true")) != true)
     return invalid_config(where + " has a section " + section +
                           " for the login to ZooKeeper, but -Dzookeeper.sasl.client=false forbids it; remove one");
   if (entry.module.ends_with("Krb5LoginModule")) {
@@ -121,7 +145,9 @@ Result<ZookeeperSecurity> security_of_zookeeper(const Given& given, const Proper
   ZookeeperSecurity security;
   if (const Status read = read_tls(keys, security); !read) return read.error();
   if (const Status read = read_login(keys, security); !read) return read.error();
-  security.set_acl = keys.find("zookeeper.set.acl") == "true";
+  const Result<bool> set_acl = keys.flag("zookeeper.set.acl");
+  if (!set_acl) return set_acl.error();
+  security.set_acl = *set_acl;
   if (security.set_acl && !security.has_user())
     return invalid_config(
         std::string("zookeeper.set.acl=true needs a user to whom the znodes belong: a login by KAFKA_OPTS=-D") + kLoginConfig +

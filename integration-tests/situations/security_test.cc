@@ -110,7 +110,7 @@ TEST(Security, TokensOfAnIdentityProviderLogIn) {
   };
   LocalCluster cluster(options);
   const auto written_with = [&](const test::TokenIssuer& from) {
-    const std::string claims = R"({"sub":"alice","aud":"kafka","exp":)" + std::to_string(::time(nullptr) + 3600) + "}";
+    const std::string claims = R"({"sub":"alice","aud":"kafka","iat":1,"exp":)" + std::to_string(::time(nullptr) + 3600) + "}";
     LastDelivery delivery;
     const ClientKeys keys{{"security.protocol", "SASL_SSL"},
                           {"ssl.ca.location", certificates.authority()},
@@ -133,7 +133,8 @@ TEST(Security, BrokersLogInToEachOtherWithTokens) {
   const Certificates certificates;
   const test::TokenIssuer issuer("k1");
   std::ofstream(certificates.directory() + "/keys.json") << issuer.key_set();
-  std::ofstream(certificates.directory() + "/token") << issuer.sign(R"({"sub":"broker","exp":)" + std::to_string(::time(nullptr) + 3600) + "}");
+  std::ofstream(certificates.directory() + "/token")
+      << issuer.sign(R"({"sub":"broker","iat":1,"exp":)" + std::to_string(::time(nullptr) + 3600) + "}");
   ClusterOptions options = secured(certificates);
   options.keys_of = [&, base = options.keys_of](int id, int port) {
     BrokerKeys keys = base(id, port);

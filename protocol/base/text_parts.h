@@ -29,6 +29,14 @@ inline std::string_view trimmed(std::string_view text) {
   return text;
 }
 
+// A boolean config as Kafka parses it: trimmed, and in any letter case. nullopt for any other word.
+inline std::optional<bool> boolean_in(std::string_view text) {
+  std::string word(trimmed(text));
+  for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  if (word != "true" && word != "false") return std::nullopt;
+  return word == "true";
+}
+
 // What stands between the commas, trimmed; empty places are left out.
 inline std::vector<std::string_view> between_commas(std::string_view text) {
   std::vector<std::string_view> parts;

@@ -153,8 +153,10 @@ struct NameLookups::Core : std::enable_shared_from_this<Core> {
 
 NameLookups::NameLookups(Lookup lookup) : core_(std::make_shared<Core>(std::move(lookup))) {}
 
+Result<Addresses> look_up_host(const std::string& host) { return addresses_of(host, 0); }
+
 NameLookups& NameLookups::shared() {
-  static NameLookups all([](const std::string& host) { return addresses_of(host, 0); });
+  static NameLookups all(&look_up_host);
   return all;
 }
 

@@ -21,6 +21,9 @@ namespace quokka {
 // Numeric: "10.0.0.7", "::1", "fe80::1%eth0". Never empty.
 using Addresses = std::vector<std::string>;
 
+// Asks the system's resolver, and blocks until it responds.
+Result<Addresses> look_up_host(const std::string& host);
+
 // Look-ups under way and last good answers. Any thread.
 class NameLookups {
  public:

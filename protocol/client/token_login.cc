@@ -1,6 +1,5 @@
 #include "protocol/client/token_login.h"
 
-#include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
 #include <fstream>
 #include <iterator>
@@ -62,13 +61,18 @@ std::optional<WallTime> end_of(std::string_view token) {
 
 TokenLogin::TokenLogin() : login_(login_with("", "no token has come from the identity provider yet")) {}
 
-Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const std::function<std::optional<std::string>(const std::string& key)>& value) {
-  const std::string handler = value("sasl.login.callback.handler.class").value_or("");
+Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const ConfigLookup& value) {
+  const auto text = [&value](const char* key) { return std::string(trimmed(value(key).value_or(""))); };
+  const std::string handler = text("sasl.login.callback.handler.class");
   if (!handler.empty() && !handler.ends_with(".OAuthBearerLoginCallbackHandler"))
     return invalid_config("sasl.login.callback.handler.class=" + handler +
                           ": classes cannot be loaded; org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler is built in");
+  return open(Settings{text(kUrl), text("sasl.jaas.config"), boolean_in(text("sasl.oauthbearer.header.urlencode")) == true});
+}
+
+Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   const std::shared_ptr<TokenLogin> login(new TokenLogin);
-  login->url_ = value(kUrl).value_or("");
+  login->url_ = settings.url;
   if (login->url_.empty())
     return invalid_config(std::string(kUrl) +
                           " is missing, which a login with OAUTHBEARER needs: where tokens come from, as an https:// or file:// address");
@@ -80,16 +84,16 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const std::function<std::op
   Result<WebAddress> address = parse_web_address(login->url_);
   if (!address) return invalid_config(std::string(kUrl) + ": " + address.error().message);
   login->address_ = *std::move(address);
-  const Result<JaasEntry> entry = parse_jaas(value("sasl.jaas.config").value_or(""));
+  const Result<JaasEntry> entry = parse_jaas(settings.jaas);
   if (!entry) return invalid_config("sasl.jaas.config: " + entry.error().message);
   const std::string id(trimmed(entry->option("clientId").value_or(""))), secret(trimmed(entry->option("clientSecret").value_or("")));
   if (id.empty() || secret.empty()) return invalid_config("sasl.jaas.config for OAUTHBEARER needs the options clientId and clientSecret");
-  const bool is_encoded = boost::iequals(trimmed(value("sasl.oauthbearer.header.urlencode").value_or("")), "true");
-  login->authorization_ = "Basic " + to_base64(bytes_of(is_encoded ? form_text(id) + ":" + form_text(secret) : id + ":" + secret));
+  login->authorization_ = "Basic " + to_base64(bytes_of(settings.encodes_header ? form_text(id) + ":" + form_text(secret) : id + ":" + secret));
   const std::string scope(trimmed(entry->option("scope").value_or("")));
   login->form_ = "grant_type=client_credentials" + (scope.empty() ? "" : "&scope=" + form_text(scope));
-  const TlsSettings tls = read_tls_settings([&](const std::string& key) { return entry->option(key); });
-  Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(tls, TlsContext::Side::client);
+  const Result<TlsSettings> tls = read_tls_settings([&](const std::string& key) { return entry->option(key); });
+  if (!tls) return invalid_config("sasl.jaas.config: " + tls.error().message);
+  Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(*tls, TlsContext::Side::client);
   if (!context) return invalid_config("sasl.jaas.config: " + context.error().message);
   login->tls_ = *std::move(context);
   return login;

@@ -2,9 +2,7 @@
 // client credentials, RFC 6749, section 4.4), or from a file that others keep up to date.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "protocol/base/current.h"
@@ -13,14 +11,21 @@
 #include "protocol/base/time.h"
 #include "protocol/client/web_page.h"
 #include "protocol/security/sasl_client.h"
+#include "protocol/security/tls_settings.h"
 
 namespace quokka {
 
 class TokenLogin {
  public:
-  // From sasl.jaas.config, sasl.oauthbearer.token.endpoint.url and sasl.login.callback.handler.class: `value` tells what a key is set to. Gets no
-  // token yet. INVALID_CONFIG names the key, and shows no secret.
-  static Result<std::shared_ptr<TokenLogin>> open(const std::function<std::optional<std::string>(const std::string& key)>& value);
+  struct Settings {
+    std::string url;              // sasl.oauthbearer.token.endpoint.url
+    std::string jaas;             // sasl.jaas.config
+    bool encodes_header = false;  // sasl.oauthbearer.header.urlencode
+  };
+  // Fetches no token yet. INVALID_CONFIG names the key, and shows no secret.
+  static Result<std::shared_ptr<TokenLogin>> open(const Settings& settings);
+  // The same from the properties of a client.
+  static Result<std::shared_ptr<TokenLogin>> open(const ConfigLookup& value);
 
   // Any thread. With the last token, or with the reason why there is none.
   std::shared_ptr<const SaslLogin> login() const { return login_.get(); }

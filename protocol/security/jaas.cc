@@ -25,7 +25,7 @@ class Tokens {
     if (first == '"' || first == '\'') return quoted(first);
     if (!is_word(first)) return {Token::Kind::sign, std::string(1, text_[at_++])};
     const size_t begin = at_;
-    while (at_ < text_.size() && is_word(text_[at_])) ++at_;
+    while (at_ < text_.size() && is_word(text_[at_]) && !begins_comment()) ++at_;
     return {Token::Kind::word, std::string(text_.substr(begin, at_ - begin))};
   }
   size_t place() const { return at_; }
@@ -34,6 +34,26 @@ class Tokens {
   static bool is_word(char c) {
     const auto byte = static_cast<unsigned char>(c);
     return std::isalnum(byte) != 0 || byte >= 0x80 || std::string_view("._-$+:/@*,").find(c) != std::string_view::npos;
+  }
+
+  // The slashes of an unquoted URL do not begin a comment.
+  bool begins_comment() const {
+    const std::string_view rest = text_.substr(at_), before = text_.substr(0, at_);
+    return rest.starts_with("/*") || (rest.starts_with("//") && !before.ends_with(':') && !before.ends_with(":/"));
+  }
+
+  // Called at the character after a backslash. Stops at the last character of the escape sequence.
+  std::string unescaped() {
+    const auto is_octal = [this](size_t place) { return place < text_.size() && text_[place] >= '0' && text_[place] <= '7'; };
+    if (!is_octal(at_)) {
+      constexpr std::string_view kLetters = "abfnrtv", kMeant = "\a\b\f\n\r\t\v";
+      const size_t which = kLetters.find(text_[at_]);
+      return std::string(1, which == std::string_view::npos ? text_[at_] : kMeant[which]);
+    }
+    int code = text_[at_] - '0';
+    for (int digits_left = code <= 3 ? 2 : 1; digits_left > 0 && is_octal(at_ + 1); --digits_left) code = code * 8 + (text_[++at_] - '0');
+    if (code < 0x80) return std::string(1, static_cast<char>(code));
+    return {static_cast<char>(0xC0 | code >> 6), static_cast<char>(0x80 | (code & 0x3F))};
   }
 
   void skip_blanks() {
@@ -64,10 +84,8 @@ class Tokens {
         value += c;
         continue;
       }
-      constexpr std::string_view kLetters = "nrtbf", kMeant = "\n\r\t\b\f";
-      const char escaped = text_[++at_];
-      const size_t which = kLetters.find(escaped);
-      value += which == std::string_view::npos ? escaped : kMeant[which];
+      ++at_;
+      value += unescaped();
     }
     return {Token::Kind::unfinished, {}};
   }
@@ -102,11 +120,12 @@ Result<JaasEntry> parse_entry(Tokens& tokens, const Tokens::Token& module) {
     if (name.is(';')) return entry;
     if (name.kind == Kind::end) return mistake(tokens, "the semicolon at the end is missing");
     if (name.kind != Kind::word) return mistake(tokens, "the name of an option is missing");
-    if (!tokens.next().is('=')) return mistake(tokens, "there is no = after " + name.text);
+    // A stray quotation mark turns the rest of a password into a name, so names are not shown.
+    if (!tokens.next().is('=')) return mistake(tokens, "there is no = after the name of an option");
     const Tokens::Token value = tokens.next();
-    if (value.kind == Kind::unfinished) return mistake(tokens, "the quotation mark after the value of " + name.text + " is missing");
+    if (value.kind == Kind::unfinished) return mistake(tokens, "the quotation mark after the value of an option is missing");
     if (value.kind != Kind::word)
-      return mistake(tokens, "the value of " + name.text + " is missing; values with special characters stand in quotation marks");
+      return mistake(tokens, "the value of an option is missing; values with special characters stand in quotation marks");
     entry.options[name.text] = value.text;
   }
 }
@@ -124,6 +143,15 @@ Result<JaasEntry> parse_jaas(std::string_view text) {
   if (entry && tokens.next().kind != Tokens::Token::Kind::end)
     return mistake(tokens, "there is text behind the semicolon; one login module is allowed");
   return entry;
+}
+
+std::optional<LoginModule> JaasEntry::built_in_module() const {
+  if (module == "org.apache.kafka.common.security.plain.PlainLoginModule") return LoginModule::plain;
+  if (module == "org.apache.kafka.common.security.scram.ScramLoginModule") return LoginModule::scram;
+  if (module == "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule") return LoginModule::oauthbearer;
+  if (module == "com.sun.security.auth.module.Krb5LoginModule" || module == "com.ibm.security.auth.module.Krb5LoginModule")
+    return LoginModule::kerberos;
+  return std::nullopt;
 }
 
 std::string text_of(const JaasEntry& entry) {

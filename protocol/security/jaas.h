@@ -3,8 +3,6 @@
 //   org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret" user_alice="secret too";
 //
 // and the file named by -Djava.security.auth.login.config, where such entries stand in sections: Client { ...; };
-//
-// The module's class only says which mechanism the options are for.
 #pragma once
 
 #include <map>
@@ -17,11 +15,16 @@
 
 namespace quokka {
 
+enum class LoginModule { plain, scram, oauthbearer, kerberos };
+
 struct JaasEntry {
   std::string module;
   std::map<std::string, std::string, std::less<>> options;
 
   std::optional<std::string> option(std::string_view name) const;
+  // nullopt for a class that neither Kafka nor the JDK provides.
+  std::optional<LoginModule> built_in_module() const;
+  bool operator==(const JaasEntry&) const = default;
 };
 
 // INVALID_CONFIG says what is wrong and where, and never shows an option's value.

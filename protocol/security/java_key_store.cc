@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <vector>
 
 #include "protocol/base/bytes.h"
@@ -93,13 +94,13 @@ PrivateKey open_key(Bytes encrypted, const std::vector<uint8_t>& password) {
   return PrivateKey(info ? EVP_PKCS82PKEY(info.get()) : nullptr);
 }
 
-}  // namespace
+struct JksEntry {
+  std::optional<Bytes> encrypted_key;  // nullopt for a trusted certificate entry
+  std::vector<Certificate> chain;
+};
 
-bool is_java_key_store(std::string_view content) {
-  return content.size() >= 4 && load_be<uint32_t>(reinterpret_cast<const uint8_t*>(content.data())) == kMagic;
-}
-
-Result<KeyStore> read_java_key_store(std::string_view content, std::string_view password, std::string_view key_password) {
+// The entries refer to `content`.
+Result<std::vector<JksEntry>> jks_entries(std::string_view content, std::string_view password) {
   const Error damaged = invalid_config("the JKS file is damaged");
   const Bytes all = bytes_of(content);
   if (all.size() < 12 + kDigestBytes) return damaged;
@@ -111,28 +112,49 @@ Result<KeyStore> read_java_key_store(std::string_view content, std::string_view 
   const auto version = fields.number<int32_t>(), count = fields.number<int32_t>();
   if (version != 2 || count < 0 || count > kEntriesMax)
     return invalid_config("the JKS file is not of version 2; keytool -importkeystore converts it to PKCS12");
-  KeyStore store;
+  std::vector<JksEntry> entries;
   for (int32_t i = 0; i < count; ++i) {
     const auto kind = fields.number<int32_t>();
     fields.skip_text();
     fields.number<int64_t>();
-    if (kind == 2) {
-      store.trusted.push_back(take_certificate(fields));
-      if (!store.trusted.back()) return damaged;
-      continue;
+    if (kind != 1 && kind != 2) return damaged;
+    JksEntry& entry = entries.emplace_back();
+    if (kind == 1) entry.encrypted_key = fields.sized();
+    const int32_t length = kind == 1 ? fields.number<int32_t>() : 1;
+    for (int32_t link = 0; link < length && fields.ok(); ++link) {
+      entry.chain.push_back(take_certificate(fields));
+      if (!entry.chain.back()) return damaged;
     }
-    if (kind != 1) return damaged;
-    const Bytes encrypted = fields.sized();
-    const auto length = fields.number<int32_t>();
-    std::vector<Certificate> chain;
-    for (int32_t link = 0; link < length && fields.ok(); ++link) chain.push_back(take_certificate(fields));
-    if (!fields.ok() || std::find(chain.begin(), chain.end(), nullptr) != chain.end()) return damaged;
-    if (store.key) continue;  // the first key is used
-    store.key = open_key(encrypted, as_java_text(key_password));
-    if (!store.key) return invalid_config("the password of the key in the JKS file is wrong (ssl.key.password)");
-    store.chain = std::move(chain);
+    if (!fields.ok()) return damaged;
   }
+  return entries;
+}
+
+}  // namespace
+
+bool is_java_key_store(std::string_view content) {
+  return content.size() >= 4 && load_be<uint32_t>(reinterpret_cast<const uint8_t*>(content.data())) == kMagic;
+}
+
+Result<KeyStore> read_java_key_store(std::string_view content, std::string_view password, std::string_view key_password) {
+  Result<std::vector<JksEntry>> entries = jks_entries(content, password);
+  if (!entries) return entries.error();
+  KeyStore store;
+  const auto first_key = std::ranges::find_if(*entries, [](const JksEntry& each) { return each.encrypted_key.has_value(); });
+  if (first_key == entries->end()) return store;
+  store.key = open_key(*first_key->encrypted_key, as_java_text(key_password));
+  if (!store.key) return invalid_config("the password of the key in the JKS file is wrong (ssl.key.password)");
+  store.chain = std::move(first_key->chain);
   return store;
+}
+
+Result<std::vector<Certificate>> read_java_trust_store(std::string_view content, std::string_view password) {
+  Result<std::vector<JksEntry>> entries = jks_entries(content, password);
+  if (!entries) return entries.error();
+  std::vector<Certificate> trusted;
+  for (JksEntry& each : *entries)
+    if (!each.chain.empty()) trusted.push_back(std::move(each.chain.front()));
+  return trusted;
 }
 
 }  // namespace quokka

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "protocol/security/key_store.h"
@@ -17,5 +18,7 @@ bool is_java_key_store(std::string_view content);
 
 // INVALID_CONFIG for a wrong password and a damaged file.
 Result<KeyStore> read_java_key_store(std::string_view content, std::string_view password, std::string_view key_password);
+// The trusted certificate entries, and the first certificate of each key entry.
+Result<std::vector<Certificate>> read_java_trust_store(std::string_view content, std::string_view password);
 
 }  // namespace quokka

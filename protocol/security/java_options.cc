@@ -1,7 +1,12 @@
 #include "protocol/security/java_options.h"
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <sstream>
@@ -14,6 +19,55 @@ std::string_view module_of(std::string_view mechanism) {
   if (mechanism == "PLAIN") return ".PlainLoginModule";
   if (mechanism == "GSSAPI") return ".Krb5LoginModule";
   return mechanism == "OAUTHBEARER" ? ".OAuthBearerLoginModule" : ".ScramLoginModule";
+}
+
+std::optional<std::string> system_property(const Properties& java_properties, const std::string& name) {
+  if (const auto found = java_properties.find(name); found != java_properties.end()) return found->second;
+  if (name == "/" || name == "file.separator") return "/";
+  if (name == "user.dir") {
+    std::error_code ignored;
+    return std::filesystem::current_path(ignored).string();
+  }
+  if (name != "user.home" && name != "user.name") return std::nullopt;
+  passwd account{};
+  passwd* found = nullptr;
+  std::array<char, 16384> buffer{};
+  if (getpwuid_r(getuid(), &account, buffer.data(), buffer.size(), &found) != 0 || found == nullptr) return std::nullopt;
+  return name == "user.home" ? account.pw_dir : account.pw_name;
+}
+
+// As Java's PropertyExpander: ${{...}} and an unfinished ${ stay as they are. nullopt if a property is not set.
+std::optional<std::string> with_properties(std::string_view value, const Properties& java_properties) {
+  std::string text;
+  while (true) {
+    const size_t begin = value.find("${");
+    const bool is_literal = begin != std::string_view::npos && value.substr(begin).starts_with("${{");
+    const size_t end = value.find(is_literal ? "}}" : "}", begin);
+    if (end == std::string_view::npos) return text + std::string(value);
+    if (is_literal) {
+      text += value.substr(0, end + 1);
+    } else {
+      const std::optional<std::string> property = system_property(java_properties, std::string(value.substr(begin + 2, end - begin - 2)));
+      if (!property) return std::nullopt;
+      text += std::string(value.substr(0, begin)) + *property;
+    }
+    value.remove_prefix(end + 1);
+  }
+}
+
+// The name of the property is not shown, because the text may be part of a password.
+Status expand_properties(JaasSections& sections, const Properties& java_properties) {
+  for (auto& [section, entries] : sections)
+    for (JaasEntry& entry : entries)
+      for (auto& [option, value] : entry.options) {
+        const std::optional<std::string> expanded = with_properties(value, java_properties);
+        if (!expanded || (expanded->empty() && !value.empty()))
+          return invalid_config("option " + option + " in section " + section +
+                                " refers to a system property with ${...} that is not set or is empty. Add -D<name>=<value> to KAFKA_OPTS, or "
+                                "write the value into the file");
+        value = *expanded;
+      }
+  return {};
 }
 
 }  // namespace
@@ -29,6 +83,13 @@ Properties java_properties_in(const std::string& options) {
   return properties;
 }
 
+Properties java_properties_of_environment(const std::function<const char*(const char* name)>& lookup) {
+  std::string options;
+  for (const char* name : kJvmOptionVariables)
+    if (const char* const value = lookup(name)) options += std::string(value) + " ";
+  return java_properties_in(options);
+}
+
 Result<JaasSections> jaas_file(const Properties& java_properties) {
   const auto path = java_properties.find("java.security.auth.login.config");
   if (path == java_properties.end() || path->second.empty()) return JaasSections();
@@ -38,6 +99,8 @@ Result<JaasSections> jaas_file(const Properties& java_properties) {
   const std::string text{std::istreambuf_iterator<char>(file), {}};
   Result<JaasSections> sections = parse_jaas_file(text);
   if (!sections) return invalid_config(where + ": " + sections.error().message);
+  if (const Status expanded = expand_properties(*sections, java_properties); !expanded)
+    return invalid_config(where + ": " + expanded.error().message);
   return sections;
 }
 

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "protocol/base/text_parts.h"
+#include "protocol/security/jvm_security.h"
+
 namespace quokka {
 namespace {
 
@@ -9,11 +12,12 @@ namespace {
 constexpr char kNoLayer = 1;
 constexpr size_t kLayersBytes = 4;
 
-bool is_true(const std::optional<std::string>& option) { return option == "true"; }
+bool is_true(const std::optional<std::string>& option) { return boolean_in(option.value_or("")) == true; }
 
 }  // namespace
 
 Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas, const std::string& where) {
+  if (const Status obeyed = check_jvm_options(*jvm_properties(), JvmFeature::kerberos); !obeyed) return obeyed.error();
   GssCredential::Source identity;
   identity.principal = jaas.option("principal").value_or("");
   if (is_true(jaas.option("useKeyTab"))) {

@@ -40,7 +40,7 @@ Result<KeyStore> read_pem(std::string_view content, const std::string& key_passw
   const auto text = bio();
   while (x509_st* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) certificates.emplace_back(certificate);
   ERR_clear_error();  // it ends with "no start line"
-  (store.key ? store.chain : store.trusted) = std::move(certificates);
+  store.chain = std::move(certificates);
   return store;
 }
 
@@ -62,7 +62,7 @@ class Providers {
 };
 
 Result<KeyStore> read_pkcs12(std::string_view content, const std::string& password) {
-  static const Providers loaded;
+  load_legacy_ciphers();
   const auto* begin = reinterpret_cast<const unsigned char*>(content.data());
   const Owned<PKCS12, PKCS12_free> parsed(d2i_PKCS12(nullptr, &begin, static_cast<long>(content.size())));
   if (!parsed) return invalid_config("it is neither PEM nor PKCS12 nor JKS");
@@ -74,21 +74,21 @@ Result<KeyStore> read_pkcs12(std::string_view content, const std::string& passwo
   KeyStore store;
   store.key.reset(key);
   if (certificate != nullptr) store.chain.emplace_back(certificate);
-  std::vector<Certificate>& rest = store.key ? store.chain : store.trusted;
   // The certificates come in the reverse order of the file.
-  for (int i = sk_X509_num(others) - 1; i >= 0; --i) rest.emplace_back(sk_X509_value(others, i));
+  for (int i = sk_X509_num(others) - 1; i >= 0; --i) store.chain.emplace_back(sk_X509_value(others, i));
   sk_X509_free(others);
   return store;
 }
 
 }  // namespace
 
+void load_legacy_ciphers() { static const Providers loaded; }
+
 void KeyDeleter::operator()(evp_pkey_st* key) const { EVP_PKEY_free(key); }
 void CertificateDeleter::operator()(x509_st* certificate) const { X509_free(certificate); }
 
 Result<KeyStore> read_key_store(std::string_view content, std::string_view password, std::string_view key_password) {
-  constexpr size_t kBytesMax = 64 << 20;
-  if (content.size() > kBytesMax) return invalid_config("it has more than 64 MiB");
+  if (content.size() > kStoreBytesMax) return invalid_config("it has more than 64 MiB");
   if (content.find("-----BEGIN ") != std::string_view::npos) return read_pem(content, std::string(key_password.empty() ? password : key_password));
   if (is_java_key_store(content)) return read_java_key_store(content, password, key_password.empty() ? password : key_password);
   return read_pkcs12(content, std::string(password));

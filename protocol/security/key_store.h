@@ -23,10 +23,14 @@ struct CertificateDeleter {
 using PrivateKey = std::unique_ptr<evp_pkey_st, KeyDeleter>;
 using Certificate = std::unique_ptr<x509_st, CertificateDeleter>;
 
+inline constexpr size_t kStoreBytesMax = 64 << 20;
+
+// Makes the ciphers of Java 8's PKCS12 files available for the rest of the process. Any thread.
+void load_legacy_ciphers();
+
 struct KeyStore {
-  PrivateKey key;                    // nullptr if there is none
-  std::vector<Certificate> chain;    // of the key, its own certificate first
-  std::vector<Certificate> trusted;  // entries without a key
+  PrivateKey key;                  // nullptr if there is none
+  std::vector<Certificate> chain;  // of the key, its own certificate first
 };
 
 // `password` opens the file, `key_password` the key; "" is the same as `password`. INVALID_CONFIG says what is wrong, and never shows a password.

@@ -30,7 +30,6 @@ TEST(KeyStore, EveryFormatIsKnownByItsContent) {
     const Result<KeyStore> store = read_key_store(content(name), "secret1", "");
     ASSERT_TRUE(store) << name << ": " << store.error().message;
     EXPECT_FALSE(store->key) << name;
-    EXPECT_EQ(store->trusted.size(), 1u) << name;
   }
 }
 

@@ -12,10 +12,17 @@
 
 #include "protocol/base/owned.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/security/distinguished_name.h"
+#include "protocol/security/jvm_security.h"
 #include "protocol/security/key_store.h"
+#include "protocol/security/tls_offer.h"
+#include "protocol/security/trust_store.h"
 
 namespace quokka {
 namespace {
+
+// Java accepts a chain of at most ten certificates (jdk.tls.maxCertificateChainLength).
+constexpr int kIntermediatesMax = 8;
 
 std::string last_reason() {
   const char* text = ERR_reason_error_string(ERR_peek_last_error());
@@ -23,13 +30,24 @@ std::string last_reason() {
   return text == nullptr ? "unknown reason" : text;
 }
 
-Result<KeyStore> read_store(const std::string& key, const std::string& path, const std::string& password, const std::string& key_password) {
+// `read` parses the content of the file. `key` is the config key that names it.
+template <class Read>
+auto read_store(const std::string& key, const std::string& path, Read read) -> decltype(read(std::string())) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) return invalid_config(key + "=" + path + ": the file cannot be read. It must exist, and the broker's user must be able to read it");
-  const std::string content{std::istreambuf_iterator<char>(file), {}};
-  Result<KeyStore> store = read_key_store(content, password, key_password);
+  file.peek();  // A directory can be opened, but not read.
+  if (!file.is_open() || file.bad())
+    return invalid_config(key + "=" + path + ": the file cannot be read. It must exist, and the broker's user must be able to read it");
+  auto store = read(std::string{std::istreambuf_iterator<char>(file), {}});
   if (!store) return invalid_config(key + "=" + path + ": " + store.error().message);
   return store;
+}
+
+// Java requires digitalSignature of a client certificate that limits its key usage. OpenSSL also accepts keyAgreement.
+int verify_client_certificate(int is_valid, X509_STORE_CTX* check) {
+  if (is_valid != 1 || X509_STORE_CTX_get_error_depth(check) != 0) return is_valid;
+  if ((X509_get_key_usage(X509_STORE_CTX_get_current_cert(check)) & KU_DIGITAL_SIGNATURE) != 0) return 1;
+  X509_STORE_CTX_set_error(check, X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE);
+  return 0;
 }
 
 // `bytes`: four of IPv4 or sixteen of IPv6.
@@ -65,31 +83,6 @@ std::set<std::string> host_names_of(X509* certificate) {
 
 }  // namespace
 
-TlsSettings read_tls_settings(const std::function<std::optional<std::string>(const std::string& key)>& value) {
-  TlsSettings settings;
-  const std::pair<const char*, std::string TlsSettings::*> texts[] = {{"ssl.keystore.location", &TlsSettings::keystore_location},
-                                                                      {"ssl.keystore.password", &TlsSettings::keystore_password},
-                                                                      {"ssl.key.password", &TlsSettings::key_password},
-                                                                      {"ssl.keystore.certificate.chain", &TlsSettings::keystore_certificate_chain},
-                                                                      {"ssl.keystore.key", &TlsSettings::keystore_key},
-                                                                      {"ssl.truststore.location", &TlsSettings::truststore_location},
-                                                                      {"ssl.truststore.password", &TlsSettings::truststore_password},
-                                                                      {"ssl.truststore.certificates", &TlsSettings::truststore_certificates}};
-  for (const auto& [key, member] : texts) settings.*member = value(key).value_or("");
-  const std::pair<const char*, std::vector<std::string> TlsSettings::*> lists[] = {{"ssl.enabled.protocols", &TlsSettings::enabled_protocols},
-                                                                                   {"ssl.cipher.suites", &TlsSettings::cipher_suites}};
-  for (const auto& [key, member] : lists)
-    if (const std::optional<std::string> text = value(key); text && !trimmed(*text).empty()) {
-      const std::vector<std::string_view> parts = between_commas(*text);
-      (settings.*member).assign(parts.begin(), parts.end());
-    }
-  using ClientAuth = TlsSettings::ClientAuth;
-  const std::string client_auth = value("ssl.client.auth").value_or("");
-  settings.client_auth = client_auth == "required" ? ClientAuth::required : client_auth == "requested" ? ClientAuth::requested : ClientAuth::none;
-  settings.checks_host_name = value("ssl.endpoint.identification.algorithm") != "";
-  return settings;
-}
-
 TlsContext::~TlsContext() { SSL_CTX_free(native_); }
 
 ssl_st* TlsContext::new_session() const {
@@ -114,20 +107,23 @@ class TlsContextMaker {
   TlsContextMaker(const TlsSettings& settings, TlsContext::Side side) : settings_(settings), is_server_(side == TlsContext::Side::server) {}
 
   Result<std::shared_ptr<const TlsContext>> make() {
+    if (const Status obeyed = check_jvm_options(*jvm_properties(), JvmFeature::tls); !obeyed) return obeyed.error();
     context_.reset(new TlsContext);
     context_->native_ = SSL_CTX_new(is_server_ ? TLS_server_method() : TLS_client_method());
     context_->checks_host_name_ = settings_.checks_host_name;
     SSL_CTX_set_options(native(), SSL_OP_NO_RENEGOTIATION | SSL_OP_ENABLE_KTLS | SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_mode(native(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-    for (Status (TlsContextMaker::*step)() :
-         {&TlsContextMaker::choose_versions, &TlsContextMaker::choose_ciphers, &TlsContextMaker::use_own_key, &TlsContextMaker::use_trusted})
+    // Level 0, which openssl.cnf may set, accepts keys and digests that Java rejects.
+    SSL_CTX_set_security_level(native(), std::max(1, SSL_CTX_get_security_level(native())));
+    SSL_CTX_set_verify_depth(native(), kIntermediatesMax);
+    for (Status (TlsContextMaker::*step)() : {&TlsContextMaker::choose_offer, &TlsContextMaker::use_own_key, &TlsContextMaker::use_trusted})
       if (const Status done = (this->*step)(); !done) return done.error();
     if (is_server_) {
       using ClientAuth = TlsSettings::ClientAuth;
       const int mode = settings_.client_auth == ClientAuth::none        ? SSL_VERIFY_NONE
                        : settings_.client_auth == ClientAuth::requested ? SSL_VERIFY_PEER
                                                                         : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
-      SSL_CTX_set_verify(native(), mode, nullptr);
+      SSL_CTX_set_verify(native(), mode, &verify_client_certificate);
       // Sessions of clients with certificates can only be resumed in a context that has a name.
       static constexpr unsigned char kName[] = "quokka";
       SSL_CTX_set_session_id_context(native(), kName, sizeof kName - 1);
@@ -140,36 +136,18 @@ class TlsContextMaker {
  private:
   SSL_CTX* native() const { return context_->native_; }
 
-  // TLS 1.0 and 1.1 are in many server.properties, since Kafka's documentation named them. Java has switched them off; they are left out here.
-  Status choose_versions() {
-    const std::vector<std::pair<std::string_view, int>> known = {
-        {"TLSv1", 0}, {"TLSv1.1", 0}, {"TLSv1.2", TLS1_2_VERSION}, {"TLSv1.3", TLS1_3_VERSION}};
-    int lowest = 0, highest = 0;
-    for (const std::string& each : settings_.enabled_protocols) {
-      const auto version = std::find_if(known.begin(), known.end(), [&](const auto& one) { return one.first == each; });
-      if (version == known.end()) return invalid_config("ssl.enabled.protocols: " + each + " is not known; TLSv1.2 and TLSv1.3 are supported");
-      if (version->second == 0) continue;
-      lowest = lowest == 0 ? version->second : std::min(lowest, version->second);
-      highest = std::max(highest, version->second);
-    }
-    if (highest == 0) return invalid_config("ssl.enabled.protocols=" + joined(settings_.enabled_protocols, ",") + ": it needs TLSv1.2 or TLSv1.3");
-    SSL_CTX_set_min_proto_version(native(), lowest);
-    SSL_CTX_set_max_proto_version(native(), highest);
-    return {};
-  }
-
-  // Those of TLS 1.3 are apart in OpenSSL, and not in Java.
-  Status choose_ciphers() {
-    if (settings_.cipher_suites.empty()) return {};
-    std::vector<std::string> older, newer;
-    for (const std::string& each : settings_.cipher_suites) {
-      const std::string_view name = OPENSSL_cipher_name(each.c_str());
-      const bool is_new = each.starts_with("TLS_") && each.find("_WITH_") == std::string::npos;
-      (is_new ? newer : older).push_back(name == "(NONE)" ? each : std::string(name));
-    }
-    const bool taken = (older.empty() || SSL_CTX_set_cipher_list(native(), joined(older, ":").c_str()) == 1) &&
-                       SSL_CTX_set_ciphersuites(native(), joined(newer, ":").c_str()) == 1;
-    if (!taken) return invalid_config("ssl.cipher.suites: none of " + joined(settings_.cipher_suites, ",") + " is known");
+  Status choose_offer() {
+    const auto& protocols = settings_.enabled_protocols.empty() ? defaults_.enabled_protocols : settings_.enabled_protocols;
+    const auto& suites = settings_.cipher_suites.empty() ? defaults_.cipher_suites : settings_.cipher_suites;
+    const Result<TlsOffer> offer = choose_tls_offer(protocols, suites);
+    if (!offer) return offer.error();
+    SSL_CTX_set_min_proto_version(native(), offer->tls12_suites.empty() ? TLS1_3_VERSION : TLS1_2_VERSION);
+    SSL_CTX_set_max_proto_version(native(), offer->tls13_suites.empty() ? TLS1_2_VERSION : TLS1_3_VERSION);
+    // Some JDKs disable finite-field Diffie-Hellman, so a server negotiates those suites only if they are listed.
+    if (is_server_ && !suites.empty()) SSL_CTX_set_dh_auto(native(), 1);
+    const bool taken = (offer->tls12_suites.empty() || SSL_CTX_set_cipher_list(native(), joined(offer->tls12_suites, ":").c_str()) == 1) &&
+                       SSL_CTX_set_ciphersuites(native(), joined(offer->tls13_suites, ":").c_str()) == 1;
+    if (!taken) return invalid_config("ssl.cipher.suites: this machine's OpenSSL cannot use them: " + last_reason());
     return {};
   }
 
@@ -181,7 +159,8 @@ class TlsContextMaker {
       store = read_key_store(settings_.keystore_key + "\n" + settings_.keystore_certificate_chain, "", settings_.key_password);
       if (!store) return invalid_config(key + ": " + store.error().message);
     } else if (!settings_.keystore_location.empty()) {
-      store = read_store(key, settings_.keystore_location, settings_.keystore_password, settings_.key_password);
+      store = read_store(key, settings_.keystore_location,
+                         [this](const std::string& content) { return read_key_store(content, settings_.keystore_password, settings_.key_password); });
       if (!store) return store.error();
     } else if (is_server_) {
       return invalid_config("a TLS listener needs a key and a certificate: set ssl.keystore.location and ssl.keystore.password");
@@ -199,40 +178,57 @@ class TlsContextMaker {
     bool taken = SSL_CTX_use_certificate(native(), chain.front().get()) == 1 && SSL_CTX_use_PrivateKey(native(), store->key.get()) == 1;
     for (size_t i = 1; i < chain.size(); ++i) taken = taken && SSL_CTX_add1_chain_cert(native(), chain[i].get()) == 1;
     if (!taken) return invalid_config(key + ": the certificate cannot be used: " + last_reason());
+    context_->subject_ = distinguished_name(X509_get_subject_name(chain.front().get())).java;
     context_->host_names_ = host_names_of(chain.front().get());
     for (const Certificate& each : chain) context_->expires_.ms = std::min(context_->expires_.ms, end_of(each.get()));
     return {};
   }
 
   Status use_trusted() {
-    Result<KeyStore> store = KeyStore();
+    const auto read_file = [](const std::string& key, const TlsSettings& from) {
+      return read_store(key, from.truststore_location,
+                        [&from](const std::string& content) { return read_trust_store(content, from.truststore_password); });
+    };
+    Result<std::vector<Certificate>> certificates = std::vector<Certificate>();
     if (!settings_.truststore_certificates.empty()) {
-      store = read_key_store(settings_.truststore_certificates, "", "");
-      if (!store) return invalid_config("ssl.truststore.certificates: " + store.error().message);
+      certificates = read_trust_store(settings_.truststore_certificates, "");
+      if (!certificates) return invalid_config("ssl.truststore.certificates: " + certificates.error().message);
     } else if (!settings_.truststore_location.empty()) {
-      store = read_store("ssl.truststore.location", settings_.truststore_location, settings_.truststore_password, "");
-      if (!store) return store.error();
+      certificates = read_file("ssl.truststore.location", settings_);
+    } else if (is_server_ && settings_.client_auth == TlsSettings::ClientAuth::none) {
+      return {};
+    } else if (!defaults_.truststore_location.empty()) {
+      certificates = read_file("-Djavax.net.ssl.trustStore", defaults_);
     } else {
-      SSL_CTX_set_default_verify_paths(native());
+      use_system_authorities();
       return {};
     }
+    if (!certificates) return certificates.error();
     X509_STORE* const trusted = SSL_CTX_get_cert_store(native());
-    size_t count = 0;
-    for (const auto* certificates : {&store->trusted, &store->chain})
-      for (const Certificate& each : *certificates) {
-        X509_STORE_add_cert(trusted, each.get());
-        if (is_server_) SSL_CTX_add_client_CA(native(), each.get());
-        ++count;
-      }
+    for (const Certificate& each : *certificates) {
+      X509_STORE_add_cert(trusted, each.get());
+      if (is_server_) SSL_CTX_add_client_CA(native(), each.get());
+    }
     ERR_clear_error();
     // A single certificate that is no authority is trusted as well, as in Java.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
-    if (count == 0) return invalid_config("ssl.truststore.location=" + settings_.truststore_location + ": there is no certificate in it");
     return {};
+  }
+
+  // SSL_CERT_FILE and SSL_CERT_DIR are meant for outgoing connections, and must not decide which clients are admitted.
+  void use_system_authorities() {
+    if (is_server_) {
+      SSL_CTX_load_verify_file(native(), X509_get_default_cert_file());
+      SSL_CTX_load_verify_dir(native(), X509_get_default_cert_dir());
+    } else {
+      SSL_CTX_set_default_verify_paths(native());
+    }
+    ERR_clear_error();
   }
 
   const TlsSettings& settings_;
   const bool is_server_;
+  const TlsSettings defaults_ = jvm_tls_defaults(*jvm_properties(), is_server_);
   std::unique_ptr<TlsContext> context_;
 };
 

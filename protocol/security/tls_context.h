@@ -1,35 +1,18 @@
 // What TLS connections of a listener, or to other brokers, have in common: certificates, whom they trust, versions and ciphers.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
+#include "protocol/security/tls_settings.h"
 
 struct ssl_ctx_st;
 struct ssl_st;
 
 namespace quokka {
-
-// Kafka's keys with the prefix ssl.
-struct TlsSettings {
-  std::string keystore_location, keystore_password, key_password;  // the type is known by the content
-  std::string keystore_certificate_chain, keystore_key;            // PEM, instead of a file
-  std::string truststore_location, truststore_password;
-  std::string truststore_certificates;  // PEM, instead of a file; without either the system's authorities are trusted
-  std::vector<std::string> enabled_protocols{"TLSv1.2", "TLSv1.3"};
-  std::vector<std::string> cipher_suites;  // Java's names or OpenSSL's; none: OpenSSL's choice
-  enum class ClientAuth { none, requested, required } client_auth = ClientAuth::none;
-  bool checks_host_name = true;  // ssl.endpoint.identification.algorithm=https
-};
-
-// `value` tells what a key is set to. Unset keys leave the defaults above.
-TlsSettings read_tls_settings(const std::function<std::optional<std::string>(const std::string& key)>& value);
 
 // Immutable. Any thread.
 class TlsContext {
@@ -48,6 +31,8 @@ class TlsContext {
   WallTime expires() const { return expires_; }
   // The host names and addresses for which its own certificate is valid.
   const std::set<std::string>& host_names() const { return host_names_; }
+  // The distinguished name of its own certificate. Empty if it has none.
+  const std::string& subject() const { return subject_; }
 
  private:
   TlsContext() = default;
@@ -57,6 +42,7 @@ class TlsContext {
   bool checks_host_name_ = true;
   WallTime expires_{INT64_MAX};
   std::set<std::string> host_names_;
+  std::string subject_;
 };
 
 }  // namespace quokka

@@ -10,7 +10,6 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/check.h"
-#include "protocol/security/distinguished_name.h"
 
 namespace quokka {
 namespace {
@@ -137,9 +136,9 @@ void TlsSocket::end_writing() {
   ERR_clear_error();
 }
 
-std::string TlsSocket::peer_name() const {
+std::optional<DistinguishedName> TlsSocket::peer_name() const {
   const X509* certificate = SSL_get0_peer_certificate(tls_);
-  return certificate == nullptr ? std::string() : distinguished_name(X509_get_subject_name(certificate));
+  return certificate == nullptr ? std::nullopt : std::optional(distinguished_name(X509_get_subject_name(certificate)));
 }
 
 }  // namespace quokka

@@ -6,10 +6,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "protocol/security/distinguished_name.h"
 #include "protocol/security/tls_context.h"
 
 struct ssl_st;
@@ -43,8 +45,8 @@ class TlsSocket {
   // Tells the peer that nothing more is sent.
   void end_writing();
 
-  // Of the client's certificate, as Java writes it: "CN=alice,O=Example"; "" without one.
-  std::string peer_name() const;
+  // The subject of the client's certificate, which may be empty. nullopt without a certificate.
+  std::optional<DistinguishedName> peer_name() const;
   // Why the last operation failed, for a person.
   const std::string& problem() const { return problem_; }
 

@@ -39,6 +39,9 @@ constexpr KeyEffect topic_default{.kind = KeyEffect::Kind::topic_default};
 constexpr KeyEffect kraft_only{.kind = KeyEffect::Kind::kraft_only};
 constexpr KeyEffect not_needed{.kind = KeyEffect::Kind::not_needed};
 constexpr KeyEffect refused(const char* reason) { return {.kind = KeyEffect::Kind::refused, .text = reason}; }
+constexpr KeyEffect built_in_only(std::span<const std::string_view> values = {}) {
+  return {.kind = KeyEffect::Kind::built_in_only, .built_in = values};
+}
 
 struct FedMember {
   const char* name;
@@ -52,8 +55,8 @@ constexpr KeyEffect at_once(FedMember member) { return {KeyEffect::Kind::at_once
 #define FIELD(type, member) (FedMember{#member, &type::member})
 // The member depends on this key, and on more or in another way than by a conversion.
 #define COMPUTED(type, member) (static_cast<void>(&type::member), FedMember{#member})
-// Whoever needs the value reads it by the name of the key.
-constexpr FedMember by_name{""};
+// The same for a type of coord/, which this folder cannot include.
+constexpr FedMember coord_member(const char* name) { return {name}; }
 
 // Values of a topic key and of the broker key that gives its default.
 inline constexpr std::string_view kCleanupPolicies[] = {"compact", "delete"};

@@ -9,7 +9,7 @@ using enum UpdateMode;
 
 constexpr ConfigKey kMetricsRows[] = {
     {"auto.include.jmx.reporter", boolean, "true", read_only, any_value, not_needed, "Whether metrics are also reported through JMX."},
-    {"client.quota.callback.class", class_name, nullptr, read_only, any_value, no_effect, "Class that computes quota limits."},
+    {"client.quota.callback.class", class_name, nullptr, read_only, any_value, refused(kNoClasses), "Class that computes quota limits."},
     {"controller.quota.window.num", int32, "11", read_only, at_least(1), at_start(FIELD(BrokerConfig, controller_quota_window_num)),
      "Number of samples kept to measure the rate of topic mutations."},
     {"controller.quota.window.size.seconds", int32, "1", read_only, at_least(1), at_start(FIELD(BrokerConfig, controller_quota_window_size_seconds)),

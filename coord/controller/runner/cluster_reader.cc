@@ -9,6 +9,7 @@
 #include "coord/znodes/topic.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka {
 namespace {
@@ -292,7 +293,7 @@ void ClusterReader::unclean_allowed(std::set<std::string> topics, bool otherwise
                       parsed.error().message);
             allowed = false;
           } else if (auto found = parsed->find("unclean.leader.election.enable"); found != parsed->end()) {
-            allowed = found->second == "true";
+            allowed = boolean_in(found->second) == true;
           }
         }
         if (allowed) reading->allowed.insert(reading->names[index]);

@@ -1,0 +1,53 @@
+// The JVM options that restrict who may connect to Kafka. Each one is either obeyed, or makes the
+// feature that it would restrict unavailable, so that no restriction is lost in silence.
+//
+// Like a JVM's system properties, the options belong to the process.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "protocol/base/properties.h"
+#include "protocol/base/result.h"
+#include "protocol/security/tls_settings.h"
+
+namespace quokka {
+
+// Call it once, before any security config is parsed.
+void set_jvm_properties(Properties java_properties);
+// Any thread. Never nullptr.
+std::shared_ptr<const Properties> jvm_properties();
+
+// What an option restricts.
+enum class JvmFeature { process, tls, kerberos, zookeeper_tls };
+
+struct JvmOption {
+  enum class Effect { obeyed, harmless, rejected };
+
+  std::string_view name;  // A final * matches any rest.
+  Effect effect;
+  JvmFeature feature;
+  std::string_view meaning;
+  std::string_view harmless_value = {};  // A rejected option is accepted with this value.
+};
+
+// The first row that matches an option applies. Options that match no row restrict nothing.
+std::span<const JvmOption> jvm_options();
+// nullptr if no row matches.
+const JvmOption* find_jvm_option(std::string_view name);
+
+// INVALID_CONFIG if an option restricts the feature and cannot be obeyed. The message names the
+// option, but not its value. Reads the file in -Djava.security.properties.
+Status check_jvm_options(const Properties& java_properties, JvmFeature feature);
+
+// The truststore, protocols and cipher suites of endpoints that do not configure their own.
+TlsSettings jvm_tls_defaults(const Properties& java_properties, bool is_server);
+
+// INVALID_CONFIG if -Dorg.apache.kafka.disallowed.login.modules lists the class.
+Status check_login_module_allowed(const Properties& java_properties, std::string_view module);
+// INVALID_CONFIG if -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls is set and lacks the URL,
+// which is the value of the config `key`.
+Status check_oauth_url_allowed(const Properties& java_properties, std::string_view key, std::string_view url);
+
+}  // namespace quokka

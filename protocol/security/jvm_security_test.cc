@@ -1,0 +1,58 @@
+#include "protocol/security/jvm_security.h"
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "protocol/security/java_options.h"
+
+namespace quokka {
+namespace {
+
+class JvmSecurityTest : public testing::Test {
+ protected:
+  ~JvmSecurityTest() override { std::filesystem::remove(path_); }
+
+  const std::string path_ = testing::TempDir() + "jvm-security-" + std::to_string(getpid());
+};
+
+TEST_F(JvmSecurityTest, AnOptionStopsOnlyTheFeatureThatItRestricts) {
+  const Properties options = {{"jdk.tls.namedGroups", "secp384r1"}, {"log4j.debug", ""}};
+  EXPECT_FALSE(check_jvm_options(options, JvmFeature::tls));
+  EXPECT_TRUE(check_jvm_options(options, JvmFeature::process));
+  EXPECT_TRUE(check_jvm_options({{"jdk.tls.client.protocols", "TLSv1.2"}}, JvmFeature::tls));
+  EXPECT_FALSE(check_jvm_options({{"java.security.manager", ""}}, JvmFeature::process));
+  EXPECT_FALSE(check_jvm_options({{"java.security.krb5.realm", "A"}}, JvmFeature::kerberos));
+  EXPECT_FALSE(check_jvm_options({{"zookeeper.ssl.crl", "True"}}, JvmFeature::zookeeper_tls));
+  EXPECT_TRUE(check_jvm_options({{"zookeeper.ssl.crl", "False"}}, JvmFeature::zookeeper_tls));
+}
+
+TEST_F(JvmSecurityTest, TheSecurityPropertiesFileIsChecked) {
+  const Properties options = {{"java.security.properties", "=" + path_}};
+  std::ofstream(path_) << "networkaddress.cache.ttl=30\n";
+  EXPECT_TRUE(check_jvm_options(options, JvmFeature::tls));
+  std::ofstream(path_) << "jdk.tls.disabledAlgorithms=TLSv1.2\n";
+  EXPECT_FALSE(check_jvm_options(options, JvmFeature::tls));
+}
+
+TEST_F(JvmSecurityTest, LaterVariablesOverrideEarlierOnes) {
+  const Properties variables = {{"JAVA_TOOL_OPTIONS", "-Da=1 -Db=1"}, {"KAFKA_OPTS", "-Db=2"}};
+  const auto lookup = [&](const char* name) { return variables.contains(name) ? variables.at(name).c_str() : nullptr; };
+  EXPECT_EQ(java_properties_of_environment(lookup), (Properties{{"a", "1"}, {"b", "2"}}));
+}
+
+TEST_F(JvmSecurityTest, AJaasFileTakesValuesFromSystemProperties) {
+  std::ofstream(path_) << R"(A { m required a="<${x}${/}${x}>" b="${{x}}" c="${x"; };)";
+  Properties options = {{"java.security.auth.login.config", path_}};
+  EXPECT_FALSE(jaas_file(options)) << "the placeholder must not become the value";
+  options["x"] = "${y}";
+  const JaasEntry entry = jaas_section(options, "A").value().at(0);
+  EXPECT_EQ(entry.option("a"), "<${y}/${y}>");
+  EXPECT_EQ(entry.option("b"), "${{x}}");
+  EXPECT_EQ(entry.option("c"), "${x");
+}
+
+}  // namespace
+}  // namespace quokka
