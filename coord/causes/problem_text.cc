@@ -1,32 +1,18 @@
 #include "coord/causes/problem_text.h"
 
-#include <array>
-#include <cstdio>
 #include <map>
 #include <optional>
 #include <string_view>
 #include <tuple>
 #include <vector>
 
+#include "protocol/base/untrusted_text.h"
+
 namespace quokka {
 namespace {
 
 constexpr size_t kSubjectsShown = 10;
 constexpr const char* kTitles[] = {"ERROR", "WARNING", "NOTICE"};
-
-std::string printable(std::string_view text) {
-  std::string shown;
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) >= ' ' && c != '\x7f') {
-      shown += c;
-      continue;
-    }
-    std::array<char, 5> escape{};
-    (void)std::snprintf(escape.data(), escape.size(), "\\x%02x", static_cast<unsigned char>(c));
-    shown += escape.data();
-  }
-  return shown;
-}
 
 }  // namespace
 
@@ -44,17 +30,17 @@ std::string text_of(const Problems& problems, WallTime now) {
     const auto [place, is_new] = places.try_emplace({each.severity, each.kind, each.cause, each.advice}, all.size());
     if (is_new) all.push_back({&each, {}, each.since});
     Told& told = all[place->second];
-    told.subjects.push_back(printable(each.subject));
+    told.subjects.push_back(escape_controls(each.subject));
     if (each.since && (!told.since || *each.since < *told.since)) told.since = each.since;
   }
   std::string text;
   for (const Told& each : all) {
     const Problem& problem = *each.first;
     text += std::string(kTitles[static_cast<size_t>(problem.severity)]) + " " + list_text(each.subjects, kSubjectsShown) + " (" +
-            printable(problem.kind) + ")";
+            escape_controls(problem.kind) + ")";
     if (each.since) text += " since " + time_text(*each.since) + ", " + duration_text(Duration::millis(now.ms - each.since->ms));
-    text += "\n  " + printable(problem.cause) + "\n";
-    if (!problem.advice.empty()) text += "  What to do: " + printable(problem.advice) + "\n";
+    text += "\n  " + escape_controls(problem.cause) + "\n";
+    if (!problem.advice.empty()) text += "  What to do: " + escape_controls(problem.advice) + "\n";
   }
   return text;
 }

@@ -18,6 +18,7 @@
 #include "protocol/base/audit_log.h"
 #include "protocol/base/log_capture.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/untrusted_text.h"
 
 namespace quokka {
 namespace {
@@ -94,13 +95,11 @@ void set_floor(Log& log) REQUIRES(log.mutex) {
 std::string without_control_characters(std::string_view text) {
   std::string out;
   out.reserve(text.size() + 16);
-  for (char c : text) {
-    auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte != 0x7f) out += c;
-    else if (c == '\n') out += "\\n";
-    else if (c == '\t') out += c;
-    else out += fmt::format("\\x{:02x}", static_cast<unsigned>(byte));
+  for (size_t end = text.find_first_of("\n\t"); end != std::string_view::npos; end = text.find_first_of("\n\t")) {
+    out.append(escape_controls(text.substr(0, end))).append(text[end] == '\n' ? "\\n" : "\t");
+    text.remove_prefix(end + 1);
   }
+  out += escape_controls(text);
   return out;
 }
 

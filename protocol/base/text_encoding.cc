@@ -8,21 +8,6 @@ namespace {
 
 uint8_t byte_at(std::string_view bytes, size_t i) { return static_cast<uint8_t>(bytes[i]); }
 
-// The length of the character that begins at `i`; 0 if there is none in UTF-8.
-size_t utf8_length(std::string_view bytes, size_t i) {
-  const uint8_t lead = byte_at(bytes, i);
-  if (lead < 0x80) return 1;
-  const size_t length = lead >= 0xc2 && lead < 0xe0 ? 2 : lead >= 0xe0 && lead < 0xf0 ? 3 : lead >= 0xf0 && lead < 0xf5 ? 4 : 0;
-  if (length == 0 || i + length > bytes.size()) return 0;
-  for (size_t k = 1; k < length; ++k)
-    if ((byte_at(bytes, i + k) & 0xc0) != 0x80) return 0;
-  const uint8_t second = byte_at(bytes, i + 1);
-  // Forms that are too long, halves of UTF-16 pairs, and what lies beyond Unicode.
-  if ((lead == 0xe0 && second < 0xa0) || (lead == 0xed && second >= 0xa0) || (lead == 0xf0 && second < 0x90) || (lead == 0xf4 && second >= 0x90))
-    return 0;
-  return length;
-}
-
 bool is_utf8(std::string_view bytes) {
   for (size_t i = 0; i < bytes.size();) {
     const size_t length = utf8_length(bytes, i);
@@ -56,6 +41,20 @@ std::optional<std::string> from_utf16(std::string_view bytes, bool is_little_end
 Error unreadable(const std::string& why) { return Error{ErrorCode::INVALID_CONFIG, why + ": save it as UTF-8"}; }
 
 }  // namespace
+
+size_t utf8_length(std::string_view bytes, size_t i) {
+  const uint8_t lead = byte_at(bytes, i);
+  if (lead < 0x80) return 1;
+  const size_t length = lead >= 0xc2 && lead < 0xe0 ? 2 : lead >= 0xe0 && lead < 0xf0 ? 3 : lead >= 0xf0 && lead < 0xf5 ? 4 : 0;
+  if (length == 0 || i + length > bytes.size()) return 0;
+  for (size_t k = 1; k < length; ++k)
+    if ((byte_at(bytes, i + k) & 0xc0) != 0x80) return 0;
+  const uint8_t second = byte_at(bytes, i + 1);
+  // Forms that are too long, halves of UTF-16 pairs, and what lies beyond Unicode.
+  if ((lead == 0xe0 && second < 0xa0) || (lead == 0xed && second >= 0xa0) || (lead == 0xf0 && second < 0x90) || (lead == 0xf4 && second >= 0x90))
+    return 0;
+  return length;
+}
 
 void append_utf8(std::string& out, uint32_t code_point) {
   auto byte = [&](uint32_t value) { out += static_cast<char>(static_cast<unsigned char>(value)); };

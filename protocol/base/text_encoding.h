@@ -9,6 +9,9 @@
 
 namespace quokka {
 
+// The length of the character that begins at `i`; 0 if there is none in UTF-8.
+size_t utf8_length(std::string_view bytes, size_t i);
+
 void append_utf8(std::string& out, uint32_t code_point);
 
 // What bytes from a client say as text: U+FFFD stands for those that are no UTF-8.
