@@ -110,8 +110,9 @@ class Renamer {
   // Returns how many bytes it has dealt with.
   size_t take(size_t at) {
     const std::string_view line = line_at(rendered_, at);
-    const size_t open = line.starts_with("kafka_") ? line.find(kNameLabel) : std::string_view::npos;
-    if (open == std::string_view::npos) {
+    // Only the first brace opens the labels. Later ones are part of a value, which a client may have chosen.
+    const size_t open = line.starts_with("kafka_") ? line.find('{') : std::string_view::npos;
+    if (open == std::string_view::npos || !line.substr(open).starts_with(kNameLabel)) {
       take_other(line);
       return line.size();
     }

@@ -78,5 +78,11 @@ TEST(JmxNames, AScrapeOfFortyThousandPartitionsIsCheap) {
 }
 #endif
 
+TEST(JmxNames, ALabelValueIsNotTakenForTheNameLabel) {
+  Registry registry;
+  registry.collect([](MetricSink& sink) { sink.sample("kafka_consumergroup", "members", label_text("", {{"consumergroup", "a{name="}}), 1); });
+  EXPECT_TRUE(shows(in_jmx_names(registry.render()), "kafka_consumergroup_members{consumergroup=\"a{name=\"} 1"));
+}
+
 }  // namespace
 }  // namespace quokka

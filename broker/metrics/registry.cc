@@ -7,6 +7,7 @@
 
 #include "broker/metrics/family_help.h"
 #include "protocol/base/check.h"
+#include "protocol/base/untrusted_text.h"
 
 namespace quokka {
 namespace {
@@ -96,7 +97,8 @@ std::string label_text(std::string_view name, const Labels& labels) {
   auto append = [&out](std::string_view key, std::string_view value) {
     if (!out.empty()) out.push_back(',');
     out.append(key).append("=\"");
-    for (char c : value) {
+    // Prometheus rejects a whole scrape for one label that is not UTF-8.
+    for (char c : unambiguous_utf8(value)) {
       if (c == '\\' || c == '"') out.push_back('\\');
       if (c == '\n')
         out.append("\\n");

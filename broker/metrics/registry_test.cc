@@ -153,5 +153,14 @@ TEST(ProcessMetrics, WithoutProcNoNumberIsMadeUp) {
     EXPECT_EQ(text.find(name), std::string::npos) << name;
 }
 
+TEST(Registry, LabelsThatAreNotUtf8BecomeDistinctSeries) {
+  Registry registry;
+  registry.gauge("f", "a", {{"group", "caf\xe9"}}).set(1);
+  registry.collect([](MetricSink& sink) { sink.gauge("f", "a", {{"group", "caf\xe8\r"}}, 2); });
+  const std::string text = registry.render();
+  EXPECT_TRUE(has_line(text, "f_Value{name=\"a\",group=\"caf\ufffdE9\"} 1")) << text;
+  EXPECT_TRUE(has_line(text, "f_Value{name=\"a\",group=\"caf\ufffdE8\ufffd0D\"} 2")) << text;
+}
+
 }  // namespace
 }  // namespace quokka
