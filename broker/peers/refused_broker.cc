@@ -1,5 +1,6 @@
 #include "broker/peers/refused_broker.h"
 
+#include "coord/causes/acl_command.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -11,8 +12,8 @@ void report_refusal(ErrorCode error, BrokerId by, ApiKey request, const std::str
   log_error_every(
       Duration::seconds(60),
       "Broker {} refuses {} from this broker: {} lacks the operation ClusterAction on the cluster. Add it to super.users of all brokers, or "
-      "run kafka-acls.sh --add --allow-principal '{}' --operation ClusterAction --cluster",
-      by, name(request), who, user.empty() ? "User:..." : user);
+      "run {}",
+      by, name(request), who, acl_command(user.empty() ? "User:..." : user, "ClusterAction", "--cluster", std::nullopt));
 }
 
 }  // namespace quokka

@@ -2,6 +2,7 @@
 
 #include "broker/request/refusals.h"
 #include "broker/security/access_names.h"
+#include "coord/causes/acl_command.h"
 #include "protocol/base/audit_log.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/api_table.h"
@@ -24,19 +25,18 @@ std::string_view reason(Verdict verdict) {
 }
 
 // How kafka-acls.sh names the resource.
-std::string option_for(ResourceType type, std::string_view name) {
-  const std::string quoted = " '" + std::string(name) + "'";
+std::string_view option_for(ResourceType type) {
   switch (type) {
     case ResourceType::topic:
-      return "--topic" + quoted;
+      return "--topic";
     case ResourceType::group:
-      return "--group" + quoted;
+      return "--group";
     case ResourceType::transactional_id:
-      return "--transactional-id" + quoted;
+      return "--transactional-id";
     case ResourceType::delegation_token:
-      return "--delegation-token" + quoted;
+      return "--delegation-token";
     case ResourceType::user:
-      return "--user-principal" + quoted;
+      return "--user-principal";
     default:
       return "--cluster";
   }
@@ -83,9 +83,10 @@ void Authorizer::note_denial(const Client& client, Operation operation, Resource
   Refusal refusal{client.host, client.principal, client.id, "", ""};
   refusal.cause = "It was denied the operation " + std::string(quokka::name(operation)) + " on " + resource + ", which it needs for " +
                   std::string(quokka::name(static_cast<ApiKey>(client.api_key))) + ", because " + std::string(reason(verdict)) + ".";
+  const std::string command =
+      acl_command(client.principal, quokka::name(operation), option_for(type), type == ResourceType::cluster ? std::nullopt : std::optional(name));
   refusal.advice = verdict == Verdict::denied ? "If it may do that, remove the rule that denies it (kafka-acls.sh --list, --remove)."
-                                              : "If it may do that: kafka-acls.sh --add --allow-principal '" + client.principal + "' --operation " +
-                                                    std::string(quokka::name(operation)) + " " + option_for(type, name) + ".";
+                                              : "If it may do that: " + command + ".";
   refusals_->note(std::move(refusal));
 }
 
@@ -104,9 +105,9 @@ bool Authorizer::allows(const Client& client, Operation operation, ResourceType 
     log_warn_every_for(
         client.principal, Duration::seconds(60),
         "Refused {} from {}: {} lacks the operation ClusterAction on the cluster. If that is a broker, the cluster does not work until "
-        "{} is in super.users of all brokers, or this has been run: kafka-acls.sh --add --allow-principal '{}' --operation "
-        "ClusterAction --cluster",
-        quokka::name(static_cast<ApiKey>(client.api_key)), client.host, client.principal, client.principal, client.principal);
+        "{} is in super.users of all brokers, or this has been run: {}",
+        quokka::name(static_cast<ApiKey>(client.api_key)), client.host, client.principal, client.principal,
+        acl_command(client.principal, "ClusterAction", "--cluster", std::nullopt));
   return allowed;
 }
 
