@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <boost/program_options.hpp>
+#include <cstdlib>
 #include <exception>
 #include <string_view>
 
+#include "protocol/base/secret_text.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
 
@@ -16,15 +18,29 @@ namespace po = boost::program_options;
 po::options_description options() {
   po::options_description all("Options");
   all.add_options()("override", po::value<std::vector<std::string>>()->value_name("key=value"),
-                    "a key that beats the properties file; may be repeated")("help", "this text")("version", "the version, and nothing else")(
+                    "a key that beats the properties file; may be repeated")(
+      "override-from-env", po::value<std::vector<std::string>>()->value_name("key=VARIABLE"),
+      "the same with the value of an environment variable, which `ps` does not show; --override beats it")("help", "this text")("version", "the version, and nothing else")(
       "config-reference", "the page docs/configuration-reference.md");
   return all;
+}
+
+// From key=VARIABLE to key=value.
+Result<std::vector<std::string>> overrides_from_environment(const std::vector<std::string>& arguments) {
+  std::vector<std::string> overrides;
+  for (const std::string& argument : arguments) {
+    const size_t equals = argument.find('=');
+    const char* const value = equals == std::string::npos ? nullptr : std::getenv(argument.c_str() + equals + 1);
+    if (value == nullptr) return invalid_config("--override-from-env takes key=VARIABLE with a variable that is set, not '" + without_secret(argument) + "'");
+    overrides.push_back(argument.substr(0, equals + 1) + value);
+  }
+  return overrides;
 }
 
 }  // namespace
 
 std::string command_line_usage() {
-  return "USAGE: kafka-server-start.sh [-daemon] server.properties [--override key=value]*";
+  return "USAGE: kafka-server-start.sh [-daemon] server.properties [--override key=value]* [--override-from-env key=VARIABLE]*";
 }
 
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
@@ -37,6 +53,8 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
     using Style = po::command_line_style::style_t;
     int style = Style::allow_long | Style::long_allow_adjacent | Style::long_allow_next | Style::allow_long_disguise;
     po::store(po::command_line_parser(arguments).options(all).positional(positional).style(style).run(), values);
+  } catch (const po::unknown_option& wrong) {
+    return Error{ErrorCode::INVALID_CONFIG, "unrecognised option '" + without_secret(wrong.get_option_name()) + "'. " + command_line_usage()};
   } catch (const std::exception& wrong) {
     return Error{ErrorCode::INVALID_CONFIG, std::string(wrong.what()) + ". " + command_line_usage()};
   }
@@ -45,11 +63,17 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
   line.version = values.count("version") > 0;
   line.config_reference = values.count("config-reference") > 0;
   if (values.count("override") > 0) line.overrides = values["override"].as<std::vector<std::string>>();
+  if (values.count("override-from-env") > 0) {
+    const Result<std::vector<std::string>> given = overrides_from_environment(values["override-from-env"].as<std::vector<std::string>>());
+    if (!given) return given.error();
+    line.overrides.insert(line.overrides.begin(), given->begin(), given->end());
+  }
   std::vector<std::string> paths;
   if (values.count("properties") > 0) paths = values["properties"].as<std::vector<std::string>>();
   if (line.help || line.version || line.config_reference) return line;
   if (paths.empty()) return Error{ErrorCode::INVALID_CONFIG, "no properties file is named. " + command_line_usage()};
-  if (paths.size() > 1) return Error{ErrorCode::INVALID_CONFIG, "one properties file is taken, not also " + paths[1] + ". " + command_line_usage()};
+  if (paths.size() > 1)
+    return Error{ErrorCode::INVALID_CONFIG, "one properties file is taken, not also " + without_secret(paths[1]) + ". " + command_line_usage()};
   line.properties_path = paths[0];
   return line;
 }

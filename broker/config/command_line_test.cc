@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <map>
 
 namespace quokka {
@@ -56,6 +57,16 @@ TEST(CommandLineTest, PropertiesOfJavaAreReadFromKafkaOpts) {
   EXPECT_EQ(environment->ignored, "");
   variables = {{"KAFKA_OPTS", "-javaagent:some.jar"}};
   EXPECT_EQ(read_environment(lookup)->ignored, "KAFKA_OPTS");
+}
+
+TEST(CommandLineTest, OverridesComeFromVariablesAndMistakesShowNoSecrets) {
+  ::setenv("QUOKKA_TEST_PASSWORD", "a=b\nc", 1);
+  const Result<CommandLine> line = parse_command_line({"file", "--override", "a=1", "--override-from-env", "a=QUOKKA_TEST_PASSWORD"});
+  ::unsetenv("QUOKKA_TEST_PASSWORD");
+  ASSERT_TRUE(line.ok()) << line.error().message;
+  EXPECT_EQ(line->overrides, (std::vector<std::string>{"a=a=b\nc", "a=1"})) << "the last one counts";
+  for (const char* wrong : {"ssl.key.password=hunter2", "--overide=ssl.key.password=hunter2", "--override-from-env=ssl.key.password=hunter2"})
+    EXPECT_EQ(parse_command_line({"file", wrong}).error().message.find("hunter2"), std::string::npos) << wrong;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "broker/config/broker_keys.h"
+#include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
 
 namespace quokka {
@@ -91,7 +92,7 @@ Result<GivenSettings> GivenSettings::read(const std::string& path, const std::ve
   given.values_ = *std::move(parsed);
   for (const std::string& argument : overrides) {
     const size_t equals = argument.find('=');
-    if (equals == std::string::npos || equals == 0) return invalid_config("--override takes key=value, not '" + argument + "'");
+    if (equals == std::string::npos || equals == 0) return invalid_config("--override takes key=value, not '" + without_secret(argument) + "'");
     given.overrides_[argument.substr(0, equals)] = argument.substr(equals + 1);
   }
   for (const auto& [key, value] : given.overrides_) given.values_[key] = value;
