@@ -23,6 +23,7 @@
 #include "broker/quota/client_quotas.h"
 #include "broker/security/current_security.h"
 #include "broker/start_summary.h"
+#include "coord/causes/setting_causes.h"
 #include "coord/session/zookeeper_client.h"
 #include "protocol/base/ip_address.h"
 #include "protocol/base/log.h"
@@ -147,6 +148,7 @@ struct Broker::Parts final : public CallSource {
 
   std::unique_ptr<Server> server;
   std::unique_ptr<Dashboard> dashboard;
+  const std::shared_ptr<AllowedHosts> admin_hosts = std::make_shared<AllowedHosts>();
   std::unique_ptr<AdminEndpoint> admin;
   std::vector<uint16_t> ports;
   uint16_t admin_port = 0;
@@ -259,7 +261,9 @@ Result<std::vector<ListenerEndpoint>> Broker::Parts::set_listeners(const Listene
     for (size_t i = 0; i < ports.size(); ++i)
       if (each.port == 0 && each.listener == listeners.bound[i].listener) each.port = ports[i];
     each.host = advertised_host(each);
+    admin_hosts->add(each.host);
   }
+  for (const ListenerEndpoint& each : listeners.bound) admin_hosts->add(each.host);
   return told;
 }
 
@@ -323,6 +327,13 @@ Status Broker::Parts::start_admin() {
   }
   settings.user = config.quokka_admin_user;
   settings.password = config.quokka_admin_password;
+  settings.hosts = admin_hosts;
+  admin_hosts->add(config.quokka_admin_host);
+  for (const std::string& host : config.quokka_admin_allowed_hosts) admin_hosts->add(host);
+  if (config.has_authorizer && settings.password.empty()) {
+    const Problem risk = risk_of_open_http_port({node.config().broker_id});
+    log_warn("{} {}", risk.cause, risk.advice);
+  }
   add_insight_pages(pages, *node.insight(), !settings.password.empty());
   admin_uses_tls = config.quokka_admin_tls;
   admin = std::make_unique<AdminEndpoint>(settings, pages);

@@ -9,6 +9,7 @@
 
 #include "broker/insight/insight.h"
 #include "coord/causes/problem_text.h"
+#include "protocol/base/untrusted_text.h"
 
 namespace quokka {
 namespace {
@@ -58,7 +59,7 @@ json::object json_of(const GroupLag& group) {
 
 AdminAnswer explain(Insight& insight, const std::string& query) {
   Result<Question> question = parse_question(query);
-  if (!question) return text_answer(400, question.error().message + "\n");
+  if (!question) return text_answer(400, escape_controls(question.error().message) + "\n");
   const auto late = std::make_shared<LateAnswer>();
   insight.explain(*std::move(question), ExplainScope::cluster, [late, &insight](const Problems& problems) {
     late->set(text_answer(200, problems.empty() ? "Nothing is wrong.\n" : text_of(problems, insight.wall_now())));

@@ -9,6 +9,7 @@
 #include "coord/causes/setting_causes.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
+#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "tools/client_tool.h"
@@ -128,7 +129,7 @@ class Examination {
     }
   }
 
-  // Of some resources, by name. Empty if the broker does not tell.
+  // Of some resources, by name. Empty if the broker does not tell. Passwords have an empty value.
   static std::map<std::string, Settings> settings_of(BlockingConnection& broker, int8_t type, const std::vector<std::string>& names,
                                                      const std::vector<std::string>& keys, Duration timeout) {
     const std::vector<std::string_view> wanted(keys.begin(), keys.end());
@@ -141,17 +142,30 @@ class Examination {
     if (!answer) return settings;
     for (const auto& resource : answer->message.results)
       for (const auto& each : resource.configs)
-        if (each.value) settings[std::string(resource.resource_name)][std::string(each.name)] = *each.value;
+        if (each.value || each.is_sensitive) settings[std::string(resource.resource_name)][std::string(each.name)] = each.value.value_or("");
     return settings;
+  }
+
+  // Apache Kafka, which has no HTTP port, skips the tagged fields of this request.
+  bool runs_quokka(BlockingConnection& broker) const {
+    DescribeClusterRequest request;
+    request.explain_alone = true;
+    request.question = "client=doctor";
+    const auto answer = broker.call<DescribeClusterResponse>(request, client_.settings().request_timeout);
+    return answer && answer->message.wall_ms >= 0;
   }
 
   void look_at_settings() {
     BrokerSettings brokers;
+    std::vector<BrokerId> with_open_port;
     for (const BrokerId id : reachable_) {
       const Result<BlockingConnection*> broker = client_.broker(id);
       const std::string name = std::to_string(id.value);
-      if (broker) brokers[id] = settings_of(**broker, kBrokerResource, {name}, settings_with_risks(), client_.settings().request_timeout)[name];
+      if (!broker) continue;
+      brokers[id] = settings_of(**broker, kBrokerResource, {name}, settings_with_risks(), client_.settings().request_timeout)[name];
+      if (has_open_http_port(brokers[id]) && runs_quokka(**broker)) with_open_port.push_back(id);
     }
+    if (!with_open_port.empty()) add(risk_of_open_http_port(with_open_port));
     const bool has_offsets_topic = view_->topic(kGroupMetadataTopic) != nullptr;
     if (reachable_.size() == view_->brokers().size())
       for (Problem& each : risks_of_settings(brokers, has_offsets_topic)) add(std::move(each));

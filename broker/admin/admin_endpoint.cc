@@ -14,6 +14,7 @@
 
 #include "broker/net/listening_sockets.h"
 #include "protocol/base/log.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/security/crypto.h"
 
 namespace quokka {
@@ -35,6 +36,7 @@ bool is_file(const std::string& path) { return path.find('.') != std::string::np
 struct Served {
   const std::map<std::string, AdminEndpoint::Page> pages;
   const std::string authorization;  // what the header of that name must say; "" if everybody may read everything
+  AllowedHosts& hosts;
 };
 
 // One request and its answer, then the end: probes and scrapes come seldom. `S`: beast::tcp_stream or TlsStream.
@@ -78,6 +80,23 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
                              digest_of(Digest::sha256, bytes_of(served_.authorization)));
   }
 
+  // A browser sends a password only to the site for which it was entered, so a password defeats DNS rebinding by itself.
+  bool has_foreign_host() const { return served_.authorization.empty() && !served_.hosts.allows(host()); }
+
+  std::string_view host() const {
+    const auto given = parser_.get()[http::field::host];
+    return {given.data(), given.size()};
+  }
+
+  AdminAnswer reject_host() const {
+    constexpr size_t kShownBytesMax = 300;
+    const std::string advice = "'" + escape_controls(host().substr(0, kShownBytesMax)) +
+                               "' is not a name of this machine. Use an IP address, add the name to quokka.admin.allowed.hosts, or set "
+                               "quokka.admin.password";
+    log_warn_every(Duration::seconds(60), "Rejected an HTTP request: its Host header {}", advice);
+    return {403, "text/plain; charset=utf-8", "The Host header " + advice + ".\n"};
+  }
+
   void answer() {
     const auto& request = parser_.get();
     std::string target(request.target());
@@ -87,6 +106,8 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
     auto page = served_.pages.find(path);
     // Clients that do not accept HTML, such as curl, get the list of pages for /.
     if (path == "/" && request[http::field::accept].find("text/html") == std::string_view::npos) page = served_.pages.end();
+    is_foreign_ = has_foreign_host();
+    if (is_foreign_ && (!path.starts_with("/health/") || page == served_.pages.end())) return send(reject_host());
     if (!is_allowed(path)) {
       made = {401, "text/plain; charset=utf-8", "a user name and a password are needed\n"};
       response_.set(http::field::www_authenticate, "Basic realm=\"quokka\"");
@@ -117,6 +138,9 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
 
   void send(AdminAnswer made) {
     const auto& request = parser_.get();
+    if (const size_t line_end = made.body.find('\n'); is_foreign_ && line_end != std::string::npos) made.body.resize(line_end + 1);
+    // JSON must be UTF-8. Bytes that are not can only be in its strings, which hold the names that clients chose.
+    if (made.content_type == "application/json") made.body = unambiguous_utf8(made.body);
     response_.result(static_cast<unsigned>(made.status));
     response_.version(request.version());
     response_.set(http::field::content_type, made.content_type);
@@ -153,6 +177,7 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
   const Served& served_;
   const std::chrono::steady_clock::time_point deadline_;
   asio::steady_timer pause_;
+  bool is_foreign_ = false;  // the result of has_foreign_host()
   beast::flat_buffer buffer_{kRequestBytesMax * 2};
   http::request_parser<http::string_body> parser_;
   http::response<http::string_body> response_;
@@ -163,7 +188,7 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
 struct AdminEndpoint::Core {
   Core(AdminSettings given, std::map<std::string, Page> pages)
       : settings(std::move(given)),
-        served{std::move(pages), settings.password.empty() ? "" : "Basic " + to_base64(bytes_of(settings.user + ":" + settings.password))} {}
+        served{std::move(pages), settings.password.empty() ? "" : "Basic " + to_base64(bytes_of(settings.user + ":" + settings.password)), *settings.hosts} {}
 
   void serve(tcp::socket socket) {
     beast::tcp_stream plain(std::move(socket));

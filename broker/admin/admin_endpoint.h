@@ -1,5 +1,6 @@
 // A small HTTP server for people and probes: /metrics, /health/live, /health/ready. It changes nothing. Pages below /health/ need no password, since
-// probes have none.
+// probes have none. Without a password, a request under a foreign Host header gets only the status and the first line of those pages, so their
+// first lines must not name topics, groups or clients.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/admin/allowed_hosts.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
@@ -24,6 +26,7 @@ struct AdminSettings {
   Duration request_timeout = Duration::seconds(10);  // from accept to the last byte of the answer
   std::string user, password;                        // without a password everybody may read everything
   std::shared_ptr<const CurrentTls> tls;             // nullptr: plain HTTP
+  std::shared_ptr<AllowedHosts> hosts = std::make_shared<AllowedHosts>();  // checked only if there is no password
 };
 
 class LateAnswer;

@@ -81,7 +81,7 @@ TEST(AdminEndpoint, ServesHttps) {
                                TlsContext::make(trust, TlsContext::Side::client).value(), Duration::seconds(20));
   ASSERT_TRUE(page) << page.error().message;
   EXPECT_EQ(*page, "m{} 1\nq");
-  EXPECT_EQ(ask(port, "GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n").find("200 OK"), std::string::npos) << "no plain HTTP";
+  EXPECT_EQ(ask(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").find("200 OK"), std::string::npos) << "no plain HTTP";
 }
 
 TEST(AdminEndpoint, ServesItsPages) {
@@ -89,18 +89,18 @@ TEST(AdminEndpoint, ServesItsPages) {
   settings.port = 0;
   AdminEndpoint endpoint(settings, pages());
   uint16_t port = endpoint.start().value();
-  std::string metrics = ask(port, "GET /metrics?names=jmx HTTP/1.1\r\nHost: x\r\n\r\n");
+  std::string metrics = ask(port, "GET /metrics?names=jmx HTTP/1.1\r\nHost: localhost\r\n\r\n");
   EXPECT_EQ(metrics.substr(0, 15), "HTTP/1.1 200 OK");
   EXPECT_NE(metrics.find("Content-Type: text/plain; version=0.0.4\r\n"), std::string::npos);
   EXPECT_NE(metrics.find("\r\n\r\nm{} 1\nnames=jmx"), std::string::npos) << metrics;
   EXPECT_EQ(ask(port, "GET /health/ready HTTP/1.0\r\n\r\n").substr(9, 3), "503");
-  std::string head = ask(port, "HEAD /metrics HTTP/1.1\r\nHost: x\r\n\r\n");
+  std::string head = ask(port, "HEAD /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n");
   EXPECT_NE(head.find("Content-Length: 6\r\n"), std::string::npos) << head;
   EXPECT_EQ(head.substr(head.size() - 4), "\r\n\r\n") << "no body";
-  std::string unknown = ask(port, "GET /other HTTP/1.1\r\nHost: x\r\n\r\n");
+  std::string unknown = ask(port, "GET /other HTTP/1.1\r\nHost: localhost\r\n\r\n");
   EXPECT_EQ(unknown.substr(9, 3), "404");
   EXPECT_NE(unknown.find("/health/ready"), std::string::npos);
-  EXPECT_EQ(ask(port, "POST /metrics HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n").substr(9, 3), "405");
+  EXPECT_EQ(ask(port, "POST /metrics HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n").substr(9, 3), "405");
 }
 
 TEST(AdminEndpoint, OtherPagesDoNotWaitForALateAnswer) {
@@ -115,10 +115,10 @@ TEST(AdminEndpoint, OtherPagesDoNotWaitForALateAnswer) {
   const uint16_t port = endpoint.start().value();
   const int waiting = connect_to(port), forgotten = connect_to(port);
   for (const auto& [fd, path] : {std::pair{waiting, "/late"}, std::pair{forgotten, "/never"}}) {
-    const std::string request = "GET " + std::string(path) + " HTTP/1.1\r\nHost: x\r\n\r\n";
+    const std::string request = "GET " + std::string(path) + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
     ::send(fd, request.data(), request.size(), MSG_NOSIGNAL);
   }
-  EXPECT_EQ(ask(port, "GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n").substr(9, 3), "200");
+  EXPECT_EQ(ask(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").substr(9, 3), "200");
   late->set({201, "text/plain", "found\n"});
   const std::string found = receive_to_end(waiting);
   EXPECT_EQ(found.substr(9, 3), "201");
@@ -135,7 +135,7 @@ TEST(AdminEndpoint, BrowsersGetAPageAndScriptsTheList) {
   AdminEndpoint endpoint(settings, all);
   const uint16_t port = endpoint.start().value();
   const auto get = [&](const std::string& path, const std::string& accept) {
-    return ask(port, "GET " + path + " HTTP/1.1\r\nHost: x\r\nAccept: " + accept + "\r\n\r\n");
+    return ask(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: " + accept + "\r\n\r\n");
   };
   const std::string page = get("/", "text/html,application/xhtml+xml,*/*;q=0.8"), list = "\r\n\r\npages:\n/\n/health/ready\n/metrics\n";
   EXPECT_TRUE(page.ends_with("\r\n\r\n<!doctype html>")) << page;
@@ -173,7 +173,7 @@ TEST(AdminEndpoint, OneTooManyIsClosed) {
   EXPECT_EQ(receive_to_end(connect_to(port)), "");
   ::close(first);
   std::string answer;
-  for (int i = 0; i < 1000 && answer.empty(); ++i) answer = ask(port, "GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n");
+  for (int i = 0; i < 1000 && answer.empty(); ++i) answer = ask(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n");
   EXPECT_EQ(answer.substr(9, 3), "200");
 }
 
@@ -187,6 +187,37 @@ TEST(AdminEndpoint, APortInUseIsAnErrorWithAHint) {
   ASSERT_FALSE(failed.ok());
   EXPECT_NE(failed.error().message.find("127.0.0.1:" + std::to_string(settings.port) + ": Address already in use"), std::string::npos)
       << failed.error().message;
+}
+
+TEST(AdminEndpoint, AForeignHostGetsNoNamesWithoutAPassword) {
+  AdminSettings settings;
+  settings.port = 0;
+  settings.hosts = std::make_shared<AllowedHosts>([] { return std::vector<std::string>(); });
+  settings.hosts->add("listed.test");
+  auto all = pages();
+  all["/health/safe-to-stop"] = [](const std::string&) { return AdminAnswer{503, "text/plain", "not safe\norders-0\n"}; };
+  AdminEndpoint endpoint(settings, all);
+  const uint16_t port = endpoint.start().value();
+  const auto get = [&](const std::string& path, const std::string& host) { return ask(port, "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\n\r\n"); };
+  for (const char* path : {"/metrics", "/", "/health/../metrics"}) {
+    const std::string rejected = get(path, "other.test:9644");
+    EXPECT_EQ(rejected.substr(9, 3), "403") << path;
+    EXPECT_NE(rejected.find("quokka.admin.allowed.hosts"), std::string::npos) << rejected;
+  }
+  EXPECT_EQ(get("/metrics", "listed.test:9644").substr(9, 3), "200");
+  const std::string probed = get("/health/safe-to-stop", "other.test");
+  EXPECT_EQ(probed.substr(9, 3), "503");
+  EXPECT_TRUE(probed.ends_with("\r\n\r\nnot safe\n")) << probed;
+  EXPECT_TRUE(get("/health/safe-to-stop", "listed.test").ends_with("orders-0\n"));
+}
+
+TEST(AdminEndpoint, JsonIsUtf8) {
+  AdminSettings settings;
+  settings.port = 0;
+  auto all = pages();
+  all["/api"] = [](const std::string&) { return AdminAnswer{200, "application/json", "[\"caf\xe9\"]\n"}; };
+  AdminEndpoint endpoint(settings, all);
+  EXPECT_TRUE(ask(endpoint.start().value(), "GET /api HTTP/1.0\r\n\r\n").ends_with("\r\n\r\n[\"caf\ufffdE9\"]\n"));
 }
 
 }  // namespace

@@ -152,6 +152,8 @@ function showBrokers() {
 
 const lagOf = ({ lag }) => (lag === null ? '–' : count(lag));
 const behindOf = ({ lag_seconds: seconds }) => (seconds === null ? '–' : seconds === 0 ? '0' : duration(seconds));
+// The broker writes a byte that is not UTF-8 as U+FFFD and two hexadecimal digits. A query needs the byte itself.
+const inQuery = (text) => encodeURIComponent(text).replaceAll('%EF%BF%BD', '%');
 const opener = (kind, text) => ({ text, kind: 'name', opens: kind, isOpen: opened[kind].has(text) });
 
 function showGroups() {
@@ -180,7 +182,7 @@ function showGroup(cell, { group, coordinator, protocol, topics: of }) {
   const table = innerTable(cell, [['Topic', ''], ['Lag', 'number'], ['Behind', 'number']]);
   showRows(table, of.map((each) => ({ key: each.topic, cells: [name(each.topic), lagOf(each), behindOf(each)] })));
   const note = table.caption ?? table.createCaption();
-  show(note, [`Coordinator ${coordinator}${protocol ? `, assignor ${protocol}` : ''}. `, { text: 'Explain', link: `explain?group=${encodeURIComponent(group)}` }]);
+  show(note, [`Coordinator ${coordinator}${protocol ? `, assignor ${protocol}` : ''}. `, { text: 'Explain', link: `explain?group=${inQuery(group)}` }]);
 }
 
 // --- Topics

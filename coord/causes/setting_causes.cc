@@ -124,9 +124,26 @@ std::optional<Problem> risk_of_descriptors(BrokerId broker, int64_t open, int64_
                  "Raise the limit of open files (ulimit -n, LimitNOFILE= of systemd, --ulimit nofile= of a container) and restart the broker."};
 }
 
+bool has_open_http_port(const std::map<std::string, std::string>& settings) {
+  const auto authorizer = settings.find("authorizer.class.name"), port = settings.find("quokka.admin.port");
+  const bool has_port = port == settings.end() || port->second != "-1";
+  return authorizer != settings.end() && !authorizer->second.empty() && has_port && !settings.contains("quokka.admin.password");
+}
+
+Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers) {
+  return {"http-port-open",
+          Severity::warning,
+          brokers_text(brokers),
+          std::nullopt,
+          "The HTTP port has no password although an authorizer is configured. ACLs do not apply there: everyone who can connect to it sees the "
+          "names of all topics, groups and users.",
+          "Set quokka.admin.password in server.properties, or turn the port off with quokka.admin.port=-1, and restart the broker."};
+}
+
 const std::vector<std::string>& settings_with_risks() {
-  static const std::vector<std::string> keys{"default.replication.factor", "log.dirs",       "message.max.bytes",
-                                             "min.insync.replicas",        "num.partitions", "offsets.topic.replication.factor"};
+  static const std::vector<std::string> keys{
+      "authorizer.class.name", "quokka.admin.password", "quokka.admin.port", "default.replication.factor",      "log.dirs",
+      "message.max.bytes",     "min.insync.replicas",   "num.partitions",    "offsets.topic.replication.factor"};
   return keys;
 }
 

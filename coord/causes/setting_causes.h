@@ -25,7 +25,10 @@ using BrokerSettings = std::map<BrokerId, std::map<std::string, std::string>>;
 Problems risks_of_settings(const BrokerSettings& brokers, bool has_offsets_topic);
 // File descriptors of a broker's process: those that are open, and the limit.
 std::optional<Problem> risk_of_descriptors(BrokerId broker, int64_t open, int64_t allowed);
-// The settings that risks_of_settings() looks at.
+// True if a Quokka broker with these settings has an authorizer, and an HTTP port without a password. A password that is set has any value here.
+bool has_open_http_port(const std::map<std::string, std::string>& settings);
+Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers);
+// The settings that risks_of_settings() and has_open_http_port() look at.
 const std::vector<std::string>& settings_with_risks();
 
 }  // namespace quokka

@@ -43,5 +43,15 @@ TEST(SettingCauses, WarnBeforeDescriptorsRunOut) {
   EXPECT_NE(risk->cause.find("has 800 files and connections open, and may open 1000"), std::string::npos);
 }
 
+TEST(SettingCauses, AnHttpPortIsOpenWithAnAuthorizerAndNoPassword) {
+  const std::string key = "authorizer.class.name";
+  EXPECT_TRUE(has_open_http_port({{key, "a"}}));
+  EXPECT_TRUE(has_open_http_port({{key, "a"}, {"quokka.admin.port", "0"}}));
+  EXPECT_FALSE(has_open_http_port({{key, "a"}, {"quokka.admin.port", "-1"}}));
+  EXPECT_FALSE(has_open_http_port({{key, "a"}, {"quokka.admin.password", ""}}));
+  EXPECT_FALSE(has_open_http_port({{key, ""}}));
+  EXPECT_FALSE(has_open_http_port({}));
+}
+
 }  // namespace
 }  // namespace quokka

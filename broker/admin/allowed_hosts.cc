@@ -1,0 +1,97 @@
+#include "broker/admin/allowed_hosts.h"
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <unistd.h>
+
+#include <cctype>
+#include <thread>
+#include <utility>
+
+namespace quokka {
+namespace {
+
+constexpr std::chrono::seconds kLookupTimeout(1), kLookupInterval(60);
+
+// host := name | ipv4 | "[" ipv6 "]", each with an optional ":" port. Some probes omit the brackets.
+std::string bare_host(std::string_view host) {
+  if (host.starts_with('['))
+    host = host.substr(1, host.find(']') - 1);
+  else if (host.find(':') == host.rfind(':'))
+    host = host.substr(0, host.find(':'));
+  if (host.ends_with('.')) host.remove_suffix(1);
+  std::string lower(host);
+  for (char& each : lower) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
+  return lower;
+}
+
+bool is_ip_literal(const std::string& host) {
+  in6_addr parsed{};
+  const std::string without_zone = host.substr(0, host.find('%'));
+  return inet_pton(AF_INET, host.c_str(), &parsed) == 1 || inet_pton(AF_INET6, without_zone.c_str(), &parsed) == 1;
+}
+
+std::string machine_name() {
+  char text[256] = {};
+  return gethostname(text, sizeof text - 1) == 0 ? text : "";
+}
+
+}  // namespace
+
+std::vector<std::string> resolve_machine_names() {
+  const std::string own = machine_name();
+  std::vector<std::string> names;
+  addrinfo hints{}, *found = nullptr;
+  hints.ai_flags = AI_CANONNAME;
+  if (getaddrinfo(own.c_str(), nullptr, &hints, &found) != 0) return names;
+  if (found->ai_canonname != nullptr) names.emplace_back(found->ai_canonname);
+  freeaddrinfo(found);
+  return names;
+}
+
+AllowedHosts::AllowedHosts(NameLookup lookup) : lookup_(std::move(lookup)) {
+  const std::string own = machine_name();
+  // Names below localhost never reach DNS (RFC 6761). The next two are in most /etc/hosts files.
+  for (const char* each : {"localhost", "*.localhost", "localhost.localdomain", "ip6-localhost"}) add(each);
+  add(own);
+  add(own.substr(0, own.find('.')));
+}
+
+void AllowedHosts::add(std::string_view host) {
+  std::string bare = bare_host(host);
+  MutexLock lock(mutex_);
+  names_.insert(std::move(bare));
+}
+
+bool AllowedHosts::allows(std::string_view host_header) {
+  const std::string host = bare_host(host_header);
+  if (host_header.empty() || is_ip_literal(host)) return true;
+  if (host.empty()) return false;
+  if (is_listed(host)) return true;
+  add_machine_names();
+  return is_listed(host);
+}
+
+bool AllowedHosts::is_listed(const std::string& host) const {
+  MutexLock lock(mutex_);
+  for (size_t dot = host.find('.'); dot != std::string::npos; dot = host.find('.', dot + 1))
+    if (names_.contains("*" + host.substr(dot))) return true;
+  return names_.contains(host) || names_.contains("*");
+}
+
+void AllowedHosts::add_machine_names() {
+  const auto now = std::chrono::steady_clock::now();
+  std::chrono::seconds timeout(0);
+  if (!pending_lookup_.valid()) {
+    if (looked_up_at_ && now - *looked_up_at_ < kLookupInterval) return;
+    looked_up_at_ = now;
+    timeout = kLookupTimeout;
+    std::packaged_task<std::vector<std::string>()> task(lookup_);
+    pending_lookup_ = task.get_future();
+    std::thread(std::move(task)).detach();
+  }
+  if (pending_lookup_.wait_for(timeout) != std::future_status::ready) return;
+  for (const std::string& each : pending_lookup_.get()) add(each);
+}
+
+}  // namespace quokka

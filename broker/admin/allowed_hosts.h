@@ -1,0 +1,54 @@
+// Decides under which Host headers the HTTP port answers when it has no password.
+//
+// The check defeats DNS rebinding: a web site points its own name at this machine, and its scripts
+// then read the pages through the browser of someone who can reach the port. Such a request always
+// has the site's name as its Host. So every IP address is allowed, also those of NAT and published
+// container ports that this machine cannot know, and so is a request without the header.
+//
+// The broker and its AdminEndpoint share one. Any thread may call add(); only the thread of the
+// endpoint calls allows().
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <future>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol/base/mutex.h"
+
+namespace quokka {
+
+// The fully qualified name of this machine, if it has one. Blocks while it queries the resolver.
+std::vector<std::string> resolve_machine_names();
+
+class AllowedHosts {
+ public:
+  using NameLookup = std::function<std::vector<std::string>()>;
+
+  // `lookup` runs on a thread of its own, and only once a request has an unknown name, so that a
+  // resolver that is down does not delay the start. It may outlive this object.
+  explicit AllowedHosts(NameLookup lookup = resolve_machine_names);
+
+  // Allows a name, all names in a domain ("*.example.com"), or all names ("*"). Ignores a port.
+  void add(std::string_view host) EXCLUDES(mutex_);
+  // Waits for the lookup for up to a second, at most once a minute.
+  bool allows(std::string_view host_header) EXCLUDES(mutex_);
+
+ private:
+  bool is_listed(const std::string& host) const EXCLUDES(mutex_);
+  void add_machine_names() EXCLUDES(mutex_);
+
+  // The thread of the endpoint only.
+  const NameLookup lookup_;
+  std::future<std::vector<std::string>> pending_lookup_;
+  std::optional<std::chrono::steady_clock::time_point> looked_up_at_;
+
+  mutable Mutex mutex_;
+  std::set<std::string> names_ GUARDED_BY(mutex_);  // in lower case, without port and final dot
+};
+
+}  // namespace quokka
