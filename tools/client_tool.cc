@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "protocol/base/untrusted_text.h"
 #include "tools/client_settings.h"
 #include "tools/old_zookeeper.h"
 #include "tools/tool_properties.h"
@@ -51,10 +52,13 @@ std::string text_of_table(const std::vector<std::string>& header, const std::vec
   std::vector<size_t> widths;
   for (const std::string& title : header) widths.push_back(title.size());
   for (const auto& row : rows)
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], escape_controls(row[i]).size());
   std::string text;
   const auto add = [&](const std::vector<std::string>& row) {
-    for (size_t i = 0; i < row.size(); ++i) text += row[i] + std::string(widths[i] - row[i].size(), ' ') + "\t";
+    for (size_t i = 0; i < row.size(); ++i) {
+      const std::string cell = escape_controls(row[i]);
+      text += cell + std::string(widths[i] - cell.size(), ' ') + "\t";
+    }
     text += "\n";
   };
   add(header);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <ctime>
 
+#include "protocol/base/untrusted_text.h"
+
 namespace quokka {
 namespace {
 
@@ -13,7 +15,8 @@ constexpr const char* kMissing = "-";
 // Left-justified columns with a blank between them. The last one may be left without width.
 class Row {
  public:
-  Row& column(const std::string& text, size_t width) {
+  Row& column(const std::string& cell, size_t width) {
+    const std::string text = escape_controls(cell);
     if (!text_.empty()) text_ += ' ';
     text_ += text;
     if (text.size() < width) text_.append(width - text.size(), ' ');
@@ -131,7 +134,7 @@ std::string members_text(const DescribedConsumerGroup& group, bool with_assignme
     for (size_t i = 0; i < std::size(widths); ++i) {
       if (i != 2 || has_static) row.column(words[i], widths[i]);
     }
-    return row.text() + " " + (with_assignment ? words.back() : "") + "\n";
+    return row.text() + " " + (with_assignment ? escape_controls(words.back()) : "") + "\n";
   };
   std::string text = "\n" + line({"GROUP", "CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "ASSIGNMENT"});
   for (const DescribedGroupMember& member : group.members) {

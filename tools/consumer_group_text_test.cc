@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tools/client_tool.h"
+
 namespace quokka {
 namespace {
 
@@ -88,6 +90,13 @@ TEST(ConsumerGroupText, resets_and_deleted_offsets_end_their_lines) {
             "\nTOPIC                          PARTITION       STATUS         \n"
             "nope                           Not Provided    Error: no such topic\n"
             "t                              0               Successful     \n");
+}
+
+TEST(GroupTables, NamesCannotForgeRowsOrControlTheTerminal) {
+  ListedGroup group;
+  group.id = "a\nb\x1b[2J";
+  EXPECT_NE(listing_text({group}, false, false).find("\na\\x0ab\\x1b[2J "), std::string::npos);
+  EXPECT_EQ(text_of_table({"Id"}, {{"a\tb"}}), "Id    \t\na\\x09b\t\n");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/client/blocking_client.h"
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/delete_acls.h"
@@ -70,11 +71,12 @@ std::optional<PatternKind> pattern_in(const Options& options) {
 std::string text(const ResourcePattern& resource, bool is_filter) {
   const auto pattern = std::find_if(std::begin(kPatterns), std::end(kPatterns), [&](const Pattern& each) { return each.kind == resource.kind; });
   return std::string(is_filter ? "ResourcePatternFilter" : "ResourcePattern") + "(resourceType=" + in_capitals(name(resource.type)) +
-         ", name=" + resource.name + ", patternType=" + (pattern == std::end(kPatterns) ? "UNKNOWN" : in_capitals(pattern->word)) + ")";
+         ", name=" + escape_controls(resource.name) + ", patternType=" + (pattern == std::end(kPatterns) ? "UNKNOWN" : in_capitals(pattern->word)) +
+         ")";
 }
 std::string text(const AccessRule& rule) {
-  return "(principal=" + rule.principal + ", host=" + rule.host + ", operation=" + in_capitals(name(rule.operation)) +
-         ", permissionType=" + in_capitals(name(rule.permission)) + ")";
+  return "(principal=" + escape_controls(rule.principal) + ", host=" + escape_controls(rule.host) +
+         ", operation=" + in_capitals(name(rule.operation)) + ", permissionType=" + in_capitals(name(rule.permission)) + ")";
 }
 
 using Rules = std::set<AccessRule>;

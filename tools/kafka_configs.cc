@@ -5,6 +5,7 @@
 #include <set>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/client/blocking_client.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
@@ -230,7 +231,7 @@ class ConfigsTool {
           for (const QuotaKind& kind : kQuotas)  // users before clients
             for (const auto& part : entry.entity)
               if (part.entity_type == kind.code)
-                entity.push_back(part.entity_name ? std::string(kind.shown) + " '" + std::string(*part.entity_name) + "'"
+                entity.push_back(part.entity_name ? std::string(kind.shown) + " '" + escape_controls(*part.entity_name) + "'"
                                                   : "the default " + std::string(kind.shown));
           for (const auto& value : entry.values) values.push_back(std::string(value.key) + "=" + java_number(value.value));
           std::sort(values.begin(), values.end());
@@ -280,7 +281,7 @@ class ConfigsTool {
       std::vector<std::string> credentials;
       for (const auto& each : user.credential_infos)
         credentials.push_back(mechanism_numbered(each.mechanism) + "=iterations=" + std::to_string(each.iterations));
-      std::cout << "SCRAM credential configs for user-principal '" << user.user << "' are " << joined(credentials, ", ") << "\n";
+      std::cout << "SCRAM credential configs for user-principal '" << escape_controls(user.user) << "' are " << joined(credentials, ", ") << "\n";
     }
     return {};
   }

@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "tools/client_settings.h"
 #include "tools/group_queries.h"
 #include "tools/options.h"
@@ -145,7 +146,7 @@ std::optional<std::string> mistake_in(const Options& options) {
   return std::nullopt;
 }
 
-void print_error(const std::string& message) { std::cout << "\nError: " << message << "\n"; }
+void print_error(const std::string& message) { std::cout << "\nError: " << escape_controls(message) << "\n"; }
 
 class GroupsTool {
  public:
@@ -170,7 +171,7 @@ class GroupsTool {
     if (options_.has("state") || options_.has("type")) {
       std::cout << listing_text(*groups, options_.has("type"), options_.has("state"));
     } else {
-      for (const ListedGroup& group : *groups) std::cout << group.id << "\n";
+      for (const ListedGroup& group : *groups) std::cout << escape_controls(group.id) << "\n";
     }
     return true;
   }
@@ -220,9 +221,9 @@ class GroupsTool {
   static bool show_state(const DescribedConsumerGroup& group) {
     if (group.state == "Dead") print_error("Consumer group '" + group.id + "' does not exist.");
     std::cout << std::flush;
-    if (group.state == "Empty") std::cerr << "\nConsumer group '" << group.id << "' has no active members.\n";
+    if (group.state == "Empty") std::cerr << "\nConsumer group '" << escape_controls(group.id) << "' has no active members.\n";
     if (group.state == "PreparingRebalance" || group.state == "CompletingRebalance") {
-      std::cerr << "\nWarning: Consumer group '" << group.id << "' is rebalancing.\n";
+      std::cerr << "\nWarning: Consumer group '" << escape_controls(group.id) << "' is rebalancing.\n";
     }
     return group.state != "Dead";
   }
@@ -231,7 +232,7 @@ class GroupsTool {
     if (!group.rebalances.empty()) {
       std::cout << rebalances_text(group);
     } else if (group.state != "Dead") {
-      std::cerr << "\nThe coordinator of consumer group '" << group.id << "' remembers no rebalance of it.\n";
+      std::cerr << "\nThe coordinator of consumer group '" << escape_controls(group.id) << "' remembers no rebalance of it.\n";
     }
   }
 
@@ -264,7 +265,7 @@ class GroupsTool {
       else failed.emplace_back(id, status.error().message);
     }
     std::string names;
-    for (const std::string& id : deleted) names += (names.empty() ? "'" : ", ") + id;
+    for (const std::string& id : deleted) names += (names.empty() ? "'" : ", ") + escape_controls(id);
     if (names.empty()) names = "'";
     names += "'";
     if (failed.empty()) {
@@ -272,7 +273,7 @@ class GroupsTool {
       return true;
     }
     print_error("Deletion of some consumer groups failed:");
-    for (const auto& [id, why] : failed) std::cout << "* Group '" << id << "' could not be deleted due to: " << why << "\n";
+    for (const auto& [id, why] : failed) std::cout << "* Group '" << escape_controls(id) << "' could not be deleted due to: " << escape_controls(why) << "\n";
     if (!deleted.empty()) std::cout << "\nThese consumer groups were deleted successfully: " << names << "\n";
     return false;
   }

@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/describe_delegation_token.h"
 #include "protocol/messages/expire_delegation_token.h"
@@ -40,7 +41,7 @@ std::optional<std::string> mistake_in(const Options& options) {
   for (const auto& [action, needed] : {std::pair{"create", "max-life-time-period"}, std::pair{"renew", "renew-time-period"},
                                        std::pair{"renew", "hmac"}, std::pair{"expire", "expiry-time-period"}, std::pair{"expire", "hmac"}})
     if (options.has(action) && !options.has(needed)) return "Missing required argument \"[" + std::string(needed) + "]\"";
-  if (const auto hmac = options.text("hmac"); hmac && !from_base64(*hmac)) return "--hmac " + *hmac + " is no base64";
+  if (const auto hmac = options.text("hmac"); hmac && !from_base64(*hmac)) return "The value of --hmac is not base64";
   for (const char* option : {"owner-principal", "renewer-principal"})
     for (const std::string& each : options.texts(option))
       if (const size_t colon = each.find(':'); colon == std::string::npos || colon == 0)
@@ -53,7 +54,7 @@ std::string shown(int64_t time_ms) { return local_time({time_ms}, "%Y-%m-%dT%H:%
 void print_row(const std::vector<std::string>& cells) {
   constexpr int kWidths[] = {15, 30, 15, 15, 25, 15, 15, 15};
   std::cout << "\n" << std::left;
-  for (size_t i = 0; i < cells.size(); ++i) std::cout << (i == 0 ? "" : " ") << std::setw(kWidths[i]) << cells[i];
+  for (size_t i = 0; i < cells.size(); ++i) std::cout << (i == 0 ? "" : " ") << std::setw(kWidths[i]) << escape_controls(cells[i]);
   std::cout << "\n";
 }
 void print_header() { print_row({"TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"}); }
@@ -132,7 +133,7 @@ Status renew(const Options& options, BlockingClient& client) {
   RenewDelegationTokenRequest request;
   request.hmac = hmac;
   request.renew_period_ms = *options.number("renew-time-period");
-  std::cout << "Calling renew token operation with hmac :" << *options.text("hmac") << " , renew-time-period :" << request.renew_period_ms << "\n";
+  std::cout << "Calling renew token operation with hmac :[hidden] , renew-time-period :" << request.renew_period_ms << "\n";
   const auto answer = ask<RenewDelegationTokenResponse>(client, request);
   if (!answer) return answer.error();
   std::cout << "Completed renew operation. New expiry date : " << shown(answer->message.expiry_timestamp_ms) << "\n";
@@ -144,8 +145,7 @@ Status expire(const Options& options, BlockingClient& client) {
   ExpireDelegationTokenRequest request;
   request.hmac = hmac;
   request.expiry_time_period_ms = *options.number("expiry-time-period");
-  std::cout << "Calling expire token operation with hmac :" << *options.text("hmac") << " , expire-time-period :" << request.expiry_time_period_ms
-            << "\n";
+  std::cout << "Calling expire token operation with hmac :[hidden] , expire-time-period :" << request.expiry_time_period_ms << "\n";
   const auto answer = ask<ExpireDelegationTokenResponse>(client, request);
   if (!answer) return answer.error();
   std::cout << "Completed expire operation. New expiry date : " << shown(answer->message.expiry_timestamp_ms) << "\n";

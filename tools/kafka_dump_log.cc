@@ -5,6 +5,7 @@
 
 #include "protocol/base/crc32c.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/legacy.h"
@@ -169,7 +170,7 @@ class Dump {
     const auto size = [](const std::optional<Bytes>& bytes) { return bytes ? std::to_string(bytes->size()) : std::string("-1"); };
     std::vector<std::string> headers;
     HeaderCursor cursor = record.headers();
-    while (const std::optional<HeaderView> header = cursor.next()) headers.emplace_back(header->key);
+    while (const std::optional<HeaderView> header = cursor.next()) headers.push_back(escape_controls(header->key));
     const int32_t delta = static_cast<int32_t>(record.offset.value - batch.base_offset().value);
     const int32_t sequence = batch.base_sequence() == kNoSequence ? kNoSequence : sequence_add(batch.base_sequence(), delta);
     std::string line = "offset: " + std::to_string(record.offset.value) + " " + std::string(name_of(batch.timestamp_type())) + ": " +

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/secret_text.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
 #include "tools/tools.h"
@@ -116,6 +117,7 @@ int main(int argc, char** argv) {
   quokka::set_jvm_properties(quokka::java_properties_of_environment([](const char* name) { return std::getenv(name); }));
   quokka::name_kerberos_configuration(*quokka::jvm_properties());
   std::vector<std::string> arguments(argv + 1, argv + argc);
+  quokka::hide_secret_arguments({argv + 1, argv + argc});
   const Tool* tool = find(argv[0]);
   if (tool == nullptr && !arguments.empty()) {
     tool = find(arguments.front());

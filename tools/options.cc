@@ -8,7 +8,9 @@
 #include <iostream>
 
 #include "protocol/base/nearest_name.h"
+#include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "tools/usage_forms.h"
 
 namespace quokka {
@@ -81,6 +83,13 @@ std::optional<int64_t> number_of(std::string_view text) {
   return number_in(text.starts_with('+') && !text.starts_with("+-") ? text.substr(1) : text);
 }
 
+// Messages quote brokers, which quote clients. Some have several lines of their own.
+std::string with_escaped_lines(std::string_view text) {
+  std::vector<std::string> lines;
+  while (const auto line = next_line(text)) lines.push_back(escape_controls(*line));
+  return joined(lines, "\n");
+}
+
 Error mistake(std::string message) { return Error{ErrorCode::INVALID_REQUEST, std::move(message)}; }
 
 }  // namespace
@@ -139,13 +148,14 @@ Result<Options> Options::parse(const ToolUsage& usage, const std::vector<std::st
     const auto parsed =
         po::command_line_parser(joined_optional_values(usage, arguments)).options(description).style(style).run();
     for (const auto& option : parsed.options) {
-      if (option.position_key >= 0) return mistake("'" + option.value.front() + "' is not an option: options begin with --");
+      if (option.position_key >= 0) return mistake("'" + without_secret(option.value.front()) + "' is not an option: options begin with --");
       auto& values = result.values_[option.string_key];
       values.insert(values.end(), option.value.begin(), option.value.end());
     }
   } catch (const po::unknown_option& error) {
     std::string name = error.get_option_name();
     name.erase(0, name.find_first_not_of('-'));
+    name.resize(std::min(name.find('='), name.size()));  // The value may be a password.
     NearestName nearest(name);
     for (const OptionSpec& option : usage.options) nearest.look_at(option.name);
     return mistake(name + " is not a recognized option" + (nearest.found().empty() ? "" : "; is --" + std::string(nearest.found()) + " meant?"));
@@ -242,10 +252,10 @@ std::optional<int> take_options(const ToolUsage& usage, const std::vector<std::s
 }
 
 int refuse(const Error& error) {
-  std::cerr << "ERROR " << error.message << "\n";
+  std::cerr << "ERROR " << with_escaped_lines(error.message) << "\n";
   return 1;
 }
 
-void warn(const std::string& text) { std::cerr << "WARN " << text << "\n"; }
+void warn(const std::string& text) { std::cerr << "WARN " << with_escaped_lines(text) << "\n"; }
 
 }  // namespace quokka

@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "protocol/base/untrusted_text.h"
 #include "tools/group_queries.h"
 #include "tools/tool_properties.h"
 
@@ -76,7 +77,7 @@ Result<OffsetsByPartition> OffsetReset::plan(const std::string& group) {
   if (from_file_) {
     const auto planned = from_file_->find(group);
     if (planned != from_file_->end()) return within_logs(planned->second);
-    std::cout << "\nError: No reset plan for group " << group << " found\n";
+    std::cout << "\nError: No reset plan for group " << escape_controls(group) << " found\n";
     return OffsetsByPartition();
   }
   const auto partitions = partitions_of(group);

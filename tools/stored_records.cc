@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/records/stored/consumer_group.h"
 #include "protocol/records/stored/consumer_protocol.h"
 #include "protocol/records/stored/group_metadata.h"
@@ -111,14 +112,14 @@ Result<std::string> old_offset_text(Bytes key, const std::optional<Bytes>& value
   Arena arena = Arena::for_frame(key.size() + (value ? value->size() : 0));
   const Result<OffsetCommitKey> name = read_versioned<OffsetCommitKey>(key, arena);
   if (!name) return name.error();
-  const std::string text = "[" + std::string(name->group) + "," + std::string(name->topic) + "," + std::to_string(name->partition) + "]::";
+  const std::string text = "[" + escape_controls(name->group) + "," + std::string(name->topic) + "," + std::to_string(name->partition) + "]::";
   if (!value) return text + "NULL";
   const Result<OffsetCommitValue> committed = read_versioned<OffsetCommitValue>(*value, arena);
   if (!committed) return committed.error();
   const std::string epoch = committed->leader_epoch < 0 ? "Optional.empty" : "Optional[" + std::to_string(committed->leader_epoch) + "]",
                     expiry = committed->expire_timestamp < 0 ? "None" : "Some(" + std::to_string(committed->expire_timestamp) + ")";
   return text + "OffsetAndMetadata(offset=" + std::to_string(committed->offset) + ", leaderEpoch=" + epoch +
-         ", metadata=" + std::string(committed->metadata) + ", commitTimestamp=" + std::to_string(committed->commit_timestamp) +
+         ", metadata=" + escape_controls(committed->metadata) + ", commitTimestamp=" + std::to_string(committed->commit_timestamp) +
          ", expireTimestamp=" + expiry + ")";
 }
 
@@ -129,7 +130,7 @@ Result<TransactionText> transaction_text(const std::optional<Bytes>& key, const 
   Arena arena = Arena::for_frame(key->size() + (value ? value->size() : 0));
   const Result<TransactionLogKey> name = read_versioned<TransactionLogKey>(*key, arena);
   if (!name) return name.error();
-  TransactionText text{"transaction_metadata::transactionalId=" + std::string(name->transactional_id), "<DELETE>"};
+  TransactionText text{"transaction_metadata::transactionalId=" + escape_controls(name->transactional_id), "<DELETE>"};
   if (!value) return text;
   const Result<TransactionLogValue> state = read_versioned<TransactionLogValue>(*value, arena);
   if (!state) return state.error();

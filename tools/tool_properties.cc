@@ -5,6 +5,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "protocol/base/secret_text.h"
 #include "protocol/base/text_encoding.h"
 #include "protocol/base/text_parts.h"
 #include "tools/client_keys.h"
@@ -49,11 +50,11 @@ Result<Properties> client_properties_of(const Options& options, const std::strin
   for (auto& [key, value] : *properties) {
     value = std::string(trimmed(value));
     if (std::any_of(key.begin(), key.end(), [](char c) { return c >= 'A' && c <= 'Z'; }))
-      warn("the setting " + key + " has no effect: keys are written in small letters");
+      warn("the setting " + without_secret(key) + " has no effect: keys are written in small letters");
     else if (!is_client_key(key))
-      warn("the setting " + key + " has no effect: Kafka's clients have no such setting, so check its spelling");
+      warn("the setting " + without_secret(key) + " has no effect: Kafka's clients have no such setting, so check its spelling");
     if (value.size() > 1 && value.front() == '"' && value.back() == '"')
-      warn("the quotes in " + key + "=" + value + " are taken as part of the value");
+      warn("the quotes in " + without_secret(key + "=" + value) + " are taken as part of the value");
   }
   return properties;
 }
@@ -61,7 +62,7 @@ Result<Properties> client_properties_of(const Options& options, const std::strin
 void add_arguments(Properties& properties, const std::vector<std::string>& arguments) {
   for (const std::string& word : arguments) {
     const size_t equals = word.find('=');
-    if (equals == std::string::npos) warn("'" + word + "' has no value: write key=value");
+    if (equals == std::string::npos) warn("'" + without_secret(word) + "' has no value: write key=value");
     properties[word.substr(0, equals)] = equals == std::string::npos ? std::string() : word.substr(equals + 1);
   }
 }

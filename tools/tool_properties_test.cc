@@ -70,5 +70,18 @@ TEST(ToolNumbers, MayHaveBlanksAndASign) {
   EXPECT_EQ(set_number({{"a", "1e6"}}, "a", 0, value).error().message, "Invalid value 1e6 for configuration a: Not a number");
 }
 
+TEST_F(ToolPropertiesTest, WarningsAndMistakesShowNoSecrets) {
+  ::testing::internal::CaptureStderr();
+  // The second line of a PEM key becomes a key of its own if the first does not end with a backslash.
+  const Options options = options_with_file("ssl.key.password=\"hunter2\"\nMIIEvQIBADANBgkqhkiG9w0Bhunter2\n");
+  EXPECT_TRUE(client_properties_of(options, "command-config", "").ok());
+  Properties properties;
+  add_arguments(properties, {"ssl.key.password:hunter2"});
+  std::string shown = ::testing::internal::GetCapturedStderr();
+  EXPECT_NE(shown.find("the quotes in ssl.key.password=[hidden]"), std::string::npos) << shown;
+  for (const char* word : {"password=hunter2]", "--pasword=hunter2"}) shown += Options::parse({"t", "", {}}, {word}).error().message;
+  EXPECT_EQ(shown.find("hunter2"), std::string::npos) << shown;
+}
+
 }  // namespace
 }  // namespace quokka

@@ -10,6 +10,7 @@
 #include "coord/znodes/config.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
 #include "protocol/security/scram.h"
 #include "tools/broker_passwords.h"
 #include "tools/new_credential.h"
@@ -29,7 +30,7 @@ struct Entity {
 std::string shown(znodes::ConfigType type, const std::string& entity) {
   const std::string kind = type == znodes::ConfigType::users ? "user-principal" : std::string(name(type));
   if (entity == znodes::kDefaultEntity) return "default " + kind;
-  return kind + " '" + znodes::desanitize(entity).value_or(entity) + "'";
+  return kind + " '" + escape_controls(znodes::desanitize(entity).value_or(entity)) + "'";
 }
 
 Result<Entity> entity_of(const std::vector<ConfigEntity>& entities) {
