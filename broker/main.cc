@@ -20,6 +20,7 @@
 #include "broker/security/security_settings.h"
 #include "broker/zookeeper_access.h"
 #include "protocol/base/log.h"
+#include "protocol/base/secret_text.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
 
@@ -57,6 +58,8 @@ void raise_descriptor_limit() {
 Result<LoadedConfig> load(const CommandLine& command_line, const StartEnvironment& environment) {
   Result<LoadedConfig> config = load_broker_config(command_line.properties_path, command_line.overrides);
   if (!config) return config;
+  // An empty password is none. DescribeConfigs would list it like any other, and `quokka doctor` would not warn.
+  if (config->sources.effective("quokka.admin.password").value_or("").empty()) config->sources.fixed.erase("quokka.admin.password");
   if (const Status status = add_jaas_logins(environment.java_properties, config->sources); !status) return status.error();
   return config;
 }
@@ -126,6 +129,7 @@ void share_heap() {
 
 int main(int argc, char** argv) {
   const Result<CommandLine> command_line = parse_command_line({argv + 1, argv + argc});
+  hide_secret_arguments({argv + 1, argv + argc});
   if (!command_line) return refuse(command_line.error().message + "\n" + command_line_usage());
   if (command_line->help) {
     std::puts(command_line_usage().c_str());

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*
+# USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]* [--override-from-env property=VARIABLE]*
 #
 # Runs a broker: in the foreground, logging to the console (and to LOG_DIR/server.log if LOG_DIR is set), or with -daemon in the background,
 # logging to server.log in LOG_DIR (default: logs/ beside scripts/). SIGTERM and Ctrl-C stop it cleanly.

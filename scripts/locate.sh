@@ -72,6 +72,24 @@ zookeeper_class_path() {
   echo "$path"
 }
 
+# Every user of the machine can read the arguments of a process. So the Java options with secrets move from the array `options` to an argument file
+# (Java 9 and later), which Java inherits as descriptor 9.
+hide_secret_java_options() {
+  local option name visible=() hidden=""
+  for option in "${options[@]}"; do
+    name=${option%%=*}
+    if [[ ${name,,} =~ ^-d.*(password|secret|superdigest|jaas\.config) ]]; then
+      option=${option//\\/\\\\}
+      hidden+=\"${option//\"/\\\"}\"$'\n'
+    else
+      visible+=("$option")
+    fi
+  done
+  if [ -z "$hidden" ]; then return; fi
+  exec 9<<< "$hidden"
+  options=("${visible[@]}" @/dev/fd/9)
+}
+
 # Runs a command in the background, detached from the terminal. Sets `daemon_pid`, which is the command's own, as long as it execs.
 start_daemon() {  # output file, command...
   local output=$1

@@ -23,6 +23,7 @@ need_encoding_of_java "$1"
 read -r -a options <<< "${KAFKA_HEAP_OPTS:--Xmx512M -Xms64M} ${KAFKA_JVM_PERFORMANCE_OPTS:--XX:+UseSerialGC} ${KAFKA_GC_LOG_OPTS:-} ${KAFKA_JMX_OPTS:-} ${KAFKA_LOG4J_OPTS:-} ${KAFKA_OPTS:-}"
 # The path may have blanks.
 if [ -z "${KAFKA_LOG4J_OPTS:-}" ]; then options=("-Dlog4j.configuration=file:$base/config/log4j.properties" "${options[@]}"); fi
+hide_secret_java_options
 command=("$(java_program)" "${options[@]}" -Dzookeeper.jmx.log4j.disable=true -cp "$(zookeeper_class_path)"
   org.apache.zookeeper.server.quorum.QuorumPeerMain "$@")
 if [ "$daemon" = 0 ]; then exec "${command[@]}"; fi

@@ -30,4 +30,6 @@ fi
 read -r -a options <<< "${KAFKA_HEAP_OPTS:--Xmx256M} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${KAFKA_LOG4J_OPTS:-} ${KAFKA_OPTS:-}"
 # The path may have blanks.
 if [ -z "${KAFKA_LOG4J_OPTS:-}" ]; then options=("-Dlog4j.configuration=file:$base/config/tools-log4j.properties" "${options[@]}"); fi
-exec "$(java_program)" "${options[@]}" "${tls[@]}" -cp "$(zookeeper_class_path)" org.apache.zookeeper.ZooKeeperMain -server "$server" "$@"
+options+=("${tls[@]}")
+hide_secret_java_options
+exec "$(java_program)" "${options[@]}" -cp "$(zookeeper_class_path)" org.apache.zookeeper.ZooKeeperMain -server "$server" "$@"

@@ -91,5 +91,5 @@ printf '#!/bin/sh\nprintf "%%s " "$@"\n' > "$work/stand-in/quokka-broker"
 chmod +x "$work/stand-in/quokka-broker"
 arguments=$(env -i PATH="$work/stand-in:$PATH" KAFKA_HEAP_OPTS=-Xmx1G KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_A__B___C="d e" \
   "$work/clone/scripts/package/container-start.sh" --override broker.id=3)
-[ "$arguments" = "/opt/quokka/config/server.properties --override a_b-c=d e --override zookeeper.connect=zk:2181 --override broker.id=3 " ] ||
+[ "$arguments" = "/opt/quokka/config/server.properties --override-from-env a_b-c=KAFKA_A__B___C --override-from-env zookeeper.connect=KAFKA_ZOOKEEPER_CONNECT --override broker.id=3 " ] ||
   fail "the container starts the broker with: $arguments"

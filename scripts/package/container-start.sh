@@ -19,6 +19,11 @@ while IFS= read -r name; do
   key=${key//___/-}
   key=${key//__/$'\n'}
   key=${key//_/.}
-  overrides+=(--override "${key//$'\n'/_}=${!name}")
+  key=${key//$'\n'/_}
+  # Every user of the machine can read the arguments, so they name the variables and hold no values. kafka-server-stop.sh looks for the id there.
+  case $key in
+    broker.id | node.id) overrides+=(--override "$key=${!name}") ;;
+    *) overrides+=(--override-from-env "$key=$name") ;;
+  esac
 done < <(compgen -e KAFKA_ | sort)
 exec quokka-broker /opt/quokka/config/server.properties "${overrides[@]}" "$@"
