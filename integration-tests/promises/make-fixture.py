@@ -6,12 +6,19 @@ Writes into FOLDER, testdata/<commit of the release>, what a release promises:
 - `offers.txt`: what it offers to clients and people, for offers_test.cc.
 - `stopped/` and `killed/`: what it leaves on disk, for stored_cluster_test.cc, after a clean stop, and after a second start and kill -9. Each has
   `servers.tar.gz`, the directories of the ZooKeeper server and the broker, and what clients read there: `records.tsv`, `offsets.tsv`, `topics.txt`.
+- `format.txt`: the version of this layout. A folder without it has version 1. Version 2 adds dynamic configs, quotas, credentials, ACLs and a move
+  between log directories, for stored_state.cc, with three more files in `stopped/` and `killed/`: `broker.properties` (the configs that the
+  broker needs to read them), `described.txt` (commands and what they printed) and `token.txt` (id and HMAC of a delegation token).
 
 TREE is a checkout of the release in which `make` has run. Needs confluent-kafka for Python, and the integration tests of this tree, built.
+VARIANT names the build of both trees if it is not the release build.
 """
 
 import gzip
+import io
+import json
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -37,12 +44,66 @@ TOPICS = {
 FIRST_TIMESTAMP_MS = 1_700_000_000_000
 UPDATES = 100  # of the compacted topic, in each round
 TIMEOUT_S = 60
+FORMAT_VERSION = 2
+VARIANT = os.environ.get("VARIANT", "release")
+LOG_DIRS = ["broker-1/data", "broker-1/data-2"]
+CENTURY_MS = 100 * 365 * 24 * 3600 * 1000
+MOVE_RATE = "replica.alter.log.dirs.io.max.bytes.per.second"
+PLAIN_JAAS = "listener.name.sasl_plaintext.plain.sasl.jaas.config"
+PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required"
+SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required"
+# Clients of the plaintext listener may do everything. ACLs apply to the users of the SASL listener.
+SECURITY = {
+    "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+    "super.users": "User:ANONYMOUS",
+    "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+    PLAIN_JAAS: f'{PLAIN_MODULE} user_carol="of-the-file";',
+    "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": f"{SCRAM_MODULE};",
+    "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": f"{SCRAM_MODULE};",
+    "password.encoder.secret": "encoder-secret",
+    "delegation.token.secret.key": "token-secret",
+    "delegation.token.max.lifetime.ms": CENTURY_MS,
+    "delegation.token.expiry.time.ms": CENTURY_MS,
+}
+# The options of kafka-configs.sh that name an entity, and its configs.
+DYNAMIC_CONFIGS = [
+    ("--broker-defaults", "message.max.bytes=50000"),
+    ("--broker 1", f'{PLAIN_JAAS}=[{PLAIN_MODULE} user_carol="of-zookeeper";]'),
+    ("--user alice", "SCRAM-SHA-256=[password=of-alice]"),
+    ("--user bob", "SCRAM-SHA-512=[iterations=8192,password=of-bob]"),
+    ("--client limited/1", "producer_byte_rate=100"),
+    ("--user alice", "producer_byte_rate=100,request_percentage=200.5"),
+    ("--user bob --client reports", "consumer_byte_rate=1000"),
+    ("--user-defaults", "controller_mutation_rate=1000"),
+    ("--ip 192.0.2.1", "connection_creation_rate=5"),
+]
+ACLS = [
+    "--allow-principal User:alice --operation Read --operation Write --topic codecs",
+    "--allow-principal User:alice --operation Read --topic seg --resource-pattern-type prefixed",
+    "--allow-principal User:alice --operation Read --topic compacted --allow-host 192.0.2.1",
+    "--allow-principal User:* --operation Read --topic lines",
+    "--deny-principal User:alice --operation All --topic lines",
+    "--allow-principal User:bob --operation Read --group reports",
+]
+DESCRIPTIONS = [
+    "kafka-acls.sh --list",
+    "kafka-configs.sh --describe --broker-defaults",
+    "kafka-configs.sh --describe --broker 1",
+    "kafka-configs.sh --describe --entity-type users",
+    "kafka-configs.sh --describe --entity-type clients",
+    "kafka-configs.sh --describe --entity-type users --entity-type clients",
+    "kafka-configs.sh --describe --entity-type ips",
+]
 
 
 def free_port() -> int:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         return int(probe.getsockname()[1])
+
+
+def properties_text(configs: dict[str, Any]) -> str:
+    return "".join(f"{key}={value}\n" for key, value in configs.items())
 
 
 class Cluster:
@@ -53,12 +114,13 @@ class Cluster:
         self.directory = directory
         self.zookeeper_port, port = free_port(), free_port()
         self.bootstrap = f"127.0.0.1:{port}"
+        self.sasl_bootstrap = f"127.0.0.1:{free_port()}"
         broker = directory / "broker-1"
         broker.mkdir()
         settings = {
             "broker.id": 1,
-            "listeners": f"PLAINTEXT://{self.bootstrap}",
-            "log.dirs": broker / "data",
+            "listeners": f"PLAINTEXT://{self.bootstrap},SASL_PLAINTEXT://{self.sasl_bootstrap}",
+            "log.dirs": ",".join(str(directory / each) for each in LOG_DIRS),
             "zookeeper.connect": f"127.0.0.1:{self.zookeeper_port}",
             "zookeeper.session.timeout.ms": 6000,
             "quokka.admin.port": free_port(),
@@ -70,8 +132,7 @@ class Cluster:
             "group.initial.rebalance.delay.ms": 0,
             "log.cleaner.backoff.ms": 200,
         }
-        lines = "".join(f"{key}={value}\n" for key, value in settings.items())
-        (broker / "server.properties").write_text(lines)
+        (broker / "server.properties").write_text(properties_text(settings | SECURITY))
 
     def run(self, script: str, *arguments: str, text: str = "") -> str:
         # ZooKeeper's log takes 64 MB at once unless it is told otherwise.
@@ -81,6 +142,10 @@ class Cluster:
             subprocess.run(command, input=text, text=True, env=environment, stdout=output, check=True)
             output.seek(0)
             return output.read()
+
+    def tool(self, command: str, *more: str) -> str:
+        script, *words = command.split()
+        return self.run(script, "--bootstrap-server", self.bootstrap, *words, *more)
 
     def start(self) -> None:
         ports = ["--zookeeper-port", str(self.zookeeper_port)]
@@ -190,6 +255,41 @@ def delete_records(cluster: Cluster, before: TopicPartition) -> None:
         deleted.result(TIMEOUT_S)
 
 
+def store_configs_and_acls(cluster: Cluster) -> None:
+    for entity, configs in DYNAMIC_CONFIGS:
+        cluster.tool(f"kafka-configs.sh --alter {entity}", "--add-config", configs)
+    for acl in ACLS:
+        cluster.tool(f"kafka-acls.sh --add {acl}")
+
+
+def create_token(cluster: Cluster) -> str:
+    """Returns the id and the HMAC of a delegation token of alice, on one line."""
+    client = cluster.directory / "alice.properties"
+    jaas = f'{SCRAM_MODULE} username="alice" password="of-alice";'
+    client.write_text(properties_text({"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "SCRAM-SHA-256", "sasl.jaas.config": jaas}))
+    words = ["--command-config", str(client), "--create", "--max-life-time-period", "-1", "--renewer-principal", "User:bob"]
+    table = cluster.run("kafka-delegation-tokens.sh", "--bootstrap-server", cluster.sasl_bootstrap, *words)
+    return " ".join(table.splitlines()[-1].split()[:2]) + "\n"
+
+
+def moved_bytes(cluster: Cluster) -> int:
+    return sum(file.stat().st_size for file in cluster.directory.glob("broker-1/*/segments-0.*-future/*.log"))
+
+
+def begin_move(cluster: Cluster) -> None:
+    """Leaves segments-0 partly copied to the other log directory: at one byte a second only the first step runs, and at zero none."""
+    target = next(cluster.directory / each for each in LOG_DIRS if not (cluster.directory / each / "segments-0").exists())
+    plan = cluster.directory / "move.json"
+    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "segments", "partition": 0, "replicas": [1], "log_dirs": [str(target)]}]}))
+    cluster.tool("kafka-reassign-partitions.sh --execute --replica-alter-log-dirs-throttle 1", "--reassignment-json-file", str(plan))
+    deadline = time.monotonic() + TIMEOUT_S
+    while moved_bytes(cluster) == 0:
+        if time.monotonic() > deadline:
+            raise TimeoutError("the move of segments-0 does not begin, or has ended already")
+        time.sleep(0.05)
+    cluster.tool(f"kafka-configs.sh --alter --broker 1 --add-config {MOVE_RATE}=0")
+
+
 def pack(directory: Path, archive: Path) -> None:
     """The data of both servers, with nothing in the archive that tells of this machine or this hour but what the servers wrote."""
 
@@ -200,25 +300,37 @@ def pack(directory: Path, archive: Path) -> None:
         return entry
 
     with open(archive, "wb") as file, gzip.GzipFile("", "wb", mtime=0, fileobj=file) as packed, tarfile.open(fileobj=packed, mode="w") as tar:
-        for server in ("broker-1", "zookeeper-1"):
-            for path in sorted((directory / server / "data").rglob("*")):
-                tar.add(path, path.relative_to(directory), recursive=False, filter=anonymous)
+        for data in (*LOG_DIRS, "zookeeper-1/data"):
+            for path in sorted((directory / data).rglob("*")):
+                entry = anonymous(tar.gettarinfo(path, str(path.relative_to(directory))))
+                content = path.read_bytes() if path.is_file() else b""
+                if path.name == ".zookeeper-session":  # It names the host and an inode, which never match in a test.
+                    content = re.sub(rb"place=.*", b"place=elsewhere 0:0", content)
+                if bytes(directory) in content:
+                    raise ValueError(f"{path} contains a path of this machine")
+                entry.size = len(content)
+                tar.addfile(entry, io.BytesIO(content))
 
 
-def save(cluster: Cluster, folder: Path, offset: int, *how_to_stop: str) -> None:
+def save(cluster: Cluster, folder: Path, offset: int, token: str, *how_to_stop: str) -> None:
     folder.mkdir(exist_ok=True)
     records = [row for topic in TOPICS for row in read_all(cluster, topic)]
     (folder / "records.tsv").write_text("\n".join(records) + "\n")
     rows = [f"{group}\tcodecs\t{p}\t{offset + p}" for group in ("classic", "consumer") for p in range(len(CODECS))]
     (folder / "offsets.tsv").write_text("\n".join(rows) + "\n")
     (folder / "topics.txt").write_text(cluster.run("kafka-topics.sh", "--bootstrap-server", cluster.bootstrap, "--describe"))
+    (folder / "broker.properties").write_text(properties_text(SECURITY))
+    (folder / "described.txt").write_text("".join(f"$ {command}\n{cluster.tool(command)}" for command in DESCRIPTIONS))
+    (folder / "token.txt").write_text(token)
     cluster.stop(*how_to_stop)
+    if moved_bytes(cluster) == 0:
+        raise ValueError("the move of segments-0 is no longer in progress")
     pack(cluster.directory, folder / "servers.tar.gz")
 
 
 def write_offers(tree: Path, file: Path) -> None:
-    program = Path(__file__).resolve().parents[2] / "build/release/integration-tests/promises/integration-tests"
-    programs = os.environ.get("QUOKKA_BIN", str(tree.resolve() / "build/release"))
+    program = Path(__file__).resolve().parents[2] / "build" / VARIANT / "integration-tests/promises/integration-tests"
+    programs = os.environ.get("QUOKKA_BIN", str(tree.resolve() / "build" / VARIANT))
     environment = os.environ | {"QUOKKA_BIN": programs, "QUOKKA_WRITE_OFFERS": str(file.resolve())}
     subprocess.run([program, "--gtest_filter=OffersTest.*", "--gtest_brief=1"], cwd=tree, env=environment, check=True)
 
@@ -236,18 +348,22 @@ def main() -> None:
         sys.exit(__doc__)
     tree, folder = Path(sys.argv[1]), Path(sys.argv[2])
     folder.mkdir(parents=True, exist_ok=True)
+    (folder / "format.txt").write_text(f"{FORMAT_VERSION}\n")
     write_offers(tree, folder / "offers.txt")
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(tree, Path(directory))
         try:
             cluster.start()
             cluster.create_topics()
+            store_configs_and_acls(cluster)
             first = write_round(cluster, "first", 5)
             delete_records(cluster, TopicPartition("segments", 0, 30))
-            save(cluster, folder / "stopped", 5)
+            token = create_token(cluster)
+            begin_move(cluster)
+            save(cluster, folder / "stopped", 5, token)
             cluster.start()
             second = write_round(cluster, "second", 10)
-            save(cluster, folder / "killed", 10, "--kill")
+            save(cluster, folder / "killed", 10, token, "--kill")
             del first, second  # their transactions are open until here
         finally:
             cluster.stop("--kill")

@@ -114,9 +114,13 @@ void use(const std::string& bootstrap) {
 Offers offers_of_this_build() {
   Offers offers;
   // Keys without a counterpart in Kafka are described where they are set.
-  LocalCluster cluster(
-      {.brokers = 1,
-       .keys = {{"quokka.connection.bytes.max", "134217728"}, {"quokka.requests.in.flight.max", "256"}, {"quokka.strict.config", "true"}}});
+  LocalCluster cluster({.brokers = 1,
+                        .keys = {{"quokka.admin.tls", "false"},
+                                 {"quokka.admin.user", "admin"},
+                                 {"quokka.connections.unauthenticated.max", "1000"},
+                                 {"quokka.connection.bytes.max", "134217728"},
+                                 {"quokka.requests.in.flight.max", "256"},
+                                 {"quokka.strict.config", "true"}}});
   use(cluster.bootstrap());
   add_api_versions(cluster.bootstrap(), offers);
   add_configuration_keys(cluster.bootstrap(), "used", offers);

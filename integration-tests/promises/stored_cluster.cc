@@ -9,12 +9,22 @@
 #include <sstream>
 #include <stdexcept>
 
+#include "protocol/base/properties.h"
+
 namespace quokka {
 namespace {
 
 namespace fs = std::filesystem;
 
 constexpr int kPatienceMs = 60'000;
+
+BrokerKeys keys_of_format_2(const std::string& directory, const LocalCluster& cluster, int sasl_port) {
+  const Properties stored = parse_properties(text_of_file(directory + "/broker.properties")).value();
+  BrokerKeys keys(stored.begin(), stored.end());
+  keys["log.dirs"] = cluster.data_directory(1) + "," + cluster.data_directory(1) + "-2";
+  keys["listeners"] = "PLAINTEXT://" + cluster.address(1) + ",SASL_PLAINTEXT://127.0.0.1:" + std::to_string(sasl_port);
+  return keys;
+}
 
 }  // namespace
 
@@ -27,7 +37,12 @@ std::vector<std::string> stored_clusters() {
   return found;
 }
 
-std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory) {
+int fixture_format(const std::string& directory) {
+  const fs::path file = fs::path(directory).parent_path() / "format.txt";
+  return fs::exists(file) ? std::stoi(text_of_file(file)) : 1;
+}
+
+std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port) {
   ClusterOptions options;
   options.brokers = 1;
   options.keys = {{"offsets.retention.minutes", "2147483647"}};  // fixtures grow old
@@ -38,7 +53,8 @@ std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory)
   output_of({"/bin/tar", "-xzf", directory + "/servers.tar.gz", "-C", cluster->directory()});
   cluster->start_zookeeper(1);
   cluster->wait_for_zookeeper(1);
-  cluster->start_all_brokers();
+  cluster->start_broker(1, fixture_format(directory) >= 2 ? keys_of_format_2(directory, *cluster, sasl_port) : BrokerKeys());
+  cluster->wait_until_ready(1);
   return cluster;
 }
 

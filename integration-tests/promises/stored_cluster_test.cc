@@ -13,6 +13,7 @@
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/promises/stored_cluster.h"
+#include "integration-tests/promises/stored_state.h"
 #include "protocol/base/text_parts.h"
 
 namespace quokka {
@@ -79,10 +80,12 @@ class StoredClusterTest : public testing::TestWithParam<std::string> {
   void expect_records();
   void expect_offsets();
   void expect_clients_go_on();
+  void expect_stored_state() const { expect_stored_state_in_force(GetParam(), *cluster_, sasl_port_); }
   std::string bootstrap() const { return cluster_->bootstrap(); }
 
  private:
-  const std::unique_ptr<LocalCluster> cluster_ = start_stored_cluster(GetParam());
+  const int sasl_port_ = free_port();
+  const std::unique_ptr<LocalCluster> cluster_ = start_stored_cluster(GetParam(), sasl_port_);
 };
 
 bool is_committed(const Row& row) { return row.topic != "transactions" || row.value.starts_with("committed"); }
@@ -153,6 +156,7 @@ TEST_P(StoredClusterTest, OpensWhole) {
   expect_records();
   expect_offsets();
   expect_clients_go_on();
+  if (fixture_format(GetParam()) >= 2) expect_stored_state();
 }
 
 std::string name_of(const testing::TestParamInfo<std::string>& info) {
