@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/config/config_key.h"
+#include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
 #include "protocol/base/uuid.h"
@@ -35,6 +36,8 @@ bool must_look_again(ZkOutcome outcome) {
   return outcome == ZkOutcome::bad_version || outcome == ZkOutcome::no_node || outcome == ZkOutcome::connection_loss;
 }
 
+Notification token_notification(const std::string& id) { return {std::string(znodes::kDelegationTokenChanges) + "/token_change_", id}; }
+
 Error not_found() { return {ErrorCode::DELEGATION_TOKEN_NOT_FOUND, "there is no such delegation token"}; }
 
 }  // namespace
@@ -50,7 +53,7 @@ struct DelegationTokenStore::Change {
   Decision decide;
   ExpiryDone done;
   int attempts = 0;
-  bool may_be_written = false, may_be_removed = false;  // the answer was lost
+  bool may_be_removed = false;  // the answer was lost
 };
 
 DelegationTokenStore::DelegationTokenStore(Settings settings, const Ports& ports)
@@ -77,7 +80,8 @@ void DelegationTokenStore::start(Function<void(Status)> done) {
   if (!enabled()) return done({});
   started_ = true;
   on_started_ = std::move(done);
-  changes_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(changes, std::move(then)); });
+  changes_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(changes, std::move(then)); },
+                 [this] { load(); });
   load();
 }
 
@@ -91,8 +95,10 @@ void DelegationTokenStore::load() {
   const std::string path(znodes::kDelegationTokens);
   session_.get_children(path, Watch::no, guarded([this, path](ZkOutcome outcome, const std::vector<std::string>& ids, const ZnodeStat&) {
                           if (outcome == ZkOutcome::session_expired) return;
-                          if (outcome == ZkOutcome::no_node)
+                          if (outcome == ZkOutcome::no_node) {
+                            tokens_.keep_only({});
                             return ensure_path(session_, path, guarded([this](const Status& status) { on_loaded(status); }));
+                          }
                           if (outcome != ZkOutcome::ok) return on_loaded(zookeeper_error("list", path, outcome));
                           // Tokens that this broker creates from now on are added after this call, which does not remove them.
                           tokens_.keep_only(ids);
@@ -107,7 +113,9 @@ void DelegationTokenStore::load() {
 
 void DelegationTokenStore::on_loaded(const Status& status) {
   if (on_started_) return std::exchange(on_started_, nullptr)(status);
-  if (!status) log_error("Failed to read the delegation tokens again after a new ZooKeeper session: {}", status.error().message);
+  if (status) return;
+  log_error("Failed to read the delegation tokens again: {}. Retrying", status.error().message);
+  changes_.reload_later();
 }
 
 void DelegationTokenStore::on_changes(const std::vector<ChangeNotifications::Change>& changes, Task done) {
@@ -135,6 +143,7 @@ void DelegationTokenStore::read(const std::string& id, Task done) {
                  } else if (const Result<TokenPtr> token = outcome == ZkOutcome::ok ? take(id, data) : zookeeper_error("read", path, outcome);
                             !token) {
                    tokens_.remove(id);
+                   if (outcome != ZkOutcome::ok) changes_.reload_later();
                    log_error("Nobody can log in with delegation token {}: {}", id, token.error().message);
                  }
                  done();
@@ -177,7 +186,9 @@ void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
   const znodes::DelegationToken& details = creation->token->details;
   const std::string path = znodes::delegation_token_path(details.token_id);
   ++creation->attempts;
-  session_.create(path, encode(details), CreateMode::persistent, [this, creation, path](ZkOutcome outcome, const std::string&) {
+  const Notification notification = token_notification(details.token_id);
+  write_and_notify(session_, {ZkOp::create(path, encode(details))}, notification, [this, creation, path](const MultiResult& result) {
+    const ZkOutcome outcome = result.outcome;
     if (outcome == ZkOutcome::connection_loss && creation->attempts < kTokenAttemptsMax) return create(creation);
     // The id is new: what is there was written by the attempt whose answer was lost.
     const bool is_there = outcome == ZkOutcome::ok || (outcome == ZkOutcome::node_exists && creation->attempts > 1);
@@ -185,7 +196,7 @@ void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
     const znodes::DelegationToken& created = creation->token->details;
     tokens_.set(creation->token);
     log_info("Created delegation token {} of {}, requested by {}", created.token_id, created.owner, created.requester);
-    notify(created.token_id, [creation] { creation->done(creation->token); });
+    creation->done(creation->token);
   });
 }
 
@@ -255,15 +266,14 @@ void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
     if (outcome == ZkOutcome::no_node) {
       tokens_.remove(wanted->id);
       if (!wanted->may_be_removed) return wanted->done(not_found());
-      return notify(wanted->id, [this, wanted] { wanted->done(loop_.wall_now().ms); });
+      return wanted->done(loop_.wall_now().ms);
     }
     const Result<TokenPtr> token = outcome == ZkOutcome::ok ? take(wanted->id, data) : zookeeper_error("read", wanted->path, outcome);
     if (!token) return wanted->done(token.error());
     const Result<std::optional<int64_t>> expiry_ms = wanted->decide(**token);
     if (!expiry_ms) return wanted->done(expiry_ms.error());
     if (!*expiry_ms) return remove(wanted, stat.version);
-    // A write whose answer was lost may have been this one, and then nobody has told the other brokers.
-    if (**expiry_ms == (*token)->details.expiry_timestamp_ms && !wanted->may_be_written) return wanted->done(**expiry_ms);
+    if (**expiry_ms == (*token)->details.expiry_timestamp_ms) return wanted->done(**expiry_ms);
     znodes::DelegationToken changed = (*token)->details;
     changed.expiry_timestamp_ms = **expiry_ms;
     write(wanted, with_hmac(std::move(changed)), stat.version);
@@ -271,35 +281,26 @@ void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
 }
 
 void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const TokenPtr& token, int32_t version) {
-  session_.set(wanted->path, encode(token->details), version, [this, wanted, token](ZkOutcome outcome, const ZnodeStat&) {
-    wanted->may_be_written |= outcome == ZkOutcome::connection_loss;
+  const ZkOp op = ZkOp::set(wanted->path, encode(token->details), version);
+  write_and_notify(session_, {op}, token_notification(wanted->id), [this, wanted, token](const MultiResult& result) {
+    const ZkOutcome outcome = result.outcome;
     if (must_look_again(outcome)) return change(wanted);
     if (outcome != ZkOutcome::ok) return wanted->done(zookeeper_error("write", wanted->path, outcome));
     tokens_.set(token);
-    notify(wanted->id, [wanted, expiry_ms = token->details.expiry_timestamp_ms] { wanted->done(expiry_ms); });
+    wanted->done(token->details.expiry_timestamp_ms);
   });
 }
 
 void DelegationTokenStore::remove(const std::shared_ptr<Change>& wanted, int32_t version) {
-  session_.remove(wanted->path, version, [this, wanted](ZkOutcome outcome) {
+  write_and_notify(session_, {ZkOp::remove(wanted->path, version)}, token_notification(wanted->id), [this, wanted](const MultiResult& result) {
+    const ZkOutcome outcome = result.outcome;
     wanted->may_be_removed |= outcome == ZkOutcome::connection_loss;
     if (must_look_again(outcome)) return change(wanted);
     if (outcome != ZkOutcome::ok) return wanted->done(zookeeper_error("remove", wanted->path, outcome));
     tokens_.remove(wanted->id);
     log_info("Removed delegation token {}, which has expired", wanted->id);
-    notify(wanted->id, [this, wanted] { wanted->done(loop_.wall_now().ms); });
+    wanted->done(loop_.wall_now().ms);
   });
-}
-
-void DelegationTokenStore::notify(const std::string& id, Task done) {
-  session_.create(std::string(znodes::kDelegationTokenChanges) + "/token_change_", id, CreateMode::persistent_sequential,
-                  [this, id, done = std::move(done)](ZkOutcome outcome, const std::string&) mutable {
-                    // An extra notification is harmless. Without one, other brokers would keep the old token.
-                    if (outcome == ZkOutcome::connection_loss) return notify(id, std::move(done));
-                    if (outcome != ZkOutcome::ok)
-                      log_error("The other brokers do not learn of changed delegation token {} until they start again: {}", id, name(outcome));
-                    done();
-                  });
 }
 
 DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& config) {

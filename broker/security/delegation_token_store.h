@@ -91,7 +91,6 @@ class DelegationTokenStore final : public ZookeeperListener {
   void change(const std::shared_ptr<Change>& change);
   void write(const std::shared_ptr<Change>& change, const TokenPtr& token, int32_t version);
   void remove(const std::shared_ptr<Change>& change, int32_t version);
-  void notify(const std::string& id, Task done);
   template <class F>
   auto guarded(F f);
 

@@ -144,6 +144,19 @@ TEST_F(DelegationTokenStoreTest, TheOthersLearnOfWritesWhoseAnswersWereLost) {
   }
 }
 
+TEST_F(DelegationTokenStoreTest, AChangeWhoseNotificationCannotBeWrittenFails) {
+  LogCapture log;
+  TokenBroker broker(server, loop, 1);
+  const DelegationTokens::TokenPtr token = broker.create().value();
+  const std::string changes(znodes::kDelegationTokenChanges);
+  server.erase(changes);
+  broker.zk.create(changes, std::nullopt, CreateMode::ephemeral, [](ZkOutcome, const std::string&) {});  // it cannot have children
+  EXPECT_FALSE(broker.create());
+  EXPECT_FALSE(broker.extend(kRenew, *token, kOwner, 2 * kHour));
+  EXPECT_FALSE(broker.extend(kExpire, *token, kOwner, -1));
+  EXPECT_TRUE(server.has(path_of(*token)));
+}
+
 TEST_F(DelegationTokenStoreTest, TheControllerRemovesWhatHasExpired) {
   TokenBroker one(server, loop, 1), controller(server, loop, 2);
   const auto token = *one.create(), renewed = *one.create(10 * kHour);

@@ -4,13 +4,15 @@
 #include <utility>
 
 #include "broker/security/access_names.h"
+#include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 namespace {
 
-constexpr int kAttemptsMax = 10;
+// A broker has one write of a resource in flight, so each conflict means that another broker has succeeded.
+constexpr int kAttemptsMax = 200;
 
 znodes::PatternType pattern_of(PatternKind kind) {
   return kind == PatternKind::prefixed ? znodes::PatternType::prefixed : znodes::PatternType::literal;
@@ -32,6 +34,34 @@ Result<std::vector<AccessRule>> rules_in(const std::string& path, const ZnodeDat
 // Stands for rules that cannot be read: nobody may do anything with the resource until they are repaired.
 std::vector<AccessRule> nothing_allowed() { return {{std::string(kEverybody), std::string(kWildcard), Operation::all, Permission::deny}}; }
 
+// A change of the Authorizer copies all ACLs, and many notifications bring nothing new: a broker also receives those of its own writes.
+bool changes_anything(const AccessRules& current, const std::vector<Authorizer::Change>& changes) {
+  return std::ranges::any_of(changes, [&](const Authorizer::Change& change) {
+    std::vector<AccessRule> before = current.of(change.first), after = change.second;
+    std::sort(before.begin(), before.end());
+    std::sort(after.begin(), after.end());
+    return before != after;
+  });
+}
+
+Notification acl_notification(const ResourcePattern& resource) {
+  znodes::AclChange change;
+  change.pattern = pattern_of(resource.kind);
+  change.name = resource.name;
+  change.type = in_capitals(name(resource.type));
+  const std::string parent(resource.kind == PatternKind::prefixed ? znodes::kExtendedAclChanges : znodes::kAclChanges);
+  return {parent + "/acl_changes_", encode(change)};
+}
+
+// `version`: nullopt if there is no znode.
+std::vector<ZkOp> acl_write(const std::string& path, const std::vector<AccessRule>& rules, std::optional<int32_t> version) {
+  if (rules.empty()) return version ? std::vector{ZkOp::remove(path, *version)} : std::vector<ZkOp>();
+  std::vector<znodes::AclEntry> entries;
+  for (const AccessRule& rule : rules) entries.push_back(entry_of(rule));
+  std::string data = znodes::encode_acls(entries);
+  return {version ? ZkOp::set(path, std::move(data), *version) : ZkOp::create(path, std::move(data))};
+}
+
 }  // namespace
 
 struct RuleStore::Loading {
@@ -44,8 +74,7 @@ struct RuleStore::Loading {
 struct RuleStore::Editing {
   ResourcePattern resource;
   std::string path;
-  Edit edit;
-  Function<void(Status)> done;
+  std::vector<QueuedEdit> edits;
   int attempts = 0;
 };
 
@@ -72,9 +101,11 @@ auto RuleStore::guarded(F f) {
 void RuleStore::start(Function<void(Status)> done) {
   started_ = true;
   literal_changes_.start(
-      [this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(PatternKind::literal, changes, std::move(then)); });
+      [this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(PatternKind::literal, changes, std::move(then)); },
+      [this] { load(); });
   prefixed_changes_.start(
-      [this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(PatternKind::prefixed, changes, std::move(then)); });
+      [this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(PatternKind::prefixed, changes, std::move(then)); },
+      [this] { load(); });
   on_started_ = std::move(done);
   load();
 }
@@ -121,20 +152,25 @@ void RuleStore::load_type(const std::shared_ptr<Loading>& loading, PatternKind k
 
 void RuleStore::finish_part(const std::shared_ptr<Loading>& loading) {
   if (--loading->parts_left > 0 || loading->is_cut_off) return;
+  if (loading_.lock() != loading) return;  // a later load has replaced it, and gets the changes since
   if (!loading->outcome) return on_loaded(loading->outcome);
   apply(std::move(loading->rules), true, [this] { on_loaded({}); });
 }
 
 void RuleStore::on_loaded(const Status& status) {
   if (on_started_) return std::exchange(on_started_, nullptr)(status);
-  if (!status) log_error("Failed to read the ACLs again after a new ZooKeeper session: {}", status.error().message);
+  if (status) return;
+  log_error("Failed to read the ACLs again: {}. Retrying", status.error().message);
+  literal_changes_.reload_later();
 }
 
 void RuleStore::read(const ResourcePattern& resource, Function<void(std::optional<Authorizer::Change>)> done) {
   const std::string path = znode_of(resource);
-  session_.get(path, Watch::no, guarded([resource, path, done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
+  session_.get(path, Watch::no,
+               guarded([this, resource, path, done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
                  if (outcome == ZkOutcome::session_expired) return done(std::nullopt);
                  if (outcome == ZkOutcome::no_node) return done(Authorizer::Change(resource, {}));
+                 if (outcome != ZkOutcome::ok) literal_changes_.reload_later();
                  Result<std::vector<AccessRule>> rules = outcome == ZkOutcome::ok ? rules_in(path, data) : zookeeper_error("read", path, outcome);
                  if (!rules) log_error("Everything is denied on {} {}: {}", name(resource.type), resource.name, rules.error().message);
                  done(Authorizer::Change(resource, rules ? *std::move(rules) : nothing_allowed()));
@@ -167,67 +203,64 @@ void RuleStore::on_changes(PatternKind kind, const std::vector<ChangeNotificatio
 }
 
 void RuleStore::change(ResourcePattern resource, Edit edit, Function<void(Status)> done) {
-  auto editing = std::make_shared<Editing>();
-  editing->path = znode_of(resource);
-  if (editing->path.empty()) return done(invalid_request("The resource name '" + resource.name + "' cannot be kept in ZooKeeper: it has a slash"));
-  editing->resource = std::move(resource);
-  editing->edit = std::move(edit);
-  editing->done = std::move(done);
-  attempt(std::move(editing));
+  if (znode_of(resource).empty())
+    return done(invalid_request("The resource name '" + resource.name + "' cannot be kept in ZooKeeper: it has a slash"));
+  const auto [queue, is_idle] = queued_.try_emplace(resource);
+  queue->second.push_back({std::move(edit), std::move(done)});
+  if (is_idle) write_queued(resource);
+}
+
+void RuleStore::write_queued(const ResourcePattern& resource) {
+  const auto queue = queued_.find(resource);
+  if (queue->second.empty()) {
+    queued_.erase(queue);
+    return;
+  }
+  attempt(std::make_shared<Editing>(Editing{resource, znode_of(resource), std::exchange(queue->second, {})}));
+}
+
+void RuleStore::fail(const std::shared_ptr<Editing>& editing, const Error& error) {
+  write_queued(editing->resource);
+  for (QueuedEdit& each : editing->edits) each.done(error);
 }
 
 void RuleStore::attempt(std::shared_ptr<Editing> editing) {
   if (++editing->attempts > kAttemptsMax)
-    return editing->done(Error{ErrorCode::UNKNOWN_SERVER_ERROR, "Failed to update ACLs for " + editing->path + ": others change them all the time"});
+    return fail(editing, {ErrorCode::UNKNOWN_SERVER_ERROR, "Failed to update ACLs for " + editing->path + ": others change them all the time"});
   session_.get(editing->path, Watch::no, [this, editing](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-    if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) return editing->done(zookeeper_error("read", editing->path, outcome));
-    Result<std::vector<AccessRule>> now = outcome == ZkOutcome::ok ? rules_in(editing->path, data) : std::vector<AccessRule>();
-    if (!now) return editing->done(now.error());
-    std::vector<AccessRule> before = *now, rules = editing->edit(*std::move(now));
+    if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) return fail(editing, zookeeper_error("read", editing->path, outcome));
+    const bool exists = outcome == ZkOutcome::ok;
+    Result<std::vector<AccessRule>> now = exists ? rules_in(editing->path, data) : std::vector<AccessRule>();
+    if (!now) return fail(editing, now.error());
+    std::vector<AccessRule> before = *now, rules = *std::move(now);
+    for (QueuedEdit& each : editing->edits) rules = each.edit(std::move(rules));
     std::sort(before.begin(), before.end());
     std::sort(rules.begin(), rules.end());
     rules.erase(std::unique(rules.begin(), rules.end()), rules.end());
-    // A write whose answer was lost may have been this one, and then nobody has told the other brokers.
-    if (rules == before && editing->attempts > 1) return notify(editing, std::move(rules));
-    if (rules == before) return apply({{editing->resource, rules}}, false, [editing] { editing->done({}); });
-    write(editing, rules, outcome == ZkOutcome::ok ? stat.version : kAnyVersion);
+    // The znode may have been written without a notification, so the brokers are notified even if nothing changes.
+    std::vector<ZkOp> ops = exists && rules == before ? std::vector{ZkOp::check(editing->path, stat.version)}
+                                                      : acl_write(editing->path, rules, exists ? std::optional(stat.version) : std::nullopt);
+    write(editing, std::move(ops), std::move(rules));
   });
 }
 
-// `version`: kAnyVersion if there is no znode yet.
-void RuleStore::write(const std::shared_ptr<Editing>& editing, const std::vector<AccessRule>& rules, int32_t version) {
-  const auto written = [this, editing, rules](ZkOutcome outcome) {
+void RuleStore::write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops, std::vector<AccessRule> rules) {
+  auto written = [this, editing, rules = std::move(rules)](const MultiResult& result) mutable {
+    const ZkOutcome outcome = result.outcome;
     // After a lost connection nobody knows whether the rules were written. Another attempt reads the znode again.
-    const bool again = outcome == ZkOutcome::bad_version || outcome == ZkOutcome::no_node || outcome == ZkOutcome::node_exists ||
-                       outcome == ZkOutcome::connection_loss;
-    if (again) return attempt(editing);
-    if (outcome != ZkOutcome::ok) return editing->done(zookeeper_error("write", editing->path, outcome));
-    notify(editing, rules);
+    if (outcome == ZkOutcome::bad_version || outcome == ZkOutcome::node_exists || outcome == ZkOutcome::connection_loss) return attempt(editing);
+    // Either the znode has been removed, or its parent is missing.
+    if (outcome == ZkOutcome::no_node) {
+      return ensure_path(session_, editing->path.substr(0, editing->path.rfind('/')),
+                         [this, editing](const Status& status) { status ? attempt(editing) : fail(editing, status.error()); });
+    }
+    if (outcome != ZkOutcome::ok) return fail(editing, zookeeper_error("write", editing->path, outcome));
+    apply({{editing->resource, std::move(rules)}}, false, [editing] {
+      for (QueuedEdit& each : editing->edits) each.done({});
+    });
+    write_queued(editing->resource);
   };
-  std::vector<znodes::AclEntry> entries;
-  for (const AccessRule& rule : rules) entries.push_back(entry_of(rule));
-  if (rules.empty()) return session_.remove(editing->path, version, written);
-  std::string data = znodes::encode_acls(entries);
-  if (version != kAnyVersion)
-    return session_.set(editing->path, std::move(data), version, [written](ZkOutcome outcome, const ZnodeStat&) { written(outcome); });
-  session_.create(editing->path, std::move(data), CreateMode::persistent, [written](ZkOutcome outcome, const std::string&) { written(outcome); });
-}
-
-void RuleStore::notify(const std::shared_ptr<Editing>& editing, std::vector<AccessRule> rules) {
-  const ResourcePattern& resource = editing->resource;
-  znodes::AclChange change;
-  change.pattern = pattern_of(resource.kind);
-  change.name = resource.name;
-  change.type = in_capitals(name(resource.type));
-  const std::string parent(resource.kind == PatternKind::prefixed ? znodes::kExtendedAclChanges : znodes::kAclChanges);
-  session_.create(parent + "/acl_changes_", encode(change), CreateMode::persistent_sequential,
-                  [this, editing, parent, rules = std::move(rules)](ZkOutcome outcome, const std::string&) mutable {
-                    // A notification too many does no harm, one too few does.
-                    if (outcome == ZkOutcome::connection_loss) return notify(editing, std::move(rules));
-                    if (outcome != ZkOutcome::ok)
-                      log_error("The other brokers do not learn of changed ACLs for {} until they start again: {}", editing->path, name(outcome));
-                    apply({{editing->resource, std::move(rules)}}, false, [editing] { editing->done({}); });
-                  });
+  write_and_notify(session_, std::move(ops), acl_notification(editing->resource), std::move(written));
 }
 
 void RuleStore::apply(std::vector<Authorizer::Change> changes, bool replaces_all, Task done) {
@@ -250,7 +283,7 @@ void RuleStore::apply_pending() {
   pool_.run([this, batch, alive = std::weak_ptr<uint64_t>(round_)] {
     if (batch->replaces_all)
       authorizer_.replace_all(batch->changes);
-    else
+    else if (changes_anything(*authorizer_.rules(), batch->changes))
       authorizer_.change(batch->changes);
     loop_.post([this, batch, alive] {
       if (alive.expired()) return;

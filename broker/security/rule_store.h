@@ -5,6 +5,7 @@
 // changes that come meanwhile go together the next time.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,7 +29,7 @@ class RuleStore final : public ZookeeperListener {
   void start(Function<void(Status)> done);
 
   // Makes new rules of those that the resource has. It is called again if somebody else wrote in between. `done` comes when this broker's Authorizer
-  // has the result.
+  // has the result. Edits of a resource that arrive during a write of it are combined into the next write.
   using Edit = Function<std::vector<AccessRule>(std::vector<AccessRule> now)>;
   void change(ResourcePattern resource, Edit edit, Function<void(Status)> done);
 
@@ -46,9 +47,10 @@ class RuleStore final : public ZookeeperListener {
   void on_changes(PatternKind kind, const std::vector<ChangeNotifications::Change>& changes, Task done);
   // nullopt: the session has expired, and the next one loads all rules again.
   void read(const ResourcePattern& resource, Function<void(std::optional<Authorizer::Change>)> done);
+  void write_queued(const ResourcePattern& resource);
   void attempt(std::shared_ptr<Editing> editing);
-  void write(const std::shared_ptr<Editing>& editing, const std::vector<AccessRule>& rules, int32_t version);
-  void notify(const std::shared_ptr<Editing>& editing, std::vector<AccessRule> rules);
+  void write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops, std::vector<AccessRule> rules);
+  void fail(const std::shared_ptr<Editing>& editing, const Error& error);
   void apply(std::vector<Authorizer::Change> changes, bool replaces_all, Task done);
   void apply_pending();
   template <class F>
@@ -63,6 +65,13 @@ class RuleStore final : public ZookeeperListener {
   Function<void(Status)> on_started_;  // until the first load is done
 
   std::weak_ptr<Loading> loading_;  // the load under way
+
+  struct QueuedEdit {
+    Edit edit;
+    Function<void(Status)> done;
+  };
+  // Has an entry for each resource with a write in flight: the edits for the next write.
+  std::map<ResourcePattern, std::vector<QueuedEdit>> queued_;
 
   // What the Authorizer does not have yet.
   struct Pending {

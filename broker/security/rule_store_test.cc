@@ -126,6 +126,42 @@ TEST_F(RuleStoreTest, TheOthersLearnOfAWriteWhoseAnswerWasLost) {
   EXPECT_TRUE(other.allows(Operation::read, ResourceType::topic, "orders"));
 }
 
+TEST_F(RuleStoreTest, ManyChangesOfOneResourceAllSucceed) {
+  constexpr size_t kChanges = 600;
+  Broker one(server, loop), other(server, loop);
+  size_t succeeded = 0;
+  for (size_t i = 0; i < kChanges; ++i) {
+    const auto add_user = [i](std::vector<AccessRule> now) {
+      now.push_back({"User:" + std::to_string(i), "*", Operation::read, Permission::allow});
+      return now;
+    };
+    (i % 2 == 0 ? one : other).store.change(kOrders, add_user, [&](const Status& status) { succeeded += status.ok() ? 1u : 0u; });
+  }
+  loop.run_ready();
+  EXPECT_EQ(succeeded, kChanges);
+  for (const Broker* broker : {&one, &other}) EXPECT_EQ(broker->authorizer.rules()->of(kOrders).size(), kChanges);
+}
+
+TEST_F(RuleStoreTest, AChangeWhoseNotificationCannotBeWrittenFails) {
+  LogCapture log;
+  Broker broker(server, loop);
+  server.erase("/kafka-acl-changes");
+  broker.zk.create("/kafka-acl-changes", std::nullopt, CreateMode::ephemeral, [](ZkOutcome, const std::string&) {});  // it cannot have children
+  EXPECT_FALSE(add(broker, kOrders, kRead).ok());
+  EXPECT_FALSE(server.has("/kafka-acl/Topic/orders"));
+  EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"));
+  server.erase("/kafka-acl-changes");
+  server.erase("/kafka-acl");
+  EXPECT_TRUE(add(broker, kOrders, kRead).ok()) << "missing parents are created";
+}
+
+TEST_F(RuleStoreTest, AnAclThatWasStoredWithoutANotificationReachesTheOthersWhenItIsAddedAgain) {
+  Broker one(server, loop), other(server, loop);
+  server.put("/kafka-acl/Topic/orders", znodes::encode_acls({entry_of(kRead)}));
+  ASSERT_TRUE(add(one, kOrders, kRead));
+  EXPECT_TRUE(other.allows(Operation::read, ResourceType::topic, "orders"));
+}
+
 TEST_F(RuleStoreTest, RulesThatCannotBeReadAllowNothing) {
   LogCapture log;
   server.put("/kafka-acl/Topic/*", R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"*"}]})");

@@ -17,6 +17,7 @@ ChangeNotifications::ChangeNotifications(ZookeeperSession& session, Loop& loop, 
 ChangeNotifications::~ChangeNotifications() {
   session_.remove_listener(*this);
   if (retry_ != 0) loop_.cancel(retry_);
+  if (reload_timer_ != 0) loop_.cancel(reload_timer_);
 }
 
 template <class F>
@@ -27,16 +28,43 @@ auto ChangeNotifications::guarded(F f) {
   };
 }
 
-void ChangeNotifications::start(Handler handler) {
+void ChangeNotifications::start(Handler handler, Task reload) {
   handler_ = std::move(handler);
+  reload_ = std::move(reload);
   look();
 }
 
+void ChangeNotifications::reload_later() {
+  if (!reload_ || reload_timer_ != 0) return;
+  reload_timer_ = loop_.call_after(kReloadPause, [this] {
+    reload_timer_ = 0;
+    reload_();
+  });
+}
+
 void ChangeNotifications::on_session(SessionEvent event) {
-  if (event == SessionEvent::disconnected || event == SessionEvent::reconnected || !handler_) return;
+  if (!handler_) return;
+  was_disconnected_ = true;
+  if (event == SessionEvent::disconnected) return;
+  // A restored ZooKeeper may still know the session, and then fires no watch for the notifications that it has lost.
+  if (event == SessionEvent::reconnected) return look();
   ++*round_;
   looking_ = look_again_ = false;
+  is_new_session_ = true;
   if (event == SessionEvent::established) look();
+}
+
+// Sequence numbers start again at a lower value when ZooKeeper is restored from a backup or the parent is recreated. After a disconnect,
+// a restore cannot be distinguished from new notifications, so any difference makes all notifications new again.
+void ChangeNotifications::check_continuity(const ZnodeStat& parent) {
+  const bool was_disconnected = std::exchange(was_disconnected_, false), is_new_session = std::exchange(is_new_session_, false);
+  const std::optional<ZnodeStat> before = std::exchange(listed_, parent);
+  if (!before) return;
+  const bool is_same_parent = parent.czxid == before->czxid;
+  if (is_same_parent && (was_disconnected ? parent.pzxid == before->pzxid : parent.pzxid >= before->pzxid)) return;
+  last_handled_ = -1;
+  created_ms_.clear();
+  if (!is_new_session) reload_();
 }
 
 void ChangeNotifications::on_watch(WatchEvent event, const std::string& path) {
@@ -49,8 +77,9 @@ void ChangeNotifications::look() {
     return;
   }
   looking_ = true;
-  session_.get_children(parent_, Watch::yes, guarded([this](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat&) {
+  session_.get_children(parent_, Watch::yes, guarded([this](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat& stat) {
                           if (outcome == ZkOutcome::ok) {
+                            check_continuity(stat);
                             std::sort(children.begin(), children.end());
                             return on_children(children);
                           }
@@ -58,18 +87,22 @@ void ChangeNotifications::look() {
                             return ensure_path(session_, parent_, guarded([this](Status status) {
                                                  look_again_ = status.ok();
                                                  end_look();
+                                                 if (!status) look_later();
                                                }));
                           }
                           end_look();
                           if (outcome == ZkOutcome::session_expired) return;
                           log_error("Change notifications cannot be listed in znode {}: {}. Retrying", parent_, name(outcome));
-                          if (retry_ == 0) {
-                            retry_ = loop_.call_after(Duration::seconds(10), [this] {
-                              retry_ = 0;
-                              look();
-                            });
-                          }
+                          look_later();
                         }));
+}
+
+void ChangeNotifications::look_later() {
+  if (retry_ != 0) return;
+  retry_ = loop_.call_after(Duration::seconds(10), [this] {
+    retry_ = 0;
+    look();
+  });
 }
 
 void ChangeNotifications::on_children(const std::vector<std::string>& children) {
@@ -77,6 +110,7 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
     std::vector<Change> changes;
     size_t waiting = 0;
     int64_t last = -1;
+    bool is_incomplete = false;
   };
   auto batch = std::make_shared<Batch>();
   batch->last = last_handled_;
@@ -87,6 +121,7 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
     ++batch->waiting;
   }
   const auto finish = [this, children](Batch& whole) {
+    if (whole.is_incomplete) reload_();
     purge(children);
     hand_over(std::move(whole.changes), whole.last);
   };
@@ -96,11 +131,14 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
     if (!number || *number <= last_handled_) continue;
     const std::string path = znodes::child_path(parent_, child);
     session_.get(path, Watch::no, guarded([this, batch, path, child, finish](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
+                   if (outcome == ZkOutcome::session_expired) return;  // the next session lists them again
                    if (outcome == ZkOutcome::ok) {
                      created_ms_[child] = stat.ctime_ms;
                      batch->changes.push_back({path, data.value_or("")});
-                   } else if (outcome != ZkOutcome::no_node) {
-                     log_error("Ignoring change notification {}, because its znode cannot be read: {}", path, name(outcome));
+                   } else {
+                     batch->is_incomplete = true;
+                     if (outcome != ZkOutcome::no_node)
+                       log_error("Reading everything again, because change notification {} cannot be read: {}", path, name(outcome));
                    }
                    if (--batch->waiting == 0) finish(*batch);
                  }));

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,15 +31,22 @@ class ChangeNotifications final : public ZookeeperListener {
   ChangeNotifications& operator=(const ChangeNotifications&) = delete;
 
   // All that are there are new at the start: what they tell of may be gone by then.
-  void start(Handler handler);
+  // `reload` must read everything again. It is called when changes may have happened without a notification that can be read, for example
+  // because ZooKeeper was restored from a backup. It is not called for a new session, for which the owner reloads anyway.
+  void start(Handler handler, Task reload);
+  // Calls `reload` after a pause. The owner calls this when it has failed to read something.
+  void reload_later();
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
 
  private:
   static constexpr int64_t kLifeMs = 15 * 60 * 1000;
+  static constexpr Duration kReloadPause = Duration::seconds(30);
 
   void look();
+  void look_later();
+  void check_continuity(const ZnodeStat& parent);
   void on_children(const std::vector<std::string>& children);
   void hand_over(std::vector<Change> changes, int64_t last);
   void purge(const std::vector<std::string>& children);
@@ -51,11 +59,16 @@ class ChangeNotifications final : public ZookeeperListener {
   const std::string parent_;
   const std::string prefix_;
   Handler handler_;
+  Task reload_;
+  std::optional<ZnodeStat> listed_;  // of the parent, at the last listing
+  bool was_disconnected_ = false;    // since the last listing
+  bool is_new_session_ = false;      // since the last listing
   int64_t last_handled_ = -1;
   std::map<std::string, int64_t> created_ms_;  // of children that were read
   bool looking_ = false;
   bool look_again_ = false;
   Loop::TimerId retry_ = 0;
+  Loop::TimerId reload_timer_ = 0;
   std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
 };
 

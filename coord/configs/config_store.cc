@@ -43,6 +43,7 @@ void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<
                  Result<znodes::ConfigMap> config = znodes::ConfigMap();
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                    config = zookeeper_error("read", path, outcome);
+                   if (outcome != ZkOutcome::session_expired && outcome != ZkOutcome::invalid_argument) notifications_.reload_later();
                  } else if (data) {
                    config = znodes::parse_config(path, *data);
                  }
@@ -50,6 +51,7 @@ void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<
                    apply(entity, *config);
                  } else {
                    unread_.insert(entity.path());
+                   note_seen(entity.path());
                  }
                  d(std::move(config));
                }));
@@ -98,7 +100,7 @@ void ConfigStore::load_entity(std::shared_ptr<Loading> loading, const znodes::Co
                      log_error("{}", config.error().message);
                      loading->configs[entity.path()] = std::nullopt;
                      unread_.insert(entity.path());
-                     seen_.insert(entity.path());  // what was known of it before is better than nothing
+                     note_seen(entity.path());  // what was known of it before is better than nothing
                    }
                  } else if (outcome != ZkOutcome::no_node && !loading->error) {
                    loading->error = zookeeper_error("read", path, outcome);
@@ -124,8 +126,9 @@ void ConfigStore::load_next(size_t type, Function<void(Status)> done) {
 void ConfigStore::start(ConfigListener& listener, Function<void(Status)> done) {
   listener_ = &listener;
   tell_all_ = true;
-  notifications_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(std::move(changes), std::move(then)); });
-  load_next(0, [this, d = std::move(done)](Status status) mutable {
+  notifications_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(std::move(changes), std::move(then)); },
+                       [this] { reload(); });
+  load_all([this, d = std::move(done)](Status status) mutable {
     tell_all_ = false;
     d(std::move(status));
   });
@@ -137,18 +140,33 @@ void ConfigStore::on_session(SessionEvent event) {
   if (event == SessionEvent::established && listener_ != nullptr) reload();
 }
 
-void ConfigStore::reload() {
-  seen_.clear();
-  load_next(0, [this, round = *round_](Status status) {
-    if (round != *round_) return;  // the next session begins again
-    if (!status.ok()) return log_error("Failed to read the configurations again after a new ZooKeeper session: {}", status.error().message);
+// Reads all entities, and empties those whose znode no longer exists.
+void ConfigStore::load_all(Function<void(Status)> done) {
+  const auto seen = std::make_shared<std::set<std::string>>();
+  seen_.push_back(seen);
+  load_next(0, [this, seen, d = std::move(done)](Status status) mutable {
+    if (!status.ok()) return d(std::move(status));
     std::set<std::string> gone = unread_;
     for (const auto& [path, config] : configs_) gone.insert(path);
     for (const std::string& path : gone) {
-      if (seen_.count(path) > 0) continue;
+      if (seen->contains(path)) continue;
       Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
       if (entity.ok()) apply(*entity, {});
     }
+    d({});
+  });
+}
+
+void ConfigStore::note_seen(const std::string& path) {
+  std::erase_if(seen_, [](const auto& each) { return each.expired(); });
+  for (const auto& each : seen_) each.lock()->insert(path);
+}
+
+void ConfigStore::reload() {
+  load_all([this, round = *round_](const Status& status) {
+    if (status.ok() || round != *round_ || session_.session_id() == 0) return;  // the next session begins again
+    log_error("Failed to read the configurations again: {}. Retrying", status.error().message);
+    notifications_.reload_later();
   });
 }
 
@@ -176,7 +194,7 @@ void ConfigStore::on_changes(std::vector<ChangeNotifications::Change> changes, T
 // Answers come in the order of calls, so the last one applied is the newest.
 void ConfigStore::apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config) {
   const std::string path = entity.path();
-  seen_.insert(path);
+  note_seen(path);
   const auto known = configs_.find(path);
   const bool differs = known == configs_.end() ? !config.empty() : known->second != config;
   const bool was_unread = unread_.erase(path) > 0;
@@ -194,11 +212,6 @@ const znodes::ConfigMap& ConfigStore::config(std::string_view entity_path) const
   static const znodes::ConfigMap kNone;
   const auto found = configs_.find(entity_path);
   return found == configs_.end() ? kNone : found->second;
-}
-
-void ConfigStore::forget(const znodes::ConfigEntity& entity) {
-  configs_.erase(entity.path());
-  unread_.erase(entity.path());
 }
 
 }  // namespace quokka

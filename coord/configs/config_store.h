@@ -55,8 +55,6 @@ class ConfigStore final : public ZookeeperListener {
   const znodes::ConfigMap& config(std::string_view entity_path) const;
   // All that are not empty, by entity path.
   const std::map<std::string, znodes::ConfigMap, std::less<>>& all() const { return configs_; }
-  // Its topic was deleted: nobody notifies of that.
-  void forget(const znodes::ConfigEntity& entity);
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent, const std::string&) override {}
@@ -68,8 +66,10 @@ class ConfigStore final : public ZookeeperListener {
   void load_entity(std::shared_ptr<Loading> loading, const znodes::ConfigEntity& entity);
   void finish_one(const std::shared_ptr<Loading>& loading);
   void load_next(size_t type, Function<void(Status)> done);
+  void load_all(Function<void(Status)> done);
   void reload();
   void on_changes(std::vector<ChangeNotifications::Change> changes, Task done);
+  void note_seen(const std::string& path);
   void apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config);
   template <class F>
   auto guarded(F f);
@@ -79,7 +79,7 @@ class ConfigStore final : public ZookeeperListener {
   ConfigListener* listener_ = nullptr;
   std::map<std::string, znodes::ConfigMap, std::less<>> configs_;
   bool tell_all_ = false;                // the first time everything is told, later what differs
-  std::set<std::string> seen_;           // read since the reload under way began
+  std::vector<std::weak_ptr<std::set<std::string>>> seen_;  // for each load_all() in progress: the entities read since it began
   std::set<std::string> unread_;         // could not be read the last time: told when they can, even if they are as before
   std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
 };

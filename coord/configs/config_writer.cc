@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
@@ -18,6 +19,10 @@ Error no_controller(const std::string& path, const char* why) {
   return Error{ErrorCode::STALE_CONTROLLER_EPOCH, "cannot set the configuration at " + path + " " + why};
 }
 
+Notification notification_of(const znodes::ConfigEntity& entity) {
+  return {znodes::config_change_prefix(), znodes::encode(znodes::ConfigChange{entity.path()})};
+}
+
 // What the znode must still be when it is written.
 struct Unchanged {
   std::optional<int32_t> version;  // nullopt: it is not there
@@ -27,9 +32,11 @@ struct Unchanged {
 // One write under way; kept alive by the callbacks it waits for.
 class ConfigWrite : public std::enable_shared_from_this<ConfigWrite> {
  public:
-  ConfigWrite(ZookeeperSession& session, std::string path, std::string data, NoController no_controller, Unchanged if_unchanged, Done done)
+  ConfigWrite(ZookeeperSession& session, const znodes::ConfigEntity& entity, std::string data, NoController no_controller, Unchanged if_unchanged,
+              Done done)
       : session_(session),
-        path_(std::move(path)),
+        path_(znodes::config_path(entity.path())),
+        notification_(notification_of(entity)),
         data_(std::move(data)),
         no_controller_(no_controller),
         if_unchanged_(std::move(if_unchanged)),
@@ -54,7 +61,8 @@ class ConfigWrite : public std::enable_shared_from_this<ConfigWrite> {
     std::vector<ZkOp> ops;
     if (controller_version) ops.push_back(ZkOp::check(std::string(znodes::kController), *controller_version));
     ops.push_back(ZkOp::set(path_, data_, *if_unchanged_.version));
-    session_.multi(std::move(ops), [self = shared_from_this(), checks_controller = controller_version.has_value()](MultiResult result) {
+    const bool checks_controller = controller_version.has_value();
+    write_and_notify(session_, std::move(ops), notification_, [self = shared_from_this(), checks_controller](MultiResult result) {
       if (result.outcome == ZkOutcome::ok) return self->done_(Status());
       if (checks_controller && result.failed_op() == std::optional<size_t>(0))
         return self->done_(no_controller(self->path_, "because the controller has just changed"));
@@ -67,7 +75,8 @@ class ConfigWrite : public std::enable_shared_from_this<ConfigWrite> {
   void create() {
     ensure_path(session_, path_.substr(0, path_.rfind('/')), [self = shared_from_this()](Status status) {
       if (!status.ok()) return self->done_(std::move(status));
-      self->session_.create(self->path_, self->data_, CreateMode::persistent, [self](ZkOutcome outcome, const std::string&) {
+      write_and_notify(self->session_, {ZkOp::create(self->path_, self->data_)}, self->notification_, [self](const MultiResult& result) {
+        const ZkOutcome outcome = result.outcome;
         if (outcome == ZkOutcome::ok) return self->done_(Status());
         if (outcome == ZkOutcome::node_exists) return self->if_unchanged_.otherwise();
         if (outcome == ZkOutcome::connection_loss || outcome == ZkOutcome::no_node) return self->start();
@@ -78,6 +87,7 @@ class ConfigWrite : public std::enable_shared_from_this<ConfigWrite> {
 
   ZookeeperSession& session_;
   const std::string path_;
+  const Notification notification_;
   const std::string data_;
   const NoController no_controller_;
   Unchanged if_unchanged_;
@@ -85,24 +95,19 @@ class ConfigWrite : public std::enable_shared_from_this<ConfigWrite> {
 };
 
 void notify(ZookeeperSession& session, const znodes::ConfigEntity& entity, Done done) {
-  session.create(znodes::config_change_prefix(), znodes::encode(znodes::ConfigChange{entity.path()}), CreateMode::persistent_sequential,
-                 [&session, entity, d = std::move(done)](ZkOutcome outcome, const std::string&) mutable {
-                   if (outcome == ZkOutcome::ok) return d(Status());
-                   // One notification too many is harmless, one too few is not.
-                   if (outcome == ZkOutcome::connection_loss) return notify(session, entity, std::move(d));
-                   if (outcome != ZkOutcome::no_node) return d(zookeeper_error("create", znodes::config_change_prefix(), outcome));
-                   ensure_path(session, std::string(znodes::kConfigChanges), [&session, entity, d2 = std::move(d)](Status status) mutable {
-                     if (!status.ok()) return d2(std::move(status));
-                     notify(session, entity, std::move(d2));
-                   });
-                 });
+  write_and_notify(session, {}, notification_of(entity), [&session, entity, d = std::move(done)](const MultiResult& result) mutable {
+    if (result.outcome == ZkOutcome::ok) return d(Status());
+    // One notification too many is harmless, one too few is not.
+    if (result.outcome == ZkOutcome::connection_loss) return notify(session, entity, std::move(d));
+    d(zookeeper_error("create", znodes::config_change_prefix(), result.outcome));
+  });
 }
 
 // Removes an entity without configuration and without children, then the parents of a user's client for as long as they are empty as well.
 class EntityRemoval : public std::enable_shared_from_this<EntityRemoval> {
  public:
   EntityRemoval(ZookeeperSession& session, const znodes::ConfigEntity& entity, int32_t version, Function<void(Result<bool>)> done)
-      : session_(session), version_(version), done_(std::move(done)) {
+      : session_(session), notification_(notification_of(entity)), version_(version), done_(std::move(done)) {
     paths_.push_back(znodes::config_path(entity.path()));
     if (!entity.client) return;
     const std::string user = znodes::config_path(entity.type, entity.entity);
@@ -117,6 +122,7 @@ class EntityRemoval : public std::enable_shared_from_this<EntityRemoval> {
   void look(size_t level) {
     if (level == paths_.size()) return done_(true);
     session_.get(paths_[level], Watch::no, [self = shared_from_this(), level](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
+      if (outcome == ZkOutcome::no_node && level == 0) return self->notify_of_absence();
       if (outcome == ZkOutcome::no_node) return self->look(level + 1);
       if (outcome != ZkOutcome::ok) return self->done_(zookeeper_error("read", self->paths_[level], outcome));
       // The entity's own configuration is what is being emptied. What cannot be read above it is left alone.
@@ -130,12 +136,21 @@ class EntityRemoval : public std::enable_shared_from_this<EntityRemoval> {
     });
   }
 
+  // Another writer may have removed the entity without a notification.
+  void notify_of_absence() {
+    write_and_notify(session_, {}, notification_, [self = shared_from_this()](const MultiResult& result) {
+      if (result.outcome == ZkOutcome::connection_loss) return self->look(0);
+      if (result.outcome != ZkOutcome::ok) return self->done_(zookeeper_error("create", self->notification_.prefix, result.outcome));
+      self->look(1);
+    });
+  }
+
   void remove(size_t level, int32_t version) {
-    session_.remove(paths_[level], level == 0 ? version_ : version, [self = shared_from_this(), level](ZkOutcome outcome) {
+    const auto removed = [self = shared_from_this(), level](ZkOutcome outcome) {
       switch (outcome) {
         case ZkOutcome::ok:
-        case ZkOutcome::no_node:
           return self->look(level + 1);
+        case ZkOutcome::no_node:
         case ZkOutcome::connection_loss:
           return self->look(level);
         // Somebody configured it, or something below it, meanwhile.
@@ -147,10 +162,13 @@ class EntityRemoval : public std::enable_shared_from_this<EntityRemoval> {
         default:
           return self->done_(zookeeper_error("delete", self->paths_[level], outcome));
       }
-    });
+    };
+    if (level > 0) return session_.remove(paths_[level], version, removed);
+    write_and_notify(session_, {ZkOp::remove(paths_[0], version_)}, notification_, [removed](const MultiResult& result) { removed(result.outcome); });
   }
 
   ZookeeperSession& session_;
+  const Notification notification_;
   const int32_t version_;  // of the entity's znode
   std::vector<std::string> paths_;
   Function<void(Result<bool>)> done_;
@@ -187,7 +205,7 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
     if (!wanted) return done_(wanted.error());
     if (check_only_) return done_(Status());
     const bool goes = wanted->empty() && is_removed_when_empty(entity_.type);
-    // It may be this change that stands there, of which nobody has been told yet: answers get lost, and people try again.
+    // The znode may have been written without a notification, so the brokers are notified although nothing changes.
     if ((now && *now == *wanted && (version || goes))) return tell();
     if (goes) return remove(*version);
     write(*wanted, Unchanged{version, [self = shared_from_this()] { self->start(); }});
@@ -197,17 +215,14 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
     std::make_shared<EntityRemoval>(session_, entity_, version, [self = shared_from_this(), version](Result<bool> removed) {
       if (removed.code() == ErrorCode::INVALID_UPDATE_VERSION) return self->start();
       if (!removed) return self->done_(removed.error());
-      if (*removed) return self->tell();
+      if (*removed) return self->done_(Status());
       self->write({}, Unchanged{version, [self] { self->start(); }});  // it has children: it stays, empty
     })->start();
   }
 
   void write(const znodes::ConfigMap& config, Unchanged if_unchanged) {
-    const auto then = [self = shared_from_this()](Status status) {
-      if (!status) return self->done_(std::move(status));
-      self->tell();
-    };
-    std::make_shared<ConfigWrite>(session_, path_, znodes::encode_config(config), no_controller_, std::move(if_unchanged), then)->start();
+    const auto then = [self = shared_from_this()](Status status) { self->done_(std::move(status)); };
+    std::make_shared<ConfigWrite>(session_, entity_, znodes::encode_config(config), no_controller_, std::move(if_unchanged), then)->start();
   }
 
   void tell() { notify(session_, entity_, std::move(done_)); }

@@ -107,8 +107,21 @@ TEST_F(ConfigWriter, LostAnswersDoNotLoseAChange) {
     zk.lose_writes(2, performed);
     ASSERT_TRUE(change(topic("t"), {{"k", performed ? "1" : "2"}}).ok());
     EXPECT_EQ(server.data("/config/topics/t"), znodes::encode_config({{"k", performed ? "1" : "2"}}));
-    EXPECT_EQ(server.children("/config/changes").size(), performed ? 1u : 2u);
+    EXPECT_FALSE(server.children("/config/changes").empty());
+    server.erase("/config/changes");
   }
+}
+
+TEST_F(ConfigWriter, NothingIsWrittenWithoutItsNotification) {
+  const ConfigEntity user{ConfigType::users, "u", std::nullopt};
+  put_config(user, {{"k", "1"}});
+  server.erase("/config/changes");
+  zk.create("/config/changes", std::nullopt, CreateMode::ephemeral, [](ZkOutcome, const std::string&) {});  // it cannot have children
+  EXPECT_FALSE(change(user, {{"k", "2"}}).ok());
+  EXPECT_FALSE(change(user, {}).ok());
+  EXPECT_EQ(server.data("/config/users/u"), znodes::encode_config({{"k", "1"}}));
+  EXPECT_FALSE(change(topic("new"), {{"k", "1"}}).ok());
+  EXPECT_FALSE(server.has("/config/topics/new"));
 }
 
 TEST_F(ConfigWriter, ChangesAtTheSameTimeBothCount) {
@@ -141,8 +154,8 @@ TEST_F(ConfigWriter, EmptyQuotasAreRemovedWithTheirEmptyParents) {
   ASSERT_TRUE(change(user_client("u", "c"), {{"k", "1"}}).ok());
   server.forget_writes();
   ASSERT_TRUE(change(user_client("u", "c"), {}).ok());
-  EXPECT_EQ(written_paths(), (Paths{"delete /config/users/u/clients/c", "delete /config/users/u/clients", "delete /config/users/u",
-                                    "create /config/changes/config_change_0000000001"}));
+  EXPECT_EQ(written_paths(), (Paths{"delete /config/users/u/clients/c", "create /config/changes/config_change_0000000001",
+                                    "delete /config/users/u/clients", "delete /config/users/u"}));
 }
 
 TEST_F(ConfigWriter, ParentsThatAreNeededStay) {
@@ -179,12 +192,13 @@ class ChangeNotificationsTest : public ConfigsTest {
     server.put(name, data);
   }
   void start() {
-    notifications.start(seen.handler());
+    notifications.start(seen.handler(), [this] { ++reloads; });
     loop.run_ready();
   }
 
   ChangeNotifications notifications{zk, loop, "/config/changes", "c_"};
   Seen seen;
+  int reloads = 0;
 };
 
 TEST_F(ChangeNotificationsTest, EachIsHandledOnceAndInOrder) {
@@ -232,12 +246,48 @@ TEST_F(ChangeNotificationsTest, ANewSessionWatchesAgain) {
   add(1, "one");
   start();
   server.expire(zk.session_id());
+  loop.run_ready();
   add(2, "two");
   loop.run_ready();
   EXPECT_EQ(seen.data, (std::vector<std::string>{"one", "two"}));
   add(3, "three");
   loop.run_ready();
   EXPECT_EQ(seen.data.size(), 3u);
+}
+
+TEST_F(ChangeNotificationsTest, NumbersThatAreUsedAgainAfterARestoreAreNew) {
+  add(5, "before");
+  start();
+  for (const bool keeps_session : {true, false}) {
+    zk.disconnect();
+    if (!keeps_session) server.expire(zk.session_id());
+    server.erase("/config/changes/c_0000000005");
+    add(5, keeps_session ? "same session" : "new session");
+    zk.reconnect();
+    loop.run_ready();
+  }
+  EXPECT_EQ(seen.data, (std::vector<std::string>{"before", "same session", "new session"}));
+  EXPECT_EQ(reloads, 1) << "the owner reloads by itself for a new session";
+}
+
+TEST_F(ChangeNotificationsTest, AReconnectWithoutChangesReloadsNothing) {
+  add(1, "one");
+  start();
+  zk.disconnect();
+  zk.reconnect();
+  loop.run_ready();
+  EXPECT_EQ(seen.data.size(), 1u);
+  EXPECT_EQ(reloads, 0);
+}
+
+TEST_F(ChangeNotificationsTest, ARecreatedParentBeginsAgain) {
+  add(5, "five");
+  start();
+  server.erase("/config/changes");
+  add(0, "zero");
+  loop.run_ready();
+  EXPECT_EQ(seen.data, (std::vector<std::string>{"five", "zero"}));
+  EXPECT_EQ(reloads, 1);
 }
 
 TEST_F(ChangeNotificationsTest, AMissingParentIsMade) {
@@ -282,6 +332,26 @@ TEST_F(ConfigStoreTest, TellsAllAtTheStart) {
   EXPECT_EQ(told.take(), (Paths{"topics/empty -", "topics/t 1", "users/u -", "users/u/clients/c 2", "ips/127.0.0.1 4", "brokers/<default> 3"}));
   EXPECT_EQ(store.config("topics/t"), (ConfigMap{{"k", "1"}}));
   EXPECT_EQ(store.config("topics/none"), ConfigMap{});
+}
+
+TEST_F(ConfigStoreTest, WhatWasRemovedBetweenTheFirstLoadAndTheStartIsEmptied) {
+  put_config({ConfigType::users, "u", std::nullopt}, {{"k", "1"}});
+  store.load(ConfigType::users, [](const Result<ConfigStore::Configs>&) {});
+  loop.run_ready();
+  server.erase("/config/users/u");
+  start();
+  EXPECT_EQ(told.take(), Paths{"users/u -"});
+}
+
+TEST_F(ConfigStoreTest, FollowsARestoreThatKeepsTheSession) {
+  start();
+  ASSERT_TRUE(change(topic("t"), {{"k", "lost"}}).ok());
+  zk.disconnect();
+  server.erase("/config/changes/config_change_0000000000");
+  put_config(topic("t"), {{"k", "restored"}});
+  zk.reconnect();
+  loop.run_ready();
+  EXPECT_EQ(told.take(), (Paths{"topics/t lost", "topics/t restored"}));
 }
 
 TEST_F(ConfigStoreTest, TellsWhatIsNotified) {
