@@ -124,7 +124,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool take_woken();
   void let_rest(size_t index);
   bool may_read(std::string_view topic) const {
-    return replica_.value >= 0 ? parts_.access.allows_on_cluster(Operation::cluster_action) : parts_.access.allows(Operation::read, ResourceType::topic, topic);
+    return replica_.value >= 0 ? is_follower_ : parts_.access.allows(Operation::read, ResourceType::topic, topic);
   }
   bool read_all();
   void read_one(const FetchWish& wish, const PartitionPtr& partition, int64_t& bytes_left, bool& min_one_message, Reading& reading);
@@ -147,6 +147,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   Decoded<FetchRequest> decoded_;
   FetchContext context_;
   BrokerId replica_{-1};
+  bool is_follower_ = false;  // it sends a replica id and has ClusterAction
   Isolation isolation_ = Isolation::read_uncommitted;
   int64_t bytes_max_ = 0, bytes_min_ = 0;
   std::vector<PartitionPtr> partitions_;  // of context_.wishes, null where there is none
@@ -201,7 +202,7 @@ FetchSessions::Request FetchCall::session_request() {
   wanted.session_id = version_ >= 7 ? from.session_id : 0;
   wanted.session_epoch = version_ >= 7 ? from.session_epoch : -1;
   wanted.uses_topic_ids = version_ >= kFirstOfTopicIds;
-  wanted.from_follower = replica_.value >= 0;
+  wanted.from_follower = is_follower_;
   std::map<std::tuple<std::string_view, TopicId, PartitionIndex>, size_t> places;
   for (const auto& topic : from.topics) {
     const auto name = topic.topic.empty() && wanted.uses_topic_ids ? nullptr : std::make_shared<const std::string>(topic.topic);
@@ -235,7 +236,7 @@ FetchSessions::Request FetchCall::session_request() {
 bool FetchCall::reserve_memory() {
   constexpr size_t kEach = sizeof(FetchWish) + sizeof(PartitionPtr) + sizeof(ErrorCode) + sizeof(Reading) + 2 * sizeof(PartitionAnswer);
   const size_t bytes = context_.wishes.size() * kEach;
-  if (replica_.value >= 0 || bytes <= kMemoryUncountedMax || call_->reserve_memory(decoded_.arena.bytes_used() + bytes)) return true;
+  if (is_follower_ || bytes <= kMemoryUncountedMax || call_->reserve_memory(decoded_.arena.bytes_used() + bytes)) return true;
   call_->close("a fetch of " + std::to_string(context_.wishes.size()) + " partitions takes " + std::to_string(bytes) +
                " bytes in memory, and there is no room for that within queued.max.request.bytes");
   call_.reset();
@@ -250,7 +251,8 @@ void FetchCall::run() {
   if (partition_count(from) > kPartitionsMax) return refuse(ErrorCode::INVALID_REQUEST);
   if (replica_.value >= 0) {
     isolation_ = Isolation::log_end;
-    call_->measure_as_follower();
+    is_follower_ = parts_.access.allows_on_cluster(Operation::cluster_action);
+    if (is_follower_) call_->measure_as_follower();
   } else if (from.isolation_level == 1) {
     isolation_ = Isolation::read_committed;
   }
