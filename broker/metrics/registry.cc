@@ -237,6 +237,11 @@ void Registry::remove(const std::string& label, const std::string& value) {
     });
 }
 
+void Registry::remove_series(const std::string& family, const std::string& name, const Labels& labels) {
+  MutexLock lock(mutex_);
+  if (const auto found = families_.find(family); found != families_.end()) found->second.erase(label_text(name, labels));
+}
+
 void Registry::tick(MonoTime now) {
   MutexLock lock(mutex_);
   if (rates_due_.us == 0) {

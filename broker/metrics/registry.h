@@ -116,6 +116,8 @@ class Registry {
   void remove_collector(uint64_t collector);
   // Forgets a topic's or partition's series: every one that carries the label with that value. References to them must be gone.
   void remove(const std::string& label, const std::string& value);
+  // Forgets one series, without a walk over all others. References to it must be gone.
+  void remove_series(const std::string& family, const std::string& name, const Labels& labels);
 
   // To be called about every second: moves rates and windows along.
   void tick(MonoTime now);
