@@ -286,6 +286,9 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
   for (const auto& [name, id] : forgotten_) {
     forgotten_indexes_.push_back(name.partition);
     forgotten_topics_.push_back({name.topic, id, Array<PartitionIndex>(&forgotten_indexes_.back(), 1)});
+    // A session can outlive any number of topics.
+    const auto next = partitions_.lower_bound({name.topic, PartitionIndex(0)});
+    if (next == partitions_.end() || next->first.topic != name.topic) topic_names_.erase(id);
   }
   request.topics = topics_;
   request.forgotten_topics_data = forgotten_topics_;
