@@ -5,7 +5,7 @@
 //
 // Not in Kafka: tag 31 of an answer with STALE_CONTROLLER_EPOCH tells the newest controller epoch that the broker knows. Tag 31 of a broker tells the
 // registration that the controller has dealt with, that of a partition whether its leader is recovering: with these the next controller need not read
-// every state in ZooKeeper.
+// every state in ZooKeeper. Tag 31 of the request marks one that lists all topics. (Kafka accepts its own `type` FULL from KRaft controllers only.)
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -56,6 +56,7 @@ struct UpdateMetadataRequest {
   Array<UpdateMetadataPartitionState> ungrouped_partition_states;
   Array<UpdateMetadataTopicState> topic_states;
   Array<UpdateMetadataBroker> live_brokers;
+  bool has_all_topics = false;
 };
 
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState& m) {
@@ -98,6 +99,7 @@ inline void fields(Codec& c, UpdateMetadataRequest& m) {
   c.field(m.ungrouped_partition_states, "ungrouped_partition_states", until(4));
   c.field(m.topic_states, "topic_states", since(5));
   c.field(m.live_brokers, "live_brokers");
+  c.tag(m.has_all_topics, 31, "has_all_topics", since(6).or_dropped());
 }
 
 struct UpdateMetadataResponse {
