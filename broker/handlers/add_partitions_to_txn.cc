@@ -18,6 +18,7 @@
 #include "broker/handlers/transaction_errors.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/topic_name.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 
 namespace quokka {
@@ -71,12 +72,13 @@ void answer(Asked& asked) {
 using Told = Function<void(std::vector<ErrorCode>)>;  // of each partition
 
 // What is wrong with the partitions themselves; empty if nothing is. Brokers may name any topic: the client was checked by them.
+// Clients may not add internal topics, in which their transaction markers would end up among the records of the coordinators.
 std::vector<ErrorCode> check_partitions(const ClusterView& view, const std::vector<std::pair<std::string_view, PartitionIndex>>& partitions,
                                         const Access* client) {
   std::vector<ErrorCode> errors;
   bool is_wrong = false;
   for (const auto& [topic, index] : partitions) {
-    const bool is_allowed = client == nullptr || client->allows(Operation::write, ResourceType::topic, topic);
+    const bool is_allowed = client == nullptr || (!is_internal_topic(topic) && client->allows(Operation::write, ResourceType::topic, topic));
     const bool is_known = view.partition(topic, index) != nullptr;
     is_wrong = is_wrong || !is_known || !is_allowed;
     errors.push_back(!is_allowed ? ErrorCode::TOPIC_AUTHORIZATION_FAILED

@@ -69,6 +69,8 @@ void read(const AlterUserScramCredentialsRequest& from, Request& request) {
   for (const auto& each : from.deletions) add(request, each.name, each.mechanism, {}, std::nullopt);
   for (const auto& each : from.upsertions) {
     Status status;
+    if (each.salt.empty() || each.salted_password.empty())
+      status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "The salt and the salted password must not be empty"};
     if (each.iterations < kScramIterationsMin) status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too few iterations"};
     if (each.iterations > kScramIterationsMax) status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too many iterations"};
     const char* mechanism = name_of(each.mechanism);

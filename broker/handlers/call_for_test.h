@@ -24,6 +24,8 @@ inline std::string flatten(const Encoded& encoded) {
 
 // What became of a call.
 struct CallOutcome {
+  std::string client_id = "test";
+  bool is_measured_as_follower = false;
   std::optional<std::string> body;  // answered, holes left out: with some it cannot be decoded
   size_t file_bytes = 0;            // that fill the holes
   bool answered_nothing = false;
@@ -48,7 +50,7 @@ class CallForTest final : public Call {
 
   int16_t api_key() const override { return api_key_; }
   int16_t version() const override { return version_; }
-  std::string_view client_id() const override { return "test"; }
+  std::string_view client_id() const override { return outcome_->client_id; }
   MutableBytes body() override { return {reinterpret_cast<uint8_t*>(body_.data()), body_.size()}; }
   Peer& peer() override { return peer_; }
   Loop& loop() override { return loop_; }
@@ -63,6 +65,7 @@ class CallForTest final : public Call {
   std::unique_ptr<DeferredWork>* deferred() override { return outcome_->deferred; }
   void throttle(Duration time) override { outcome_->throttled = std::max(outcome_->throttled, time); }
   Duration throttled() const override { return outcome_->throttled; }
+  void measure_as_follower() override { outcome_->is_measured_as_follower = true; }
   bool reserve_memory(size_t bytes) override {
     if (bytes > outcome_->memory_max) return false;
     outcome_->memory = bytes;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/quota_exemption.h"
 #include "broker/quota/client_quotas.h"
 #include "protocol/base/loop.h"
 
@@ -99,9 +100,6 @@ std::set<int16_t> keys_served_first() {
 
 namespace {
 
-// Followers and coordinators send requests that clients may send, too.
-bool is_broker(const HandledApi& api, Call& call) { return api.callers == Callers::brokers || is_from_broker(call.peer(), call.client_id()); }
-
 const HandledApi* find_api(int16_t key) {
   for (const HandledApi& api : kHandled)
     if (static_cast<int16_t>(api.key) == key) return &api;
@@ -127,7 +125,7 @@ Dispatch::Dispatch(Services& services) : services_(services), quotas_(services.g
 void Dispatch::on_call(CallPtr call) {
   const HandledApi* api = find_api(call->api_key());
   if (const auto why = refusal(api, *call)) return call->close(*why);
-  if (quotas_.any() && !is_broker(*api, *call)) return handle_with_quotas(*api, std::move(call));
+  if (quotas_.any()) return handle_with_quotas(*api, std::move(call));
   api->handle(services_, std::move(call));
 }
 
@@ -136,7 +134,8 @@ void Dispatch::handle_with_quotas(const HandledApi& api, CallPtr call) {
   Loop& loop = call->loop();
   const MonoTime begin = loop.now();
   std::unique_ptr<DeferredWork>* const deferred = call->deferred();
-  const ClientQuotas::AccountPtr time = quotas_.account(QuotaKind::request, user, client_id, begin);
+  ClientQuotas::AccountPtr time = quotas_.account(QuotaKind::request, user, client_id, begin);
+  if (time && is_exempt_from_quotas(api, *call, services_.get<const Authorizer>())) time.reset();
   if (time) call->throttle(time->charge(0, begin));  // for requests before this one
   if (api.quota == QuotaUse::produced_bytes)
     call->throttle(quotas_.charge(QuotaKind::produce, user, client_id, static_cast<int64_t>(call->body().size()), begin));

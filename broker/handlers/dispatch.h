@@ -16,7 +16,7 @@ enum class Callers : uint8_t {
   clients,  // and brokers
   brokers,  // refused from listeners that are not the brokers' own
 };
-// What a request counts against, beside the time that it takes (request_percentage). Requests of brokers count against nothing.
+// What a request counts against, beside the time that it takes (request_percentage). For exemptions see quota_exemption.h.
 enum class QuotaUse : uint8_t {
   time_only,
   produced_bytes,  // producer_byte_rate

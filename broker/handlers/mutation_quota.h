@@ -16,7 +16,7 @@ class MutationQuota {
  public:
   // `strict_since`: the version of the API that brought THROTTLING_QUOTA_EXCEEDED.
   MutationQuota(ClientQuotas& quotas, Call& call, int16_t strict_since) : strict_(call.version() >= strict_since) {
-    if (quotas.any() && !is_from_broker(call.peer(), call.client_id()))
+    if (quotas.any())
       account_ = quotas.account(QuotaKind::mutation, quota_user(call.peer()), call.client_id(), call.loop().now());
   }
 

@@ -256,8 +256,8 @@ void Produce::run() {
 
 // A topic at a time: its partitions stand side by side.
 void Produce::refuse_denied() {
-  std::string_view topic;
-  bool is_allowed = true;
+  std::optional<std::string_view> topic;
+  bool is_allowed = false;
   for (Outcome& outcome : outcomes_) {
     if (outcome.topic != topic) is_allowed = parts_.access.allows(Operation::write, ResourceType::topic, outcome.topic);
     topic = outcome.topic;

@@ -34,8 +34,6 @@ inline std::string_view quota_user(const Peer& peer) {
   const std::string_view principal = peer.principal;
   return principal.starts_with("User:") ? principal.substr(5) : principal;
 }
-// Requests of other brokers count against no quota. All brokers name themselves broker-<id>-...
-inline bool is_from_broker(const Peer& peer, std::string_view client_id) { return peer.inter_broker && client_id.starts_with("broker-"); }
 
 enum class QuotaKind : uint8_t { produce, fetch, request, mutation };
 

@@ -1,0 +1,48 @@
+#include "broker/handlers/quota_exemption.h"
+
+#include <algorithm>
+
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/offset_for_leader_epoch.h"
+#include "protocol/wire/reader.h"
+
+namespace quokka {
+namespace {
+
+// Enough for a fetch of as many partitions as a request may name.
+constexpr size_t kExemptionArenaBytesMax = 16 << 20;
+
+// False also for a request that cannot be decoded, which its handler rejects.
+template <class Request, class ReplicaOf>
+bool names_a_replica(Call& call, ReplicaOf replica_of) {
+  Arena arena(std::min(call.body().size() * Arena::kExpansionMax, kExemptionArenaBytesMax));
+  const Result<Request> request = decode<Request>(call.body(), call.version(), arena);
+  return request && replica_of(*request).value >= 0;
+}
+
+bool is_inter_broker_request(const HandledApi& api, Call& call) {
+  switch (api.key) {
+    case ApiKey::FETCH:
+      // Up to version 14 the replica id is the first field. Later it is a tagged field at the end.
+      if (call.version() < 15) return call.body().size() >= 4 && load_be<int32_t>(call.body().data()) >= 0;
+      return names_a_replica<FetchRequest>(call, [](const FetchRequest& request) { return request.replica_state.replica_id; });
+    case ApiKey::OFFSET_FOR_LEADER_EPOCH:
+      return call.version() >= 3 &&
+             names_a_replica<OffsetForLeaderEpochRequest>(call, [](const OffsetForLeaderEpochRequest& request) { return request.replica_id; });
+    case ApiKey::ADD_PARTITIONS_TO_TXN:
+      return call.version() >= 4;  // KIP-890
+    default:
+      return api.callers == Callers::brokers;
+  }
+}
+
+}  // namespace
+
+bool is_exempt_from_quotas(const HandledApi& api, Call& call, const Authorizer& authorizer) {
+  if (!call.peer().may_be_broker || !is_inter_broker_request(api, call)) return false;
+  // operations() records no denial. The handler does that when it rejects the request.
+  constexpr int32_t kClusterAction = 1 << static_cast<int>(Operation::cluster_action);
+  return Access(authorizer, call).operations(kClusterAction, ResourceType::cluster, kClusterResource) != 0;
+}
+
+}  // namespace quokka
