@@ -66,6 +66,7 @@ class Group {
     OffsetRecord record;
     quokka::Offset batch_offset;  // its place in the log: a later record takes precedence
     std::optional<Earlier> earlier{};
+    bool is_obsolete = false;  // its topic has been deleted: it is not served, and waits for its tombstone
 
     // How fast the group advances in the partition. nullopt: it has committed only once, or went back.
     std::optional<double> read_per_second() const;

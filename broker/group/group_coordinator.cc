@@ -6,6 +6,7 @@
 
 #include "protocol/base/topic_name.h"
 #include "protocol/base/uuid.h"
+#include "protocol/wire/codec.h"
 
 namespace quokka {
 
@@ -25,7 +26,8 @@ GroupCoordinator::GroupCoordinator(Settings settings, Ports ports)
     : settings_(std::move(settings)), ports_(std::move(ports)), shards_(ports_.loops, ports_.topic, [this](PartitionIndex partition, Loop& loop) {
         Journal::Settings journal = settings_.journal;
         journal.partition = {std::string(kGroupMetadataTopic), partition};
-        return std::make_unique<GroupShard>(settings_.groups, std::move(journal), Journal::Ports{loop, ports_.pool, ports_.logs}, ports_.view);
+        return std::make_unique<GroupShard>(settings_.groups, std::move(journal), Journal::Ports{loop, ports_.pool, ports_.logs}, ports_.view,
+                                            ports_.read_topics);
       }) {}
 
 void GroupCoordinator::start() {
@@ -45,6 +47,10 @@ void GroupCoordinator::on_partitions_deleted(const std::vector<TopicPartition>& 
   shards_.on_every([partitions](GroupShard& shard) { shard.on_partitions_deleted(partitions); }, [] {});
 }
 
+void GroupCoordinator::on_topics_replaced() {
+  shards_.on_every([](GroupShard& shard) { shard.on_topics_replaced(); }, [] {});
+}
+
 // --- Requests
 
 void GroupCoordinator::join(JoinGroup join, Function<void(JoinAnswer)> done) {
@@ -53,6 +59,9 @@ void GroupCoordinator::join(JoinGroup join, Function<void(JoinAnswer)> done) {
   refusal.error = ErrorCode::INVALID_GROUP_ID;
   if (join.group.empty()) return done(std::move(refusal));
   join.unique = uuid_text(ports_.random);
+  // A new member id is the instance id or the client id, a dash and the UUID. It must fit into a string of the group's record.
+  refusal.error = ErrorCode::INVALID_REQUEST;
+  if (join.instance_id.value_or(join.client_id).size() + 1 + join.unique.size() > static_cast<size_t>(kTextBytesMax)) return done(std::move(refusal));
   const std::string group = join.group;
   with_shard(
       group, std::move(done), [join = std::move(join)](GroupShard& shard, auto answer) { shard.join(join, std::move(answer)); },

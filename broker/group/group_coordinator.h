@@ -31,6 +31,7 @@ class GroupCoordinator {
     ViewHolder& view;
     CoordinatorTopic& topic;  // __consumer_offsets
     Random& random;
+    ReadTopicZnodes read_topics;
   };
 
   GroupCoordinator(Settings settings, Ports ports);
@@ -52,6 +53,8 @@ class GroupCoordinator {
   void resign(PartitionIndex partition, std::optional<LeaderEpoch> epoch);
   // Deletes the offsets of partitions that were deleted.
   void on_partitions_deleted(const std::vector<TopicPartition>& partitions);
+  // Topics have left the view or have another id, although no deletion was reported. Their offsets are checked against ZooKeeper.
+  void on_topics_replaced();
 
   // --- Requests
   void join(JoinGroup join, Function<void(JoinAnswer)> done);  // sets `unique`

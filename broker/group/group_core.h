@@ -65,6 +65,7 @@ class GroupCore {
   GroupEffects on_partitions_deleted(const std::vector<TopicPartition>& partitions, GroupTime now) {
     return offsets_.on_partitions_deleted(partitions, now);
   }
+  GroupOffsets& offsets() { return offsets_; }
   // To be called every offsets.retention.check.interval.ms.
   GroupEffects on_retention(GroupTime now) { return offsets_.on_retention(now); }
 

@@ -21,6 +21,15 @@ size_t utf16_units(std::string_view text) {
   return units;
 }
 
+// Calls f(partition, offset) for the committed offsets of the group and for those in open transactions.
+template <class AnyGroup, class F>
+void for_each_offset_of(AnyGroup& group, F f) {
+  for (auto& [partition, offset] : group.offsets) f(partition, offset);
+  for (auto& [producer, open] : group.open_offsets) {
+    for (auto& [partition, offset] : open) f(partition, offset);
+  }
+}
+
 }  // namespace
 
 ErrorCode GroupOffsets::check_commit(const Group& group, const OffsetCommit& commit) const {
@@ -89,12 +98,13 @@ std::vector<FetchedOffset> GroupOffsets::fetch(const std::string& group_id, cons
     if (group != nullptr && require_stable && group->has_open_offset(partition)) {
       each.error = ErrorCode::UNSTABLE_OFFSET_COMMIT;
     } else if (group != nullptr) {
-      if (const auto found = group->offsets.find(partition); found != group->offsets.end()) {
+      if (const auto found = group->offsets.find(partition); found != group->offsets.end() && !found->second.is_obsolete) {
         each.offset = found->second.record.offset;
         each.leader_epoch = found->second.record.leader_epoch;
         each.metadata = found->second.record.metadata;
         each.committed_at = WallTime{found->second.record.commit_timestamp_ms};
         each.read_per_second = found->second.read_per_second();
+        each.topic_id = found->second.record.topic_id;
       }
     }
     fetched.push_back(std::move(each));
@@ -102,7 +112,9 @@ std::vector<FetchedOffset> GroupOffsets::fetch(const std::string& group_id, cons
   if (partitions) {
     for (const TopicPartition& partition : *partitions) add(partition);
   } else if (group != nullptr) {
-    for (const auto& [partition, offset] : group->offsets) add(partition);
+    for (const auto& [partition, offset] : group->offsets) {
+      if (!offset.is_obsolete) add(partition);
+    }
   }
   return fetched;
 }
@@ -195,6 +207,47 @@ GroupEffects GroupOffsets::on_retention(GroupTime now) {
     remove(group, expired, group.pending_members.empty(), now, effects);
   }
   return effects;
+}
+
+// --- Offsets of deleted topics
+
+std::set<std::string> GroupOffsets::topics_where(const Test& test) const {
+  std::set<std::string> topics;
+  for (const auto& [id, group] : groups_.all()) {
+    for_each_offset_of(group, [&](const TopicPartition& partition, const Group::Offset& offset) {
+      if (!offset.is_obsolete && test(partition, offset.record)) topics.insert(partition.topic);
+    });
+  }
+  return topics;
+}
+
+void GroupOffsets::mark_obsolete(const Test& test) {
+  for (auto& [id, group] : groups_.all()) {
+    for_each_offset_of(group, [&](const TopicPartition& partition, Group::Offset& offset) {
+      if (test(partition, offset.record)) offset.is_obsolete = true;
+    });
+  }
+}
+
+GroupOffsets::Obsolete GroupOffsets::remove_obsolete(GroupTime now) {
+  Obsolete obsolete;
+  for (const std::string& id : groups_.ids()) {
+    Group& group = *groups_.find(id);
+    std::set<TopicPartition> partitions;
+    for_each_offset_of(group, [&](const TopicPartition& partition, const Group::Offset& offset) {
+      if (offset.is_obsolete) partitions.insert(partition);
+    });
+    if (partitions.empty()) continue;
+    obsolete.any = true;
+    // A tombstone removes the committed offset and those in open transactions alike, so it must wait while one of them belongs to a new topic.
+    for_each_offset_of(group, [&](const TopicPartition& partition, const Group::Offset& offset) {
+      if (!offset.is_obsolete) partitions.erase(partition);
+    });
+    if (partitions.empty() || group.is(GroupState::DEAD)) continue;
+    obsolete.effects.notes.push_back("Removing " + std::to_string(partitions.size()) + " offsets of deleted topics from group " + id);
+    remove(group, {partitions.begin(), partitions.end()}, group.pending_members.empty(), now, obsolete.effects);
+  }
+  return obsolete;
 }
 
 // --- The log

@@ -5,6 +5,7 @@
 // marker is applied. A group without members keeps its offsets for offsets.retention.minutes (KIP-211).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -44,6 +45,17 @@ class GroupOffsets {
   GroupEffects on_partitions_deleted(const std::vector<TopicPartition>& partitions, GroupTime now);
   // Removes expired offsets, and groups of which nothing is left.
   GroupEffects on_retention(GroupTime now);
+
+  // --- Offsets of deleted topics. They are marked as obsolete first, because their tombstones may fail to be written.
+  using Test = std::function<bool(const TopicPartition&, const OffsetRecord&)>;
+  // The topics of the offsets that pass the test and are not obsolete. Includes offsets in open transactions, as does mark_obsolete().
+  std::set<std::string> topics_where(const Test& test) const;
+  void mark_obsolete(const Test& test);
+  struct Obsolete {
+    bool any = false;  // there were obsolete offsets, and the caller has to call again later
+    GroupEffects effects;
+  };
+  Obsolete remove_obsolete(GroupTime now);
 
   // --- Records that are in the log, in its order. `transaction` is the producer whose open transaction the record belongs to, or -1.
   void apply(Group& group, const TopicPartition& partition, Group::Offset offset, ProducerId transaction);

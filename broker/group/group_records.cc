@@ -14,6 +14,10 @@ namespace {
 
 constexpr int16_t kOffsetKeyVersion = 1, kGroupKeyVersion = 2;
 constexpr int16_t kOffsetValueVersion = 3, kExpiringOffsetValueVersion = 1, kGroupValueVersion = 3;
+// topic_id := high:int64 low:int64. It is a record header because Kafka ignores headers in this topic, whereas a new version of the value would
+// stop older brokers and tools from reading it.
+constexpr std::string_view kTopicIdHeader = "topic_id";
+constexpr size_t kTopicIdHeaderBytes = 16;
 
 std::optional<std::string_view> view_of(const std::optional<std::string>& text) {
   return text ? std::optional<std::string_view>(*text) : std::nullopt;
@@ -30,6 +34,21 @@ std::vector<uint8_t> offset_value(const OffsetRecord& record) {
   value.commit_timestamp = record.commit_timestamp_ms;
   value.expire_timestamp = record.expire_timestamp_ms.value_or(-1);
   return versioned(value, record.expire_timestamp_ms ? kExpiringOffsetValueVersion : kOffsetValueVersion);
+}
+
+JournalEntry::Header topic_id_header(const TopicId& id) {
+  JournalEntry::Header header{std::string(kTopicIdHeader), std::vector<uint8_t>(kTopicIdHeaderBytes)};
+  store_be<uint64_t>(header.value.data(), id.high);
+  store_be<uint64_t>(header.value.data() + 8, id.low);
+  return header;
+}
+
+TopicId topic_id_in(std::span<const HeaderView> headers) {
+  for (const HeaderView& header : headers) {
+    if (header.key == kTopicIdHeader && header.value && header.value->size() == kTopicIdHeaderBytes)
+      return {load_be<uint64_t>(header.value->data()), load_be<uint64_t>(header.value->data() + 8)};
+  }
+  return {};
 }
 
 std::vector<uint8_t> group_value(const GroupRecord& record) {
@@ -121,6 +140,7 @@ JournalEntry encode_group_record(const StoredGroupRecord& record) {
     key.partition = record.partition->partition.value;
     entry.key = versioned(key, kOffsetKeyVersion);
     if (record.offset) entry.value = offset_value(*record.offset);
+    if (record.offset && !record.offset->topic_id.is_zero()) entry.headers.push_back(topic_id_header(record.offset->topic_id));
   } else {
     GroupMetadataKey key;
     key.group = record.group;
@@ -130,7 +150,7 @@ JournalEntry encode_group_record(const StoredGroupRecord& record) {
   return entry;
 }
 
-Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::optional<Bytes> value) {
+Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::optional<Bytes> value, std::span<const HeaderView> headers) {
   const Result<int16_t> version = version_of(key, "key");
   if (!version) return version.error();
   StoredGroupRecord record;
@@ -151,6 +171,7 @@ Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::opt
     Result<OffsetRecord> offset = read_offset(*value);
     if (!offset) return offset.error();
     record.offset = *std::move(offset);
+    record.offset->topic_id = topic_id_in(headers);
     return std::optional(std::move(record));
   }
   if (*version != kGroupKeyVersion) return std::optional<StoredGroupRecord>();

@@ -17,6 +17,6 @@ namespace quokka {
 JournalEntry encode_group_record(const StoredGroupRecord& record);
 
 // nullopt if the key has a version that this broker does not use. The message of INVALID_RECORD names the bad field.
-Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::optional<Bytes> value);
+Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::optional<Bytes> value, std::span<const HeaderView> headers = {});
 
 }  // namespace quokka

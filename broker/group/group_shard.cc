@@ -9,8 +9,13 @@
 
 namespace quokka {
 
-GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view)
-    : loop_(ports.loop), partition_(journal.partition), topics_(view), core_(std::move(settings), topics_), journal_(std::move(journal), ports, *this) {}
+GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics)
+    : loop_(ports.loop),
+      partition_(journal.partition),
+      topics_(view),
+      core_(std::move(settings), topics_),
+      deleted_topics_(loop_, view, std::move(read_topics), core_.offsets(), [this](GroupEffects effects) { perform(std::move(effects)); }),
+      journal_(std::move(journal), ports, *this) {}
 
 ErrorCode GroupShard::readiness() const { return coordinator_readiness(journal_); }
 
@@ -79,8 +84,20 @@ void GroupShard::commit(const OffsetCommit& commit, Function<void(std::vector<Er
 
 void GroupShard::fetch_offsets(const OffsetsWanted& wanted, Function<void(Fetched)> done) {
   if (const ErrorCode error = core_.check_fetch(wanted.group, wanted.member); error != ErrorCode::NONE) return done(Error{error, wanted.group});
-  // Taken now, since later something may be there that is not committed when this is.
   auto fetched = core_.fetch_offsets(wanted.group, wanted.partitions, wanted.require_stable);
+  std::set<std::string> suspect = deleted_topics_.suspect_topics(fetched);
+  if (suspect.empty()) return answer_fetch(std::move(fetched), std::move(done));
+  deleted_topics_.resolve(std::move(suspect), [this, wanted, done = std::move(done)](bool is_known) mutable {
+    if (!is_known) return done(Error{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, "the offsets may belong to a deleted topic"});
+    answer_fetch(core_.fetch_offsets(wanted.group, wanted.partitions, wanted.require_stable), std::move(done));
+  });
+}
+
+// `fetched` is taken before the wait, since later something may be there that is not committed when this is.
+void GroupShard::answer_fetch(std::vector<FetchedOffset> fetched, Function<void(Fetched)> done) {
+  // No consumer could start while a replica is down. So the offsets in the log are served, as in Kafka. Each was sent by the group, and if a
+  // failover loses it, the group only reads some records again.
+  if (journal_.is_stalled()) return done(std::move(fetched));
   journal_.when_committed([fetched = std::move(fetched), done = std::move(done)](ErrorCode error) mutable {
     if (error == ErrorCode::NONE) return done(std::move(fetched));
     // Nobody knows yet what is committed: the client asks again.
@@ -105,11 +122,12 @@ void GroupShard::delete_offsets(const std::string& group, const std::vector<Topi
 }
 
 void GroupShard::on_partitions_deleted(const std::vector<TopicPartition>& partitions) {
-  if (journal_.phase() == Journal::Phase::active) perform(core_.on_partitions_deleted(partitions, now()));
+  if (journal_.phase() != Journal::Phase::idle) deleted_topics_.on_partitions_deleted(partitions);
 }
 
 void GroupShard::on_retention() {
   if (journal_.phase() == Journal::Phase::active) perform(core_.on_retention(now()));
+  deleted_topics_.check_all();
 }
 
 // --- What the core decided
@@ -187,7 +205,7 @@ void GroupShard::arm_timer() {
 // --- JournalState
 
 void GroupShard::apply(const JournalRecord& record) {
-  Result<std::optional<StoredGroupRecord>> decoded = decode_group_record(record.key, record.value);
+  Result<std::optional<StoredGroupRecord>> decoded = decode_group_record(record.key, record.value, record.headers);
   if (!decoded) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
   } else if (*decoded) {
@@ -197,8 +215,14 @@ void GroupShard::apply(const JournalRecord& record) {
 
 void GroupShard::apply_marker(ProducerId producer, bool committed) { core_.apply_marker(producer, committed); }
 
-void GroupShard::on_loaded() { perform(core_.on_loaded(now())); }
+void GroupShard::on_loaded() {
+  perform(core_.on_loaded(now()));
+  deleted_topics_.on_loaded();
+}
 
-void GroupShard::on_unloaded() { perform(core_.on_unloaded()); }
+void GroupShard::on_unloaded() {
+  deleted_topics_.on_unloaded();
+  perform(core_.on_unloaded());
+}
 
 }  // namespace quokka

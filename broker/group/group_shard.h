@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/group/deleted_topic_offsets.h"
 #include "broker/group/group_core.h"
 #include "broker/group/view_topics.h"
 #include "broker/journal/journal.h"
@@ -16,7 +17,7 @@ namespace quokka {
 class GroupShard final : public JournalState {
  public:
   // `view` outlives it.
-  GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view);
+  GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics);
 
   Journal& journal() { return journal_; }
   // NONE if it serves requests, else COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR.
@@ -48,6 +49,7 @@ class GroupShard final : public JournalState {
   GroupDescription describe(const std::string& group) const { return core_.describe(group); }
 
   void on_partitions_deleted(const std::vector<TopicPartition>& partitions);
+  void on_topics_replaced() { deleted_topics_.check_all(); }
   void on_retention();
 
   // --- JournalState
@@ -60,6 +62,7 @@ class GroupShard final : public JournalState {
   GroupTime now() const { return {loop_.now(), loop_.wall_now()}; }
   // `written`, unless it is empty, is called once, when all writes are committed or with the first error.
   void perform(GroupEffects effects, Journal::Done written = {});
+  void answer_fetch(std::vector<FetchedOffset> fetched, Function<void(Fetched)> done);
   void perform_and_wait(GroupEffects effects);
   void answer(std::vector<std::pair<GroupRequestId, JoinAnswer>> joins, std::vector<std::pair<GroupRequestId, SyncAnswer>> syncs);
   void append(const GroupWrite& write, Journal::Done done);
@@ -69,6 +72,7 @@ class GroupShard final : public JournalState {
   const TopicPartition partition_;
   const ViewTopics topics_;
   GroupCore core_;
+  DeletedTopicOffsets deleted_topics_;
   Journal journal_;
   GroupRequestId next_request_ = 1;
   std::map<GroupRequestId, Function<void(JoinAnswer)>> joining_;

@@ -100,6 +100,7 @@ struct OffsetRecord {
   std::string metadata;
   int64_t commit_timestamp_ms = 0;
   std::optional<int64_t> expire_timestamp_ms;  // set by old clients (retention time of OffsetCommit 2 to 4)
+  TopicId topic_id{};                          // of the topic at the time of the commit; zero if unknown, as in Kafka's records
 
   bool operator==(const OffsetRecord&) const = default;
 };
@@ -187,6 +188,7 @@ struct FetchedOffset {
   ErrorCode error = ErrorCode::NONE;
   std::optional<WallTime> committed_at{};
   std::optional<double> read_per_second{};  // by the commits of about the last minute
+  TopicId topic_id{};                       // as in OffsetRecord
 };
 
 // The member that fetches offsets (OffsetFetch from version 9 on). Clients that are no member send no id and the epoch -1.

@@ -95,7 +95,8 @@ struct BrokerForTest {
     group_topic = std::make_unique<CoordinatorTopic>(kGroupMetadataTopic, n.view, read);
     transaction_topic = std::make_unique<CoordinatorTopic>(kTransactionStateTopic, n.view, read);
     groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Settings{},
-                                                GroupCoordinator::Ports{{&loop}, pool, *journal_logs, n.view, *group_topic, random});
+                                                GroupCoordinator::Ports{{&loop}, pool, *journal_logs, n.view, *group_topic, random,
+                                                                        topic_znode_reader(*n.session, loop)});
     marker_sender = std::make_unique<MarkerSender>(loop, streams, n.view, MarkerSender::Settings{});
     transactions = std::make_unique<TransactionCoordinator>(
         TransactionCoordinator::Settings{}, TransactionCoordinator::Ports{{&loop}, pool, *journal_logs, *transaction_topic, {*producer_ids, *marker_sender}});

@@ -10,6 +10,7 @@
 #include "protocol/messages/consumer_group_heartbeat.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_groups.h"
+#include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/heartbeat.h"
@@ -21,6 +22,7 @@
 #include "protocol/messages/offset_delete.h"
 #include "protocol/messages/offset_fetch.h"
 #include "protocol/messages/sync_group.h"
+#include "protocol/messages/update_metadata.h"
 
 namespace quokka {
 namespace {
@@ -117,6 +119,80 @@ TEST_F(GroupHandlersTest, ACoordinatorThatCannotBeIsSaidToWhy) {
       capture.contains("Topic __consumer_offsets cannot be created: offsets.topic.replication.factor requires replication factor 3, "
                        "but the number of alive brokers is 1"));
   EXPECT_EQ(broker_->node.view.get()->topic(kGroupMetadataTopic), nullptr);
+}
+
+// The controller of this fixture changes the view directly, so the coordinator misses the deletion, like one that was away.
+TEST_F(GroupHandlersTest, ARecreatedTopicDoesNotInheritOffsets) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
+  make_topic("t");
+  lead_offsets();
+  for (const bool reloads : {false, true}) {
+    commit("g", 60, 8);
+    ASSERT_EQ(fetch("g", 5)->response.topics[0].partitions[0].committed_offset, Offset(60));
+    if (reloads) broker_->groups->resign(PartitionIndex(0), LeaderEpoch(0));
+    std::vector<std::string_view> names{"t"};
+    DeleteTopicsRequest request;
+    request.topic_names = names;
+    request.timeout_ms = 10000;
+    ASSERT_EQ(broker_->ask<DeleteTopicsResponse>(handle_delete_topics, request, 5)->response.responses[0].error_code, ErrorCode::NONE);
+    make_topic("t");
+    if (reloads) broker_->groups->lead(PartitionIndex(0), LeaderEpoch(0));
+    loop().run_ready();
+    EXPECT_EQ(fetch("g", 5)->response.topics[0].partitions[0].committed_offset, Offset(-1));
+  }
+}
+
+TEST_F(GroupHandlersTest, ATopicThatCompleteMetadataLacksLeavesTheViewWithItsMeters) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
+  make_topic("t");
+  lead_offsets();
+  commit("g", 60, 8);
+  broker_->traffic.on_produced("t", 1, 1);
+  for (const bool has_all_topics : {false, true}) {
+    UpdateMetadataRequest request;
+    request.controller_epoch = broker_->node.view.get()->controller_epoch();
+    request.has_all_topics = has_all_topics;
+    ASSERT_EQ(broker_->ask<UpdateMetadataResponse>(handle_update_metadata, request, 8)->response.error_code, ErrorCode::NONE);
+    EXPECT_EQ(broker_->node.view.get()->topic("t") == nullptr, has_all_topics);
+    EXPECT_EQ(broker_->metrics.render().find("topic=\"t\"") == std::string::npos, has_all_topics);
+  }
+}
+
+TEST_F(GroupHandlersTest, OffsetsAreServedWhileTheirLogIsUnderMinIsr) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
+  make_topic("t");
+  lead_offsets();
+  const auto lead_with = [&](int32_t epoch, std::vector<BrokerId> isr) {
+    ReplicaTable::RoleChange change;
+    change.partition = {std::string(kGroupMetadataTopic), PartitionIndex(0)};
+    change.role = {ControllerEpoch(1), BrokerId(1), LeaderEpoch(epoch), PartitionEpoch(epoch), isr, {BrokerId(1), BrokerId(2)}, false, false};
+    ASSERT_EQ(broker_->replicas->become({change}).at(0), ErrorCode::NONE);
+    broker_->groups->lead(PartitionIndex(0), LeaderEpoch(epoch));
+    loop().run_ready();
+  };
+  LogConfig config;
+  config.min_insync_replicas = 2;
+  broker_->replicas->reconfigure(std::string(kGroupMetadataTopic), std::make_shared<const LogConfig>(config));
+  lead_with(1, {BrokerId(1), BrokerId(2)});
+  OffsetCommit unreplicated;
+  unreplicated.group = "g";
+  unreplicated.partitions.push_back({{"t", PartitionIndex(0)}, {}});
+  unreplicated.partitions[0].record.offset = 60;
+  broker_->groups->commit(unreplicated, [](const std::vector<ErrorCode>&) {});
+  loop().run_ready();
+  lead_with(2, {BrokerId(1)});
+  const auto fetched = fetch("g", 5);
+  ASSERT_TRUE(fetched->decoded);
+  EXPECT_EQ(fetched->response.topics[0].partitions[0].committed_offset, Offset(60));
+}
+
+TEST_F(GroupHandlersTest, AMemberIdThatCouldNotBeStoredIsRejected) {
+  start({});
+  const std::string instance(32767, 'i');
+  JoinGroupRequest request;
+  request.group_id = "g";
+  request.group_instance_id = instance;
+  EXPECT_EQ(broker_->ask<JoinGroupResponse>(handle_join_group, request, 5)->response.error_code, ErrorCode::INVALID_REQUEST);
 }
 
 TEST_F(GroupHandlersTest, TheFirstWhoAsksForACoordinatorHasTheTopicMade) {

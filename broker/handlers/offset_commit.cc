@@ -117,6 +117,7 @@ void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configurat
       if (!is_new && call->version() == 0) at->second = commit.partitions.size();
       if (at->second == commit.partitions.size()) commit.partitions.push_back({partition, {}});
       commit.partitions[at->second].record = record_of(wanted, request.retention_time_ms, now_ms);
+      commit.partitions[at->second].record.topic_id = view->topic(topic.name)->id;
     }
   }
   if (commit.partitions.empty()) return answer(std::move(call), std::move(answers));

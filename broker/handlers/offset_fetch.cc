@@ -1,4 +1,5 @@
-// OffsetFetch (key 9), versions 0-9: committed offsets of groups; -1 where there is none. Only what is committed to the group's log is told.
+// OffsetFetch (key 9), versions 0-9: committed offsets of groups; -1 where there is none. Only what is committed to the group's log is told,
+// unless that log is under min.insync.replicas.
 //
 // Version 0 reads them from ZooKeeper. 2: null asks for all, and an error for the whole group. 5: leader epochs. 7: stable offsets only: one that an open
 // transaction is about to change is UNSTABLE_OFFSET_COMMIT (KIP-447). 8: many groups in one request. 9: member id and epoch of the consumer protocol.

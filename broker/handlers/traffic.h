@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/metrics/history.h"
@@ -45,42 +46,75 @@ class Traffic {
   }
 
   void on_produced(std::string_view topic, uint64_t bytes, uint64_t records) {
-    for (const Meters* m : {&all_, &of(topic)}) {
-      m->requests_produce->mark();
-      m->bytes_in->mark(bytes);
-      m->messages_in->mark(records);
-    }
+    mark(topic, [&](const Meters& m) {
+      m.requests_produce->mark();
+      m.bytes_in->mark(bytes);
+      m.messages_in->mark(records);
+    });
   }
   void on_produce_failed(std::string_view topic) {
-    all_.failed_produce->mark();
-    of(topic).failed_produce->mark();
+    mark(topic, [](const Meters& m) { m.failed_produce->mark(); });
   }
   void on_fetched(std::string_view topic, uint64_t bytes, bool by_follower) {
-    for (const Meters* m : {&all_, &of(topic)}) {
-      m->requests_fetch->mark();
-      (by_follower ? m->replication_out : m->bytes_out)->mark(bytes);
+    mark(topic, [&](const Meters& m) {
+      m.requests_fetch->mark();
+      (by_follower ? m.replication_out : m.bytes_out)->mark(bytes);
+    });
+  }
+
+  // The topics that have meters.
+  std::vector<std::string> topics() EXCLUDES(mutex_) {
+    std::vector<std::string> names;
+    MutexLock lock(mutex_);
+    for (const auto& each : topics_) names.push_back(each.first);
+    return names;
+  }
+  // Removes the meters of a deleted topic.
+  void forget(const std::string& topic) EXCLUDES(mutex_) {
+    {
+      MutexLock lock(mutex_);
+      if (topics_.erase(topic) == 0) return;
+      ++removals_begun_;
     }
+    for (const auto& [name, member] : kMeters) registry_.remove_series(kFamily, name, {{"topic", topic}});
+    MutexLock lock(mutex_);
+    ++removals_ended_;
   }
 
  private:
   struct Meters {
     Meter *messages_in, *bytes_in, *bytes_out, *replication_out, *requests_produce, *requests_fetch, *failed_produce;
   };
+  static constexpr const char* kFamily = "kafka_server_BrokerTopicMetrics";
+  static constexpr std::pair<const char*, Meter* Meters::*> kMeters[] = {{"MessagesInPerSec", &Meters::messages_in},
+                                                                         {"BytesInPerSec", &Meters::bytes_in},
+                                                                         {"BytesOutPerSec", &Meters::bytes_out},
+                                                                         {"ReplicationBytesOutPerSec", &Meters::replication_out},
+                                                                         {"TotalProduceRequestsPerSec", &Meters::requests_produce},
+                                                                         {"TotalFetchRequestsPerSec", &Meters::requests_fetch},
+                                                                         {"FailedProduceRequestsPerSec", &Meters::failed_produce}};
 
   Meters meters(const Labels& labels) {
-    const auto meter = [&](const char* name) { return &registry_.meter("kafka_server_BrokerTopicMetrics", name, labels); };
-    return {meter("MessagesInPerSec"),          meter("BytesInPerSec"),           meter("BytesOutPerSec"),
-            meter("ReplicationBytesOutPerSec"), meter("TotalProduceRequestsPerSec"), meter("TotalFetchRequestsPerSec"),
-            meter("FailedProduceRequestsPerSec")};
+    Meters made{};
+    for (const auto& [name, member] : kMeters) made.*member = &registry_.meter(kFamily, name, labels);
+    return made;
   }
-  const Meters& of(std::string_view topic) {
-    {
+  // Calls `f` with the meters of the broker and with those of the topic. The latter are used only under `mutex_`, because forget() destroys them.
+  template <class F>
+  void mark(std::string_view topic, F f) EXCLUDES(mutex_) {
+    f(all_);
+    for (;;) {
+      uint64_t removals = 0;
+      {
+        MutexLock lock(mutex_);
+        if (const auto found = topics_.find(topic); found != topics_.end()) return f(found->second);
+        removals = removals_ended_;
+      }
+      const Meters made = meters({{"topic", std::string(topic)}});
       MutexLock lock(mutex_);
-      if (const auto found = topics_.find(topic); found != topics_.end()) return found->second;
+      // A removal that overlapped the call of the registry may have destroyed the meters that it returned.
+      if (removals_begun_ == removals) return f(topics_.emplace(std::string(topic), made).first->second);
     }
-    const Meters made = meters({{"topic", std::string(topic)}});
-    MutexLock lock(mutex_);
-    return topics_.emplace(std::string(topic), made).first->second;
   }
 
   Registry& registry_;
@@ -88,6 +122,8 @@ class Traffic {
   History history_;
   Mutex mutex_;
   std::map<std::string, Meters, std::less<>> topics_ GUARDED_BY(mutex_);
+  uint64_t removals_begun_ GUARDED_BY(mutex_) = 0;
+  uint64_t removals_ended_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quokka

@@ -125,6 +125,7 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
       record.leader_epoch = wanted.committed_leader_epoch.value;
       record.metadata = wanted.committed_metadata.value_or("");
       record.commit_timestamp_ms = now_ms;
+      record.topic_id = view->topic(topic.name)->id;
     }
   }
   const std::string transactional_id(request.transactional_id);

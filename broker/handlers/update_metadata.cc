@@ -2,12 +2,14 @@
 //
 // Becomes this broker's ClusterView, whole. Fenced by controller epoch and broker epoch, in order with the other control requests. Version 1 brought
 // several endpoints a broker, 2 racks, 3 listener names, 5 grouping by topic, 7 topic ids.
+#include <set>
 #include <vector>
 
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/control_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/traffic.h"
 #include "broker/replica/replica_table.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/controller/runner.h"
@@ -26,6 +28,7 @@ struct Parts {
   ControllerRunner& controller;
   TransactionCoordinator& transactions;
   ControlRequests& control;
+  Traffic& traffic;
 };
 
 using State = UpdateMetadataRequest::UpdateMetadataPartitionState;
@@ -80,26 +83,60 @@ ClusterUpdate update_of(const UpdateMetadataRequest& request, int16_t version) {
   return update;
 }
 
+// Adds the deletion of each topic that the view has and the update lacks. Returns their names.
+std::set<std::string> drop_unlisted_topics(const ClusterView& view, ClusterUpdate& update) {
+  std::set<std::string> listed, unlisted;
+  for (const TopicView& topic : update.topics) listed.insert(topic.name);
+  view.for_each_topic([&](const TopicView& topic) {
+    if (listed.contains(topic.name)) return;
+    unlisted.insert(topic.name);
+    for (PartitionView& partition : update.topics.emplace_back(topic).partitions) partition.leader = kLeaderDuringDelete;
+  });
+  return unlisted;
+}
+
+// Removes what belongs to topics that the update has deleted or replaced.
+void forget_old_topics(const Parts& parts, const ClusterView& before, const ClusterUpdate& update, const std::set<std::string>& unlisted,
+                       std::vector<TopicPartition> deleted) {
+  const ClusterViewPtr now = parts.view.get();
+  bool is_any_replaced = !unlisted.empty();
+  for (const TopicView& topic : update.topics) {
+    const TopicView *old = before.topic(topic.name), *current = now->topic(topic.name);
+    if (old == nullptr) continue;
+    const bool is_replaced = current != nullptr && !old->id.is_zero() && old->id != current->id;
+    if (current == nullptr || is_replaced) parts.traffic.forget(topic.name);
+    is_any_replaced = is_any_replaced || is_replaced;
+  }
+  // The controller also omits a topic whose znodes it cannot parse, so the offsets of an unlisted topic are checked first.
+  std::erase_if(deleted, [&](const TopicPartition& partition) { return unlisted.contains(partition.topic); });
+  parts.groups.on_partitions_deleted(deleted);
+  if (is_any_replaced) parts.groups.on_topics_replaced();
+}
+
 void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request, ErrorCode fence) {
   UpdateMetadataResponse response;
   response.error_code = fence;
   if (fence == ErrorCode::STALE_CONTROLLER_EPOCH) response.newest_controller_epoch = parts.control.newest_epoch();
   if (response.error_code == ErrorCode::NONE) {
-    const ViewChanges changes = parts.view.apply(update_of(request, call->version()));
+    const ClusterViewPtr before = parts.view.get();
+    ClusterUpdate update = update_of(request, call->version());
+    const std::set<std::string> unlisted = request.has_all_topics ? drop_unlisted_topics(*before, update) : std::set<std::string>();
+    const ViewChanges changes = parts.view.apply(update);
     if (!changes.brokers_gone.empty() || !changes.brokers_come.empty()) parts.replicas.on_live_brokers(parts.view.get()->brokers());
     parts.groups.on_view();
     parts.transactions.on_view();
-    parts.groups.on_partitions_deleted(changes.deleted);
+    forget_old_topics(parts, *before, update, unlisted, changes.deleted);
     parts.controller.view_changed();
   }
   reply(std::move(call), response);
 }
 
 void handle(CallPtr call, Decoded<UpdateMetadataRequest> decoded, ReplicaTable& replicas, ViewHolder& view, GroupCoordinator& groups,
-            ControllerRunner& controller, TransactionCoordinator& transactions, ControlRequests& control, const Authorizer& authorizer) {
+            ControllerRunner& controller, TransactionCoordinator& transactions, ControlRequests& control, Traffic& traffic,
+            const Authorizer& authorizer) {
   if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
     return refuse<UpdateMetadataResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
-  const Parts parts{replicas, view, groups, controller, transactions, control};
+  const Parts parts{replicas, view, groups, controller, transactions, control, traffic};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     run(parts, std::move(call), decoded.request, error);

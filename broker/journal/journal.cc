@@ -24,6 +24,12 @@ bool is_committed(ErrorCode error) { return error == ErrorCode::NONE || error ==
 
 }  // namespace
 
+std::vector<HeaderView> JournalEntry::header_views() const {
+  std::vector<HeaderView> views;
+  for (const Header& header : headers) views.push_back({header.key, Bytes(header.value)});
+  return views;
+}
+
 Journal::Journal(Settings settings, Ports ports, JournalState& state) : settings_(std::move(settings)), ports_(ports), state_(state) {}
 
 template <class F>
@@ -141,11 +147,15 @@ void Journal::apply_batch(Bytes bytes, Offset from) {
   RecordCursor records(batch, batch.is_compressed() ? Bytes(plain) : batch.payload());
   RecordView record;
   std::optional<Offset> batch_offset;
+  std::vector<HeaderView> headers;
   while (records.next(record)) {
     if (!batch_offset) batch_offset = record.offset;
     if (record.offset < from) continue;
     ++records_loaded_;
-    if (record.key) state_.apply({*record.key, record.value, *batch_offset, batch.is_transactional() ? batch.producer_id() : ProducerId()});
+    if (!record.key) continue;
+    headers.clear();
+    for (HeaderCursor cursor = record.headers(); const std::optional<HeaderView> header = cursor.next();) headers.push_back(*header);
+    state_.apply({*record.key, record.value, *batch_offset, batch.is_transactional() ? batch.producer_id() : ProducerId(), headers});
   }
   if (!records.ok())
     log_error("Ignoring corrupt records of {}: the batch at offset {} is damaged: {}", settings_.partition, batch.base_offset(), records.error());
@@ -198,10 +208,10 @@ void Journal::append(const std::vector<JournalEntry>& entries, const Terms& term
   BatchBuilder builder(fields);
   const auto value_of = [](const JournalEntry& entry) { return entry.value ? std::optional<Bytes>(*entry.value) : std::nullopt; };
   const int64_t now_ms = ports_.loop.wall_now().ms;
-  for (const JournalEntry& entry : entries) builder.add(now_ms, Bytes(entry.key), value_of(entry));
+  for (const JournalEntry& entry : entries) builder.add(now_ms, Bytes(entry.key), value_of(entry), entry.header_views());
   write(builder.build(), terms.guard,
         [&](Offset base) {
-          for (const JournalEntry& entry : entries) state_.apply({Bytes(entry.key), value_of(entry), base, terms.transaction});
+          for (const JournalEntry& entry : entries) state_.apply({Bytes(entry.key), value_of(entry), base, terms.transaction, entry.header_views()});
         },
         std::move(done));
 }
@@ -237,6 +247,8 @@ void Journal::when_committed(Done done) {
   if (committed_end_ >= applied_end_) return done(ErrorCode::NONE);
   wait(next_number_++, {applied_end_, {}, true, std::move(done)});
 }
+
+bool Journal::is_stalled() const { return phase_ == Phase::active && committed_end_ < applied_end_ && log_->is_under_min_isr(); }
 
 void Journal::on_settled(uint64_t number, Offset end, ErrorCode error) {
   if (!is_committed(error)) {

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@
 #include "protocol/base/loop.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/control_record.h"
+#include "protocol/records/record_batch.h"
 
 namespace quokka {
 
@@ -31,12 +33,21 @@ struct JournalRecord {
   std::optional<Bytes> value;  // nullopt: a tombstone
   Offset batch_offset;         // of the first record of its batch
   ProducerId transaction;      // the producer whose open transaction it belongs to; -1 none
+  std::span<const HeaderView> headers{};
 };
 
 // One record to be written.
 struct JournalEntry {
   std::vector<uint8_t> key;
   std::optional<std::vector<uint8_t>> value;
+  struct Header {
+    std::string key;
+    std::vector<uint8_t> value;
+  };
+  std::vector<Header> headers{};
+
+  // The result borrows from this entry.
+  std::vector<HeaderView> header_views() const;
 };
 
 // What the records make: a coordinator. Called on the journal's loop.
@@ -101,6 +112,8 @@ class Journal {
 
   // `done` is called once, perhaps at once, when all that is applied by now is committed; else with the errors of append().
   void when_committed(Done done);
+  // True if applied records cannot be committed before more replicas are in sync, so that when_committed() would wait for an unlimited time.
+  bool is_stalled() const;
 
  private:
   struct Waiting {

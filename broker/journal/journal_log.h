@@ -45,6 +45,9 @@ class JournalLog {
     Offset high_watermark;
   };
   virtual Result<Chunk> read(LeaderEpoch epoch, std::optional<Offset> from, size_t bytes_max) = 0;
+
+  // Any thread. True if this broker leads with fewer in-sync replicas than min.insync.replicas. The high watermark does not advance then.
+  virtual bool is_under_min_isr() = 0;
 };
 
 using JournalLogPtr = std::shared_ptr<JournalLog>;

@@ -67,6 +67,7 @@ class LogInMemory final : public JournalLog {
     }
     return chunk;
   }
+  bool is_under_min_isr() override { return refuse == ErrorCode::NOT_ENOUGH_REPLICAS; }
 
   void put(std::vector<uint8_t> data) {
     const Offset base = end();

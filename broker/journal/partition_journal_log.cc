@@ -102,6 +102,8 @@ Result<JournalLog::Chunk> PartitionJournalLog::read(LeaderEpoch epoch, std::opti
   return chunk;
 }
 
+bool PartitionJournalLog::is_under_min_isr() { return partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_ENOUGH_REPLICAS; }
+
 JournalLogPtr PartitionJournalLogs::find(const TopicPartition& partition) {
   PartitionPtr found = replicas_.find(partition.topic, partition.partition);
   return found ? std::make_shared<PartitionJournalLog>(std::move(found), clock_) : nullptr;

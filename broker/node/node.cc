@@ -10,6 +10,7 @@
 #include "broker/handlers/coordinator_events.h"
 #include "broker/journal/partition_journal_log.h"
 #include "broker/log/log_metrics.h"
+#include "broker/node/deleted_topics.h"
 #include "broker/node/node_parts.h"
 #include "broker/security/security_settings.h"
 #include "coord/znodes/admin.h"
@@ -178,7 +179,9 @@ void Node::Parts::build_coordinators() {
   const CoordinatorTopic::Read read_assignment = coordinator_topic_reader(*session, coordination);
   group_topic = std::make_unique<CoordinatorTopic>(kGroupMetadataTopic, view, read_assignment);
   transaction_topic = std::make_unique<CoordinatorTopic>(kTransactionStateTopic, view, read_assignment);
-  groups = std::make_unique<GroupCoordinator>(group_settings(config), GroupCoordinator::Ports{loops, pool, *journal_logs, view, *group_topic, ports.random});
+  groups = std::make_unique<GroupCoordinator>(
+      group_settings(config),
+      GroupCoordinator::Ports{loops, pool, *journal_logs, view, *group_topic, ports.random, topic_znode_reader(*session, coordination)});
 
   producer_ids = std::make_unique<ProducerIds>(
       [this](Function<void(Result<ProducerIdBlock>)> done) {
@@ -271,6 +274,12 @@ void Node::Parts::tick() {
   if (coordination.now() - groups_counted_at >= kGroupsCountedEvery) {
     groups_counted_at = coordination.now();
     groups->list([this](ErrorCode, std::vector<GroupOverview> all) { group_metrics.set(std::move(all)); });
+  }
+  constexpr Duration kDeletedTopicsCheckedEvery = Duration::seconds(30);
+  if (coordination.now() - deleted_topics_checked_at >= kDeletedTopicsCheckedEvery) {
+    deleted_topics_checked_at = coordination.now();
+    forget_meters_of_deleted_topics(*view.get(), *traffic);
+    forget_configs_of_deleted_topics(*view.get(), replicas->all(), *configs);
   }
   if (coordination.now() - lag_checked_at >= Duration::millis(config.replica_lag_time_max_ms / 2)) {
     lag_checked_at = coordination.now();

@@ -202,6 +202,7 @@ struct Node::Parts final : public ConfigListener {
   bool stopping = false;
   MonoTime groups_counted_at;
   MonoTime lag_checked_at;
+  MonoTime deleted_topics_checked_at;
 };
 
 }  // namespace quokka

@@ -172,7 +172,7 @@ TEST(ControllerCore, BounceSeenOnlyByEpochIsFailureAndStart_H32) {
       for (const auto& [id, epoch] : metadata->to)
         if (id == BrokerId(1)) {
           EXPECT_EQ(epoch, BrokerEpoch(500));
-          everything |= metadata->to.size() == 1;
+          everything |= metadata->to.size() == 1 && metadata->has_all_topics;
         }
     if (const auto* leader = std::get_if<LeaderAndIsrSend>(&send); leader != nullptr && leader->to == BrokerId(1)) {
       EXPECT_EQ(leader->to_epoch, BrokerEpoch(500));

@@ -58,6 +58,7 @@ struct TopicRemoval {
 struct MetadataSend {
   std::vector<std::pair<BrokerId, BrokerEpoch>> to;
   std::shared_ptr<const ClusterUpdate> update;
+  bool has_all_topics = false;  // the receiver drops other topics, which were deleted while it was away
 };
 
 struct LeaderAndIsrSend {

@@ -20,9 +20,9 @@ std::set<BrokerId> all_brokers(const Picture& picture) {
   return all;
 }
 
-void add_metadata(std::vector<Send>& sends, const Picture& picture, const std::set<BrokerId>& to, ClusterUpdate update) {
+void add_metadata(std::vector<Send>& sends, const Picture& picture, const std::set<BrokerId>& to, ClusterUpdate update, bool has_all_topics = false) {
   Receivers found = receivers(picture, to);
-  if (!found.empty()) sends.push_back(MetadataSend{std::move(found), std::make_shared<const ClusterUpdate>(std::move(update))});
+  if (!found.empty()) sends.push_back(MetadataSend{std::move(found), std::make_shared<const ClusterUpdate>(std::move(update)), has_all_topics});
 }
 
 ClusterUpdate live_brokers(const Picture& picture, BrokerId controller, ControllerEpoch epoch) {
@@ -126,7 +126,7 @@ std::vector<Send> Outbox::take_first(ControllerEpoch epoch) {
       for (const auto& [index, partition] : topic.partitions)
         if (partition.state) add(update.topics, name, topic.id, partition_view(picture_, {name, index}, partition));
     }
-    add_metadata(sends, picture_, everything_to_, std::move(update));
+    add_metadata(sends, picture_, everything_to_, std::move(update), true);
   }
   live_brokers_to_.clear();
   everything_to_.clear();

@@ -26,11 +26,12 @@ std::string encoded(const M& message, int16_t version) {
 // brought is_kraft.
 size_t broker_epoch_at(int16_t version) { return version >= 8 ? 9 : 8; }
 
-std::string update_metadata(const ClusterUpdate& update, int16_t version) {
+std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, int16_t version) {
   using Message = UpdateMetadataRequest;
   Message message;
   message.controller_id = update.controller;
   message.controller_epoch = update.controller_epoch;
+  message.has_all_topics = has_all_topics;
 
   std::vector<std::vector<Message::UpdateMetadataPartitionState>> partitions(update.topics.size());
   std::vector<Message::UpdateMetadataTopicState> topics(update.topics.size());
@@ -70,7 +71,7 @@ std::string update_metadata(const ClusterUpdate& update, int16_t version) {
 }
 
 std::vector<AddressedRequest> requests(const MetadataSend& send, int16_t version) {
-  const std::string whole = update_metadata(*send.update, version);
+  const std::string whole = update_metadata(*send.update, send.has_all_topics, version);
   const size_t own_at = broker_epoch_at(version), shared_from = own_at + 8;
   const auto shared = std::make_shared<const std::string>(whole.substr(shared_from));
   std::vector<AddressedRequest> made;
