@@ -80,8 +80,7 @@ void DelegationTokenStore::start(Function<void(Status)> done) {
   if (!enabled()) return done({});
   started_ = true;
   on_started_ = std::move(done);
-  changes_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(changes, std::move(then)); },
-                 [this] { load(); });
+  changes_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(changes, std::move(then)); }, [this] { load(); });
   load();
 }
 
