@@ -91,7 +91,7 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
   AdminAnswer reject_host() const {
     constexpr size_t kShownBytesMax = 300;
     const std::string advice = "'" + escape_controls(host().substr(0, kShownBytesMax)) +
-                               "' is not a name of this machine. Use an IP address, add the name to quokka.admin.allowed.hosts, or set "
+                               "' is not a name or address of this machine. Add it to quokka.admin.allowed.hosts, or set "
                                "quokka.admin.password";
     log_warn_every(Duration::seconds(60), "Rejected an HTTP request: its Host header {}", advice);
     return {403, "text/plain; charset=utf-8", "The Host header " + advice + ".\n"};

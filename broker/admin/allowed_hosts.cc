@@ -1,12 +1,16 @@
 #include "broker/admin/allowed_hosts.h"
 
-#include <arpa/inet.h>
+#include <ifaddrs.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <unistd.h>
 
 #include <cctype>
 #include <thread>
 #include <utility>
+
+#include "protocol/base/ip_address.h"
+#include "protocol/base/owned.h"
 
 namespace quokka {
 namespace {
@@ -22,13 +26,22 @@ std::string bare_host(std::string_view host) {
   if (host.ends_with('.')) host.remove_suffix(1);
   std::string lower(host);
   for (char& each : lower) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
-  return lower;
+  return canonical_ip_address(lower).value_or(lower);
 }
 
-bool is_ip_literal(const std::string& host) {
-  in6_addr parsed{};
-  const std::string without_zone = host.substr(0, host.find('%'));
-  return inet_pton(AF_INET, host.c_str(), &parsed) == 1 || inet_pton(AF_INET6, without_zone.c_str(), &parsed) == 1;
+// `address` is canonical. The interfaces are listed for each request, because addresses come and go.
+bool is_own_address(const std::string& address) {
+  if (address.starts_with("127.") || address == "::1" || address == "0.0.0.0" || address == "::") return true;
+  ifaddrs* first = nullptr;
+  if (getifaddrs(&first) != 0) return false;
+  const Owned<ifaddrs, freeifaddrs> interfaces(first);
+  for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
+    if (each->ifa_addr == nullptr) continue;
+    const socklen_t size = each->ifa_addr->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    char text[NI_MAXHOST];
+    if (getnameinfo(each->ifa_addr, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0 && canonical_ip_address(text) == address) return true;
+  }
+  return false;
 }
 
 std::string machine_name() {
@@ -65,9 +78,10 @@ void AllowedHosts::add(std::string_view host) {
 
 bool AllowedHosts::allows(std::string_view host_header) {
   const std::string host = bare_host(host_header);
-  if (host_header.empty() || is_ip_literal(host)) return true;
+  if (host_header.empty()) return true;
   if (host.empty()) return false;
   if (is_listed(host)) return true;
+  if (canonical_ip_address(host)) return is_own_address(host);
   add_machine_names();
   return is_listed(host);
 }

@@ -2,8 +2,8 @@
 //
 // The check defeats DNS rebinding: a web site points its own name at this machine, and its scripts
 // then read the pages through the browser of someone who can reach the port. Such a request always
-// has the site's name as its Host. So every IP address is allowed, also those of NAT and published
-// container ports that this machine cannot know, and so is a request without the header.
+// has the site's name as its Host. The names and addresses of this machine are allowed, and so is a
+// request without the header.
 //
 // The broker and its AdminEndpoint share one. Any thread may call add(); only the thread of the
 // endpoint calls allows().
@@ -33,7 +33,7 @@ class AllowedHosts {
   // resolver that is down does not delay the start. It may outlive this object.
   explicit AllowedHosts(NameLookup lookup = resolve_machine_names);
 
-  // Allows a name, all names in a domain ("*.example.com"), or all names ("*"). Ignores a port.
+  // Allows a name, an address, all names in a domain ("*.example.com"), or all names ("*"). Ignores a port.
   void add(std::string_view host) EXCLUDES(mutex_);
   // Waits for the lookup for up to a second, at most once a minute.
   bool allows(std::string_view host_header) EXCLUDES(mutex_);

@@ -10,14 +10,20 @@ namespace {
 
 std::vector<std::string> no_machine_names() { return {}; }
 
-TEST(AllowedHosts, AddressesAndOwnNamesNeedNoConfig) {
+TEST(AllowedHosts, OwnAddressesAndNamesNeedNoConfig) {
   AllowedHosts hosts(no_machine_names);
   char own[256] = {};
   ASSERT_EQ(gethostname(own, sizeof own - 1), 0);
   EXPECT_TRUE(hosts.allows(own));
-  for (const char* each :
-       {"", "localhost", "LocalHost.:19644", "a.localhost", "127.0.0.1:9644", "192.0.2.7", "[::1]:9644", "[fe80::1%25eth0]", "::1"})
+  for (const char* each : {"", "localhost", "LocalHost.:19644", "a.localhost", "127.0.0.1:9644", "[::1]:9644", "[0:0:0:0:0:0:0:1]", "::1"})
     EXPECT_TRUE(hosts.allows(each)) << each;
+}
+
+TEST(AllowedHosts, AnAddressOfAnotherMachineMustBeListed) {
+  AllowedHosts hosts(no_machine_names);
+  EXPECT_FALSE(hosts.allows("[2001:db8::7]:9644"));
+  hosts.add("2001:DB8:0:0:0:0:0:7");
+  EXPECT_TRUE(hosts.allows("[2001:db8::7]:9644"));
 }
 
 TEST(AllowedHosts, NamesThatOnlyResembleAllowedOnesAreRejected) {

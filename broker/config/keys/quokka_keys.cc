@@ -9,7 +9,7 @@ using enum UpdateMode;
 
 constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.admin.allowed.hosts", list, "", read_only, any_value, at_start(COMPUTED(BrokerConfig, quokka_admin_allowed_hosts)),
-     "Host names under which the HTTP port answers without a password, besides IP addresses and the names of this machine and its listeners. "
+     "Host names and addresses under which the HTTP port answers without a password, besides those of this machine and its listeners. "
      "`*.example.com` allows a domain, `*` every name."},
     {"quokka.admin.host", text, "127.0.0.1", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_admin_host)),
      "Address of the metrics and health pages."},
