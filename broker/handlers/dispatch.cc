@@ -130,7 +130,7 @@ void Dispatch::on_call(CallPtr call) {
 }
 
 void Dispatch::handle_with_quotas(const HandledApi& api, CallPtr call) {
-  const std::string_view user = quota_user(call->peer()), client_id = call->client_id();
+  const std::string_view user = quotas_.user_of(call->peer()), client_id = call->client_id();
   Loop& loop = call->loop();
   const MonoTime begin = loop.now();
   std::unique_ptr<DeferredWork>* const deferred = call->deferred();

@@ -641,7 +641,7 @@ void FetchCall::answer() {
 
 // One answer takes no more than the quota has left; a client that has taken too much gets no records until it has rested.
 void FetchCall::keep_to_quota() {
-  const int64_t left = parts_.quotas.left(QuotaKind::fetch, quota_user(call_->peer()), call_->client_id(), loop_.now());
+  const int64_t left = parts_.quotas.left(QuotaKind::fetch, parts_.quotas.user_of(call_->peer()), call_->client_id(), loop_.now());
   if (left < bytes_max_) bytes_max_ = left < 0 ? 0 : std::max<int64_t>(1, left);
 }
 
@@ -650,7 +650,7 @@ void FetchCall::charge_quota() {
   if (replica_.value >= 0 || !parts_.quotas.any()) return;
   int64_t bytes = 0;
   for (const Reading& reading : readings_) bytes += static_cast<int64_t>(reading.bytes());
-  call_->throttle(parts_.quotas.charge(QuotaKind::fetch, quota_user(call_->peer()), call_->client_id(), bytes, loop_.now()));
+  call_->throttle(parts_.quotas.charge(QuotaKind::fetch, parts_.quotas.user_of(call_->peer()), call_->client_id(), bytes, loop_.now()));
 }
 
 void handle(CallPtr call, Decoded<FetchRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity, ReplicaTable& replicas,

@@ -16,7 +16,7 @@ class MutationQuota {
  public:
   // `strict_since`: the version of the API that brought THROTTLING_QUOTA_EXCEEDED.
   MutationQuota(ClientQuotas& quotas, Call& call, int16_t strict_since) : strict_(call.version() >= strict_since) {
-    if (quotas.any()) account_ = quotas.account(QuotaKind::mutation, quota_user(call.peer()), call.client_id(), call.loop().now());
+    if (quotas.any()) account_ = quotas.account(QuotaKind::mutation, quotas.user_of(call.peer()), call.client_id(), call.loop().now());
   }
 
   // Counts partitions that are about to be created or deleted. False: the quota is used up, and they must not be.

@@ -30,6 +30,8 @@ void ClientQuotas::set(const znodes::ConfigEntity& znode, const znodes::ConfigMa
   MutexLock lock(mutex_);
   const auto before = limits_.find(name);
   if (before == limits_.end() ? !limits_any : before->second == limits) return;
+  if (before == limits_.end()) ++entities_by_user_[name.user];
+  if (!limits_any && --entities_by_user_[name.user] == 0) entities_by_user_.erase(name.user);
   if (limits_any)
     limits_[std::move(name)] = limits;
   else
@@ -37,6 +39,14 @@ void ClientQuotas::set(const znodes::ConfigEntity& znode, const znodes::ConfigMa
   if (limits_.empty()) accounts_ = {};
   any_ = !limits_.empty();
   ++version_;
+}
+
+std::string_view ClientQuotas::user_of(const Peer& peer) const {
+  const auto name_in = [](std::string_view principal) { return principal.starts_with("User:") ? principal.substr(5) : principal; };
+  const std::string_view user = name_in(peer.principal), former = name_in(peer.former_principal);
+  if (former.empty() || !any()) return user;
+  MutexLock lock(mutex_);
+  return !entities_by_user_.contains(znodes::sanitize(user)) && entities_by_user_.contains(znodes::sanitize(former)) ? former : user;
 }
 
 std::optional<ClientQuotas::Found> ClientQuotas::find_limit(size_t kind, const Name& who) const {

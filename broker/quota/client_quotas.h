@@ -29,12 +29,6 @@
 
 namespace quokka {
 
-// A peer's name as quotas have it: "User:alice" is alice.
-inline std::string_view quota_user(const Peer& peer) {
-  const std::string_view principal = peer.principal;
-  return principal.starts_with("User:") ? principal.substr(5) : principal;
-}
-
 enum class QuotaKind : uint8_t { produce, fetch, request, mutation };
 
 // Any thread.
@@ -55,6 +49,9 @@ class ClientQuotas {
 
   // False if there is no quota at all.
   bool any() const { return any_.load(std::memory_order_relaxed); }
+
+  // The name under which quotas apply to the peer: "User:alice" is alice. It is Peer::former_principal if only that spelling has quotas.
+  std::string_view user_of(const Peer& peer) const EXCLUDES(mutex_);
 
   using AccountPtr = std::shared_ptr<QuotaAccount>;
   // What requests of the client are charged to: bytes, microseconds of kind `request`, or partitions. nullptr if it has no such quota. The account is
@@ -133,6 +130,7 @@ class ClientQuotas {
   std::atomic<uint64_t> version_{1};  // rises when clients may have other accounts than before
   std::array<Shard, 16> shards_;
   mutable Mutex mutex_;
+  std::map<std::string, int32_t> entities_by_user_ GUARDED_BY(mutex_);  // how many entries of limits_ name each user
   ByName<Limits> limits_ GUARDED_BY(mutex_);
   std::array<ByName<AccountPtr>, kKinds> accounts_ GUARDED_BY(mutex_);
   MonoTime cleaned_at_ GUARDED_BY(mutex_){};

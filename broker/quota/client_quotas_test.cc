@@ -28,6 +28,18 @@ TEST_F(ClientQuotasTest, WithoutQuotasNobodyRests) {
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "c", INT64_MAX, now_), Duration());
 }
 
+TEST_F(ClientQuotasTest, AQuotaUnderTheFormerSpellingOfAPrincipalStillApplies) {
+  Peer peer;
+  peer.principal = R"(User:OU=a\=b)";
+  peer.former_principal = "User:OU=a=b";
+  set({{"user", "OU=a=b"}, {"client-id", "c"}}, {{"producer_byte_rate", "1"}});
+  EXPECT_EQ(quotas_.user_of(peer), "OU=a=b");
+  set({{"user", R"(OU=a\=b)"}}, {{"producer_byte_rate", "1"}});
+  EXPECT_EQ(quotas_.user_of(peer), R"(OU=a\=b)");
+  set({{"user", R"(OU=a\=b)"}}, {});
+  EXPECT_EQ(quotas_.user_of(peer), "OU=a=b");
+}
+
 TEST_F(ClientQuotasTest, TheMostSpecificQuotaCountsInKafkasOrder) {
   const Part any;
   const std::vector<std::pair<QuotaEntity, double>> weakest_first = {

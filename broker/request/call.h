@@ -27,7 +27,7 @@ struct Peer {
   bool may_be_broker = false;    // the listener takes requests that only brokers send
   std::string software_name;     // from ApiVersions v3+, empty before
   std::string software_version;  // the same
-  // The principal as releases up to 61bf79a spelled it, if that differs. ACLs and super.users match either spelling.
+  // The principal as releases up to 61bf79a spelled it, if that differs. ACLs, super.users and quotas match either spelling.
   std::string former_principal{};
 };
 
