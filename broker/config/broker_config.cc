@@ -13,6 +13,7 @@
 #include "broker/config/listener_security_config.h"
 #include "broker/config/protocol_version.h"
 #include "broker/config/security_warnings.h"
+#include "protocol/base/secret_text.h"
 
 namespace quokka {
 namespace {
@@ -251,7 +252,7 @@ ConfigRemarks remarks_on(const Properties& given) {
         continue;
       }
       std::string_view nearest = nearest_broker_key(name);
-      remarks.warnings.push_back("unknown key " + name + " has no effect" +
+      remarks.warnings.push_back("unknown key " + without_secret(name) + " has no effect" +
                                  (nearest.empty() ? std::string() : "; did you mean " + std::string(nearest) + "?"));
     } else if (key->update == UpdateMode::dynamic_only) {
       remarks.warnings.push_back(name + " has no effect in a properties file: it is set with kafka-configs.sh --alter");
