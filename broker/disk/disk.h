@@ -72,6 +72,8 @@ class Disk {
   virtual Result<int64_t> free_bytes(const std::string& directory) = 0;
   // Of the file system that holds it.
   virtual Result<int64_t> total_bytes(const std::string& directory) = 0;
+  // The number of file descriptors that the process may have (RLIMIT_NOFILE).
+  virtual int64_t open_files_max() const = 0;
 
   // The whole file; nullopt if it is absent. Files above `bytes_max` are an error.
   Result<std::optional<std::string>> read_file(const std::string& path, int64_t bytes_max = 256 << 20);

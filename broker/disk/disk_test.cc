@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <random>
+#include <set>
 
 #include "broker/disk/memory_disk.h"
 #include "broker/disk/posix_disk.h"
@@ -344,7 +346,39 @@ TEST(MemoryDiskTest, WhatAFailedSyncDroppedNeverReachesTheDevice) {
   EXPECT_TRUE((*file)->sync().ok());
   EXPECT_EQ(**disk.read_file("/d/f"), "abcdef");
   disk.kill();
-  EXPECT_EQ(**disk.read_file("/d/f"), std::string("ab\0\0ef", 6));
+  EXPECT_EQ(**disk.read_file("/d/f"), "abcdef") << "the page cache outlives the process";
+  ASSERT_TRUE((*file)->write_at(bytes_of("gh"), 6).ok());
+  (*file)->forget_cached(0, 0);
+  EXPECT_EQ(**disk.read_file("/d/f"), std::string("ab\0\0efgh", 8));
+}
+
+TEST(MemoryDiskTest, APowerLossMayKeepAnySubsetOfWritesAndNames) {
+  struct Engine final : Random {
+    uint64_t next() override { return engine(); }
+    std::mt19937_64 engine{1};
+  } random;
+  std::set<std::string> contents, names;
+  for (int i = 0; i < 1000; ++i) {
+    MemoryDisk disk;
+    ASSERT_TRUE(disk.make_directories("/d").ok());
+    for (const char* path : {"/d/file", "/d/removed", "/d/renamed"}) ASSERT_TRUE(disk.replace_file(path, bytes_of("s")).ok());
+    auto file = disk.open("/d/file", Disk::Open::read_write);
+    ASSERT_TRUE((*file)->write_at(bytes_of("a"), 1).ok());
+    ASSERT_TRUE((*file)->write_at(bytes_of("b"), 2).ok());
+    ASSERT_TRUE(disk.open("/d/created", Disk::Open::create).ok());
+    ASSERT_TRUE(disk.remove("/d/removed").ok());
+    ASSERT_TRUE(disk.rename("/d/renamed", "/d/target").ok());
+    disk.lose_power_at_random(random);
+    contents.insert(**disk.read_file("/d/file"));
+    std::string listed;
+    const auto entries = disk.list("/d");
+    for (const DirectoryEntry& entry : *entries) listed += entry.name + " ";
+    names.insert(listed);
+    ASSERT_NE(*disk.exists("/d/renamed"), *disk.exists("/d/target"));
+  }
+  for (const std::string& content : {std::string("s"), std::string("sa"), std::string("s\0b", 3), std::string("sab")})
+    EXPECT_TRUE(contents.contains(content)) << content;
+  EXPECT_EQ(names.size(), 8u);
 }
 
 TEST(MemoryDiskTest, AFaultLeavesHalfOfAWrite) {

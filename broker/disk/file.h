@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 
@@ -11,6 +12,12 @@
 
 namespace quokka {
 
+// A file descriptor that stays open for as long as both this value and its File live.
+struct BorrowedFd {
+  int fd = -1;
+  std::shared_ptr<const void> holder;
+};
+
 // Closed when destroyed, without a sync. Reads may run on any thread beside one writer. An I/O error is KAFKA_STORAGE_ERROR and names the path.
 class File {
  public:
@@ -19,6 +26,8 @@ class File {
   virtual const std::string& path() const = 0;
   // For sendfile; -1 where there is none (a simulator), then read_at serves.
   virtual int fd() const = 0;
+  // Use this for a system call, because the file of a segment may be closed by another thread.
+  virtual BorrowedFd borrow_fd() const { return {fd(), nullptr}; }
   virtual Result<int64_t> size() const = 0;
 
   // Reads until `into` is full or the file ends; returns the number of bytes read.

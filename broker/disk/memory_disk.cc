@@ -1,35 +1,20 @@
 #include "broker/disk/memory_disk.h"
 
 #include <algorithm>
+#include <atomic>
 #include <set>
+
+#include "broker/disk/memory_content.h"
 
 namespace quokka {
 
 namespace {
 
-// One file's content, shared by its names and open handles.
+// One file or directory, shared by its names and open handles.
 struct Node {
   bool directory = false;
-  std::string written;
-  std::string synced;
+  MemoryContent content;
   int64_t modified_ms = 0;
-  size_t dropped_from = 0, dropped_to = 0;  // bytes of `written` that the device will never get
-
-  size_t first_difference() const {
-    const size_t common = std::min(written.size(), synced.size());
-    return static_cast<size_t>(std::mismatch(written.begin(), written.begin() + static_cast<std::ptrdiff_t>(common), synced.begin()).first - written.begin());
-  }
-  void drop_unsynced() {
-    const size_t from = first_difference();
-    dropped_from = dropped_from == dropped_to ? from : std::min(dropped_from, from);
-    dropped_to = std::max(dropped_to, written.size());
-  }
-  // What was written, as the device has it.
-  std::string on_device() const {
-    std::string content = written;
-    for (size_t i = dropped_from; i < std::min(dropped_to, content.size()); ++i) content[i] = i < synced.size() ? synced[i] : '\0';
-    return content;
-  }
 };
 using NodePtr = std::shared_ptr<Node>;
 using Names = std::map<std::string, NodePtr>;
@@ -61,6 +46,26 @@ void make_durable(Names& durable, const std::string& path, const NodePtr& node) 
   move_below(durable, from, path);
 }
 
+// A creation, rename or removal that no sync of its directory has made durable yet.
+struct NameChange {
+  NodePtr directory;
+  NodePtr node;
+  std::string name;  // The node's name in the directory from now on. It is empty for a removal.
+};
+
+void apply_name_change(const NameChange& change, Names& durable) {
+  const auto home = std::find_if(durable.begin(), durable.end(), [&](const auto& entry) { return entry.second == change.directory; });
+  if (home == durable.end()) return;
+  const std::string path = home->first + "/" + change.name;
+  if (change.node->directory) {
+    // Two directories cannot be merged: the rename that freed the name would have to be durable.
+    if (!change.name.empty() && !durable.contains(path)) make_durable(durable, path, change.node);
+    return;
+  }
+  std::erase_if(durable, [&](const auto& entry) { return entry.second == change.node; });
+  if (!change.name.empty()) durable[path] = change.node;
+}
+
 Error missing(const std::string& path) { return Error{ErrorCode::KAFKA_STORAGE_ERROR, path + ": no such file or directory"}; }
 
 }  // namespace
@@ -69,6 +74,9 @@ struct MemoryDisk::State {
   mutable Mutex mutex;
   Names names GUARDED_BY(mutex);    // as programs see them
   Names durable GUARDED_BY(mutex);  // as a power loss leaves them
+  std::vector<NameChange> unsynced_names GUARDED_BY(mutex);
+  std::atomic<int64_t> open_files{0};
+  std::atomic<int64_t> open_files_max{INT32_MAX};
   std::map<std::string, int64_t> locks GUARDED_BY(mutex);
   int64_t life GUARDED_BY(mutex) = 0;  // rises at every power loss or kill
   std::map<std::string, int64_t> free_bytes GUARDED_BY(mutex);
@@ -87,17 +95,35 @@ struct MemoryDisk::State {
     Operation operation{name, path, to};
     const bool refused = fails && fails(operation);
     operations.push_back(operation);
-    if (out_of_descriptors && (only_operation.empty() || operation.name == only_operation) &&
-        (operation.name == "open" || operation.name == "list" || operation.name == "sync_directory"))
+    const bool is_out = open_files >= open_files_max || (out_of_descriptors && (only_operation.empty() || operation.name == only_operation));
+    if (is_out && (operation.name == "open" || operation.name == "list" || operation.name == "sync_directory"))
       return Error{kOutOfDescriptors, std::string(name) + " " + path + ": Too many open files"};
     if (refused) return Error{ErrorCode::KAFKA_STORAGE_ERROR, std::string(name) + " " + path + ": Input/output error"};
     return {};
+  }
+
+  void note_name(const std::string& path, const NodePtr& node, bool is_removed = false) REQUIRES(mutex) {
+    const auto directory = names.find(parent_directory(path));
+    if (directory != names.end()) unsynced_names.push_back({directory->second, node, is_removed ? "" : path.substr(path.rfind('/') + 1)});
+  }
+
+  // Leaves the durable names, each file with the content that `kept` returns for it.
+  void restart(const std::function<std::string(const std::string&, const MemoryContent&)>& kept) REQUIRES(mutex) {
+    Names left;
+    for (const auto& [path, node] : durable)
+      left.emplace(path, std::make_shared<Node>(Node{node->directory, MemoryContent(kept(path, node->content)), node->modified_ms}));
+    durable = left;
+    names = std::move(left);
+    unsynced_names.clear();
+    locks.clear();
+    ++life;
   }
 
   // What is in the directory has the name that it has now also after a power loss.
   Status make_names_durable(const std::string& path) REQUIRES(mutex) {
     const auto self = names.find(path);
     if (self == names.end()) return missing(path);
+    std::erase_if(unsynced_names, [&](const NameChange& change) { return change.directory == self->second; });
     const auto is_child = [](const std::string& name, const std::string& of) {
       return is_below(name, of) && name.find('/', of.size() + 1) == std::string::npos;
     };
@@ -122,21 +148,25 @@ namespace {
 class MemoryFile final : public File {
  public:
   MemoryFile(std::shared_ptr<MemoryDisk::State> state, std::string path, NodePtr node)
-      : state_(std::move(state)), path_(std::move(path)), node_(std::move(node)) {}
+      : state_(std::move(state)), path_(std::move(path)), node_(std::move(node)) {
+    ++state_->open_files;
+  }
+  ~MemoryFile() override { --state_->open_files; }
 
   const std::string& path() const override { return path_; }
   int fd() const override { return -1; }
   Result<int64_t> size() const override {
     MutexLock lock(state_->mutex);
-    return static_cast<int64_t>(node_->written.size());
+    return static_cast<int64_t>(node_->content.cached().size());
   }
   Result<size_t> read_at(MutableBytes into, int64_t position) const override {
     MutexLock lock(state_->mutex);
     if (auto status = state_->ask("read", path_); !status) return status.error();
     const auto from = static_cast<size_t>(position);
-    if (from >= node_->written.size()) return size_t{0};
-    const size_t count = std::min(into.size(), node_->written.size() - from);
-    std::memcpy(into.data(), node_->written.data() + from, count);
+    const std::string& cached = node_->content.cached();
+    if (from >= cached.size()) return size_t{0};
+    const size_t count = std::min(into.size(), cached.size() - from);
+    std::memcpy(into.data(), cached.data() + from, count);
     return count;
   }
   bool is_cached(int64_t, int64_t) const override {
@@ -144,9 +174,10 @@ class MemoryFile final : public File {
     return !state_->cold;
   }
   void read_ahead(int64_t, int64_t) const override {}
-  void forget_cached(int64_t, int64_t) const override {
+  void forget_cached(int64_t position, int64_t length) const override {
     MutexLock lock(state_->mutex);
     (void)state_->ask("forget_cached", path_);
+    node_->content.evict(static_cast<size_t>(position), length == 0 ? SIZE_MAX : static_cast<size_t>(position + length));
   }
   void start_writeback(int64_t, int64_t) const override {
     MutexLock lock(state_->mutex);
@@ -156,9 +187,7 @@ class MemoryFile final : public File {
     MutexLock lock(state_->mutex);
     auto status = state_->ask("write", path_);
     const size_t count = status.ok() ? bytes.size() : bytes.size() / 2;
-    const auto from = static_cast<size_t>(position);
-    if (node_->written.size() < from + count) node_->written.resize(from + count);
-    std::copy_n(bytes.data(), count, node_->written.begin() + static_cast<std::ptrdiff_t>(from));
+    node_->content.write(static_cast<size_t>(position), text_of(bytes.first(count)));
     node_->modified_ms = state_->now();
     return status;
   }
@@ -170,7 +199,7 @@ class MemoryFile final : public File {
   Status truncate(int64_t size) override {
     MutexLock lock(state_->mutex);
     if (auto status = state_->ask("truncate", path_); !status) return status;
-    node_->written.resize(static_cast<size_t>(size));
+    node_->content.truncate(static_cast<size_t>(size));
     return {};
   }
   void preallocate(int64_t, int64_t) override {}
@@ -182,10 +211,10 @@ class MemoryFile final : public File {
   Status sync() override {
     MutexLock lock(state_->mutex);
     if (auto status = state_->ask("sync", path_); !status) {
-      if (state_->failed_syncs_drop) node_->drop_unsynced();
+      if (state_->failed_syncs_drop) node_->content.drop_unsynced();
       return status;
     }
-    node_->synced = node_->on_device();
+    node_->content.sync();
     return {};
   }
 
@@ -248,34 +277,31 @@ void MemoryDisk::set_failed_syncs_drop(bool drop) {
 
 void MemoryDisk::lose_power(const Torn& torn) {
   MutexLock lock(state_->mutex);
-  Names left;
-  for (const auto& [path, node] : state_->durable) {
-    auto copy = std::make_shared<Node>();
-    copy->directory = node->directory;
-    copy->modified_ms = node->modified_ms;
-    copy->synced = node->synced;
-    if (torn && node->written != node->synced) {
-      if (const auto kept = torn(path, node->first_difference(), node->written.size())) copy->synced = node->on_device().substr(0, *kept);
-    }
-    copy->written = copy->synced;
-    left.emplace(path, std::move(copy));
-  }
-  state_->durable = left;
-  state_->names = std::move(left);
-  state_->locks.clear();
-  ++state_->life;
+  state_->restart([&torn](const std::string& path, const MemoryContent& content) {
+    if (!torn || content.cached() == content.synced()) return content.synced();
+    const auto kept = torn(path, content.first_difference(), content.cached().size());
+    return kept ? content.after_sync().substr(0, *kept) : content.synced();
+  });
+}
+
+void MemoryDisk::lose_power_at_random(Random& random) {
+  MutexLock lock(state_->mutex);
+  // With independent choices alone, the outcomes "all" and "none" would be too rare.
+  const uint64_t quarters_kept = random.next() % 5;
+  for (const NameChange& change : state_->unsynced_names)
+    if (random.next() % 4 < quarters_kept) apply_name_change(change, state_->durable);
+  state_->restart([&random](const std::string&, const MemoryContent& content) { return content.after_power_loss(random); });
 }
 
 void MemoryDisk::kill() {
   MutexLock lock(state_->mutex);
-  for (const auto& [path, node] : state_->names) {
-    if (node->dropped_from == node->dropped_to) continue;
-    node->written = node->on_device();
-    node->dropped_from = node->dropped_to = 0;
-  }
   state_->locks.clear();
   ++state_->life;
 }
+
+void MemoryDisk::set_open_files_max(int64_t files) { state_->open_files_max = files; }
+int64_t MemoryDisk::open_files_max() const { return state_->open_files_max; }
+int64_t MemoryDisk::open_files() const { return state_->open_files; }
 
 void MemoryDisk::mount_elsewhere(const std::string& directory) {
   MutexLock lock(state_->mutex);
@@ -301,9 +327,10 @@ Result<std::shared_ptr<File>> MemoryDisk::open(const std::string& path, Open mod
     if (state_->names.find(parent_directory(path)) == state_->names.end()) return missing(path);
     found = state_->names.emplace(path, std::make_shared<Node>()).first;
     found->second->modified_ms = state_->now();
+    state_->note_name(path, found->second);
   }
   if (found->second->directory) return Error{ErrorCode::KAFKA_STORAGE_ERROR, path + ": is a directory"};
-  if (mode == Open::create_empty) found->second->written.clear();
+  if (mode == Open::create_empty) found->second->content.truncate(0);
   return std::shared_ptr<File>(std::make_shared<MemoryFile>(state_, path, found->second));
 }
 
@@ -321,6 +348,7 @@ Result<bool> MemoryDisk::rename_if_present(const std::string& from, const std::s
   const NodePtr node = found->second;
   state_->names.erase(found);
   state_->names[to] = node;
+  state_->note_name(to, node);
   if (node->directory) move_below(state_->names, from, to);
   return true;
 }
@@ -328,13 +356,15 @@ Result<bool> MemoryDisk::rename_if_present(const std::string& from, const std::s
 Status MemoryDisk::remove(const std::string& path) {
   MutexLock lock(state_->mutex);
   if (auto status = state_->ask("remove", path); !status) return status;
-  state_->names.erase(path);
+  if (const auto removed = state_->names.extract(path)) state_->note_name(path, removed.mapped(), /*is_removed=*/true);
   return {};
 }
 
 Status MemoryDisk::remove_tree(const std::string& path) {
   MutexLock lock(state_->mutex);
   if (auto status = state_->ask("remove_tree", path); !status) return status;
+  if (const auto found = state_->names.find(path); found != state_->names.end())
+    std::erase_if(state_->unsynced_names, [&](const NameChange& change) { return change.node == found->second || change.directory == found->second; });
   std::erase_if(state_->names, [&](const auto& entry) { return entry.first == path || is_below(entry.first, path); });
   std::erase_if(state_->durable, [&](const auto& entry) { return entry.first == path || is_below(entry.first, path); });
   return {};
@@ -349,7 +379,7 @@ Result<std::vector<DirectoryEntry>> MemoryDisk::list(const std::string& director
   std::vector<DirectoryEntry> entries;
   for (const auto& [path, node] : state_->names)
     if (is_below(path, directory) && path.find('/', directory.size() + 1) == std::string::npos)
-      entries.push_back({path.substr(directory.size() + 1), node->directory, static_cast<int64_t>(node->written.size()), node->modified_ms,
+      entries.push_back({path.substr(directory.size() + 1), node->directory, static_cast<int64_t>(node->content.cached().size()), node->modified_ms,
                          path == state_->elsewhere});
   return entries;
 }
@@ -362,6 +392,7 @@ Status MemoryDisk::make_directories(const std::string& path) {
     if (!node) {
       node = std::make_shared<Node>();
       node->directory = true;
+      state_->note_name(at, node);
     }
   }
   return {};
@@ -380,7 +411,7 @@ Status MemoryDisk::sync_all_after(const std::string& directory, const std::funct
   std::vector<std::string> directories{directory};
   for (const auto& [path, node] : state_->names) {
     if (!is_below(path, directory) || path == state_->elsewhere || (state_->elsewhere && is_below(path, *state_->elsewhere))) continue;
-    node->synced = node->on_device();
+    node->content.sync();
     if (node->directory) directories.push_back(path);
   }
   for (const std::string& each : directories)

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/disk/disk.h"
+#include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -32,6 +33,9 @@ class MemoryDisk final : public Disk {
   void set_fault(std::function<bool(const Operation&)> fails);
   // While `out`, nothing can be opened or listed, as in a process without descriptors; open files go on. `only`: the operation that meets it.
   void set_out_of_descriptors(bool out, const std::string& only = "");
+  // Opening a file fails while this many are open.
+  void set_open_files_max(int64_t files);
+  int64_t open_files() const;
   // While `cold`, files say that nothing of them is in the page cache.
   void set_cold(bool cold);
   std::vector<Operation> operations() const;
@@ -43,8 +47,11 @@ class MemoryDisk final : public Disk {
   // What is on the device stays: synced content (or what `torn` says), under the names that a sync of their directory has made durable. Open files keep
   // working on what was lost and reach nothing. Locks are free.
   void lose_power(const Torn& torn = nullptr);
-  // From now on, a sync that fails drops what it should have written: it can be read until the process ends, never reaches the device, and the next sync
-  // succeeds without it.
+  // Like lose_power(), but the disk also keeps a random subset of what was not synced: of the writes and truncations of each file, whole or in
+  // part, and of the creations, renames and removals in each directory. A rename is atomic.
+  void lose_power_at_random(Random& random);
+  // From now on, a sync that fails drops what it should have written, as Linux does: the bytes never reach the disk, and the next sync succeeds
+  // without them. They can be read, also after kill(), until File::forget_cached() or a power loss takes them from the page cache.
   void set_failed_syncs_drop(bool drop);
   // As kill -9: written bytes survive; locks are free.
   void kill();
@@ -66,6 +73,7 @@ class MemoryDisk final : public Disk {
   Result<std::string> identity(const std::string& directory) override { return directory; }  // there are no links
   Result<int64_t> free_bytes(const std::string& directory) override;
   Result<int64_t> total_bytes(const std::string& directory) override;
+  int64_t open_files_max() const override;
 
   struct State;  // shared with the files
 

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -333,6 +334,12 @@ Result<int64_t> PosixDisk::free_bytes(const std::string& directory) {
   struct statvfs st;
   if (::statvfs(directory.c_str(), &st) != 0) return storage_error(directory, "cannot ask the free space of", errno);
   return static_cast<int64_t>(st.f_bavail) * static_cast<int64_t>(st.f_frsize);
+}
+
+int64_t PosixDisk::open_files_max() const {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return INT32_MAX;
+  return static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
 }
 
 Result<int64_t> PosixDisk::total_bytes(const std::string& directory) {

@@ -20,6 +20,7 @@ class PosixDisk final : public Disk {
   Result<std::string> identity(const std::string& directory) override;
   Result<int64_t> free_bytes(const std::string& directory) override;
   Result<int64_t> total_bytes(const std::string& directory) override;
+  int64_t open_files_max() const override;
 };
 
 }  // namespace quokka
