@@ -243,6 +243,8 @@ UNIT = [
     ("H63 a", "broker/log", "LogHazards.H63AnUnfinished*"),
     ("H63 b", "broker/log", "LogHazards.H63ASegment*"),
     ("H63 c", "broker/cleaner", "CleaningCrash.H63*"),
+    ("H63 d", "broker/cleaner", "CleaningCrash.H63AnySubset*"),
+    ("H63 e", "broker/cleaner", "CleaningCrash.H63AnySubset*"),
     ("H64 a", "broker/log", "LogHazards.H64TheSegment*"),
     ("H64 b", "broker/log", "LogHazards.H64Truncating*"),
     ("H64 c", "broker/log", "LogHazards.H64Rolling*"),
@@ -266,12 +268,19 @@ UNIT = [
     ("H70 c", "broker/log", "LogMoves.H70NoOperation*"),
     ("H70 d", "broker/log", "LogMoves.H70NoOperation*"),
     ("H70 e", "broker/cleaner", "LogCleaner.H70*"),
+    ("H71 a", "broker/log", "SegmentGap.H71ATail*"),
+    ("H71 b", "broker/log", "SegmentGap.H71AGap*"),
+    ("H71 c", "broker/log", "SegmentGap.H71AnyPower*"),
+    ("H71 d", "broker/log", "SegmentGap.H71SegmentsThat*"),
+    ("H71 e", "broker/log", "SegmentGap.H71AClock*"),
+    ("H72", "broker/log", "FailedSync.H72*"),
+    ("H73", "broker/log", "ReadErrors.H73*"),
     ("deletion", "broker/log", "LogDirectories.ADeletionWaits*"),
 ]
 
 # Those that the simulation finds, or did not find in 400 seeds. Several guards of one entry are off at once.
 SIMULATION = [
     "H1", "H3", "H4 a,H4 b", "H8 a", "H9", "H10", "H11 a", "H12 a", "H12 b", "H14 c", "H17 c", "H18 a", "H29 a", "H30", "H32 a", "H34 c", "H43 a",
-    "H57 a", "H58 a", "H66 a", "A7 a", "A7 c", "A8", "A9", "H47 of a batch", "H50 f", "markers lost", "aborted after a start", "H55 a", "H55 b",
+    "H57 a", "H58 a", "H66 a", "H71 a", "A7 a", "A7 c", "A8", "A9", "H47 of a batch", "H50 f", "markers lost", "aborted after a start", "H55 a", "H55 b",
     "generation", "sync generation", "durable leader", "durable follower",
 ]

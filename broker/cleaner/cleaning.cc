@@ -264,9 +264,15 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
   // A copy to another directory that has begun meanwhile could have a value, and not find the tombstone behind it any more.
   const auto moves = [this, &log] { return guard_on("H70 e") && directories_.logs().find_future(log->partition); };
   if (moves()) return State::superseded;
+  // The loader recognizes unfinished renames by the .cleaned files that are left, so none of their names may be lost.
+  if (auto status = guard_on("H63 d") ? disk_.sync_directory(directory) : Status(); !status) {
+    if (is_superseded()) return State::superseded;
+    return sync(status).error();
+  }
   bool is_there = false;
   {
     MutexLock lock(*log->mutex);
+    if (!log->log->config()->cleanup_compact) return State::superseded;
     // Also what lies behind the group: the map says that records there are newer than those that were left out here.
     is_there = log->log->holds(row(group_first_, plan_.segments));
     if (is_there) {
@@ -291,21 +297,34 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
     if (auto undone = log->log->undo_replacement(); !undone) return undone.error();
     return State::superseded;
   }
+  return complete_replacement(directory);
+}
+
+Result<Cleaning::State> Cleaning::complete_replacement(const std::string& directory) {
+  const PartitionLogPtr& log = plan_.log;
   std::optional<RemovedSegments> removed;
   {
     MutexLock lock(*log->mutex);
-    auto finished = log->log->finish_replacement();
-    if (!finished) return finished.error();
-    removed = std::move(*finished);
+    auto retired = log->log->retire_replaced();
+    if (!retired) return retired.error();
+    removed = std::move(*retired);
   }
   if (!removed) return State::superseded;
+  const Status synced = guard_on("H63 e") ? disk_.sync_directory(directory) : Status();
+  {
+    MutexLock lock(*log->mutex);
+    if (log->log->fenced()) return State::superseded;
+    // There is no way back, so it goes on without the sync if only a descriptor was missing.
+    if (!synced && synced.code() != kOutOfDescriptors) return sync(synced).error();
+    if (auto status = log->log->finish_replacement(); !status) return status.error();
+  }
   if (auto status = disk_.sync_directory(directory); !status) {
     MutexLock lock(*log->mutex);
     if (log->log->holds({copy_->segment})) return sync(status).error();
   }
   directories_.logs().remove_later(std::move(removed->paths), Duration::millis(plan_.view.config->file_delete_delay_ms));
   copy_.reset();
-  pinned_.clear();  // they stay pinned: readers may hold them
+  pinned_.clear();
   group_first_ = next_segment_;
   ++group_;
   return State::going_on;

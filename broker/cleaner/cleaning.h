@@ -38,6 +38,8 @@ class Cleaning {
     double map_load = 0.9;
     size_t buffer_bytes = 256 << 10;
     HashSecret secret;
+
+    bool operator==(const Settings&) const = default;
   };
   struct Counts {
     int64_t bytes_read = 0;  // of the copy, not of the map
@@ -106,6 +108,8 @@ class Cleaning {
   Result<bool> write_files();
   Status write_file(const std::string& path, const std::string& content);
   Result<State> replace(bool has_aborted);
+  // The second half of replace(), once the copy is durable under its .swap names.
+  Result<State> complete_replacement(const std::string& directory);
   Status sync(const Status& synced);
   Status flush_copy();
   Status open_source(Offset from);

@@ -96,6 +96,37 @@ TEST(CleaningCrash, H63NoOperationOfAReplacementIsTheWrongOneToDieAt) {
   }
 }
 
+// A recovery without checkpoints reads all segments, so it must keep the gaps and find no overlap.
+TEST(CleaningCrash, H63AnySubsetOfTheRenamesMaySurviveAPowerFailure) {
+  for (uint64_t seed = 1; seed <= 150 && !HasFailure(); ++seed) {
+    SeededRandom random(seed);
+    MemoryDisk disk;
+    KeysAndValues wanted;
+    {
+      CompactedLife life(disk, small());
+      // A cleaning merges the small segments that an earlier one has left.
+      for (int i = 0; i < 12; ++i) life.put(i % 4 == 1 ? "kept" + std::to_string(i) : "k", std::to_string(i));
+      life.clean();
+      life.put("k", "last");
+      life.seal();
+      wanted = life.latest();
+      uint64_t syncs_left = 1 + seed % 4;
+      disk.set_fault([&syncs_left](const MemoryDisk::Operation& operation) {
+        if (syncs_left > 0 && operation.name == "sync_directory") --syncs_left;
+        return syncs_left == 0;
+      });
+      auto cleaning = life.begin_cleaning();
+      Result<Cleaning::State> state = Cleaning::State::going_on;
+      while (state && *state == Cleaning::State::going_on) state = cleaning->step();
+      disk.set_fault(nullptr);
+    }
+    disk.lose_power_at_random(random);
+    CompactedLife life(disk, small());
+    expect_sound(life, wanted, "seed " + std::to_string(seed));
+    for (const char* suffix : {".index", ".timeindex"}) EXPECT_TRUE(*disk.exists(life.log().segments()->front()->path(suffix))) << "seed " << seed;
+  }
+}
+
 // Records, tombstones, cleanings, kills and losses of power as they come: the log holds the latest values that are on the device, at least.
 TEST(CleaningCrash, ACompactedLogHoldsTheLatestValuesAfterKills) {
   for (uint64_t seed = 1; seed <= testing::schedules(30); ++seed) {

@@ -298,7 +298,7 @@ TEST(Cleaning, ATruncationBetweenTheHalvesOfAReplacementTakesItBack) {
   EXPECT_EQ(life.log().apply_retention(kNow)->segments, 0u);
   ASSERT_TRUE(life.log().truncate_to(Offset(2), kNow).ok());
   EXPECT_TRUE(life.names(".swap").empty());
-  EXPECT_FALSE(life.log().finish_replacement()->has_value());
+  EXPECT_FALSE(life.log().retire_replaced()->has_value());
   EXPECT_EQ(life.records().size(), 2u);
 }
 

@@ -16,6 +16,8 @@ namespace quokka {
 struct HashSecret {
   uint64_t first = 0;
   uint64_t second = 0;
+
+  bool operator==(const HashSecret&) const = default;
 };
 
 struct Hash128 {

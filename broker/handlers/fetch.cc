@@ -440,8 +440,9 @@ void FetchCall::read_one(const FetchWish& wish, const PartitionPtr& partition, i
   if (slice.length > 0 && version_ >= 3 && !read.min_one_message) {
     // Half a batch is of no use to a client that is promised progress with any size.
     uint8_t length[4];
-    const Result<size_t> got = slice.file->read_at(MutableBytes(length), slice.position + kBatchSizeAt);
-    if (!got || *got < 4 || slice.length < load_be<int32_t>(length) + static_cast<int64_t>(kLogOverheadBytes))
+    reading.error = read_slice({slice.file, slice.position + kBatchSizeAt, sizeof length}, MutableBytes(length)).code();
+    if (reading.error != ErrorCode::NONE) return;
+    if (slice.length < load_be<int32_t>(length) + static_cast<int64_t>(kLogOverheadBytes))
       reading.cut_bytes = std::exchange(slice.length, 0);
   }
   if (version_ < kFirstOfZstd || version_ < kFirstOfMagic2) convert(wish, *partition->config(), reading);
@@ -489,7 +490,7 @@ void FetchCall::convert(const FetchWish& wish, const LogConfig& config, Reading&
   const FileSlice& slice = reading.data.slice;
   if (slice.length == 0) return;
   std::vector<uint8_t> batches(static_cast<size_t>(slice.length));
-  const Result<size_t> got = slice.file->read_at(batches, slice.position);
+  const Status got = read_slice(slice, batches);
   if (!got) {
     reading.error = got.code();
     return;
@@ -497,7 +498,7 @@ void FetchCall::convert(const FetchWish& wish, const LogConfig& config, Reading&
   ScratchPool::Loan scratch = parts_.scratches.lend();
   std::vector<uint8_t> converted;
   reading.error =
-      convert_down(Bytes(batches.data(), *got), version_ <= 1 ? 0 : 1, wish.fetch_offset, parts_.scratches.limits(), *scratch, converted).code();
+      convert_down(Bytes(batches), version_ <= 1 ? 0 : 1, wish.fetch_offset, parts_.scratches.limits(), *scratch, converted).code();
   // What lies before a batch that cannot be converted is of use.
   if (reading.error == ErrorCode::UNSUPPORTED_COMPRESSION_TYPE && !converted.empty()) reading.error = ErrorCode::NONE;
   reading.converted = std::make_unique<uint8_t[]>(converted.size());

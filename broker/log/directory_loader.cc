@@ -209,6 +209,8 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   opening.clean = directory.was_clean();
   const auto recovery_point = stored(Checkpoint::recovery_point);
   opening.recovery_point = recovery_point.value_or(Offset(0));
+  opening.has_recovery_point = recovery_point.has_value();
+  opening.open_segments = ports_.logs.open_segments();
   opening.log_start = stored(Checkpoint::log_start).value_or(Offset(0));
   opening.high_watermark = stored(Checkpoint::high_watermark).value_or(Offset(0));
   opening.first_dirty = stored(Checkpoint::first_dirty);

@@ -40,18 +40,16 @@ std::vector<Flush::Replacement> Flush::replacements() const {
 }
 
 Status Flush::run() {
+  // Recovery takes the indexes and the snapshot of a roll as proof that no segment is missing there (segment_gap.h).
+  if (guard_on("H57 a") && active_ && !sealed_.empty())
+    if (auto status = disk_->sync_directory(directory_); !status) return status;
   for (const SegmentPtr& segment : sealed_) {
     if (segment->stale() || segment->removed()) continue;
-    auto file = segment->file();
-    if (!file) return file.error();
-    if (auto status = (*file)->sync(); !status) return status;
+    if (auto status = segment->lazy_file()->sync(); !status) return status;
     if (auto status = write_indexes(*segment); !status) return status;
   }
-  if (active_) {
-    auto file = active_->file();
-    if (!file) return file.error();
-    if (auto status = (*file)->sync(); !status) return status;
-  }
+  if (active_)
+    if (auto status = active_->lazy_file()->sync(); !status) return status;
   if (auto status = write_snapshots(); !status) return status;
   for (const Replacement& each : replacements())
     if (auto status = disk_->replace_file(each.path, bytes_of(each.content)); !status) return status;

@@ -17,7 +17,7 @@ Log::Log(Disk& disk, Opening opening)
       health_(std::move(opening.health)),
       jitter_draw_(opening.jitter_draw),
       is_elsewhere_(opening.is_elsewhere),
-      place_(std::make_shared<LogPlace>(std::move(opening.directory))),
+      place_(std::make_shared<LogPlace>(std::move(opening.directory), std::move(opening.open_segments))),
       config_(std::move(opening.config)),
       producers_({config_->producers_max, config_->producer_id_expiration_ms}),
       first_dirty_(opening.first_dirty) {}
@@ -117,7 +117,9 @@ Result<bool> Log::make_room(const BatchView& batch, Offset base, Offset last, Wa
   if (!must_roll(run.extent_with(batch, last), now)) return false;
   // Batches that wait to be written belong to the old segment, so they are written before the log rolls.
   if (auto status = write(run, now); !status) return status.error();
-  if (auto status = roll_at(base, now); !status) return status.error();
+  // A gap that a follower copies goes into the new segment, because recovery takes a gap before an unflushed roll for a lost tail.
+  const bool fits = guard_on("H71 b") && last - log_end() <= INT32_MAX;
+  if (auto status = roll_at(fits ? log_end() : base, now); !status) return status.error();
   return true;
 }
 
@@ -167,13 +169,14 @@ bool Log::must_roll(const AppendRun::Extent& extent, WallTime now) const {
 
 Status Log::write(AppendRun& run, WallTime now) {
   if (run.empty()) return run.failure();
-  run.on_written(write_parts(run.parts(), now));
+  // A write that found no descriptor does not fence the log. Later batches must not take the offsets that were assigned to the failed ones.
+  run.on_written(run.failure() ? write_parts(run.parts(), now) : run.failure());
   return run.failure();
 }
 
 Status Log::write_parts(std::span<const Bytes> parts, WallTime now) {
   if (!guard_on("H44")) note_batch(*BatchCursor(parts.front()).next(), {});
-  if (auto status = active_.file()->write_parts_at(parts, active_.bytes()); !status) return guard_on("H61 a") ? fail(status.error()) : status.error();
+  if (auto status = active_.file()->write_parts_at(parts, active_.bytes()); !status) return guard_on("H61 a") ? refuse(status.error()) : status.error();
   // From here on nothing can fail: the end moves with the bytes, and producer state and epochs with it.
   files_dirty_ = true;
   std::optional<BatchView> batch;
@@ -218,8 +221,7 @@ Status Log::roll_at(Offset base, WallTime now) {
   }
   active_.finish_time_index();
   if (auto status = active_.release_reserved(); !status) return fail(status.error());
-  auto sealed = std::make_shared<Segment>(disk_, place_, active_.base_offset());
-  sealed->set_file(active_.file());
+  auto sealed = active_.segment()->with_same_file();
   sealed->set_sealed(active_.seal(base, now), std::make_shared<const SegmentIndexes>(active_.indexes()));
   segments_.replace_back(sealed);
   changes_.add_sealed(std::move(sealed));
@@ -229,16 +231,17 @@ Status Log::roll_at(Offset base, WallTime now) {
 
 // A file of that name may be left over from a crash: it is emptied.
 Result<std::shared_ptr<File>> Log::open_segment(Offset base) {
-  return disk_.open(file_path(segment_file_name(base, ".log")), guard_on("H64 c") ? Disk::Open::create_empty : Disk::Open::create);
+  return place_->open_segments().open(disk_, file_path(segment_file_name(base, ".log")),
+                                      guard_on("H64 c") ? Disk::Open::create_empty : Disk::Open::create);
 }
 
 Status Log::start_segment(Offset base, std::shared_ptr<File> file, WallTime now) {
   auto segment = std::make_shared<Segment>(disk_, place_, base);
   for (const char* suffix : {".index", ".timeindex", ".txnindex"})
     if (auto status = guard_on("H64 d") ? disk_.remove(segment->path(suffix)) : Status(); !status) return fail(status.error());
-  segment->set_file(file);
+  segment->lazy_file()->adopt(std::move(file));
   segments_.push_back(segment);
-  active_.reset(std::move(segment), std::move(file), 0, base, {});
+  active_.reset(segment, segment->lazy_file(), 0, base, {});
   active_.set_created(now);
   active_.set_modified(now);
   if (config_->preallocate) active_.reserve_all(config_->segment_bytes);
@@ -319,8 +322,7 @@ Result<std::optional<Flush>> Log::begin_close() {
   active_.finish_time_index();
   if (auto status = active_.release_reserved(); !status) return fail(status.error());
   Flush last(disk_, directory());
-  auto sealed = std::make_shared<Segment>(disk_, place_, active_.base_offset());
-  sealed->set_file(active_.file());
+  auto sealed = active_.segment()->with_same_file();
   sealed->set_sealed(active_.seal(log_end(), {}), std::make_shared<const SegmentIndexes>(active_.indexes()));
   last.sealed_.push_back(std::move(sealed));
   if (log_end() > Offset(0)) last.snapshots_.push_back({segment_file_name(log_end(), ".snapshot"), encode_producer_snapshot(producers_.entries())});

@@ -94,6 +94,8 @@ class Log {
     WallTime now;
     uint64_t jitter_draw = 0;         // random: takes part in segment.jitter.ms
     bool is_elsewhere = false;        // DirectoryEntry::is_elsewhere
+    bool has_recovery_point = false;  // the checkpoint has an entry for this log
+    std::shared_ptr<OpenSegments> open_segments;  // nullptr: no bound
   };
   // What was done to open the log.
   struct Recovery {
@@ -201,11 +203,14 @@ class Log {
   // Removes segments by size and time (cleanup.policy=delete) and below the log start, never above the high watermark. The files are renamed here,
   // and the caller removes them.
   Result<RemovedSegments> apply_retention(WallTime now);
+  // Raises the log start offset over the segments that apply_retention() would remove, and returns whether it rose. Once it is checkpointed, a
+  // power failure cannot bring back some of these segments without the others.
+  bool raise_log_start_for_retention(WallTime now);
   void expire_producers(WallTime now) { producers_.expire(now); }
 
-  // --- Compaction. Lock. The caller begins a replacement, syncs the directory without the lock, and finishes the replacement. A crash before the
-  // sync leaves the old segments, and a crash after it the new one. A truncation in between undoes the replacement, and retention waits until it is
-  // finished.
+  // --- Compaction. Lock. The caller begins a replacement, retires the old segments and finishes the replacement, and syncs the directory without
+  // the lock before each step. A crash leaves either the old segments or the new one. A truncation in between undoes the replacement, or finishes it
+  // if the old segments are retired. Retention waits until it is finished.
   CompactionView compaction_view() const;
   void set_first_dirty(std::optional<Offset> offset) { first_dirty_ = offset; }
   std::optional<Offset> first_dirty() const { return first_dirty_; }
@@ -214,8 +219,10 @@ class Log {
   // False: nothing was done, because the log does not hold the old segments any more. KAFKA_STORAGE_ERROR: the directory is offline.
   Result<bool> begin_replacement(SegmentReplacement replacement);
   // nullopt: a truncation has undone it. The files of the old segments are renamed here; the caller syncs the directory and removes them.
-  Result<std::optional<RemovedSegments>> finish_replacement();
-  // Takes back what has begun and is not finished. Also called before a truncation, since a crash must not bring back what that takes.
+  Result<std::optional<RemovedSegments>> retire_replaced();
+  // Does nothing unless the old segments are retired.
+  Status finish_replacement();
+  // Takes back a replacement whose old segments are not retired yet.
   Status undo_replacement();
 
   // --- Flush. The caller runs the Flush on any thread without the lock, and passes it to end_flush with the result.
@@ -267,6 +274,10 @@ class Log {
   Status remove_snapshots_above(Offset end);
   void note_truncation(Offset end);
   Status remove_files(const Segment& segment);
+  Status remove_durably(const Segment& segment);
+  Status drop_last_segment();
+  // Before a truncation: undoes or finishes a replacement durably, since a crash must not bring back what the truncation removes.
+  Status settle_replacement();
   Status rename_deleted(const Segment& segment, RemovedSegments& removed, bool with_snapshot = true);
   size_t expired_segments(WallTime now) const;
   std::string file_path(std::string_view name) const { return directory() + "/" + std::string(name); }
@@ -291,6 +302,7 @@ class Log {
   Offset high_watermark_{0};
   std::optional<Offset> first_dirty_;            // see CompactionView
   std::optional<SegmentReplacement> replacing_;  // begun and not finished: its files end in .swap
+  bool replaced_are_retired_ = false;            // of replacing_
   std::optional<Offset> truncated_to_;           // see take_truncation()
   bool fenced_ = false;
   bool files_dirty_ = true;  // close() has to write the indexes of the active segment and a snapshot of the producers

@@ -2,7 +2,9 @@
 //
 //   begin_replacement    <base>.{log,index,timeindex[,txnindex]}.cleaned -> .swap      any .cleaned that is left: the loader takes all of them away
 //   (directory synced)                                                               from here on the loader completes what follows
-//   finish_replacement   files of the old segments -> .deleted, from the lowest on; .swap -> the plain name
+//   retire_replaced      files of the old segments -> .deleted, from the lowest on
+//   (directory synced)                                                               or an old segment could come back beside the new one
+//   finish_replacement   .swap -> the plain name
 #include <algorithm>
 
 #include "broker/log/log.h"
@@ -49,14 +51,14 @@ Result<bool> Log::begin_replacement(SegmentReplacement replacement) {
     if (auto status = disk_.rename(path + ".cleaned", path + ".swap"); !status) return fail(status.error());
   }
   replacing_ = std::move(replacement);
+  replaced_are_retired_ = false;
   changes_.on_names_changed();
   return true;
 }
 
-Result<std::optional<RemovedSegments>> Log::finish_replacement() {
+Result<std::optional<RemovedSegments>> Log::retire_replaced() {
   if (!replacing_ || fenced()) return std::optional<RemovedSegments>();
-  const SegmentReplacement replacement = std::move(*replacing_);
-  replacing_.reset();
+  const SegmentReplacement& replacement = *replacing_;
   QUOKKA_CHECK(holds(replacement.old), "a replaced segment left the log");
   RemovedSegments removed;
   for (const SegmentPtr& old : replacement.old) {
@@ -66,6 +68,14 @@ Result<std::optional<RemovedSegments>> Log::finish_replacement() {
     removed.bytes += old->seal()->bytes;
     ++removed.segments;
   }
+  replaced_are_retired_ = true;
+  return std::optional(std::move(removed));
+}
+
+Status Log::finish_replacement() {
+  if (!replacing_ || !replaced_are_retired_ || fenced()) return {};
+  const SegmentReplacement replacement = std::move(*replacing_);
+  replacing_.reset();
   for (const std::string_view suffix : suffixes_of(replacement)) {
     const std::string path = replacement.by->path(suffix);
     if (auto status = disk_.rename(path + ".swap", path); !status) return fail(status.error());
@@ -74,7 +84,18 @@ Result<std::optional<RemovedSegments>> Log::finish_replacement() {
   const auto first = std::find(list.begin(), list.end(), replacement.old.front());
   segments_.replace(static_cast<size_t>(first - list.begin()), replacement.old.size(), replacement.by);
   changes_.on_names_changed();
-  return std::optional(std::move(removed));
+  // The cleaner holds all old segments until it ends, so their descriptors must not be held too.
+  for (const SegmentPtr& old : replacement.old) old->unpin();
+  return {};
+}
+
+Status Log::settle_replacement() {
+  if (!replacing_) return {};
+  if (!replaced_are_retired_) return undo_replacement();
+  if (auto status = disk_.sync_directory(directory()); !status) return refuse(status.error());
+  if (auto status = finish_replacement(); !status) return status;
+  if (auto status = disk_.sync_directory(directory()); !status) return refuse(status.error());
+  return {};
 }
 
 Status Log::undo_replacement() {
@@ -82,8 +103,12 @@ Status Log::undo_replacement() {
   const SegmentReplacement replacement = std::move(*replacing_);
   replacing_.reset();
   changes_.on_names_changed();
-  for (const std::string_view suffix : suffixes_of(replacement))
+  for (const std::string_view suffix : suffixes_of(replacement)) {
     if (auto status = disk_.remove(replacement.by->path(suffix) + std::string(".swap")); !status) return fail(status.error());
+    // The loader would complete a .log.swap that came back, even without its indexes.
+    const Status synced = suffix == ".log" ? disk_.sync_directory(directory()) : Status();
+    if (!synced && synced.code() != kOutOfDescriptors) return fail(synced.error());
+  }
   return {};
 }
 

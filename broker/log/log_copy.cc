@@ -80,7 +80,7 @@ Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime 
   if (read->slice.length == 0) return copy.skip_to(original.log_end, now);
   std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
   const auto got = read->slice.file->read_at(bytes, read->slice.position);
-  if (!got) return got.error();
+  if (!got) return got.code() == ErrorCode::NOT_LEADER_OR_FOLLOWER ? Status() : Status(got.error());
   const Bytes batches = Bytes(bytes).first(*got);
   BatchCursor cursor(batches);
   while (const auto batch = cursor.next()) {

@@ -16,7 +16,22 @@ constexpr const char* kSegmentSuffixes[] = {".log", ".index", ".timeindex", ".tx
 
 }  // namespace
 
+Status Log::drop_last_segment() {
+  const SegmentPtr dropped = segments_.back();
+  segments_.pop_back();
+  return remove_durably(*dropped);
+}
+
+Status Log::remove_durably(const Segment& segment) {
+  segment.mark_stale();
+  if (auto status = remove_files(segment); !status) return fail(status.error());
+  // Otherwise a power failure could bring this segment back without the ones before it, below the recovery point.
+  if (auto status = guard_on("H71 c") ? disk_.sync_directory(directory()) : Status(); !status) return fail(status.error());
+  return {};
+}
+
 Status Log::remove_files(const Segment& segment) {
+  segment.lazy_file()->retire();
   for (const char* suffix : kSegmentSuffixes)
     if (auto status = disk_.remove(segment.path(suffix)); !status) return status;
   changes_.on_names_changed();
@@ -27,14 +42,14 @@ Status Log::remove_files(const Segment& segment) {
 Status Log::adopt(SegmentPtr old, int64_t bytes, Offset next_offset, SegmentIndexes indexes) {
   auto file = old->file();
   if (!file) return file.error();
-  auto segment = std::make_shared<Segment>(disk_, place_, old->base_offset());
-  segment->set_file(*file);
+  auto segment = old->with_same_file();
   segments_.replace_back(segment);
   const int64_t tail = indexes.offsets.entries().empty() ? 0 : indexes.offsets.entries().back().position;
   active_.reset(segment, *file, bytes, next_offset, std::move(indexes));
   BatchScanner scanner(*file, tail, bytes, 64 << 10);
   while (const auto batch = scanner.next())
     active_.on_found({batch->base_offset(), batch->last_offset(), static_cast<int32_t>(batch->size()), batch->max_timestamp_ms()}, scanner.position());
+  if (scanner.stop() == BatchScanner::Stop::failed) return scanner.error();
   if (scanner.stop() != BatchScanner::Stop::end)
     return Error{ErrorCode::CORRUPT_MESSAGE, (*file)->path() + " does not end with a whole record batch"};
   active_.set_end(bytes, std::max(next_offset, active_.next_offset()));
@@ -60,19 +75,16 @@ Status Log::open_segment_of(Offset offset) const {
 Status Log::truncate_to(Offset offset, WallTime now) {
   if (auto status = refuse_if_fenced(); !status) return status;
   if (offset < segments_.front()->base_offset()) return truncate_fully_and_start_at(offset, now);
-  if (offset < log_end())
+  if (offset < log_end()) {
+    if (auto status = settle_replacement(); !status) return status;
     if (auto status = open_segment_of(offset); !status) return refuse(status.error());
+  }
   if (guard_on("H8 a") || offset < log_end()) epochs_.truncate_from_end(offset);
   if (offset >= log_end()) return {};
-  if (auto status = undo_replacement(); !status) return status;
   note_truncation(offset);
   // From the newest on, so that a crash between two leaves a beginning of the log.
-  while (segments_.back()->base_offset() > offset) {
-    const SegmentPtr dropped = segments_.back();
-    segments_.pop_back();
-    dropped->mark_stale();
-    if (auto status = remove_files(*dropped); !status) return fail(status.error());
-  }
+  while (segments_.back()->base_offset() > offset)
+    if (auto status = drop_last_segment(); !status) return status;
   const SegmentPtr last = segments_.back();
   SegmentIndexes indexes;
   int64_t bytes = active_.bytes();
@@ -94,7 +106,15 @@ Status Log::truncate_to(Offset offset, WallTime now) {
   // see no other end.
   const int64_t position = *found ? (*found)->position : bytes;
   const Offset cut = *found ? std::min(offset, (*found)->base_offset) : offset;
+  // After a later roll, recovery would take an old index or snapshot as proof that this segment was synced (segment_gap.h).
+  const auto is_indexed = disk_.exists(last->path(".timeindex"));
+  if (!is_indexed) return fail(is_indexed.error());
   last->mark_stale();
+  if (*is_indexed) {
+    if (auto status = remove_snapshots_above(cut); !status) return status;
+    if (auto status = disk_.remove(last->path(".timeindex")); !status) return fail(status.error());
+    if (auto status = disk_.sync_directory(directory()); !status) return fail(status.error());
+  }
   if (auto status = guard_on("H68 c") ? (*file)->truncate(position) : Status(); !status) return fail(status.error());
   indexes.offsets.truncate(cut - last->base_offset());
   indexes.times.truncate(cut - last->base_offset());
@@ -120,14 +140,12 @@ Status Log::truncate_to(Offset offset, WallTime now) {
 Status Log::truncate_fully_and_start_at(Offset offset, WallTime now) {
   if (auto status = refuse_if_fenced(); !status) return status;
   if (auto spare = disk_.open(segments_.back()->path(".log"), Disk::Open::read); !spare) return refuse(spare.error());
-  if (auto status = undo_replacement(); !status) return status;
+  if (auto status = settle_replacement(); !status) return status;
   note_truncation(Offset(-1));
-  while (segments_.size() > 0) {
-    const SegmentPtr dropped = segments_.back();
-    segments_.pop_back();
-    dropped->mark_stale();
-    if (auto status = remove_files(*dropped); !status) return fail(status.error());
-  }
+  while (segments_.size() > 1)
+    if (auto status = drop_last_segment(); !status) return status;
+  // The list keeps one segment until there is a new one, because a fenced log is still checkpointed.
+  if (auto status = remove_durably(*segments_.back()); !status) return status;
   first_dirty_.reset();
   changes_.clear();
   producers_.clear();
@@ -139,6 +157,7 @@ Status Log::truncate_fully_and_start_at(Offset offset, WallTime now) {
   if (auto status = remove_snapshots_above(Offset(-1)); !status) return status;
   auto file = open_segment(offset);
   if (!file) return fail(file.error());
+  segments_.pop_back();
   return start_segment(offset, *std::move(file), now);
 }
 
@@ -163,19 +182,22 @@ Status Log::remove_snapshots_above(Offset end) {
 // From the newest whole snapshot at or below the log end, and the batches behind it.
 Status Log::rebuild_producers(WallTime now) {
   if (auto status = remove_snapshots_above(log_end()); !status) return status;
-  for (const PendingFile& pending : changes_.snapshots()) {
-    auto file = disk_.open(file_path(pending.name), Disk::Open::create_empty);
-    if (!file) return fail(file.error());
-    if (auto status = (*file)->write_at(bytes_of(pending.content), 0); !status) return fail(status.error());
-  }
   auto entries = disk_.list(directory());
   if (!entries) return fail(entries.error());
   // Also below the log start: producers are remembered beyond the retention of their batches.
   Offset from = segments_.front()->base_offset();
   producers_.clear();
+  // Only a flush may write a pending snapshot, because recovery takes the file as proof that the segment before it was synced.
+  Offset pending_offset(-1);
+  if (!changes_.snapshots().empty()) {
+    const PendingFile& pending = changes_.snapshots().back();
+    producers_.load(decode_producer_snapshot(bytes_of(pending.content)).value(), now);
+    from = pending_offset = snapshot_offset(pending);
+  }
   for (auto entry = entries->rbegin(); entry != entries->rend(); ++entry) {
     const auto offset = parse_segment_file_name(entry->name, ".snapshot");
     if (!offset || *offset > log_end()) continue;  // the flush under way writes it just now
+    if (*offset <= pending_offset) break;
     auto content = disk_.read_file(file_path(entry->name));
     if (!content) return fail(content.error());
     auto decoded = decode_producer_snapshot(bytes_of(**content));
@@ -183,12 +205,14 @@ Status Log::rebuild_producers(WallTime now) {
       if (auto status = disk_.remove(file_path(entry->name)); !status) return fail(status.error());
       continue;
     }
+    producers_.clear();
     producers_.load(*decoded, now);
     from = *offset;
     break;
   }
   producers_loaded_at_ = from;
-  return replay_producers(from, log_end());
+  const Status replayed = replay_producers(from, log_end());
+  return replayed ? replayed : fail(replayed.error());
 }
 
 // Batches in [from, to). A damaged batch below the recovery point is the reader's to report; the rest of its segment tells nothing then.
@@ -259,6 +283,13 @@ size_t Log::expired_segments(WallTime now) const {
   return std::max({by_start, by_time, by_size});
 }
 
+bool Log::raise_log_start_for_retention(WallTime now) {
+  const size_t count = fenced() || replacing_ ? 0 : expired_segments(now);
+  if (count == 0) return false;
+  const Offset start = count < segments_.size() ? (*segments_.list())[count]->base_offset() : log_end();
+  return start > log_start_ && raise_log_start(start).ok();
+}
+
 Result<RemovedSegments> Log::apply_retention(WallTime now) {
   RemovedSegments removed;
   if (auto status = refuse_if_fenced(); !status) return status.error();
@@ -278,6 +309,7 @@ Result<RemovedSegments> Log::apply_retention(WallTime now) {
     if (auto status = rename_deleted(segment, removed); !status) return fail(status.error());
   }
   changes_.drop_removed_segments();
+  changes_.on_names_changed();
   if (segments_.front()->base_offset() > log_start_) {
     log_start_ = segments_.front()->base_offset();
     epochs_.truncate_from_start(log_start_);
@@ -289,6 +321,7 @@ Result<RemovedSegments> Log::apply_retention(WallTime now) {
 
 // Readers that have the file open go on; it is gone for good after file.delete.delay.ms.
 Status Log::rename_deleted(const Segment& segment, RemovedSegments& removed, bool with_snapshot) {
+  segment.lazy_file()->retire();
   for (const std::string_view suffix : {".log", ".index", ".timeindex", ".txnindex", ".snapshot"}) {
     if (suffix == ".snapshot" && !with_snapshot) continue;
     const std::string path = segment.path(suffix);

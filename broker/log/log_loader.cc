@@ -4,6 +4,7 @@
 
 #include "broker/log/batch_scanner.h"
 #include "broker/log/checkpoints.h"
+#include "broker/log/gap_evidence.h"
 #include "broker/log/log_names.h"
 #include "broker/log/producer_batches.h"
 #include "broker/producer/producer_snapshot.h"
@@ -16,6 +17,8 @@ namespace {
 
 // By then the kernel has written a file to the device by itself.
 constexpr int64_t kWrittenAfterMs = 300'000;
+// The page cache drops only whole folios, which have at most this size.
+constexpr int64_t kFolioBytesMax = 2 << 20;
 constexpr std::string_view kIndexSuffixes[] = {".index", ".timeindex", ".txnindex"};
 // What a replacement leaves of these when it dies half-way (Disk::replace_file).
 constexpr std::string_view kReplacedFiles[] = {"leader-epoch-checkpoint", "partition.metadata", kReplacedDirectories};
@@ -44,6 +47,10 @@ std::optional<std::string_view> without(std::string_view name, std::string_view 
   return name.substr(0, name.size() - suffix.size());
 }
 
+// After a failed fsync, Linux keeps pages as clean that never reached the disk, and the next fsync succeeds without them. Dropping the clean pages
+// makes recovery see what the disk has. Dirty pages stay, and the next flush writes them.
+void forget_clean_pages(const File& file, int64_t from) { file.forget_cached(from / kFolioBytesMax * kFolioBytesMax, /*to the end*/ 0); }
+
 }  // namespace
 
 struct LogLoader::Names {
@@ -67,6 +74,7 @@ Result<std::unique_ptr<Log>> LogLoader::open() {
   if (auto status = find_segments(); !status) return status.error();
   if (auto status = load_segments(); !status) return status.error();
   if (auto status = finish(); !status) return status.error();
+  log_->place_->report_read_errors_to(opening_.health);
   return std::move(log_);
 }
 
@@ -111,7 +119,7 @@ Status LogLoader::make_order() {
       const auto base = parse_segment_file_name(name, suffix);
       if (!base) continue;
       const std::string log = segment_file_name(*base, ".log");
-      const bool has_log = std::find(names.plain.begin(), names.plain.end(), log) != names.plain.end() ||
+      const bool has_log = std::binary_search(names.plain.begin(), names.plain.end(), log) ||
                            std::find(names.swaps.begin(), names.swaps.end(), log) != names.swaps.end();
       if (has_log) continue;
       note("deleted the orphaned index file " + name + ", which has no corresponding log file");
@@ -132,7 +140,10 @@ Status LogLoader::complete_swap(Names& names) {
   for (const std::string& name : names.swaps) {
     Offset base;
     (void)is_segment_file(name, base);
-    if (base >= names.lowest_cleaned) {
+    // An index whose .log.swap is gone while the old index is still there belongs to a replacement that was undone.
+    const bool is_undone = !std::binary_search(names.swaps.begin(), names.swaps.end(), segment_file_name(base, ".log")) &&
+                           std::binary_search(names.plain.begin(), names.plain.end(), name);
+    if (base >= names.lowest_cleaned || is_undone) {
       if (auto status = disk_.remove(path(name + ".swap")); !status) return status;
       continue;
     }
@@ -146,7 +157,11 @@ Status LogLoader::complete_swap(Names& names) {
     BatchScanner scanner(*file, 0, *bytes);
     end = std::max(end, base.next());
     while (const auto batch = scanner.next()) end = std::max(end, batch->next_offset());
+    if (scanner.stop() == BatchScanner::Stop::failed) return scanner.error();
   }
+  // Each step must be durable before the next, in case the power fails now.
+  const auto sync_names = [&] { return names.swaps.empty() ? Status() : disk_.sync_directory(opening_.directory); };
+  if (auto status = sync_names(); !status) return status;
   for (const std::string& name : names.cleaned)
     if (auto status = disk_.remove(path(name)); !status) return status;
   for (const std::string& name : names.plain) {
@@ -154,6 +169,7 @@ Status LogLoader::complete_swap(Names& names) {
     if (!is_segment_file(name, base) || base < lowest || base >= end) continue;
     if (auto status = disk_.remove(path(name)); !status) return status;
   }
+  if (auto status = sync_names(); !status) return status;
   for (const std::string& name : good)
     if (auto status = disk_.rename(path(name + ".swap"), path(name)); !status) return status;
   if (!good.empty()) note("completed an interrupted swap operation: replaced segments from offset " + std::to_string(lowest.value) + " on");
@@ -211,6 +227,7 @@ Status LogLoader::keep_useful_snapshots() {
     if (!offset) continue;
     if (*offset > log_->log_end()) {
       if (auto status = disk_.remove(path(entry.name)); !status) return status;
+      log_->changes_.on_names_changed();
     } else if (std::none_of(found_.begin(), found_.end(), [&](const Found& f) { return f.base == *offset; })) {
       strays.push_back(*offset);
     }
@@ -224,6 +241,9 @@ Status LogLoader::keep_useful_snapshots() {
 }
 
 Status LogLoader::load_segments() {
+  // LogTable::prepare leaves an empty first segment, which starts like a new one.
+  const bool is_new = !opening_.clean && !stored_epochs_ && found_.size() == 1 && found_[0].bytes == 0 && found_[0].base == Offset(0);
+  if (is_new && log_->log_start_ == Offset(0)) found_.clear();
   if (found_.empty()) {
     auto file = log_->open_segment(log_->log_start_);
     if (!file) return file.error();
@@ -297,14 +317,14 @@ Status LogLoader::recover_from(size_t first) {
       if (auto status = load_producers(found_[i + 1].base, /*skip_without_snapshot=*/false); !status) return status;
       continue;
     }
-    if (recovered.outcome == Recovered::Outcome::cut)
-      if (auto status = remove_behind(i); !status) return status;
+    if (guard_on("H71 a") && i + 1 < found_.size() && recovered.next_offset < found_[i + 1].base)
+      if (auto status = check_gap(i, recovered); !status) return status;
     if (i + 1 == found_.size()) {
       if (auto status = log_->adopt(log_->segments_.back(), found_[i].bytes, recovered.next_offset, std::move(recovered.indexes)); !status)
         return status;
       break;
     }
-    auto sealed = std::make_shared<Segment>(disk_, log_->place_, found_[i].base);
+    auto sealed = (*log_->segments_.list())[i]->with_same_file();
     sealed->set_sealed({found_[i].bytes, found_[i + 1].base, recovered.largest_timestamp, found_[i].modified_ms},
                        std::make_shared<const SegmentIndexes>(std::move(recovered.indexes)));
     log_->segments_.replace(i, 1, sealed);
@@ -314,8 +334,66 @@ Status LogLoader::recover_from(size_t first) {
   return {};
 }
 
+Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recovered& recovered) {
+  const auto listed = entries();
+  if (!listed) return listed.error();
+  const SegmentList& segments = *log_->segments_.list();
+  for (size_t i = index + 1; i < segments.size() && !has_gaps_; ++i) {
+    const auto has_gaps = has_inner_gaps(*segments[i]);
+    if (!has_gaps) return has_gaps.error();
+    has_gaps_ = *has_gaps;
+  }
+  LogEvidence log;
+  if (opening_.has_recovery_point) log.recovery_point = opening_.recovery_point;
+  log.first_dirty = opening_.first_dirty;
+  log.is_compacted = log_->config_->cleanup_compact;
+  log.has_other_gaps = has_gaps_;
+  log.has_topic_id = log_->topic_.has_value();
+  // The flush of a log without batches writes a checkpoint without entries, which counts as none.
+  log.has_epoch_checkpoint = stored_epochs_ ? !stored_epochs_->entries().empty() : find_entry(**listed, "leader-epoch-checkpoint") != nullptr;
+  log.has_derived_files = has_derived_files(**listed, found_[index].base);
+  log.is_checkpointed_in_first_segment = log.recovery_point && found_[0].base < *log.recovery_point && *log.recovery_point <= found_[1].base;
+
+  SegmentEvidence segment;
+  segment.base = found_[index].base;
+  segment.end = recovered.next_offset;
+  segment.next_base = found_[index + 1].base;
+  const auto examined = examine_index(disk_, *segments[index], segment.end, recovered.largest_timestamp);
+  if (!examined) return examined.error();
+  segment.index = *examined;
+  const DirectoryEntry* snapshot = find_entry(**listed, segment_file_name(segment.next_base, ".snapshot"));
+  segment.has_end_snapshot = snapshot != nullptr;
+  // A lost tail can take the segment's last modification time along, but the snapshot has the time of the roll.
+  const int64_t rolled_ms = std::max(found_[index].modified_ms, snapshot != nullptr ? snapshot->modified_ms : 0);
+  segment.is_old = found_.back().modified_ms - rolled_ms > kWrittenAfterMs;
+  return Evidence{log, segment};
+}
+
+Status LogLoader::check_gap(size_t index, Recovered& recovered) {
+  // Retention may have been interrupted there. The gap hides nothing, and the rest of these segments goes soon.
+  if (found_[index + 1].base <= log_->log_start_) return {};
+  const auto evidence = gather_evidence(index, recovered);
+  if (!evidence) return evidence.error();
+  const std::string gap = "segment " + std::to_string(found_[index].base.value) + " ends at offset " + std::to_string(recovered.next_offset.value) +
+                          ", but the next one begins at " + std::to_string(found_[index + 1].base.value);
+  const GapCause cause = cause_of_gap(evidence->log, evidence->segment);
+  if (cause == GapCause::lost_tail) {
+    note("truncating to offset " + std::to_string(recovered.next_offset.value) + ": " + gap +
+         ". The records between them did not reach the disk before a power failure or a failed fsync");
+    recovered.outcome = Recovered::Outcome::cut;
+    return remove_behind(index);
+  }
+  if (cause == GapCause::compaction) has_gaps_ = true;
+  if (cause == GapCause::unknown)
+    note("keeping a gap that compaction or a power failure may have left: " + gap +
+         ". If the topic was never compacted and another replica is in sync, stop this broker and delete the partition's directory, which is then "
+         "copied again from the leader");
+  return {};
+}
+
 // What follows a hole is not the log any more. The files stay for as long as those of deleted segments.
 Status LogLoader::remove_behind(size_t index) {
+  if (found_.size() == index + 1) return {};
   RemovedSegments removed;
   for (; found_.size() > index + 1; log_->segments_.pop_back(), found_.pop_back()) {
     note("deleting segment " + std::to_string(found_.back().base.value) + " as part of log recovery, because it follows a damaged segment");
@@ -324,7 +402,8 @@ Status LogLoader::remove_behind(size_t index) {
   }
   recovery_.marked_deleted.insert(recovery_.marked_deleted.end(), removed.paths.begin(), removed.paths.end());
   entries_.reset();
-  return {};
+  // Another power failure must not bring them back behind the records that are appended next.
+  return guard_on("H71 d") ? disk_.sync_directory(opening_.directory) : Status();
 }
 
 Status LogLoader::recover_segment(size_t index, Recovered& recovered) {
@@ -338,7 +417,14 @@ Status LogLoader::recover_segment(size_t index, Recovered& recovered) {
   std::string why;
   Offset& due = recovered.next_offset;
   due = base;
+  bool reads_cache = guard_on("H72");
   while (const auto batch = scanner.next()) {
+    if (reads_cache && batch->next_offset() > opening_.recovery_point) {
+      reads_cache = false;
+      forget_clean_pages(**file, scanner.position());
+      scanner = BatchScanner(*file, scanner.position(), found_[index].bytes);
+      continue;
+    }
     const auto placed = place(*batch, index, scanner.end(), due);
     if (!placed) return placed.error();
     why = placed->wrong;
@@ -376,10 +462,10 @@ Status LogLoader::recover_segment(size_t index, Recovered& recovered) {
   if (scanner.stop() == BatchScanner::Stop::failed) return scanner.error();
   if (scanner.stop() == BatchScanner::Stop::torn) why = "it is incomplete";
   if (scanner.stop() == BatchScanner::Stop::corrupt) why = "no batch begins there";
+  recovered.largest_timestamp = builder.largest_timestamp();
   if (!why.empty())
     if (auto status = cut(index, builder.bytes(), why, recovered); !status) return status;
   builder.finish_time_index();
-  recovered.largest_timestamp = builder.largest_timestamp();
   recovered.indexes = builder.indexes();
   return {};
 }
@@ -389,7 +475,14 @@ Status LogLoader::cut(size_t index, int64_t position, const std::string& why, Re
   const int64_t lost = found_[index].bytes - position;
   const std::string where = "segment " + std::to_string(found_[index].base.value) + " at position " + std::to_string(position) + ", offset " +
                             std::to_string(recovered.next_offset.value);
-  if (guard_on("F29 h") && found_.back().modified_ms - found_[index].modified_ms > kWrittenAfterMs) {
+  bool is_old = guard_on("F29 h") && found_.back().modified_ms - found_[index].modified_ms > kWrittenAfterMs;
+  if (is_old && guard_on("H71 e")) {
+    // The times mislead if the clock was set, or if the segment's own time was lost with its tail.
+    const auto evidence = gather_evidence(index, recovered);
+    if (!evidence) return evidence.error();
+    is_old = !roll_was_not_flushed(evidence->log, evidence->segment);
+  }
+  if (is_old) {
     recovered.outcome = Recovered::Outcome::left_damaged;
     note("corruption found: " + where + " is damaged: " + why +
          ". The log was written for long after it, so that a crash cannot be the cause: nothing is truncated, and reads there fail. "
@@ -399,11 +492,14 @@ Status LogLoader::cut(size_t index, int64_t position, const std::string& why, Re
   recovered.outcome = Recovered::Outcome::cut;
   recovery_.truncated_bytes += lost;
   note("corruption found, truncating " + where + ", " + std::to_string(lost) + " bytes lost: the next batch is not valid, " + why);
+  // The later segments go first, because the damage is the only reason for the next recovery to remove them.
+  if (auto status = remove_behind(index); !status) return status;
   auto file = (*log_->segments_.list())[index]->file();
   if (!file) return file.error();
   if (auto status = (*file)->truncate(position); !status) return status;
   found_[index].bytes = position;
-  return {};
+  // Otherwise a power failure could leave valid batches from behind the damage after those that are appended next.
+  return guard_on("H71 d") ? (*file)->sync() : Status();
 }
 
 // The base offset of what is behind a batch that ends at `position` of a segment.
@@ -554,6 +650,8 @@ Status LogLoader::finish() {
                                   : guard_on("H60 a") ? std::min(opening_.recovery_point, log.log_end())
                                                       : opening_.recovery_point);
   if (as_closed) log.files_dirty_ = false;
+  // The last process may have created segments without syncing the directory.
+  if (log.recovery_point() < log.log_end()) log.changes_.on_names_changed();
   log.active_.set_created(opening_.now);
   if (!found_.empty()) log.active_.set_modified({found_.back().modified_ms});
   log.set_high_watermark(opening_.high_watermark);

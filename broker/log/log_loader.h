@@ -9,6 +9,7 @@
 #include "broker/epochs/batch_epochs.h"
 #include "broker/log/batch_place.h"
 #include "broker/log/log.h"
+#include "broker/log/segment_gap.h"
 
 namespace quokka {
 
@@ -32,6 +33,10 @@ class LogLoader {
     Offset next_offset;
     int64_t largest_timestamp = -1;
   };
+  struct Evidence {
+    LogEvidence log;
+    SegmentEvidence segment;
+  };
   struct Names;
 
   // The files of the log: listed once, and again after the loader has changed which there are.
@@ -49,6 +54,10 @@ class LogLoader {
   // Reads a segment batch by batch and leaves only whole valid ones in it.
   Status recover_segment(size_t index, Recovered& recovered);
   Status cut(size_t index, int64_t position, const std::string& why, Recovered& recovered);
+  // Collects what is known about a segment that was read and is not the last one.
+  Result<Evidence> gather_evidence(size_t index, const Recovered& recovered);
+  // For a segment that ends before the next one begins. Removes the later segments if it has lost its tail.
+  Status check_gap(size_t index, Recovered& recovered);
   Status remove_behind(size_t index);
   Status split_overflow(size_t index, int64_t position, int64_t bytes, Offset base);
   Result<std::optional<Offset>> following(size_t index, int64_t position);

@@ -2,9 +2,12 @@
 // Readers that hold segments of the log meanwhile find a file that they open later at its new place.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "broker/disk/disk.h"
+#include "broker/log/directory_health.h"
+#include "broker/log/open_segments.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -12,7 +15,18 @@ namespace quokka {
 // Any thread. A log shares it with its segments.
 class LogPlace {
  public:
-  explicit LogPlace(std::string directory) : directory_(std::move(directory)) {}
+  // Without `open_segments` the number of open files has no bound.
+  explicit LogPlace(std::string directory, std::shared_ptr<OpenSegments> open_segments = nullptr)
+      : open_segments_(open_segments ? std::move(open_segments) : std::make_shared<OpenSegments>(SIZE_MAX)), directory_(std::move(directory)) {}
+
+  OpenSegments& open_segments() const { return *open_segments_; }
+  // Called when the log is loaded. Until then a failed read takes only this log offline, not its log directory.
+  void report_read_errors_to(DirectoryHealthPtr health) EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    health_ = std::move(health);
+  }
+  // Takes the log directory offline after an I/O error, so that other replicas take over.
+  void on_read_error(const Error& error) const EXCLUDES(mutex_);
 
   std::string directory() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
@@ -37,7 +51,9 @@ class LogPlace {
   }
 
  private:
+  const std::shared_ptr<OpenSegments> open_segments_;
   mutable Mutex mutex_;  // a leaf
+  DirectoryHealthPtr health_ GUARDED_BY(mutex_);
   std::string directory_ GUARDED_BY(mutex_);
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "protocol/base/guard.h"
+#include "protocol/base/log.h"
 
 namespace quokka {
 
@@ -16,11 +17,25 @@ Error truncated_meanwhile() { return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "t
 Error explained(const Segment& segment, const Error& error) {
   if (segment.stale()) return truncated_meanwhile();
   if (segment.removed()) return Error{ErrorCode::OFFSET_OUT_OF_RANGE, "retention removed the segment during a read"};
+  // An I/O error is logged when its directory goes offline. These two leave the directory online.
+  if (error.code == kOutOfDescriptors || error.code == ErrorCode::CORRUPT_MESSAGE)
+    log_error_every(Duration::seconds(10), "Failed to read records: {}", error.message);
   if (error.code == kOutOfDescriptors) return Error{ErrorCode::KAFKA_STORAGE_ERROR, error.message};
   return error;
 }
 
 }  // namespace
+
+Status read_slice(const FileSlice& slice, MutableBytes into) {
+  const Result<size_t> got = slice.file->read_at(into, slice.position);
+  if (!got) return got.code() == kOutOfDescriptors ? Error{ErrorCode::KAFKA_STORAGE_ERROR, got.error().message} : got.error();
+  if (*got == into.size()) return {};
+  Error error{ErrorCode::NOT_LEADER_OR_FOLLOWER, slice.file->path() + " ends before position " +
+                                                     std::to_string(slice.position + static_cast<int64_t>(into.size())) +
+                                                     ": the log was truncated during the read, or the file is damaged"};
+  log_warn_every(Duration::seconds(10), "Failed to read records: {}", error.message);
+  return error;
+}
 
 bool ReadPlan::cold() const {
   if (nothing() || exact()) return false;

@@ -31,6 +31,9 @@ struct LogRead {
   std::vector<AbortedTransaction> aborted;
 };
 
+// Fills `into` from the start of the slice. A file that ends early is an error, so that no caller takes it for the end of the log.
+Status read_slice(const FileSlice& slice, MutableBytes into);
+
 class ReadPlan {
  public:
   // Any thread, without the lock. Reads batch headers from the page cache where the plan does not know the place exactly.

@@ -179,6 +179,9 @@ std::vector<const NewLog*> LogTable::make_durable_directories(const std::string&
       if (*is_there) continue;
       made.push_back(each);
       if (const Status status = disk_.make_directories(path(each, "")); !status) return status;
+      // If a power failure kept only later segments, recovery would take the first of them for the start of the log.
+      const auto segment = disk_.open(path(each, "/" + segment_file_name(Offset(0), ".log")), Disk::Open::create);
+      if (!segment) return segment.error();
       const auto file = disk_.open(path(each, kUnfinished), Disk::Open::create_empty);
       if (!file) return file.error();
       if (const Status status = (*file)->write_at(bytes_of(encode_partition_metadata(each->topic)), 0); !status) return status;
@@ -261,6 +264,7 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
   opening.partition = partition;
   opening.config = std::move(config);
   opening.health = directory.health();
+  opening.open_segments = open_segments_;
   opening.now = scheduler_.wall_now();
   opening.jitter_draw = random_.next();
   auto log = Log::open(disk_, std::move(opening));

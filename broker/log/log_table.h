@@ -55,11 +55,16 @@ class LogTable {
  public:
   // All references outlive this. `random` draws segment jitter and names of deleted directories.
   LogTable(Disk& disk, LogScheduler& scheduler, Random& random, std::deque<LogDirectory>& directories)
-      : disk_(disk), scheduler_(scheduler), random_(random), directories_(directories) {}
+      : disk_(disk),
+        scheduler_(scheduler),
+        random_(random),
+        directories_(directories),
+        open_segments_(std::make_shared<OpenSegments>(OpenSegments::share_of(disk.open_files_max()))) {}
   LogTable(const LogTable&) = delete;
   LogTable& operator=(const LogTable&) = delete;
 
   // --- Any thread.
+  const std::shared_ptr<OpenSegments>& open_segments() const { return open_segments_; }
   PartitionLogPtr find(const TopicPartition& partition) const EXCLUDES(mutex_);
   // Returns all logs in the order of their partitions. The list does not change when logs are created or deleted later.
   std::shared_ptr<const std::vector<PartitionLogPtr>> all() const EXCLUDES(mutex_);
@@ -156,6 +161,7 @@ class LogTable {
   LogScheduler& scheduler_;
   Random& random_;
   std::deque<LogDirectory>& directories_;
+  const std::shared_ptr<OpenSegments> open_segments_;
 
   mutable Mutex mutex_;
   std::map<TopicPartition, PartitionLogPtr> logs_ GUARDED_BY(mutex_);

@@ -120,6 +120,8 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   if (auto status = logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::recovery_point); !status) return failed(status.error());
+  // A truncation can lower the log start offset, and a stale one would hide records after a crash.
+  if (auto status = logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::log_start); !status) return failed(status.error());
   // Records that take the place of those truncated are not compacted.
   if (auto status = checkpoint_first_dirty(log); !status) return failed(status.error());
   return {};
@@ -169,6 +171,7 @@ void LogUpkeep::write_checkpoints(Checkpoint which) {
 
 // Closes sealed segments that nobody read since the last call.
 void LogUpkeep::close_idle_segments() {
+  logs_.open_segments()->relieve_shortage();
   const auto logs = logs_.all();
   for (const PartitionLogPtr& each : *logs) {
     std::shared_ptr<const SegmentList> segments;
@@ -182,12 +185,21 @@ void LogUpkeep::close_idle_segments() {
 
 void LogUpkeep::apply_retention(WallTime now) {
   const auto logs = logs_.all();
-  for (const PartitionLogPtr& each : *logs)
-    if (!each->health()->offline()) remove_expired_segments(each, now);
+  for (LogDirectory& directory : directories_) {
+    std::vector<PartitionLogPtr> here;
+    bool has_risen = false;
+    for (const PartitionLogPtr& each : *logs) {
+      if (directory.offline() || !logs_.is_in(*each, directory)) continue;
+      here.push_back(each);
+      has_risen = raise_log_start(each, now) || has_risen;
+    }
+    if (has_risen && !logs_.write_checkpoint(directory, Checkpoint::log_start)) continue;
+    for (const PartitionLogPtr& each : here) remove_expired_segments(each, now);
+  }
   report_failures();
 }
 
-void LogUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now) {
+bool LogUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
   std::shared_ptr<const SegmentList> segments;
   LogConfigPtr config;
   {
@@ -202,10 +214,17 @@ void LogUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now
     if (!largest || (*largest >= 0 && now.ms - *largest <= config->retention_ms)) break;
   }
   for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
+  MutexLock lock(*log->mutex);
+  return log->log->raise_log_start_for_retention(now);
+}
+
+void LogUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now) {
   RemovedSegments removed;
   Offset log_start;
+  LogConfigPtr config;
   {
     MutexLock lock(*log->mutex);
+    config = log->log->config();
     if (auto applied = log->log->apply_retention(now); applied.ok()) removed = *std::move(applied);
     log_start = log->log->log_start();
   }

@@ -72,6 +72,8 @@ class LogUpkeep {
   // Flushes them, those with unsynced batches one by one. It ends early if one of these fails.
   void flush_logs(const LogDirectory& directory, const std::vector<PartitionLogPtr>& logs);
   void close_idle_segments();
+  // Returns whether the log start offset rose.
+  bool raise_log_start(const PartitionLogPtr& log, WallTime now);
   void remove_expired_segments(const PartitionLogPtr& log, WallTime now);
 
   Disk& disk_;

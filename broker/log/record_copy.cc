@@ -53,8 +53,9 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
     }
     const auto read = plan->run();
     if (!read) return read.error();
+    if (read->slice.length == 0) break;  // only a gap is left
     std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
-    if (const auto got = read->slice.file->read_at(bytes, read->slice.position); !got) return got.error();
+    if (const Status got = read_slice(read->slice, bytes); !got) return got;
     const auto batches = whole_batches(bytes, path);
     if (!batches) return batches.error();
     if (!file || written > kFileBytes) {

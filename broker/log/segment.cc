@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "broker/log/batch_scanner.h"
 #include "broker/log/active_segment.h"
@@ -25,13 +26,9 @@ Result<std::shared_ptr<File>> Segment::file() const {
   {
     MutexLock lock(mutex_);
     used_ = true;
-    if (file_) return file_;
   }
-  auto opened = place_->look([&] { return disk_.open(path(".log"), Disk::Open::read_write); });
-  if (!opened) return opened.error();
-  MutexLock lock(mutex_);
-  if (!file_) file_ = *opened;
-  return file_;
+  if (auto status = file_->ensure_open(); !status) return status.error();
+  return std::shared_ptr<File>(file_);
 }
 
 Result<std::shared_ptr<const SegmentIndexes>> Segment::indexes() const {
@@ -42,7 +39,9 @@ Result<std::shared_ptr<const SegmentIndexes>> Segment::indexes() const {
     if (indexes_) return indexes_;
   }
   auto loaded = place_->look([&] { return load_indexes(); });
-  if (!loaded) return loaded.error();
+  // The names of a retired segment lead to no files or to those of another segment, so aborted transactions could be missing.
+  if (file_->retired()) loaded = Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the segment has left the log"};
+  if (!loaded) return file_->on_failed_lookup(loaded.error());
   MutexLock lock(mutex_);
   if (!indexes_) indexes_ = *loaded;
   return indexes_;
@@ -50,14 +49,11 @@ Result<std::shared_ptr<const SegmentIndexes>> Segment::indexes() const {
 
 bool Segment::is_warm(Offset offset, int64_t hint, int64_t bytes) const {
   constexpr int64_t kSearchedMax = 1 << 20;  // a batch may be long, and headers lie between batches
-  std::shared_ptr<const File> file;
   std::shared_ptr<const SegmentIndexes> known;
   {
     MutexLock lock(mutex_);
-    file = file_;
     known = indexes_;
   }
-  if (!file) return false;
   int64_t from = hint, to = bytes;
   if (sealed()) {
     if (!known) return false;
@@ -67,7 +63,7 @@ bool Segment::is_warm(Offset offset, int64_t hint, int64_t bytes) const {
     from = above == entries.begin() ? 0 : std::prev(above)->position;
     if (above != entries.end()) to = std::min<int64_t>(bytes, above->position + static_cast<int64_t>(kBatchHeaderBytes));
   }
-  return file->is_cached(from, std::min(to - from, kSearchedMax));
+  return file_->is_cached(from, std::min(to - from, kSearchedMax));
 }
 
 Result<std::shared_ptr<const SegmentIndexes>> Segment::load_indexes() const {
@@ -171,12 +167,8 @@ Result<std::vector<AbortedEntry>> Segment::rebuild_aborted() const {
   return aborted;
 }
 
-Result<int64_t> Segment::largest_timestamp() const {
-  {
-    MutexLock lock(mutex_);
-    if (largest_timestamp_ != kUnknownTimestamp) return largest_timestamp_;
-  }
-  // The last entry has it; one read instead of the whole index, of every segment of the disk.
+// The last entry has it; one read instead of the whole index, of every segment of the disk.
+Result<int64_t> Segment::read_last_indexed_timestamp() const {
   int64_t largest = kUnknownTimestamp;
   auto present = disk_.exists(path(".timeindex"));
   if (!present) return present.error();
@@ -193,6 +185,17 @@ Result<int64_t> Segment::largest_timestamp() const {
       if (load_be<int64_t>(entry) > 0) largest = load_be<int64_t>(entry);
     }
   }
+  return largest;
+}
+
+Result<int64_t> Segment::largest_timestamp() const {
+  {
+    MutexLock lock(mutex_);
+    if (largest_timestamp_ != kUnknownTimestamp) return largest_timestamp_;
+  }
+  const auto indexed = place_->look([&] { return read_last_indexed_timestamp(); });
+  if (!indexed) return file_->on_failed_lookup(indexed.error());
+  int64_t largest = *indexed;
   if (largest == kUnknownTimestamp) {
     auto loaded = indexes();
     if (!loaded) return loaded.error();
@@ -213,6 +216,7 @@ Status Segment::pin() const {
     MutexLock lock(mutex_);
     pinned_ = true;
   }
+  file_->set_pinned(true);
   if (auto opened = file(); !opened) return opened.error();
   if (auto loaded = indexes(); !loaded) return loaded.error();
   if (auto largest = largest_timestamp(); !largest) return largest.error();
@@ -220,12 +224,12 @@ Status Segment::pin() const {
 }
 
 void Segment::drop_if_idle() const {
-  MutexLock lock(mutex_);
-  if (!used_ && persisted_ && !pinned_ && sealed()) {
+  {
+    MutexLock lock(mutex_);
+    if (std::exchange(used_, false) || !persisted_ || pinned_ || !sealed() || file_->retired()) return;
     indexes_.reset();
-    file_.reset();
   }
-  used_ = false;
+  file_->close_if_possible();
 }
 
 }  // namespace quokka

@@ -10,6 +10,7 @@
 
 #include "broker/disk/disk.h"
 #include "broker/log/log_place.h"
+#include "broker/log/segment_file.h"
 #include "broker/log/segment_index.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
@@ -33,15 +34,23 @@ class Segment {
   };
   static constexpr int64_t kUnknownTimestamp = -2;  // not looked up yet
 
-  Segment(Disk& disk, std::shared_ptr<const LogPlace> place, Offset base_offset) : disk_(disk), place_(std::move(place)), base_offset_(base_offset) {}
+  Segment(Disk& disk, std::shared_ptr<const LogPlace> place, Offset base_offset, std::shared_ptr<SegmentFile> file = nullptr)
+      : disk_(disk),
+        place_(std::move(place)),
+        base_offset_(base_offset),
+        file_(file ? std::move(file) : std::make_shared<SegmentFile>(disk, place_, base_offset)) {}
+  // Returns a new segment without a seal that shares the file of this one.
+  std::shared_ptr<Segment> with_same_file() const { return std::make_shared<Segment>(disk_, place_, base_offset_, file_); }
 
   Offset base_offset() const { return base_offset_; }
   std::string path(std::string_view suffix) const;  // ".log", ".index" ...
   const std::optional<Seal>& seal() const { return seal_; }
   bool sealed() const { return seal_.has_value(); }
 
-  // Any thread. Opened at the first use.
+  // Any thread. Opens the file if it is closed. Holding the result does not keep a descriptor.
   Result<std::shared_ptr<File>> file() const;
+  // Any thread. The same file, whether it is open or not.
+  const std::shared_ptr<SegmentFile>& lazy_file() const { return file_; }
   // Any thread; sealed segments. Loaded at the first use; a damaged or missing index is rebuilt from the batches.
   Result<std::shared_ptr<const SegmentIndexes>> indexes() const;
   // Any thread. True if file() and (of a sealed segment) indexes() are in memory, and so are the headers that a search for the batch with `offset` looks
@@ -66,6 +75,7 @@ class Segment {
   // Any thread; sealed segments. File and indexes are opened and kept until unpin(), so that readers of this object need its names no longer.
   Status pin() const;
   void unpin() const {
+    file_->set_pinned(false);
     MutexLock lock(mutex_);
     pinned_ = false;
   }
@@ -82,15 +92,12 @@ class Segment {
   void set_persisted() const;
 
   // Before it is shared.
-  void set_file(std::shared_ptr<File> file) {
-    MutexLock lock(mutex_);
-    file_ = std::move(file);
-  }
   // `indexes`: those in memory, whose files are still to be written; nullptr if they are on disk.
   void set_sealed(Seal seal, std::shared_ptr<const SegmentIndexes> indexes);
 
  private:
   Result<std::shared_ptr<const SegmentIndexes>> load_indexes() const;
+  Result<int64_t> read_last_indexed_timestamp() const;
   bool lacks_entries(const SegmentIndexes& indexes) const;
   Result<std::vector<AbortedEntry>> rebuild_aborted() const;
   Result<std::shared_ptr<const SegmentIndexes>> rebuild_offsets_and_times(const SegmentIndexes& damaged) const;
@@ -98,12 +105,12 @@ class Segment {
   Disk& disk_;
   const std::shared_ptr<const LogPlace> place_;
   const Offset base_offset_;
+  const std::shared_ptr<SegmentFile> file_;
   std::optional<Seal> seal_;  // constant once shared
   mutable std::atomic<bool> stale_{false};
   mutable std::atomic<bool> removed_{false};
 
   mutable Mutex mutex_;
-  mutable std::shared_ptr<File> file_ GUARDED_BY(mutex_);
   mutable std::shared_ptr<const SegmentIndexes> indexes_ GUARDED_BY(mutex_);
   mutable int64_t largest_timestamp_ GUARDED_BY(mutex_) = kUnknownTimestamp;
   mutable bool used_ GUARDED_BY(mutex_) = false;

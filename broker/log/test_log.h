@@ -158,6 +158,8 @@ class LogOnMemory {
     opening.log_start = log_start;
     opening.high_watermark = high_watermark;
     opening.first_dirty = first_dirty;
+    opening.has_recovery_point = has_checkpoint;
+    opening.open_segments = open_segments;
     opening.now = kNow;
     return Log::open(disk, std::move(opening), &recovery);
   }
@@ -194,6 +196,8 @@ class LogOnMemory {
   std::string directory = "/data/topic-0";
   std::shared_ptr<DirectoryHealth> health;
   std::optional<Offset> first_dirty;  // of the cleaner's checkpoint, for the next opening
+  bool has_checkpoint = false;        // the recovery point of the next opening comes from one
+  std::shared_ptr<OpenSegments> open_segments;
   Log::Recovery recovery;
   std::unique_ptr<Log> log;
 

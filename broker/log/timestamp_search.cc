@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "broker/log/log_read.h"
+#include "protocol/base/log.h"
 #include "protocol/records/compression.h"
 
 namespace quokka {
@@ -38,6 +39,8 @@ Result<std::optional<TimestampedOffset>> TimestampPlan::run() const {
   if (found.code() == kOutOfDescriptors) found = Error{ErrorCode::KAFKA_STORAGE_ERROR, found.error().message};
   for (const SegmentPtr& segment : *segments_)
     if (segment->stale()) return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the log was truncated during a search"};
+  if (!found && found.code() != ErrorCode::NOT_LEADER_OR_FOLLOWER)
+    log_error_every(Duration::seconds(10), "Failed to look up an offset by timestamp: {}", found.error().message);
   return found;
 }
 

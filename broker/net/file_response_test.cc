@@ -293,7 +293,12 @@ TEST(ResponseWriter, AFileSystemWithoutSendfileIsReadInstead) {
   FakeTransport transport;
   transport.send_file_error = EIO;
   ResponseWriter writer(transport);
-  ASSERT_TRUE(writer.push({}, with_holes(std::make_shared<TestFile>(content), ranges), nullptr));
+  const auto file = std::make_shared<TestFile>(content);
+  ASSERT_TRUE(writer.push({}, with_holes(file, ranges), nullptr));
+  ASSERT_EQ(writer.send_turn(), ResponseWriter::Turn::cold);
+  writer.cold_read()->fill();
+  EXPECT_EQ(file->reads, 1) << "a read of the range reports a bad disk to the log directory";
+  writer.on_cold_read();
   EXPECT_EQ(writer.send_turn(), ResponseWriter::Turn::failed);
   EXPECT_NE(writer.error().find("00000000000000000000.log: Input/output error"), std::string::npos) << writer.error();
 }

@@ -20,10 +20,12 @@ constexpr size_t kInlineRead = 256 << 10;  // copied from the page cache at once
 // What sendfile answers where a file system, or a sandbox around the process, has none.
 bool is_unsupported(int error) { return error == EINVAL || error == ENOSYS || error == EOPNOTSUPP || error == EOVERFLOW; }
 
+bool is_of_socket(int error) { return error == EPIPE || error == ECONNRESET || error == ETIMEDOUT; }
+
 // A file that cannot be asked counts as one of device 0.
 dev_t file_system_of(const File& file) {
   struct stat found {};
-  return ::fstat(file.fd(), &found) == 0 ? found.st_dev : 0;
+  return ::fstat(file.borrow_fd().fd, &found) == 0 ? found.st_dev : 0;
 }
 
 }  // namespace
@@ -172,8 +174,9 @@ ResponseWriter::Turn ResponseWriter::send_turn() {
 ResponseWriter::Turn ResponseWriter::send_from_file(size_t& budget) {
   const FileSlice& slice = pieces_.front().slice;
   size_t length = std::min(pieces_.front().size(), budget);
-  if (!slice.file->is_cached(slice.position, static_cast<int64_t>(length))) return begin_cold_read();
-  IoResult sent = transport_.send_file(slice.file->fd(), slice.position, length);
+  const BorrowedFd borrowed = slice.file->borrow_fd();
+  if (borrowed.fd < 0 || !slice.file->is_cached(slice.position, static_cast<int64_t>(length))) return begin_cold_read();
+  IoResult sent = transport_.send_file(borrowed.fd, slice.position, length);
   switch (sent.kind) {
     case IoResult::Kind::would_block: return Turn::blocked;
     case IoResult::Kind::ended:
@@ -181,7 +184,14 @@ ResponseWriter::Turn ResponseWriter::send_from_file(size_t& budget) {
       advance(length);
       return Turn::idle;
     case IoResult::Kind::failed:
-      if (!is_unsupported(sent.error)) return fail("cannot send " + slice.file->path() + ": " + strerror(sent.error));
+      if (is_of_socket(sent.error)) return fail("cannot send " + slice.file->path() + ": " + strerror(sent.error));
+      if (!is_unsupported(sent.error)) {
+        // The error does not tell whether the file or the socket has failed. A read of the same range does, and reports a bad disk to the log
+        // directory. The connection is closed after it in either case.
+        const Turn turn = begin_cold_read();
+        cold_->error = "cannot send " + slice.file->path() + ": " + strerror(sent.error);
+        return turn;
+      }
       log_info_every(Duration::seconds(3600),
                      "Fetch responses are copied through memory, because the file system of {} does not support sendfile ({})", slice.file->path(),
                      strerror(sent.error));

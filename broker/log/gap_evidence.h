@@ -1,0 +1,29 @@
+// Reads from the files of a log what segment_gap.h needs for its decision. Recovery calls these
+// functions on the pool. `files` is the listing of the log's directory, sorted by name.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/disk/disk.h"
+#include "broker/log/segment.h"
+#include "broker/log/segment_gap.h"
+
+namespace quokka {
+
+// Returns nullptr if there is no such file.
+const DirectoryEntry* find_entry(const std::vector<DirectoryEntry>& files, std::string_view name);
+
+// Returns true if there is a producer snapshot, or an index of another segment than `except`.
+bool has_derived_files(const std::vector<DirectoryEntry>& files, Offset except);
+
+// Compares the index files of a sealed segment with its valid batches, which end at offset `end`
+// and have `largest_timestamp`.
+Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end, int64_t largest_timestamp);
+
+// Returns true if the valid batches of a sealed segment do not have consecutive offsets from its
+// base offset on.
+Result<bool> has_inner_gaps(const Segment& segment);
+
+}  // namespace quokka

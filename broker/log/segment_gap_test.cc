@@ -1,0 +1,261 @@
+// Recovery after a power failure or a failed fsync: it finds lost tails and keeps legal gaps.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "broker/log/log_names.h"
+#include "broker/log/test_log.h"
+
+namespace quokka::segment_gap_test {
+namespace {
+
+using testing::batch_of;
+using testing::kNow;
+using testing::LogOnMemory;
+using testing::SeededRandom;
+
+LogConfig config_of(bool compacted) {
+  LogConfig config;
+  config.segment_bytes = static_cast<int32_t>(4 * batch_of({}).size());
+  config.index_interval_bytes = 100;
+  config.cleanup_compact = compacted;
+  return config;
+}
+
+// A log whose segments hold four batches of one record each.
+struct GapLog : LogOnMemory {
+  explicit GapLog(bool compacted = false) : LogOnMemory(config_of(compacted)) {
+    has_checkpoint = true;
+    EXPECT_TRUE(log->set_topic(TopicId(Uuid::from_random(1, 2))).ok());
+  }
+  void copy(int64_t offset) {
+    const auto batch = batch_of({.timestamp = kNow.ms + offset, .leader_epoch = LeaderEpoch(0), .base_offset = Offset(offset)});
+    ASSERT_TRUE(log->append_as_follower(batch, kNow).ok());
+  }
+  void fill_to(int64_t end) {
+    for (int64_t offset = log->log_end().value; offset < end; ++offset) copy(offset);
+  }
+  static std::string name(int64_t base, std::string_view suffix) { return segment_file_name(Offset(base), suffix); }
+  void shorten(int64_t base, size_t batches) { write_file(name(base, ".log"), file(name(base, ".log")).substr(0, batches * batch_of({}).size())); }
+  void remove_all(std::string_view suffix) {
+    for (const std::string& each : names()) {
+      if (!each.ends_with(suffix)) continue;
+      ASSERT_TRUE(disk.remove(directory + "/" + each).ok());
+    }
+  }
+  // Leaves segment 4 as a cleaner does that has removed offsets 6 and 7.
+  void clean_tail() {
+    shorten(4, 2);
+    TimeIndex times;
+    times.append(kNow.ms + 5, 1);
+    write_file(name(4, ".timeindex"), times.encode());
+    write_file(name(4, ".index"), "");
+  }
+  int64_t end_after_crash(int64_t recovery_point) {
+    open(false, Offset(recovery_point));
+    return log->log_end().value;
+  }
+};
+
+TEST(SegmentGap, H71ATailThatIsLostAfterARollTakesTheLaterSegmentsAlong) {
+  for (const bool compacted : {false, true}) {
+    for (const bool has_checkpoint : {false, true}) {
+      GapLog on(compacted);
+      on.fill_to(6);
+      ASSERT_TRUE(on.flush().ok());
+      on.fill_to(14);
+      on.shorten(4, 2);
+      on.has_checkpoint = has_checkpoint;
+      EXPECT_EQ(on.end_after_crash(has_checkpoint ? 6 : 0), 6) << compacted << has_checkpoint;
+      EXPECT_EQ(on.log->segment_count(), 2u);
+      EXPECT_FALSE(on.recovery.marked_deleted.empty());
+    }
+  }
+}
+
+TEST(SegmentGap, H71ASegmentThatIsLostEntirelyIsFoundInANewLog) {
+  GapLog on(/*compacted=*/true);
+  on.has_checkpoint = false;
+  on.fill_to(10);
+  ASSERT_TRUE(on.disk.remove(on.directory + "/" + GapLog::name(4, ".log")).ok());
+  EXPECT_EQ(on.end_after_crash(0), 4);
+}
+
+TEST(SegmentGap, H71TheIndexOfACleanShutdownDoesNotProveALaterRoll) {
+  GapLog on(/*compacted=*/true);
+  on.fill_to(6);
+  ASSERT_TRUE(on.log->close().ok());
+  on.open(true, Offset(6));
+  on.fill_to(10);
+  on.shorten(4, 2);
+  EXPECT_EQ(on.end_after_crash(6), 6);
+}
+
+// Kafka writes indexes and snapshots before it syncs the segment.
+TEST(SegmentGap, H71ALostTailIsFoundInADirectoryOfKafka) {
+  GapLog listed(/*compacted=*/true);
+  listed.fill_to(10);
+  ASSERT_TRUE(listed.flush().ok());
+  listed.shorten(4, 2);
+  listed.has_checkpoint = false;
+  EXPECT_EQ(listed.end_after_crash(0), 6);
+
+  GapLog padded;
+  padded.fill_to(10);
+  ASSERT_TRUE(padded.flush().ok());
+  padded.shorten(4, 2);
+  for (const char* suffix : {".index", ".timeindex"}) padded.write_file(GapLog::name(4, suffix), std::string(240, '\0'));
+  EXPECT_EQ(padded.end_after_crash(4), 6);
+}
+
+TEST(SegmentGap, ATailThatACleanerRemovedIsKeptWhateverTheCheckpointsSay) {
+  for (const bool compacted : {false, true}) {
+    for (const int recovery_point : {-1, 0, 4, 6, 8, 10}) {
+      GapLog on(compacted);
+      on.fill_to(10);
+      ASSERT_TRUE(on.flush().ok());
+      on.clean_tail();
+      on.has_checkpoint = recovery_point >= 0;
+      EXPECT_EQ(on.end_after_crash(std::max(recovery_point, 0)), 10) << compacted << " " << recovery_point;
+    }
+  }
+}
+
+TEST(SegmentGap, NothingIsDeletedIfSomebodyHasRemovedTheEvidence) {
+  GapLog on(/*compacted=*/true);
+  on.fill_to(10);
+  ASSERT_TRUE(on.flush().ok());
+  on.clean_tail();
+  on.remove_all("index");
+  on.remove_all(".snapshot");
+  on.has_checkpoint = false;
+  EXPECT_EQ(on.end_after_crash(0), 10);
+  ASSERT_EQ(on.recovery.notes.size(), 1u);
+  EXPECT_NE(on.recovery.notes[0].find("keeping a gap"), std::string::npos);
+}
+
+TEST(SegmentGap, H71AGapThatAFollowerCopiesAtARollSurvivesAKill) {
+  for (const int64_t next : {int64_t{20}, int64_t{1} << 33}) {
+    GapLog on;
+    on.fill_to(4);
+    on.copy(next);
+    on.copy(next + 1);
+    const auto before = on.all();
+    ASSERT_EQ(on.log->segment_count(), 2u);
+    EXPECT_EQ(on.end_after_crash(0), next + 2);
+    EXPECT_EQ(on.all(), before);
+  }
+}
+
+TEST(SegmentGap, H71AClockThatWasSetDoesNotHideATornTail) {
+  GapLog on;
+  on.fill_to(8);
+  on.write_file(GapLog::name(4, ".log"), on.file(GapLog::name(4, ".log")).substr(0, 2 * batch_of({}).size() + 5));
+  on.disk.set_wall_clock([] { return int64_t{3'600'000}; });
+  on.fill_to(10);
+  EXPECT_EQ(on.end_after_crash(0), 6);
+}
+
+// The model of a follower, which is the list of its offsets.
+class PowerFailures {
+ public:
+  explicit PowerFailures(uint64_t seed) : random_(seed), on_(seed % 2 == 0) {}
+
+  void run() {
+    for (int step = 0; step < 40 && !::testing::Test::HasFailure(); ++step) {
+      const uint64_t dice = random_.below(10);
+      if (dice < 5) append();
+      if (dice == 5) flush();
+      if (dice == 6) truncate();
+      if (dice == 7) restart_cleanly();
+      if (dice == 8) restart(/*loses_power=*/false);
+      if (dice == 9) restart(/*loses_power=*/true);
+    }
+  }
+
+ private:
+  void append() {
+    for (uint64_t batches = 1 + random_.below(9); batches > 0; --batches) {
+      on_.copy(on_.log->log_end().value + (random_.below(8) == 0 ? 3 : 0));
+      offsets_.push_back(on_.log->log_end().value - 1);
+    }
+  }
+  void flush() {
+    ASSERT_TRUE(on_.flush().ok());
+    checkpoint_ = on_.log->recovery_point().value;
+  }
+  // The power may fail before the truncation is flushed.
+  void truncate() {
+    if (offsets_.empty()) return;
+    const int64_t end = offsets_[random_.below(offsets_.size())];
+    ASSERT_TRUE(on_.log->truncate_to(Offset(end), kNow).ok());
+    if (random_.below(2) == 0) {
+      restart(/*loses_power=*/true, end);
+    } else {
+      std::erase_if(offsets_, [end](int64_t offset) { return offset >= end; });
+    }
+    flush();
+  }
+  void restart_cleanly() {
+    ASSERT_TRUE(on_.log->close().ok());
+    checkpoint_ = on_.log->recovery_point().value;
+    on_.open(true, Offset(checkpoint_));
+  }
+  void restart(bool loses_power, int64_t truncated_to = INT64_MAX) {
+    on_.log.reset();
+    if (loses_power) on_.disk.lose_power_at_random(random_);
+    on_.open(false, Offset(checkpoint_));
+    std::vector<int64_t> left;
+    for (const auto& batch : on_.all()) left.push_back(batch.base_offset.value);
+    const int64_t promised = loses_power ? std::min(checkpoint_, truncated_to) : INT64_MAX;
+    ASSERT_LE(left.size(), offsets_.size());
+    ASSERT_TRUE(std::equal(left.begin(), left.end(), offsets_.begin())) << "the log has a hole";
+    ASSERT_TRUE(left.size() == offsets_.size() || offsets_[left.size()] >= promised) << "synced records are lost";
+    offsets_ = left;
+  }
+
+  SeededRandom random_;
+  GapLog on_;
+  std::vector<int64_t> offsets_;
+  int64_t checkpoint_ = 0;
+};
+
+TEST(SegmentGap, H71AnyPowerFailureLeavesAPrefixOfTheLog) {
+  for (uint64_t seed = 1; seed <= 150 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    PowerFailures(seed).run();
+  }
+}
+
+TEST(SegmentGap, H71SegmentsThatRecoveryRemovedDoNotComeBack) {
+  GapLog on;
+  on.fill_to(10);
+  ASSERT_TRUE(on.disk.sync_directory(on.directory).ok());
+  on.shorten(4, 2);
+  ASSERT_EQ(on.end_after_crash(0), 6);
+  on.disk.lose_power();
+  EXPECT_EQ(on.file(GapLog::name(8, ".log")), "(none)");
+}
+
+TEST(FailedSync, H72PagesThatWereNeverWrittenDoNotPassTheRecoveryPoint) {
+  GapLog on;
+  on.fill_to(1);
+  ASSERT_TRUE(on.flush().ok());
+  on.fill_to(3);
+  on.disk.set_failed_syncs_drop(true);
+  on.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "sync"; });
+  ASSERT_FALSE(on.flush().ok());
+  on.disk.set_fault(nullptr);
+  on.disk.kill();
+
+  on.open(false, Offset(1));
+  on.fill_to(4);
+  ASSERT_TRUE(on.flush().ok());
+  const auto synced = on.all();
+  on.disk.lose_power();
+  EXPECT_EQ(on.end_after_crash(4), 4);
+  EXPECT_EQ(on.all(), synced);
+}
+
+}  // namespace
+}  // namespace quokka::segment_gap_test
