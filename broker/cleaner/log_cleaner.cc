@@ -43,6 +43,7 @@ void LogCleaner::start() {
 }
 
 void LogCleaner::reconfigure(Settings settings) {
+  if (settings == settings_) return;
   settings_ = std::move(settings);
   const size_t threads = static_cast<size_t>(std::max(1, settings_.threads)), before = workers_.size();
   if (threads > before) workers_.resize(threads);
@@ -253,7 +254,7 @@ void LogCleaner::on_step(size_t index, Result<Cleaning::State> state) {
   else if (*state == Cleaning::State::done)
     on_done(worker);
   else
-    log_info("Log cleaning of {} was aborted because the log was truncated, deleted or moved to another directory meanwhile", worker.partition);
+    log_info("Log cleaning of {} was aborted because the log was truncated, deleted or moved, or its cleanup.policy changed", worker.partition);
   busy_.erase(worker.partition);
   worker.cleaning.reset();
   look(index);

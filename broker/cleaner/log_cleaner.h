@@ -30,6 +30,8 @@ class LogCleaner {
     double bytes_per_second = 1e300;                // log.cleaner.io.max.bytes.per.second
     Duration backoff = Duration::seconds(15);       // log.cleaner.backoff.ms: nothing to clean
     Duration failure_backoff_max = Duration::seconds(3600);
+
+    bool operator==(const Settings&) const = default;
   };
   struct Ports {
     Disk& disk;
@@ -47,7 +49,8 @@ class LogCleaner {
 
   // Loop.
   void start();
-  // Loop, at any time. Cleanings that are under way go on with the buffers that they have.
+  // Loop, at any time. Cleanings that are under way go on with the buffers that they have. Unchanged settings do not end a backoff, so that an
+  // operator has that long to correct a wrong cleanup.policy.
   void reconfigure(Settings settings);
   // Loop. Cleanings end between two steps; `done` runs on the loop when none is under way.
   void stop(Task done);

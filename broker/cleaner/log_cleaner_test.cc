@@ -235,6 +235,65 @@ TEST(LogCleaner, ANewRateAndMoreThreadsCountAtOnce) {
   EXPECT_EQ(life.log().first_dirty(), Offset(120));
 }
 
+void set_compacted(CompactedLife& life, bool compact) {
+  LogConfig config = compacted();
+  config.cleanup_compact = compact;
+  life.log().set_config(std::make_shared<LogConfig>(config));
+}
+
+TEST(LogCleaner, OnlyAChangeOfItsOwnSettingsEndsTheBackoff) {
+  MemoryDisk disk;
+  CompactedLife life(disk, compacted(), settings());
+  set_compacted(life, false);
+  put_many(life, 60, 7);
+  life.seal();
+  life.cleaner.start();
+  life.run();
+  set_compacted(life, true);
+  life.cleaner.reconfigure(settings());
+  life.advance(Duration::seconds(14));
+  EXPECT_EQ(life.records().size(), 60u);
+  life.cleaner.reconfigure(settings(2));
+  life.run();
+  EXPECT_EQ(life.records().size(), 7u);
+}
+
+TEST(LogCleaner, ACleaningReplacesNothingOnceTheTopicIsNoLongerCompacted) {
+  MemoryDisk disk;
+  CompactedLife life(disk, compacted(), settings());
+  put_many(life, 60, 7);
+  life.seal();
+  life.cleaner.start();
+  ASSERT_TRUE(life.pool.run_one());  // It has chosen the log.
+  set_compacted(life, false);
+  life.run();
+  EXPECT_EQ(life.records().size(), 60u);
+  EXPECT_TRUE(life.names(".cleaned").empty());
+}
+
+TEST(LogCleaner, H73AFailedReadTakesTheDirectoryOffline) {
+  MemoryDisk disk;
+  CompactedLife life(disk, compacted(), settings());
+  put_many(life, 60, 7);
+  life.seal();
+  disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "read"; });
+  life.cleaner.start();
+  life.run();
+  EXPECT_TRUE(life.directories.any_offline());
+}
+
+TEST(LogCleaner, CleansALogWithMoreSegmentsThanDescriptors) {
+  MemoryDisk disk;
+  disk.set_open_files_max(16);
+  CompactedLife life(disk, compacted(200), settings());
+  put_many(life, 80, 7);
+  life.seal();
+  ASSERT_GT(life.log().segment_count(), 32u);
+  life.cleaner.start();
+  life.run();
+  EXPECT_EQ(life.records().size(), 7u);
+}
+
 TEST(LogCleaner, AStopEndsACleaningBetweenTwoStepsAndLeavesNothing) {
   for (int at = 0; at < 200; ++at) {
     MemoryDisk disk;
