@@ -135,11 +135,7 @@ void BrokerMachine::lose_power() {
   around_.trace(host() + " loses its power");
   around_.network.vanish(host());
   end_life();
-  Draw& draw = around_.agenda.draw;
-  disk_.lose_power([&draw](const std::string&, size_t least, size_t most) -> std::optional<size_t> {
-    if (draw.one_in(2)) return std::nullopt;
-    return static_cast<size_t>(draw.between(static_cast<int64_t>(least), static_cast<int64_t>(most)));
-  });
+  disk_.lose_power_at_random(around_.agenda.draw);
   around_.on_data_lost(machine_.id);
 }
 

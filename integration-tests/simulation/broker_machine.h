@@ -37,7 +37,7 @@ class BrokerMachine {
   void start();
   // kill -9: what was written stays, connections end, the session lasts.
   void kill();
-  // Unsynced writes are gone, but for a part of some that is cut anywhere; connections are not even closed.
+  // The disk keeps any subset of the unsynced writes and names; connections are not even closed.
   void lose_power();
   // SIGTERM; ends in down.
   void stop();

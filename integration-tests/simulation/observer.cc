@@ -184,6 +184,9 @@ void Observer::verify(BrokerMachine& broker, const TopicPartition& name, Replica
     const Offset before = replica.verified;
     while (const auto batch = cursor.next()) {
       if (batch->next_offset() <= replica.verified || batch->base_offset() >= end) continue;
+      if (batch->base_offset() > replica.verified)
+        history_.violated(fmt::format("Committed: {} of {} has a hole from offset {} to {}", name.str(), broker.host(), replica.verified.value,
+                                      batch->base_offset().value));
       history_.on_committed_batch(name, batch->bytes(), broker.host());
       replica.verified = batch->next_offset();
     }

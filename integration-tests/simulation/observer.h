@@ -5,7 +5,7 @@
 //   ValidHighWatermark  log start <= high watermark <= log end; a leader's never goes back within its epoch
 //   WeakIsr, StrongIsr  whoever believes to lead (weak: in the epoch of the znode): every member of the in-sync set in ZooKeeper has the same bytes up to
 //                       that high watermark
-//   Committed           what any high watermark has passed is the same bytes on all replicas that have it, and no replica drops it
+//   Committed           what any high watermark has passed is the same bytes on all replicas that have it, and no replica drops it or has a hole in it
 //
 // A replica that a power loss robbed of its tail is left out until the controller has taken it from the in-sync set or it has all again: Kafka in ZooKeeper
 // mode does not promise more (KIP-966). Of a durable topic nothing is left out: what is committed is on the device of every member of the in-sync set.

@@ -137,6 +137,9 @@ void World::begin() {
   operator_ = std::make_unique<Operator>(agenda_, network_, shape_, 91);
   std::map<std::string, std::string> configs{{"min.insync.replicas", "2"}};
   if (shape_.durable) configs["flush.messages"] = "1";
+  // A power failure is most dangerous between a roll and the next flush.
+  const auto loses_power = [](Fault fault) { return fault == Fault::power_loss || fault == Fault::power_loss_all; };
+  if (std::any_of(chosen_.begin(), chosen_.end(), loses_power)) configs["segment.ms"] = "1500";
   topic_maker_->start(configs, [this] {
     int id = 1;
     const auto producers = agenda_.draw.between(2, 4);
