@@ -96,9 +96,7 @@ Result<JournalLog::Chunk> PartitionJournalLog::read(LeaderEpoch epoch, std::opti
   if (!read) return read.error();
   if (read->slice.length == 0) return chunk;
   chunk.batches.resize(static_cast<size_t>(read->slice.length));
-  const Result<size_t> got = read->slice.file->read_at(chunk.batches, read->slice.position);
-  if (!got) return got.error();
-  chunk.batches.resize(*got);
+  if (const Status got = read_slice(read->slice, chunk.batches); !got) return got.error();
   return chunk;
 }
 
