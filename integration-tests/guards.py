@@ -270,7 +270,7 @@ UNIT = [
     ("H70 e", "broker/cleaner", "LogCleaner.H70*"),
     ("H71 a", "broker/log", "SegmentGap.H71ATail*"),
     ("H71 b", "broker/log", "SegmentGap.H71AGap*"),
-    ("H71 c", "broker/log", "SegmentGap.H71AnyPower*"),
+    ("H71 c", "broker/log", "SegmentGap.H71AnInterrupted*"),
     ("H71 d", "broker/log", "SegmentGap.H71SegmentsThat*"),
     ("H71 e", "broker/log", "SegmentGap.H71AClock*"),
     ("H72", "broker/log", "FailedSync.H72*"),

@@ -167,6 +167,13 @@ Status LogLoader::complete_swap(Names& names) {
   for (const std::string& name : names.plain) {
     Offset base;
     if (!is_segment_file(name, base) || base < lowest || base >= end) continue;
+    // Once the old .log is gone, an index of its name may be the new one already. If it is not, the .swap file replaces it below. Only the
+    // transaction index may have no successor, so it is emptied and rebuilt from the batches.
+    if (base == lowest && !std::binary_search(names.plain.begin(), names.plain.end(), segment_file_name(base, ".log"))) {
+      if (!name.ends_with(".txnindex")) continue;
+      if (auto emptied = disk_.open(path(name), Disk::Open::create_empty); !emptied) return emptied.error();
+      continue;
+    }
     if (auto status = disk_.remove(path(name)); !status) return status;
   }
   if (auto status = sync_names(); !status) return status;

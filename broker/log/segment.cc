@@ -23,12 +23,14 @@ void Segment::set_sealed(Seal seal, std::shared_ptr<const SegmentIndexes> indexe
 }
 
 Result<std::shared_ptr<File>> Segment::file() const {
+  std::shared_ptr<File> held;
   {
     MutexLock lock(mutex_);
     used_ = true;
+    held = file_;
   }
   if (auto status = file_->ensure_open(); !status) return status.error();
-  return std::shared_ptr<File>(file_);
+  return held;
 }
 
 Result<std::shared_ptr<const SegmentIndexes>> Segment::indexes() const {
@@ -224,12 +226,11 @@ Status Segment::pin() const {
 }
 
 void Segment::drop_if_idle() const {
-  {
-    MutexLock lock(mutex_);
-    if (std::exchange(used_, false) || !persisted_ || pinned_ || !sealed() || file_->retired()) return;
-    indexes_.reset();
-  }
-  file_->close_if_possible();
+  MutexLock lock(mutex_);
+  if (std::exchange(used_, false) || !persisted_ || pinned_ || !sealed() || file_->retired()) return;
+  indexes_.reset();
+  // A response that is still being sent could not open the file again after retention has deleted it.
+  if (file_.use_count() == 1) file_->close_if_possible();
 }
 
 }  // namespace quokka

@@ -227,6 +227,21 @@ TEST(SegmentGap, H71AnyPowerFailureLeavesAPrefixOfTheLog) {
   }
 }
 
+TEST(SegmentGap, H71AnInterruptedTruncationLeavesNoHole) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    GapLog on;
+    on.fill_to(18);
+    ASSERT_TRUE(on.flush().ok());
+    on.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "remove" && operation.path.ends_with("4.log"); });
+    ASSERT_FALSE(on.log->truncate_to(Offset(1), kNow).ok());
+    on.disk.set_fault(nullptr);
+    SeededRandom random(seed);
+    on.disk.lose_power_at_random(random);
+    const int64_t end = on.end_after_crash(18);
+    EXPECT_EQ(on.all().size(), static_cast<size_t>(end)) << seed;
+  }
+}
+
 TEST(SegmentGap, H71SegmentsThatRecoveryRemovedDoNotComeBack) {
   GapLog on;
   on.fill_to(10);
