@@ -1,5 +1,6 @@
 // Recovery after a power failure or a failed fsync: it finds lost tails and keeps legal gaps.
 #include <algorithm>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -106,6 +107,29 @@ TEST(SegmentGap, H71ALostTailIsFoundInADirectoryOfKafka) {
   padded.shorten(4, 2);
   for (const char* suffix : {".index", ".timeindex"}) padded.write_file(GapLog::name(4, suffix), std::string(240, '\0'));
   EXPECT_EQ(padded.end_after_crash(4), 6);
+}
+
+TEST(SegmentGap, H71TheIndexesThatKafkaWroteRevealALostTail) {
+  for (const bool has_checkpoint : {false, true}) {
+    const testing::TemporaryDirectory directory;
+    std::filesystem::copy("broker/log/testdata/unclean/data/samples-0", directory.path());
+    PosixDisk disk;
+    const std::string path = directory.path() + "/" + GapLog::name(68, ".log");
+    const std::string bytes = **disk.read_file(path);
+    const BatchView first = BatchCursor(bytes_of(bytes)).next().value();
+    ASSERT_LT(first.size(), bytes.size());
+    std::filesystem::resize_file(path, first.size());
+
+    Log::Opening opening;
+    opening.directory = directory.path();
+    opening.config = std::make_shared<LogConfig>();
+    opening.health = std::make_shared<DirectoryHealth>(directory.path());
+    opening.has_recovery_point = has_checkpoint;
+    opening.recovery_point = Offset(has_checkpoint ? 60 : 0);
+    const auto log = Log::open(disk, std::move(opening));
+    ASSERT_TRUE(log.ok()) << log.error().message;
+    EXPECT_EQ((*log)->log_end(), first.next_offset());
+  }
 }
 
 TEST(SegmentGap, ATailThatACleanerRemovedIsKeptWhateverTheCheckpointsSay) {
