@@ -21,6 +21,9 @@ namespace {
 constexpr int16_t kFetchVersionOfNames = 12;
 constexpr int16_t kFirstOfReplicaState = 15;
 constexpr Duration kRegistrationPause = Duration::millis(100);
+// The leader reports a new high watermark only with its next response. If no more records follow, this bounds how long a follower that becomes the
+// leader may lack it: below min.insync.replicas it could not advance the high watermark itself, and would hide acknowledged records.
+constexpr Duration kWaitAfterRecordsMax = Duration::millis(20);
 constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is looked at, since retention may have moved the start of its log
 
 }  // namespace
@@ -164,6 +167,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   bool in_flight_ = false;
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
+  bool reports_progress_ = false;  // the last request has a higher fetch offset for some partition than the one before
   Loop::TimerId timer_ = 0;
   MonoTime timer_at_;
 
@@ -241,7 +245,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
   forgotten_topics_.clear();
   change_all_when_due(now);
   bool any = changed_.size() < partitions_.size();
-  holds_back_ = false;
+  holds_back_ = reports_progress_ = false;
   const std::string* topic = nullptr;
   for (auto at = changed_.begin(); at != changed_.end();) {
     const auto found = partitions_.find(*at);
@@ -262,6 +266,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
                       followed.sent.last_fetched_epoch == from->last_fetched_epoch && followed.sent.log_start == from->log_start;
     forgotten_.erase({name, followed.partition->topic_id()});
     if (!guard_on("H28 d")) std::erase_if(forgotten_, [&gone = name](const auto& each) { return each.first == gone; });
+    reports_progress_ = reports_progress_ || (followed.answered && from->offset > followed.sent.offset);
     followed.in_session = true;
     followed.sent = *from;
     if (same) continue;
@@ -330,7 +335,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   } else {
     request.replica_id = settings_.self;
   }
-  request.max_wait_ms = static_cast<int32_t>(settings_.wait_max.to_millis());
+  request.max_wait_ms = static_cast<int32_t>((reports_progress_ ? std::min(settings_.wait_max, kWaitAfterRecordsMax) : settings_.wait_max).to_millis());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
   request.session_id = session_id_;

@@ -179,6 +179,17 @@ TEST_F(ReplicaFetchersTest, ASessionNamesPartitionsOnceAndThenWhatChanged) {
   EXPECT_EQ(leader_.unanswered(), 1u) << "one fetch in flight";
 }
 
+TEST_F(ReplicaFetchersTest, TheFetchAfterRecordsWaitsBrieflySoThatTheHighWatermarkArrivesSoon) {
+  follow(3, {0});
+  const int32_t idle_wait_ms = expect().max_wait_ms;
+  answer({{.index = 0, .records = leader_batches(0, 2, 3), .high_watermark = 0}});
+  EXPECT_LE(expect().max_wait_ms, 20);
+  answer({{.index = 0, .high_watermark = 2}});
+  EXPECT_EQ(broker_.high_watermark(), Offset(2));
+  EXPECT_EQ(expect().max_wait_ms, idle_wait_ms);
+  EXPECT_GT(idle_wait_ms, 20);
+}
+
 // H33: the leader would take what this replica has for what another broker of its id has.
 TEST_F(ReplicaFetchersTest, H33WithoutRegistrationNothingIsFetched) {
   follow(3);
