@@ -66,7 +66,7 @@ bool is_name_of(const ConfigKey& key, std::string_view name) {
 
 bool is_fixed(const ConfigKey& key, std::string_view name) {
   const std::string_view own = key.name;
-  const bool is_of_listener = name != own && (own.starts_with("sasl.") || own == "connections.max.reauth.ms");
+  const bool is_of_listener = name != own && (own.starts_with("sasl.") || own.starts_with("ssl.") || own == "connections.max.reauth.ms");
   return key.update == UpdateMode::read_only && !is_of_listener;
 }
 

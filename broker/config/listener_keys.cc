@@ -44,6 +44,11 @@ std::optional<ListenerKeys::Setting> ListenerKeys::first_of(const std::vector<st
   return std::nullopt;
 }
 
+std::string ListenerKeys::given_name(const std::string& key, std::string_view mechanism) const {
+  const std::optional<Setting> given = first_of({name_of(key, mechanism), name_of(key)}, true);
+  return given ? given->name : key;
+}
+
 std::optional<std::string> ListenerKeys::choose(const std::string& key, const std::vector<std::string>& names,
                                                 std::optional<std::string> unprefixed) {
   const std::optional<Setting> given = listener_.empty() ? std::nullopt : first_of(names, true);

@@ -38,6 +38,8 @@ class ListenerKeys {
 
   // The most specific name of the key, for messages.
   std::string name_of(const std::string& key, std::string_view mechanism = {}) const;
+  // The name under which the value that find() returns was given.
+  std::string given_name(const std::string& key, std::string_view mechanism = {}) const;
 
   void fail(Error error);
   const Status& status() const { return status_; }

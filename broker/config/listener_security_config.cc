@@ -34,10 +34,10 @@ void check_built_in(ListenerKeys& keys, std::string_view family, std::string_vie
     const auto is_named = [&](std::string_view each) { return key.type == ConfigType::class_name ? each == value : boost::iequals(each, value); };
     if (value.empty() || std::ranges::any_of(key.effect.built_in, is_named)) continue;
     const std::string choices = joined_words(key.effect.built_in);
-    keys.fail(invalid_config(keys.name_of(key.name, mechanism) + " is " + value +
-                             ", but Java classes and providers cannot be loaded, and what it "
-                             "restricts would be allowed. Remove the key" +
-                             (choices.empty() ? "" : ", or use one that is built in: " + choices)));
+    const bool needs_java = !name.ends_with(".type") && name != "ssl.protocol";
+    keys.fail(invalid_config(keys.given_name(key.name, mechanism) + "=" + value + " is not supported" +
+                             (needs_java ? ", because Java classes and providers cannot be loaded" : "") + ". Remove the key" +
+                             (choices.empty() ? "" : ", or use one of these: " + choices)));
   }
 }
 
@@ -61,10 +61,10 @@ TlsSettings::ClientAuth parse_client_auth(ListenerKeys& keys, SecurityProtocol p
 void check_truststore_is_named(ListenerKeys& keys, const TlsSettings& tls) {
   if (tls.client_auth == TlsSettings::ClientAuth::none) return;
   if (!tls.truststore_location.empty() || !tls.truststore_certificates.empty()) return;
-  for (const char* key : {"ssl.truststore.location", "ssl.truststore.certificates", "ssl.truststore.password"})
+  for (const std::string key : {"ssl.truststore.location", "ssl.truststore.certificates", "ssl.truststore.password"})
     if (keys.find(key))
-      keys.fail(invalid_config(keys.name_of("ssl.truststore.location") + " names no file, but " + key +
-                               " is set. Name the truststore, or remove that key to accept client "
+      keys.fail(invalid_config(keys.given_name(key) + (key.ends_with("password") ? " is set without a truststore" : " is empty") +
+                               ", and clients are asked for certificates. Set ssl.truststore.location, or remove the key to accept client "
                                "certificates from all of the system's CAs"));
 }
 

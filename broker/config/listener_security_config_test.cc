@@ -31,7 +31,7 @@ class ListenerSecurityConfigTest : public testing::Test {
 
 TEST_F(ListenerSecurityConfigTest, AClassIsRejectedOnlyIfAListenerWouldUseIt) {
   sources_.fixed["ssl.provider"] = "BCJSSE";
-  EXPECT_THAT(error(), testing::HasSubstr("ssl.provider is BCJSSE"));
+  EXPECT_THAT(error(), testing::StartsWith("ssl.provider=BCJSSE"));
   sources_.fixed["listeners"] = "PLAINTEXT://:9092";
   EXPECT_EQ(error(), "");
 }
@@ -57,6 +57,27 @@ TEST_F(ListenerSecurityConfigTest, ARunningBrokerKeepsItsSecurityConfigsAndAppli
   const SettingsInForce now = stored_settings_while_running(sources_, BrokerId(1), {Properties(), stored});
   EXPECT_EQ(now.sources.broker, (Properties{{kClientAuth, "required"}, {"log.retention.ms", "7000"}}));
   EXPECT_THAT(now.remarks, testing::Contains(testing::HasSubstr("cannot be obeyed")));
+}
+
+TEST_F(ListenerSecurityConfigTest, AStoredMistakeDoesNotReopenAListenerThatWasRemoved) {
+  sources_.fixed["listeners"] = "PLAINTEXT://:9092,OPEN://:9094";
+  sources_.fixed["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,OPEN:PLAINTEXT,SASL_SSL:SASL_SSL";
+  sources_.broker = {{"listeners", "PLAINTEXT://:9092,SASL_SSL://:9093"}};
+  Properties stored = sources_.broker;
+  stored[kHandler] = "com.example.Check";
+  EXPECT_FALSE(stored_settings_at_start(sources_.fixed, BrokerId(1), {Properties(), stored}));
+  EXPECT_EQ(stored_settings_while_running(sources_, BrokerId(1), {Properties(), stored}).sources.broker, sources_.broker);
+  EXPECT_EQ(stored_settings_while_running(sources_, BrokerId(1), {Properties(), std::nullopt}).sources.broker, sources_.broker);
+}
+
+TEST_F(ListenerSecurityConfigTest, AStoredValueThatIsInvalidOrUnreadableDoesNotFallBackToTheFile) {
+  sources_.broker = {{kClientAuth, "required"}};
+  const std::string jaas = "listener.name.sasl_ssl.plain.sasl.jaas.config";
+  for (const StoredSettings& stored : {StoredSettings{Properties(), Properties{{kClientAuth, "requird"}}},
+                                       StoredSettings{Properties(), Properties{{jaas, "encrypted"}}, {{jaas, "the secret is wrong"}}}}) {
+    EXPECT_FALSE(stored_settings_at_start(sources_.fixed, BrokerId(1), stored));
+    EXPECT_EQ(stored_settings_while_running(sources_, BrokerId(1), stored).sources.broker, sources_.broker);
+  }
 }
 
 TEST_F(ListenerSecurityConfigTest, AChangeOfSuperUsersIsReportedAsNeedingARestart) {

@@ -53,8 +53,32 @@ Properties cautious_settings() {
   return settings;
 }
 
+struct MergedSettings {
+  SettingsInForce in_force;
+  std::string lost_security;  // why a stored security config is not in force; "" if all are
+};
+
+// The stored listeners may have replaced a PLAINTEXT listener of server.properties.
+bool restricts_access(const std::string& name) {
+  return is_security_key(name) || is_authorizer_key(name) || name == "listeners" || name == "listener.security.protocol.map";
+}
+
+std::string loss_of(const StoredSetting& setting) {
+  return "The security config " + setting.name + " in znode " + setting.level->znode + " cannot be obeyed: " + setting.reason;
+}
+
+// Whether the value is in a place where it would apply, but is invalid or cannot be decrypted. A keystore or its password admits nobody, and the
+// listener fails by itself if it needs one.
+bool is_unusable_restriction(const StoredSetting& setting, bool is_unreadable) {
+  const ConfigKey* key = find_broker_key(setting.name);
+  if (key == nullptr || !is_security_key(setting.name) || setting.level->of_all_brokers || is_fixed(*key, setting.name)) return false;
+  if (!is_unreadable) return !check_value(*key, setting.value);
+  return setting.name.ends_with(".sasl.jaas.config") || setting.name.ends_with(".ssl.truststore.certificates");
+}
+
 std::vector<StoredSetting> settings_in(const Level& level, const std::optional<Properties>& stored,
-                                       const std::map<std::string, std::string>& unreadable, std::vector<std::string>& remarks) {
+                                       const std::map<std::string, std::string>& unreadable, MergedSettings& merged) {
+  std::vector<std::string>& remarks = merged.in_force.remarks;
   if (!stored)
     remarks.push_back(
         "Znode " + level.znode +
@@ -64,6 +88,7 @@ std::vector<StoredSetting> settings_in(const Level& level, const std::optional<P
   for (const auto& [name, value] : stored ? *stored : guard_on("H65 c") ? cautious_settings() : Properties()) {
     const auto password = unreadable.find(name);
     StoredSetting setting{&level, name, value, password != unreadable.end() ? password->second : reason_to_ignore(level, name, value)};
+    if (is_unusable_restriction(setting, password != unreadable.end())) merged.lost_security = loss_of(setting);
     if (setting.reason.empty())
       settings.push_back(std::move(setting));
     else
@@ -117,38 +142,31 @@ struct Levels {
   const Level broker;
 };
 
-std::vector<StoredSetting> settings_of(const Levels& levels, const StoredSettings& stored, std::vector<std::string>& remarks) {
-  std::vector<StoredSetting> all = settings_in(levels.cluster_default, stored.cluster_default, {}, remarks);
-  for (StoredSetting& setting : settings_in(levels.broker, stored.broker, stored.unreadable, remarks)) all.push_back(std::move(setting));
+std::vector<StoredSetting> settings_of(const Levels& levels, const StoredSettings& stored, MergedSettings& merged) {
+  std::vector<StoredSetting> all = settings_in(levels.cluster_default, stored.cluster_default, {}, merged);
+  for (StoredSetting& setting : settings_in(levels.broker, stored.broker, stored.unreadable, merged)) all.push_back(std::move(setting));
   return all;
 }
-
-bool restricts_access(const std::string& name) { return is_security_key(name) || is_authorizer_key(name); }
 
 bool has_secure_listener(const ConfigSources& sources) {
   const Result<BrokerConfig> config = make_broker_config(sources);
   return config && std::ranges::any_of(config->listeners.bound, [](const auto& each) { return each.protocol != SecurityProtocol::PLAINTEXT; });
 }
 
-struct MergedSettings {
-  SettingsInForce in_force;
-  std::string lost_security;  // why a stored security config is not in force; "" if all are
-};
-
-MergedSettings merge_stored(const Properties& fixed, BrokerId self, const StoredSettings& stored) {
+// `was_secure`: the running broker has a listener with TLS or SASL.
+MergedSettings merge_stored(const Properties& fixed, BrokerId self, const StoredSettings& stored, bool was_secure) {
   MergedSettings merged;
   SettingsInForce& made = merged.in_force;
   made.sources.fixed = fixed;
   if (!guard_on("H65 b")) return merged;
   const Levels levels(self);
-  std::vector<StoredSetting> settings = settings_of(levels, stored, made.remarks);
-  for (const StoredSetting& setting : add_what_fits(made.sources, std::move(settings))) {
+  const std::vector<StoredSetting> left_out = add_what_fits(made.sources, settings_of(levels, stored, merged));
+  if (!stored.broker) merged.lost_security = "Znode " + levels.broker.znode + " cannot be parsed, and it may hold security configs of listeners";
+  if (!merged.lost_security.empty() && !has_secure_listener(made.sources) && !was_secure) merged.lost_security.clear();
+  for (const StoredSetting& setting : left_out) {
     made.remarks.push_back(remark(setting));
-    if (restricts_access(setting.name))
-      merged.lost_security = "The security config " + setting.name + " in znode " + setting.level->znode + " cannot be obeyed: " + setting.reason;
+    if (restricts_access(setting.name)) merged.lost_security = loss_of(setting);
   }
-  if (!stored.broker && has_secure_listener(made.sources))
-    merged.lost_security = "Znode " + levels.broker.znode + " cannot be parsed, and it may hold security configs of this broker's listeners";
   for (const Level* level : {&levels.cluster_default, &levels.broker})
     for (const std::string& name : names_without_effect(made.sources.*level->place))
       made.remarks.push_back(name + ", which is stored in znode " + level->znode + ", has no effect" + suggestion(name));
@@ -157,23 +175,24 @@ MergedSettings merge_stored(const Properties& fixed, BrokerId self, const Stored
 
 // Falling back to server.properties could admit clients that the stored configs have kept out so far.
 void keep_stored_security(const ConfigSources& known, ConfigSources& next) {
+  const auto is_kept = [](const auto& each) { return restricts_access(each.first) || each.first == "advertised.listeners"; };
   for (const auto place : {&ConfigSources::cluster_default, &ConfigSources::broker}) {
-    std::erase_if(next.*place, [](const auto& each) { return restricts_access(each.first); });
+    std::erase_if(next.*place, is_kept);
     for (const auto& each : known.*place)
-      if (restricts_access(each.first)) (next.*place).insert(each);
+      if (is_kept(each)) (next.*place).insert(each);
   }
 }
 
 }  // namespace
 
 Result<SettingsInForce> stored_settings_at_start(const Properties& fixed, BrokerId self, const StoredSettings& stored) {
-  MergedSettings merged = merge_stored(fixed, self, stored);
+  MergedSettings merged = merge_stored(fixed, self, stored, false);
   if (merged.lost_security.empty()) return std::move(merged.in_force);
   return invalid_config(merged.lost_security + ". Correct the znode with kafka-configs.sh --zookeeper or zookeeper-shell.sh");
 }
 
 SettingsInForce stored_settings_while_running(const ConfigSources& known, BrokerId self, const StoredSettings& stored) {
-  MergedSettings merged = merge_stored(known.fixed, self, stored);
+  MergedSettings merged = merge_stored(known.fixed, self, stored, has_secure_listener(known));
   SettingsInForce* const made = &merged.in_force;
   if (!merged.lost_security.empty()) {
     keep_stored_security(known, made->sources);

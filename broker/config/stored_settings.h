@@ -2,7 +2,7 @@
 //
 // Precedence: /config/brokers/<id>, /config/brokers/<default>, server.properties, default. A stored value that cannot be used is left out and
 // reported, as in Kafka: it may be of a later version, belong to a single broker, or be encrypted. It must not keep a broker from starting.
-// The exception is a security config that Kafka would obey: leaving it out could admit clients that Kafka rejects.
+// The exception is a config that restricts access: leaving it out could admit clients that it was meant to keep out.
 #pragma once
 
 #include <map>

@@ -267,6 +267,7 @@ def authorizer_rows():
     yield "stored allow.everyone.if.no.acl.found", users.having(everyone, znodes=stored({"allow.everyone.if.no.acl.found": "false"}))
     yield "stored super.users", users.having({"super.users": "User:ANONYMOUS;User:bob"}, znodes=stored({"super.users": "User:ANONYMOUS"}))
     yield "stored ssl.client.auth", MTLS.having({"ssl.client.auth": None}, znodes=stored({LISTENER + "ssl.client.auth": "required "}))
+    yield "stored ssl.principal.mapping.rules", MTLS.having(znodes=stored({LISTENER + "ssl.principal.mapping.rules": "RULE:^CN=bob$/bob/"}))
     yield "stored sasl.enabled.mechanisms", SASL.having(znodes={**SASL.znodes, **stored({"sasl.enabled.mechanisms": "SCRAM-SHA-256"})})
     yield "stored principal.builder.class", SASL.having(znodes=stored({"principal.builder.class": "java.lang.String"}))
 
