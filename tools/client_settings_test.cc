@@ -6,6 +6,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "protocol/security/java_options.h"
+#include "protocol/security/jvm_security.h"
+
 namespace quokka {
 namespace {
 
@@ -16,7 +19,7 @@ TEST(ClientSettings, LoginMayBeInTheJaasFileOfKafkaOpts) {
   std::ofstream(path)
       << "KafkaClient { org.apache.kafka.common.security.plain.PlainLoginModule required username=\"alice\" password=\"of alice\"; };";
   Properties properties = {{"security.protocol", "SASL_PLAINTEXT"}, {"sasl.mechanism", "PLAIN"}};
-  ::setenv("KAFKA_OPTS", ("-Djava.security.auth.login.config=" + path).c_str(), 1);
+  set_jvm_properties(java_properties_in("-Djava.security.auth.login.config=" + path));
   Result<BlockingClientSettings> settings = client_settings("127.0.0.1:9092", properties, "test");
   ASSERT_TRUE(settings) << settings.error().message;
   EXPECT_EQ(settings->login->user, "alice");
@@ -24,7 +27,7 @@ TEST(ClientSettings, LoginMayBeInTheJaasFileOfKafkaOpts) {
   properties["sasl.jaas.config"] = "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"bob\" password=\"of bob\";";
   settings = client_settings("127.0.0.1:9092", properties, "test");
   EXPECT_EQ(settings->login->user, "bob");
-  ::unsetenv("KAFKA_OPTS");
+  set_jvm_properties({});
   properties.erase("sasl.jaas.config");
   EXPECT_NE(client_settings("127.0.0.1:9092", properties, "test").error().message.find("there is no login for sasl.mechanism=PLAIN"),
             std::string::npos);

@@ -67,7 +67,8 @@ TEST_F(ListenerSecurityConfigTest, AStoredMistakeDoesNotReopenAListenerThatWasRe
   stored[kHandler] = "com.example.Check";
   EXPECT_FALSE(stored_settings_at_start(sources_.fixed, BrokerId(1), {Properties(), stored}));
   EXPECT_EQ(stored_settings_while_running(sources_, BrokerId(1), {Properties(), stored}).sources.broker, sources_.broker);
-  EXPECT_EQ(stored_settings_while_running(sources_, BrokerId(1), {Properties(), std::nullopt}).sources.broker, sources_.broker);
+  EXPECT_EQ(stored_settings_while_running(sources_, BrokerId(1), {Properties(), std::nullopt}).sources.broker.at("listeners"),
+            stored.at("listeners"));
 }
 
 TEST_F(ListenerSecurityConfigTest, AStoredValueThatIsInvalidOrUnreadableDoesNotFallBackToTheFile) {

@@ -6,14 +6,14 @@ namespace quokka {
 namespace {
 
 TEST(HostAddresses, LimitsApplyToTheAddressesOfTheirHosts) {
-  using Limits = HostAddresses::Limits;
-  const Limits given = {{"localhost", 3}, {"0:0:0:0:0:0:0:1", 5}, {"[::1]", 7}};
+  using HostLimits = HostAddresses::Limits;
+  const HostLimits given = {{"localhost", 3}, {"0:0:0:0:0:0:0:1", 5}, {"[::1]", 7}};
   HostAddresses hosts;
-  EXPECT_EQ(hosts.by_address(given), (Limits{{"::1", 5}}));
+  EXPECT_EQ(hosts.by_address(given), (HostLimits{{"::1", 5}}));
   ASSERT_TRUE(hosts.resolve(given));
-  EXPECT_EQ(hosts.by_address(given), (Limits{{"127.0.0.1", 3}, {"::1", 5}}));
+  EXPECT_EQ(hosts.by_address(given), (HostLimits{{"127.0.0.1", 3}, {"::1", 5}}));
   hosts.retain({});
-  EXPECT_EQ(hosts.by_address(given), (Limits{{"::1", 5}}));
+  EXPECT_EQ(hosts.by_address(given), (HostLimits{{"::1", 5}}));
 }
 
 }  // namespace

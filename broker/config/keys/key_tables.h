@@ -55,7 +55,7 @@ constexpr KeyEffect at_once(FedMember member) { return {KeyEffect::Kind::at_once
 #define FIELD(type, member) (FedMember{#member, &type::member})
 // The member depends on this key, and on more or in another way than by a conversion.
 #define COMPUTED(type, member) (static_cast<void>(&type::member), FedMember{#member})
-// The same for a type of coord/, which this folder cannot include.
+// The same for a member of a class of coord/, which this folder cannot include.
 constexpr FedMember coord_member(const char* name) { return {name}; }
 
 // Values of a topic key and of the broker key that gives its default.

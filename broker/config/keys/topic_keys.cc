@@ -77,7 +77,7 @@ constexpr ConfigKey kTopicRows[] = {
      "Random part taken from segment.ms, so that segments do not all roll at once.", "log.roll.jitter.ms"},
     {"segment.ms", int64, "604800000", cluster_wide, at_least(1), at_once(FIELD(LogConfig, segment_ms)), "Age at which a new segment begins.",
      "log.roll.ms"},
-    {"unclean.leader.election.enable", boolean, "false", cluster_wide, any_value, at_once(COMPUTED(LogConfig, unclean_leader_election)),
+    {"unclean.leader.election.enable", boolean, "false", cluster_wide, any_value, at_once(coord_member("unclean_election_enabled")),
      "Whether a replica that is not in sync may lead when no other is left; acknowledged records may be lost.", "unclean.leader.election.enable"},
 };
 
