@@ -295,7 +295,7 @@ Status Broker::Parts::try_security(const ConfigSources& wanted) {
 void Broker::Parts::limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) {
   if (!address) return server->set_ip_connection_rate(std::nullopt, per_second);
   if (const std::optional<std::string> numeric = canonical_ip_address(*address)) return server->set_ip_connection_rate(numeric, per_second);
-  // Kafka stores quotas under host names as well.
+  // Kafka accepts a host name as the entity of this quota. Resolving it blocks, so it runs on the pool.
   host_lookups.run([this, host = *address, per_second] {
     const Result<std::string> found = address_of_host(host);
     if (!found) return log_error("Ignoring connection_creation_rate of {}, because that host cannot be resolved: {}", host, found.error().message);

@@ -29,13 +29,13 @@ class AllowedHosts {
  public:
   using NameLookup = std::function<std::vector<std::string>()>;
 
-  // `lookup` runs on a thread of its own, and only once a request has an unknown name, so that a
-  // resolver that is down does not delay the start. It may outlive this object.
+  // `lookup` finds this machine's DNS names. It first runs when a request has an unknown name, so
+  // a slow resolver cannot delay the start. Its thread is detached and may outlive this object.
   explicit AllowedHosts(NameLookup lookup = resolve_machine_names);
 
   // Allows a name, an address, all names in a domain ("*.example.com"), or all names ("*"). Ignores a port.
   void add(std::string_view host) EXCLUDES(mutex_);
-  // Waits for the lookup for up to a second, at most once a minute.
+  // An unknown name starts a DNS lookup at most once a minute, which blocks this call for up to a second.
   bool allows(std::string_view host_header) EXCLUDES(mutex_);
 
  private:

@@ -34,8 +34,9 @@ Status check_shares_zookeeper(const ConfigSources& sources) {
   return {};
 }
 
-// When Kafka starts, its authorizer also sees dynamic configs. Ours exists before they are read.
-Status check_stored_are_not_stricter(const BrokerConfig& config, const ConfigSources& sources) {
+// Kafka applies a dynamic super.users or allow.everyone.if.no.acl.found at its next start. Quokka
+// creates its authorizer before it reads dynamic configs, so a stricter one would be lost.
+Status reject_stricter_dynamic_authorizer_configs(const BrokerConfig& config, const ConfigSources& sources) {
   const auto stored = [&](const char* key) {
     const std::optional<std::string> own = trimmed_value(sources.broker, key);
     return own ? own : trimmed_value(sources.cluster_default, key);
@@ -70,7 +71,7 @@ Status set_authorizer_config(BrokerConfig& config, const ConfigSources& sources)
   config.allow_everyone_if_no_acl_found = boolean_in(allows) == true;
   if (!config.has_authorizer) return {};
   if (Status shared = check_shares_zookeeper(sources); !shared) return shared;
-  return check_stored_are_not_stricter(config, sources);
+  return reject_stricter_dynamic_authorizer_configs(config, sources);
 }
 
 Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view text) {

@@ -96,7 +96,7 @@ MechanismConfig parse_mechanism(ListenerKeys& keys, const std::string& key, cons
   return {name, parse_jaas_of(keys, name), keys.name_of("sasl.jaas.config", name), Duration::millis(keys.integer("connections.max.reauth.ms", name))};
 }
 
-// Kafka authenticates nobody with a handler or module that belongs to another mechanism.
+// Kafka rejects every client if the callback handler or login module belongs to another mechanism.
 void check_classes_fit(ListenerKeys& keys, const MechanismConfig& mechanism) {
   const std::string handler = keys.find_prefixed(kServerHandlerKey, mechanism.name).value_or("");
   const bool fits = handler.empty() || (mechanism.name == "PLAIN" && handler.ends_with("PlainServerCallbackHandler")) ||

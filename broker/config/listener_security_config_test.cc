@@ -90,6 +90,7 @@ TEST_F(ListenerSecurityConfigTest, AChangeOfSuperUsersIsReportedAsNeedingARestar
 TEST_F(ListenerSecurityConfigTest, KeysThatKafkaIgnoresTooGetAWarning) {
   const Listeners listeners = make_broker_config(sources_)->listeners;
   EXPECT_THAT(security_warnings(sources_.fixed, listeners), testing::IsEmpty());
+  EXPECT_THAT(security_warnings({{"listener.name.sasl_ssl.oauthbearer.sasl.oauthbearer.header.urlencode", "true"}}, listeners), testing::IsEmpty());
   EXPECT_THAT(security_warnings({{kClientAuth, "required"}}, listeners), testing::IsEmpty());
   for (const std::string key :
        {"ssl.client.auth", "listener.name.typo.ssl.client.auth", "sasl.jaas.config", "listener.name.sasl_ssl.sasl.jaas.config",

@@ -15,6 +15,8 @@ std::string prefix_of(const ListenerEndpoint& listener) { return "listener.name.
 std::string warning_about_name(const std::string& name, const Listeners& listeners) {
   const std::string lower = boost::to_lower_copy(name);
   const ConfigKey* const key = find_broker_key(name);
+  // This client key is missing from the broker's key table, but inter-broker OAUTHBEARER obeys it.
+  if (name.ends_with(".sasl.oauthbearer.header.urlencode")) return {};
   if (key == nullptr && lower.starts_with("listener.name.") &&
       (lower.find(".ssl.") != std::string::npos || lower.find(".sasl.") != std::string::npos))
     return "unknown key " + name + " has no effect";

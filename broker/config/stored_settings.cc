@@ -67,8 +67,8 @@ std::string loss_of(const StoredSetting& setting) {
   return "The security config " + setting.name + " in znode " + setting.level->znode + " cannot be obeyed: " + setting.reason;
 }
 
-// Whether the value is in a place where it would apply, but is invalid or cannot be decrypted. A keystore or its password admits nobody, and the
-// listener fails by itself if it needs one.
+// True for a per-broker security config that restricts clients, but whose value is invalid or cannot be decrypted. Keystores and their passwords do
+// not count: they do not decide which clients are admitted.
 bool is_unusable_restriction(const StoredSetting& setting, bool is_unreadable) {
   const ConfigKey* key = find_broker_key(setting.name);
   if (key == nullptr || !is_security_key(setting.name) || setting.level->of_all_brokers || is_fixed(*key, setting.name)) return false;
@@ -193,14 +193,14 @@ Result<SettingsInForce> stored_settings_at_start(const Properties& fixed, Broker
 
 SettingsInForce stored_settings_while_running(const ConfigSources& known, BrokerId self, const StoredSettings& stored) {
   MergedSettings merged = merge_stored(known.fixed, self, stored, has_secure_listener(known));
-  SettingsInForce* const made = &merged.in_force;
+  SettingsInForce& made = merged.in_force;
   if (!merged.lost_security.empty()) {
-    keep_stored_security(known, made->sources);
-    made->remarks.push_back(merged.lost_security + ". The dynamic security configs stay as they were, and this broker will not start again like this");
+    keep_stored_security(known, made.sources);
+    made.remarks.push_back(merged.lost_security + ". The dynamic security configs stay as they were, and this broker will not start again like this");
   }
   const Levels levels(self);
   for (const Level* level : {&levels.cluster_default, &levels.broker}) {
-    const Properties &before = known.*level->place, &now = made->sources.*level->place;
+    const Properties &before = known.*level->place, &now = made.sources.*level->place;
     std::set<std::string> changed;
     for (const auto& [name, value] : before)
       if (const auto at = now.find(name); at == now.end() || at->second != value) changed.insert(name);
@@ -208,9 +208,9 @@ SettingsInForce stored_settings_while_running(const ConfigSources& known, Broker
       if (!before.contains(name)) changed.insert(name);
     for (const std::string& name : changed)
       if (!follows_while_running(name))
-        made->remarks.push_back("The change of " + name + " in znode " + level->znode + " takes effect when this broker starts again");
+        made.remarks.push_back("The change of " + name + " in znode " + level->znode + " takes effect when this broker starts again");
   }
-  return std::move(*made);
+  return std::move(made);
 }
 
 RereadProperties reread_properties(const Properties& in_force, const Properties& file) {

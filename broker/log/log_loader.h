@@ -54,7 +54,7 @@ class LogLoader {
   // Reads a segment batch by batch and leaves only whole valid ones in it.
   Status recover_segment(size_t index, Recovered& recovered);
   Status cut(size_t index, int64_t position, const std::string& why, Recovered& recovered);
-  // Collects what is known about a segment that was read and is not the last one.
+  // Reads the facts that cause_of_gap() needs about a recovered segment that another segment follows.
   Result<Evidence> gather_evidence(size_t index, const Recovered& recovered);
   // For a segment that ends before the next one begins. Removes the later segments if it has lost its tail.
   Status check_gap(size_t index, Recovered& recovered);

@@ -24,7 +24,8 @@ constexpr const char* kSecurityProperties = "java.security.properties";
 constexpr JvmOption kJvmOptions[] = {
     {"java.security.auth.login.config", kObeyed, kProcess, "Names the JAAS file."},
     {"java.security.krb5.conf", kObeyed, kKerberos, "Names krb5.conf."},
-    {"java.security.krb5.*", kRejected, kKerberos, "Put the realm and the KDC into krb5.conf."},
+    {"java.security.krb5.realm", kRejected, kKerberos, "Set default_realm in krb5.conf."},
+    {"java.security.krb5.kdc", kRejected, kKerberos, "Name the KDC in krb5.conf."},
     {"java.security.manager", kRejected, kProcess, "A Java security policy cannot be enforced.", "allow"},
     {kSecurityProperties, kObeyed, kTls, "The properties in this file are checked against this table."},
     {kDisallowedModules, kObeyed, kProcess, "Lists login modules that must not be used."},

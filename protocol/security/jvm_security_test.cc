@@ -25,6 +25,7 @@ TEST_F(JvmSecurityTest, AnOptionStopsOnlyTheFeatureThatItRestricts) {
   EXPECT_TRUE(check_jvm_options({{"jdk.tls.client.protocols", "TLSv1.2"}}, JvmFeature::tls));
   EXPECT_FALSE(check_jvm_options({{"java.security.manager", ""}}, JvmFeature::process));
   EXPECT_FALSE(check_jvm_options({{"java.security.krb5.realm", "A"}}, JvmFeature::kerberos));
+  EXPECT_TRUE(check_jvm_options({{"java.security.krb5.debug", "true"}}, JvmFeature::kerberos));
   EXPECT_FALSE(check_jvm_options({{"zookeeper.ssl.crl", "True"}}, JvmFeature::zookeeper_tls));
   EXPECT_TRUE(check_jvm_options({{"zookeeper.ssl.crl", "False"}}, JvmFeature::zookeeper_tls));
 }
