@@ -18,8 +18,12 @@ namespace json = boost::json;
 
 constexpr size_t kPartitionsNamedMax = 1000;
 
-AdminAnswer text_answer(int status, std::string body) { return {status, "text/plain; charset=utf-8", std::move(body)}; }
-AdminAnswer json_answer(const json::object& body) { return {200, "application/json", json::serialize(body) + "\n"}; }
+AdminAnswer text_answer(int status, std::string body) {
+  return {status, "text/plain; charset=utf-8", std::move(body)};
+}
+AdminAnswer json_answer(const json::object& body) {
+  return {200, "application/json", json::serialize(body) + "\n"};
+}
 
 template <class T>
 json::value value_or_null(const std::optional<T>& value) {
@@ -44,7 +48,9 @@ json::object json_of(const Problems& problems) {
 json::object json_of(const GroupLag& group) {
   json::array topics;
   for (const TopicLag& each : group.topics)
-    topics.push_back(json::object{{"topic", each.topic}, {"lag", value_or_null(each.records)}, {"lag_seconds", value_or_null(each.seconds)}});
+    topics.push_back(json::object{{"topic", each.topic},
+                                  {"lag", value_or_null(each.records)},
+                                  {"lag_seconds", value_or_null(each.seconds)}});
   json::object told;
   told["group"] = group.group;
   told["state"] = group.state;
@@ -61,22 +67,26 @@ AdminAnswer explain(Insight& insight, const std::string& query) {
   Result<Question> question = parse_question(query);
   if (!question) return text_answer(400, escape_controls(question.error().message) + "\n");
   const auto late = std::make_shared<LateAnswer>();
-  insight.explain(*std::move(question), ExplainScope::cluster, [late, &insight](const Problems& problems) {
-    late->set(text_answer(200, problems.empty() ? "Nothing is wrong.\n" : text_of(problems, insight.wall_now())));
-  });
+  insight.explain(
+      *std::move(question), ExplainScope::cluster, [late, &insight](const Problems& problems) {
+        late->set(text_answer(
+            200, problems.empty() ? "Nothing is wrong.\n" : text_of(problems, insight.wall_now())));
+      });
   return {.body = "", .late = late};
 }
 
 AdminAnswer safe_to_stop(const Insight& insight, const std::string& query, bool has_password) {
   std::vector<EndangeredPartition> endangered = insight.endangered_by_stop();
-  if (query == "unavoidable=ignore") std::erase_if(endangered, [](const EndangeredPartition& each) { return each.is_always; });
+  if (query == "unavoidable=ignore")
+    std::erase_if(endangered, [](const EndangeredPartition& each) { return each.is_always; });
   if (endangered.empty()) return text_answer(200, "safe to stop\n");
-  std::string text =
-      "not safe to stop: " + std::to_string(endangered.size()) + " partitions would lose their leader or fall below min.insync.replicas\n";
+  std::string text = "not safe to stop: " + std::to_string(endangered.size()) +
+                     " partitions would lose their leader or fall below min.insync.replicas\n";
   if (has_password) return text_answer(503, std::move(text));
   for (size_t i = 0; i < std::min(endangered.size(), kPartitionsNamedMax); ++i) {
     const EndangeredPartition& each = endangered[i];
-    text += each.name.str() + ": " + std::to_string(each.in_sync_left) + " in-sync replicas would be left, min.insync.replicas is " +
+    text += each.name.str() + ": " + std::to_string(each.in_sync_left) +
+            " in-sync replicas would be left, min.insync.replicas is " +
             std::to_string(each.min_insync_replicas) + "\n";
   }
   return text_answer(503, std::move(text));
@@ -84,10 +94,13 @@ AdminAnswer safe_to_stop(const Insight& insight, const std::string& query, bool 
 
 }  // namespace
 
-void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insight& insight, bool has_password) {
+void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insight& insight,
+                       bool has_password) {
   pages["/api/problems"] = [&insight](const std::string&) {
     const auto late = std::make_shared<LateAnswer>();
-    insight.explain({}, ExplainScope::cluster, [late](const Problems& problems) { late->set(json_answer(json_of(problems))); });
+    insight.explain({}, ExplainScope::cluster, [late](const Problems& problems) {
+      late->set(json_answer(json_of(problems)));
+    });
     return AdminAnswer{.body = "", .late = late};
   };
   pages["/api/groups"] = [&insight](const std::string&) {
@@ -100,7 +113,9 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
     return AdminAnswer{.body = "", .late = late};
   };
   pages["/explain"] = [&insight](const std::string& query) { return explain(insight, query); };
-  pages["/health/safe-to-stop"] = [&insight, has_password](const std::string& query) { return safe_to_stop(insight, query, has_password); };
+  pages["/health/safe-to-stop"] = [&insight, has_password](const std::string& query) {
+    return safe_to_stop(insight, query, has_password);
+  };
 }
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// The pages of the HTTP endpoint that tell what is wrong and why: /api/problems, /api/groups, /explain and /health/safe-to-stop.
+// The pages of the HTTP endpoint that tell what is wrong and why: /api/problems, /api/groups,
+// /explain and /health/safe-to-stop.
 #pragma once
 
 #include <map>
@@ -11,6 +12,7 @@ namespace quokka {
 class Insight;
 
 // `insight` outlives the endpoint. With `has_password`, pages that need none name no topics.
-void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insight& insight, bool has_password);
+void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insight& insight,
+                       bool has_password);
 
 }  // namespace quokka

@@ -9,14 +9,19 @@ ZookeeperAccess::ZookeeperAccess(const ZookeeperSecurity& security, const Broker
   SessionSecurity& sessions = SessionSecurity::of_process();
   sessions.set_acl = security.set_acl;
   const Result<ConnectString> connect = parse_connect_string(config.zookeeper_connect);
-  if (security.is_plain() || !connect) return;  // the first session says what is wrong with the connect string
+  if (security.is_plain() || !connect)
+    return;  // the first session says what is wrong with the connect string
   passing_ = std::make_unique<Passing>();
   EventLoop& loop = passing_->loop;
-  if (security.login && security.login->kerberos) passing_->tickets = std::make_unique<ThreadPool>(1, 1000, "zk-tickets");
-  ZookeeperTunnel::Settings settings = tunnel_settings(security, *connect, loop, passing_->tickets.get());
+  if (security.login && security.login->kerberos)
+    passing_->tickets = std::make_unique<ThreadPool>(1, 1000, "zk-tickets");
+  ZookeeperTunnel::Settings settings =
+      tunnel_settings(security, *connect, loop, passing_->tickets.get());
   settings.connect_timeout = Duration::millis(config.zookeeper_session_timeout_ms / 3);
-  passing_->streams = std::make_unique<TcpStreams>(loop.io_context(), loop, NameLookups::shared(), -1, security.tls);
-  passing_->tunnel = std::make_unique<ZookeeperTunnel>(loop.io_context(), loop, *passing_->streams, std::move(settings));
+  passing_->streams = std::make_unique<TcpStreams>(loop.io_context(), loop, NameLookups::shared(),
+                                                   -1, security.tls);
+  passing_->tunnel = std::make_unique<ZookeeperTunnel>(loop.io_context(), loop, *passing_->streams,
+                                                       std::move(settings));
   sessions.tunnel = passing_->tunnel.get();
   loop.start();
 }

@@ -8,10 +8,11 @@ namespace quokka {
 namespace {
 
 TEST(BrokerPasswords, AreStoredAsTheBrokerOpensThem) {
-  const auto stored = with_encrypted_passwords({{"listener.name.internal.ssl.key.password", "open sesame"},
-                                                {"log.cleaner.threads", "2"},
-                                                {"password.encoder.iterations", "2048"},
-                                                {"password.encoder.secret", "s3cret"}});
+  const auto stored =
+      with_encrypted_passwords({{"listener.name.internal.ssl.key.password", "open sesame"},
+                                {"log.cleaner.threads", "2"},
+                                {"password.encoder.iterations", "2048"},
+                                {"password.encoder.secret", "s3cret"}});
   ASSERT_TRUE(stored) << stored.error().message;
   EXPECT_EQ(stored->size(), 2u) << "how they are encrypted is not stored";
   EXPECT_EQ(stored->at("log.cleaner.threads"), "2");
@@ -21,10 +22,13 @@ TEST(BrokerPasswords, AreStoredAsTheBrokerOpensThem) {
 }
 
 TEST(BrokerPasswords, NeedASecretThatCanBeUsed) {
-  EXPECT_NE(
-      with_encrypted_passwords({{"ssl.truststore.certificates", "-----BEGIN"}}).error().message.find("password.encoder.secret must be specified"),
-      std::string::npos);
-  EXPECT_FALSE(with_encrypted_passwords({{"ssl.key.password", "p"}, {"password.encoder.secret", "s"}, {"password.encoder.iterations", "many"}}));
+  EXPECT_NE(with_encrypted_passwords({{"ssl.truststore.certificates", "-----BEGIN"}})
+                .error()
+                .message.find("password.encoder.secret must be specified"),
+            std::string::npos);
+  EXPECT_FALSE(with_encrypted_passwords({{"ssl.key.password", "p"},
+                                         {"password.encoder.secret", "s"},
+                                         {"password.encoder.iterations", "many"}}));
 }
 
 }  // namespace

@@ -132,13 +132,16 @@ constexpr std::string_view kKeys[] = {"acks",
                                       "value.serializer"};
 
 // Settings that begin with one of these are for serializers and other classes that the user names.
-constexpr std::string_view kPrefixes[] = {"key.deserializer.", "key.serializer.", "metrics.context.", "value.deserializer.", "value.serializer."};
+constexpr std::string_view kPrefixes[] = {"key.deserializer.", "key.serializer.",
+                                          "metrics.context.", "value.deserializer.",
+                                          "value.serializer."};
 
 }  // namespace
 
 bool is_client_key(std::string_view key) {
   return std::binary_search(std::begin(kKeys), std::end(kKeys), key) ||
-         std::any_of(std::begin(kPrefixes), std::end(kPrefixes), [&](std::string_view prefix) { return key.starts_with(prefix); });
+         std::any_of(std::begin(kPrefixes), std::end(kPrefixes),
+                     [&](std::string_view prefix) { return key.starts_with(prefix); });
 }
 
 }  // namespace quokka

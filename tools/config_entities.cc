@@ -25,8 +25,10 @@ constexpr EntityOption kNamed[] = {{"topic", "topics"},
                                    {"ip", "ips"},
                                    {"client-metrics", "client-metrics"},
                                    {"group", "groups"}};
-constexpr EntityOption kDefaults[] = {
-    {"client-defaults", "clients"}, {"user-defaults", "users"}, {"broker-defaults", "brokers"}, {"ip-defaults", "ips"}};
+constexpr EntityOption kDefaults[] = {{"client-defaults", "clients"},
+                                      {"user-defaults", "users"},
+                                      {"broker-defaults", "brokers"},
+                                      {"ip-defaults", "ips"}};
 
 bool is_one_of(const std::string& type, std::initializer_list<std::string_view> types) {
   return std::find(types.begin(), types.end(), type) != types.end();
@@ -35,23 +37,32 @@ bool is_one_of(const std::string& type, std::initializer_list<std::string_view> 
 Status check(const std::vector<ConfigEntity>& entities, const Options& options) {
   if (entities.empty()) return invalid_request("At least one entity type must be specified");
   for (const ConfigEntity& each : entities) {
-    if (std::none_of(std::begin(kNamed), std::end(kNamed), [&](const EntityOption& known) { return each.type == known.type; }))
+    if (std::none_of(std::begin(kNamed), std::end(kNamed),
+                     [&](const EntityOption& known) { return each.type == known.type; }))
       return invalid_request("Invalid entity type " + each.type +
-                             ", the entity type must be one of topics, clients, users, brokers, ips, broker-loggers, client-metrics, groups");
-    if (is_one_of(each.type, {"brokers", "broker-loggers"}) && each.name && !each.name->empty() && !number_in<int32_t>(*each.name))
-      return invalid_request("The entity name for " + each.type + " must be a valid integer broker id, but it is: " + *each.name);
+                             ", the entity type must be one of topics, clients, users, brokers, "
+                             "ips, broker-loggers, client-metrics, groups");
+    if (is_one_of(each.type, {"brokers", "broker-loggers"}) && each.name && !each.name->empty() &&
+        !number_in<int32_t>(*each.name))
+      return invalid_request("The entity name for " + each.type +
+                             " must be a valid integer broker id, but it is: " + *each.name);
     const bool has_default = is_one_of(each.type, {"users", "clients", "brokers", "ips"});
     if (each.name && each.name->empty() && !has_default)
-      return invalid_request("there is no default for " + each.type + ": name one with --entity-name");
+      return invalid_request("there is no default for " + each.type +
+                             ": name one with --entity-name");
     if (options.has("alter") && !each.name)
-      return invalid_request(has_default ? "An entity-name or default entity must be specified with --alter of users, clients, brokers or ips"
-                                         : "An entity name must be specified with --alter of " + each.type);
+      return invalid_request(has_default
+                                 ? "An entity-name or default entity must be specified with "
+                                   "--alter of users, clients, brokers or ips"
+                                 : "An entity name must be specified with --alter of " + each.type);
   }
   if (entities.front().type == "broker-loggers" && !entities.front().name)
     return invalid_request("An entity name must be specified with --describe of broker-loggers");
   const bool is_pair = entities.size() == 2 && is_one_of(entities[0].type, {"users", "clients"}) &&
-                       is_one_of(entities[1].type, {"users", "clients"}) && entities[0].type != entities[1].type;
-  if (entities.size() > 1 && !is_pair) return invalid_request("Only 'users' and 'clients' entity types may be specified together");
+                       is_one_of(entities[1].type, {"users", "clients"}) &&
+                       entities[0].type != entities[1].type;
+  if (entities.size() > 1 && !is_pair)
+    return invalid_request("Only 'users' and 'clients' entity types may be specified together");
   return {};
 }
 
@@ -72,8 +83,10 @@ Result<std::vector<ConfigEntity>> config_entities(const Options& options) {
   std::vector<std::string> names = options.texts("entity-name");
   std::replace(names.begin(), names.end(), std::string(kDefault), std::string());
   for (const std::string& type : options.texts("entity-type"))
-    entities.push_back({type, entities.size() < names.size() ? std::optional(names[entities.size()]) : std::nullopt});
-  if (names.size() > entities.size()) return invalid_request("--entity-name " + names.back() + " has no --entity-type");
+    entities.push_back({type, entities.size() < names.size() ? std::optional(names[entities.size()])
+                                                             : std::nullopt});
+  if (names.size() > entities.size())
+    return invalid_request("--entity-name " + names.back() + " has no --entity-type");
   for (const EntityOption& each : kNamed)
     if (const auto name = options.text(each.option)) entities.push_back({each.type, *name});
   for (const EntityOption& each : kDefaults)
@@ -97,9 +110,13 @@ Result<std::map<std::string, std::string>> parse_added_configs(std::string_view 
     const std::string key(trimmed(text.substr(0, std::min(equals, end))));
     if (equals == std::string_view::npos || has_two || key.empty())
       return invalid_request(
-          "Invalid entity config: all configs to be added must be in the format \"key=val\". A value with , or = needs brackets: key=[a,b]");
-    if (const auto wrong =
-            std::find_if_not(key.begin(), key.end(), [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; });
+          "Invalid entity config: all configs to be added must be in the format \"key=val\". A "
+          "value with , or = needs brackets: key=[a,b]");
+    if (const auto wrong = std::find_if_not(key.begin(), key.end(),
+                                            [](unsigned char c) {
+                                              return std::isalnum(c) != 0 || c == '.' || c == '_' ||
+                                                     c == '-';
+                                            });
         wrong != key.end())
       return invalid_request("Invalid character found for config key: " + key);
     std::string value(trimmed(text.substr(equals + 1, end - equals - 1)));
@@ -118,13 +135,15 @@ std::string java_number(double value) {
   const bool is_plain = size >= 1e-3 && size < 1e7;
   std::array<char, 400> digits;
   const std::to_chars_result end =
-      std::to_chars(digits.data(), digits.data() + digits.size(), value, is_plain ? std::chars_format::fixed : std::chars_format::scientific);
+      std::to_chars(digits.data(), digits.data() + digits.size(), value,
+                    is_plain ? std::chars_format::fixed : std::chars_format::scientific);
   std::string text(digits.data(), end.ptr);
   if (is_plain) return text.find('.') == std::string::npos ? text + ".0" : text;
   // 1e+07 is written 1.0E7.
   const size_t e = text.find('e');
   const std::string mantissa = text.substr(0, e);
-  return mantissa + (mantissa.find('.') == std::string::npos ? ".0" : "") + "E" + std::to_string(std::stoi(text.substr(e + 1)));
+  return mantissa + (mantissa.find('.') == std::string::npos ? ".0" : "") + "E" +
+         std::to_string(std::stoi(text.substr(e + 1)));
 }
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// Settings of consumers from properties with the keys of Kafka's consumers. INVALID_CONFIG names the key, its value and what is possible.
+// Settings of consumers from properties with the keys of Kafka's consumers. INVALID_CONFIG names
+// the key, its value and what is possible.
 #pragma once
 
 #include <string>
@@ -11,6 +12,7 @@
 namespace quokka {
 
 Result<ConsumerSettings> consumer_settings(const Properties& properties);
-Result<GroupMembershipSettings> membership_settings(const std::string& group, const Properties& properties);
+Result<GroupMembershipSettings> membership_settings(const std::string& group,
+                                                    const Properties& properties);
 
 }  // namespace quokka

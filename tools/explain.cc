@@ -12,15 +12,19 @@ namespace {
 
 ToolUsage usage() {
   return {"explain",
-          "Tells what is wrong with a cluster, since when, why, and what to do. Without a name it tells all that is wrong with the cluster, and "
+          "Tells what is wrong with a cluster, since when, why, and what to do. Without a name it "
+          "tells all that is wrong with the cluster, and "
           "which groups lag; name a group to learn why.",
-          {{"bootstrap-server", Argument::TEXT, "REQUIRED: The servers to connect to: host:port, commas between several."},
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The servers to connect to: host:port, commas between several."},
            {"command-config", Argument::TEXT, "Property file with settings of the connection."},
            {"topic", Argument::TEXT,
-            "Why its partitions lack replicas or a leader, why records are not deleted, compacted or read, why it is not deleted."},
+            "Why its partitions lack replicas or a leader, why records are not deleted, compacted "
+            "or read, why it is not deleted."},
            {"partition", Argument::INTEGER, "With --topic: this partition only."},
            {"group", Argument::TEXT, "Why the group lags or rebalances."},
-           {"client", Argument::TEXT, "Why a client is throttled or refused: its client id, user or address."}}};
+           {"client", Argument::TEXT,
+            "Why a client is throttled or refused: its client id, user or address."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
@@ -35,17 +39,22 @@ Status run(const Options& options, BlockingClient& client) {
   question.topic = options.text("topic");
   question.group = options.text("group");
   question.client = options.text("client");
-  if (const auto partition = options.number("partition")) question.partition = PartitionIndex(static_cast<int32_t>(*partition));
+  if (const auto partition = options.number("partition"))
+    question.partition = PartitionIndex(static_cast<int32_t>(*partition));
   const Result<Explanations> told = ask_why(client, question);
   if (!told) return told.error();
   if (!told->are_told)
     return Error{ErrorCode::UNSUPPORTED_VERSION,
-                 "No broker explains: either all run Apache Kafka, or you may not describe the cluster (operation Describe on the cluster)"};
-  std::cout << (told->problems.empty() ? "Nothing is wrong.\n" : text_of(told->problems, client.wall_now()));
+                 "No broker explains: either all run Apache Kafka, or you may not describe the "
+                 "cluster (operation Describe on the cluster)"};
+  std::cout << (told->problems.empty() ? "Nothing is wrong.\n"
+                                       : text_of(told->problems, client.wall_now()));
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) { return run_client_tool({usage(), mistake_in, run}, arguments); }
+int start(const std::vector<std::string>& arguments) {
+  return run_client_tool({usage(), mistake_in, run}, arguments);
+}
 
 }  // namespace
 }  // namespace explain_tool

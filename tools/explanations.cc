@@ -8,7 +8,8 @@
 namespace quokka {
 namespace {
 
-// With one broker: those that can answer do so within two seconds, and one that hangs may be what somebody asks about.
+// With one broker: those that can answer do so within two seconds, and one that hangs may be what
+// somebody asks about.
 constexpr Duration kPatienceWithBrokers = Duration::seconds(5);
 
 Explanations explanations_in(const DescribeClusterResponse& response) {
@@ -27,7 +28,8 @@ BlockingClientSettings impatient(BlockingClientSettings settings) {
 
 Result<Explanations> ask_why(BlockingClient& patient, const Question& question) {
   BlockingClient client(impatient(patient.settings()), warn);
-  const auto metadata = client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata =
+      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
   if (!metadata) return metadata.error();
   const std::string query = query_of(question);
   DescribeClusterRequest request;
@@ -35,9 +37,13 @@ Result<Explanations> ask_why(BlockingClient& patient, const Question& question) 
   for (const auto& broker : metadata->message.brokers) {
     const Result<BlockingConnection*> connection = client.broker(broker.node_id);
     if (!connection) continue;
-    const auto answer = (*connection)->call<DescribeClusterResponse>(request, client.settings().request_timeout);
+    const auto answer =
+        (*connection)->call<DescribeClusterResponse>(request, client.settings().request_timeout);
     if (!answer) continue;
-    if (const Status refused = outcome_of(answer->message.error_code, answer->message.error_message, ""); !refused) return refused.error();
+    if (const Status refused =
+            outcome_of(answer->message.error_code, answer->message.error_message, "");
+        !refused)
+      return refused.error();
     if (answer->message.wall_ms >= 0) return explanations_in(answer->message);
   }
   return Explanations();

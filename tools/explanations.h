@@ -1,4 +1,5 @@
-// Asks a cluster what is wrong and why: DescribeCluster with a question, which brokers of Apache Kafka pass over.
+// Asks a cluster what is wrong and why: DescribeCluster with a question, which brokers of Apache
+// Kafka pass over.
 #pragma once
 
 #include <set>
@@ -14,7 +15,8 @@ struct Explanations {
 };
 // The same settings for somebody who waits for an answer, although a broker may hang.
 BlockingClientSettings impatient(BlockingClientSettings settings);
-// The first broker that tells answers for the whole cluster. Errors: those of metadata, and INVALID_REQUEST for the question.
+// The first broker that tells answers for the whole cluster. Errors: those of metadata, and
+// INVALID_REQUEST for the question.
 Result<Explanations> ask_why(BlockingClient& client, const Question& question);
 
 }  // namespace quokka

@@ -15,10 +15,12 @@ inline volatile std::sig_atomic_t interrupted = 0;  // the signal that came, or 
 // How long a tool may wait without looking at `interrupted`.
 inline constexpr Duration kInterruptDelay = Duration::millis(100);
 
-// One interruption may come as several signals: `timeout` sends its signal to the program, and again to its process group.
+// One interruption may come as several signals: `timeout` sends its signal to the program, and
+// again to its process group.
 inline constexpr Duration kOneInterruption = Duration::millis(200);
 
-// From now on SIGINT and SIGTERM only set `interrupted`; a second interruption ends the program at once.
+// From now on SIGINT and SIGTERM only set `interrupted`; a second interruption ends the program at
+// once.
 inline void catch_interruptions() {
   const auto note = [](int signal) {
     static std::atomic<int64_t> first_ms = -1;
@@ -37,7 +39,8 @@ inline void catch_interruptions() {
   std::signal(SIGTERM, note);
 }
 
-// 128 and the signal's number if one came, as a shell reports programs that a signal ended; otherwise `code`.
+// 128 and the signal's number if one came, as a shell reports programs that a signal ended;
+// otherwise `code`.
 inline int exit_code_after(int code) { return interrupted != 0 ? 128 + interrupted : code; }
 
 }  // namespace quokka

@@ -23,7 +23,8 @@ TEST(Interruption, TheSecondOneEndsTheProgramAtOnce) {
   const auto interrupted_again = [] {
     catch_interruptions();
     std::raise(SIGTERM);
-    const auto later = std::chrono::steady_clock::now() + std::chrono::milliseconds(kOneInterruption.to_millis());
+    const auto later =
+        std::chrono::steady_clock::now() + std::chrono::milliseconds(kOneInterruption.to_millis());
     while (std::chrono::steady_clock::now() <= later) std::this_thread::yield();
     std::raise(SIGTERM);
     std::exit(exit_code_after(0));

@@ -22,33 +22,41 @@ constexpr double kMebibyte = 1 << 20;
 constexpr size_t kRecordOverhead = 100;  // counted for each record, so that empty ones are sent too
 
 ToolUsage usage() {
-  return {"kafka-producer-perf-test",
-          "This tool is used to verify the producer performance.",
-          {{"topic", Argument::TEXT, "REQUIRED: produce messages to this topic"},
-           {"num-records", Argument::LONG, "REQUIRED: number of messages to produce"},
-           {"throughput", Argument::TEXT, "REQUIRED: messages a second at most; -1: as many as there can be"},
-           {"record-size", Argument::INTEGER, "Bytes of a message. One of these three is REQUIRED."},
-           {"payload-file", Argument::TEXT, "A file whose lines are sent, in any order."},
-           {"payload-monotonic", Argument::NONE, "Messages are 0, 1, 2 ..."},
-           {"payload-delimiter", Argument::TEXT, "What separates the messages of --payload-file. Default: the end of a line."},
-           {"producer-props", Argument::TEXTS,
-            "bootstrap.servers=host:port and other settings: acks, batch.size, linger.ms, compression.type, buffer.memory ..."},
-           {"producer.config", Argument::TEXT, "Property file with such settings."},
-           {"bootstrap-server", Argument::TEXT, "The same as --producer-props bootstrap.servers=..."},
-           {"print-metrics", Argument::NONE, "Accepted for old scripts."}},
-          {},
-          true};
+  return {
+      "kafka-producer-perf-test",
+      "This tool is used to verify the producer performance.",
+      {{"topic", Argument::TEXT, "REQUIRED: produce messages to this topic"},
+       {"num-records", Argument::LONG, "REQUIRED: number of messages to produce"},
+       {"throughput", Argument::TEXT,
+        "REQUIRED: messages a second at most; -1: as many as there can be"},
+       {"record-size", Argument::INTEGER, "Bytes of a message. One of these three is REQUIRED."},
+       {"payload-file", Argument::TEXT, "A file whose lines are sent, in any order."},
+       {"payload-monotonic", Argument::NONE, "Messages are 0, 1, 2 ..."},
+       {"payload-delimiter", Argument::TEXT,
+        "What separates the messages of --payload-file. Default: the end of a line."},
+       {"producer-props", Argument::TEXTS,
+        "bootstrap.servers=host:port and other settings: acks, batch.size, linger.ms, "
+        "compression.type, buffer.memory ..."},
+       {"producer.config", Argument::TEXT, "Property file with such settings."},
+       {"bootstrap-server", Argument::TEXT, "The same as --producer-props bootstrap.servers=..."},
+       {"print-metrics", Argument::NONE, "Accepted for old scripts."}},
+      {},
+      true};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
   for (const char* needed : {"topic", "num-records", "throughput"})
     if (!options.has(needed)) return "argument --" + std::string(needed) + " is required";
-  if (options.has("record-size") + options.has("payload-file") + options.has("payload-monotonic") != 1)
+  if (options.has("record-size") + options.has("payload-file") + options.has("payload-monotonic") !=
+      1)
     return "one of the arguments --record-size --payload-file --payload-monotonic is required";
   if (*options.number("num-records") < 1) return "--num-records must be at least 1";
-  if (const auto size = options.number("record-size"); size && (*size < 0 || *size > (1 << 30))) return "--record-size must be from 0 to 1073741824";
-  if (!number_in<double>(*options.text("throughput"))) return "--throughput " + *options.text("throughput") + " is no number";
-  if (!options.has("producer-props") && !options.has("producer.config") && !options.has("bootstrap-server"))
+  if (const auto size = options.number("record-size"); size && (*size < 0 || *size > (1 << 30)))
+    return "--record-size must be from 0 to 1073741824";
+  if (!number_in<double>(*options.text("throughput")))
+    return "--throughput " + *options.text("throughput") + " is no number";
+  if (!options.has("producer-props") && !options.has("producer.config") &&
+      !options.has("bootstrap-server"))
     return "Either --producer-props or --producer.config must be specified.";
   return std::nullopt;
 }
@@ -79,8 +87,11 @@ class Payloads {
     if (const auto path = options.text("payload-file")) {
       const Result<std::string> text = text_of_file("payload-file", *path);
       if (!text) return text.error();
-      const std::string given = options.text_or("payload-delimiter", "\\n"), delimiter = given == "\\n" ? "\n" : given;
-      if (text->empty() || delimiter.empty()) return invalid_request("--payload-file " + *path + ": File does not exist or empty file provided.");
+      const std::string given = options.text_or("payload-delimiter", "\\n"),
+                        delimiter = given == "\\n" ? "\n" : given;
+      if (text->empty() || delimiter.empty())
+        return invalid_request("--payload-file " + *path +
+                               ": File does not exist or empty file provided.");
       for (size_t at = 0; at < text->size();) {
         const size_t end = std::min(text->find(delimiter, at), text->size());
         payloads.lines_.push_back(text->substr(at, end - at));
@@ -118,18 +129,26 @@ struct Numbers {
     total_us += took.us;
     max_us = std::max(max_us, took.us);
   }
-  double seconds(MonoTime now) const { return std::max(1e-3, static_cast<double>((now - begin).us) / 1e6); }
-  double average_ms() const { return records == 0 ? 0 : static_cast<double>(total_us) / 1e3 / static_cast<double>(records); }
+  double seconds(MonoTime now) const {
+    return std::max(1e-3, static_cast<double>((now - begin).us) / 1e6);
+  }
+  double average_ms() const {
+    return records == 0 ? 0 : static_cast<double>(total_us) / 1e3 / static_cast<double>(records);
+  }
 };
 
 Status run(const Options& options) {
-  Result<Properties> properties = client_properties_of(options, "producer.config", "producer-props");
+  Result<Properties> properties =
+      client_properties_of(options, "producer.config", "producer-props");
   if (!properties) return properties.error();
-  if (const auto servers = options.text("bootstrap-server")) (*properties)["bootstrap.servers"] = *servers;
-  if (!properties->contains("bootstrap.servers")) return invalid_request("--producer-props bootstrap.servers=host:port is missing");
+  if (const auto servers = options.text("bootstrap-server"))
+    (*properties)["bootstrap.servers"] = *servers;
+  if (!properties->contains("bootstrap.servers"))
+    return invalid_request("--producer-props bootstrap.servers=host:port is missing");
   const Result<PipelinedProducerSettings> settings = pipelined_producer_settings(*properties);
   if (!settings) return settings.error();
-  Result<BlockingClientSettings> cluster = client_settings(properties->at("bootstrap.servers"), *properties, "perf-producer-client");
+  Result<BlockingClientSettings> cluster =
+      client_settings(properties->at("bootstrap.servers"), *properties, "perf-producer-client");
   if (!cluster) return cluster.error();
   Result<Payloads> payloads = Payloads::make(options);
   if (!payloads) return payloads.error();
@@ -149,9 +168,12 @@ Status run(const Options& options) {
     const MonoTime now = client.now();
     if (now < window.begin + kReportInterval) return;
     const double seconds = window.seconds(now);
-    std::printf("%lld records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max latency.\n",
-                static_cast<long long>(window.records), static_cast<double>(window.records) / seconds,
-                static_cast<double>(window.bytes) / kMebibyte / seconds, window.average_ms(), static_cast<double>(window.max_us) / 1e3);
+    std::printf(
+        "%lld records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max "
+        "latency.\n",
+        static_cast<long long>(window.records), static_cast<double>(window.records) / seconds,
+        static_cast<double>(window.bytes) / kMebibyte / seconds, window.average_ms(),
+        static_cast<double>(window.max_us) / 1e3);
     std::fflush(stdout);
     window = Numbers{now};
   };
@@ -165,8 +187,10 @@ Status run(const Options& options) {
     const Bytes payload = payloads->next(i);
     producer.add(payload);
     added_bytes += payload.size() + kRecordOverhead;
-    const MonoTime due =
-        throughput > 0 ? all.begin + Duration::micros(static_cast<int64_t>(static_cast<double>(i + 1) / throughput * 1e6)) : MonoTime();
+    const MonoTime due = throughput > 0
+                             ? all.begin + Duration::micros(static_cast<int64_t>(
+                                               static_cast<double>(i + 1) / throughput * 1e6))
+                             : MonoTime();
     if (const MonoTime now = client.now(); due > now)
       producer.work(due - now);
     else if (added_bytes >= settings->batch_bytes)
@@ -174,19 +198,25 @@ Status run(const Options& options) {
   }
   producer.flush();
   const double seconds = all.seconds(client.now());
-  const auto millis = [&](double share) { return static_cast<long long>(latencies.percentile(share).to_millis()); };
+  const auto millis = [&](double share) {
+    return static_cast<long long>(latencies.percentile(share).to_millis());
+  };
   std::printf(
-      "%lld records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max latency, %lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms "
+      "%lld records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max latency, "
+      "%lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms "
       "99.9th.\n",
-      static_cast<long long>(all.records), static_cast<double>(all.records) / seconds, static_cast<double>(all.bytes) / kMebibyte / seconds,
-      all.average_ms(), static_cast<double>(all.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99), millis(0.999));
+      static_cast<long long>(all.records), static_cast<double>(all.records) / seconds,
+      static_cast<double>(all.bytes) / kMebibyte / seconds, all.average_ms(),
+      static_cast<double>(all.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99),
+      millis(0.999));
   if (failed > 0) return invalid_request(std::to_string(failed) + " messages were not delivered");
   return {};
 }
 
 int start(const std::vector<std::string>& arguments) {
   Options options;
-  if (const auto code = take_options(usage(), with_repeated_option(arguments), mistake_in, options)) return *code;
+  if (const auto code = take_options(usage(), with_repeated_option(arguments), mistake_in, options))
+    return *code;
   const Status done = run(options);
   return done ? 0 : refuse(done.error());
 }
@@ -194,6 +224,8 @@ int start(const std::vector<std::string>& arguments) {
 }  // namespace
 }  // namespace kafka_producer_perf_test_tool
 
-int kafka_producer_perf_test(const std::vector<std::string>& arguments) { return kafka_producer_perf_test_tool::start(arguments); }
+int kafka_producer_perf_test(const std::vector<std::string>& arguments) {
+  return kafka_producer_perf_test_tool::start(arguments);
+}
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// kafka-verifiable-consumer: reads as a member of a group and prints what happens, for programs that test clusters.
+// kafka-verifiable-consumer: reads as a member of a group and prints what happens, for programs
+// that test clusters.
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <iostream>
@@ -23,45 +24,63 @@ namespace kafka_verifiable_consumer_tool {
 namespace {
 
 ToolUsage usage() {
-  return {"kafka-verifiable-consumer",
-          "This tool consumes messages from a specific topic and prints what happens as lines of JSON: rebalances, received messages, committed "
-          "offsets.",
-          {{"bootstrap-server", Argument::TEXT, "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
-           {"topic", Argument::TEXT, "REQUIRED: Consume messages from this topic."},
-           {"group-id", Argument::TEXT, "REQUIRED: The consumer group."},
-           {"group-instance-id", Argument::TEXT, "Makes the consumer a static member, which is expected back after it ends."},
-           {"group-protocol", Argument::TEXT, "Only classic is built in, the default."},
-           {"group-remote-assignor", Argument::TEXT, "Accepted and not needed with the classic protocol."},
-           {"max-messages", Argument::INTEGER, "Consume this many messages. Default: -1, until the tool is ended."},
-           {"session-timeout", Argument::INTEGER, "In ms: how long the group waits for a silent member. Default: 30000."},
-           {"verbose", Argument::NONE, "Print each message."},
-           {"enable-autocommit", Argument::NONE, "Commit now and then, not after each batch of messages."},
-           {"reset-policy", Argument::TEXT, "Where to begin without a committed offset: earliest (default), latest or none."},
-           {"assignment-strategy", Argument::TEXT, "org.apache.kafka.clients.consumer.RangeAssignor (default) or CooperativeStickyAssignor."},
-           {"consumer.config", Argument::TEXT, "Property file with settings of the consumer. Options come before it."}},
-          {},
-          true};
+  return {
+      "kafka-verifiable-consumer",
+      "This tool consumes messages from a specific topic and prints what happens as lines of JSON: "
+      "rebalances, received messages, committed "
+      "offsets.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
+       {"topic", Argument::TEXT, "REQUIRED: Consume messages from this topic."},
+       {"group-id", Argument::TEXT, "REQUIRED: The consumer group."},
+       {"group-instance-id", Argument::TEXT,
+        "Makes the consumer a static member, which is expected back after it ends."},
+       {"group-protocol", Argument::TEXT, "Only classic is built in, the default."},
+       {"group-remote-assignor", Argument::TEXT,
+        "Accepted and not needed with the classic protocol."},
+       {"max-messages", Argument::INTEGER,
+        "Consume this many messages. Default: -1, until the tool is ended."},
+       {"session-timeout", Argument::INTEGER,
+        "In ms: how long the group waits for a silent member. Default: 30000."},
+       {"verbose", Argument::NONE, "Print each message."},
+       {"enable-autocommit", Argument::NONE,
+        "Commit now and then, not after each batch of messages."},
+       {"reset-policy", Argument::TEXT,
+        "Where to begin without a committed offset: earliest (default), latest or none."},
+       {"assignment-strategy", Argument::TEXT,
+        "org.apache.kafka.clients.consumer.RangeAssignor (default) or CooperativeStickyAssignor."},
+       {"consumer.config", Argument::TEXT,
+        "Property file with settings of the consumer. Options come before it."}},
+      {},
+      true};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
   for (const char* needed : {"topic", "group-id"})
-    if (options.text_or(needed, "").empty()) return "Missing required argument \"[" + std::string(needed) + "]\"";
-  if (!options.has("bootstrap-server") && !options.has("broker-list")) return "Missing required argument \"[bootstrap-server]\"";
+    if (options.text_or(needed, "").empty())
+      return "Missing required argument \"[" + std::string(needed) + "]\"";
+  if (!options.has("bootstrap-server") && !options.has("broker-list"))
+    return "Missing required argument \"[bootstrap-server]\"";
   const std::string protocol = options.text_or("group-protocol", "classic");
-  if (protocol != "classic" && protocol != "CLASSIC") return "--group-protocol " + protocol + ": only classic is built in";
+  if (protocol != "classic" && protocol != "CLASSIC")
+    return "--group-protocol " + protocol + ": only classic is built in";
   return std::nullopt;
 }
 
-boost::json::object json_of(const TopicPartition& partition) { return {{"topic", partition.topic}, {"partition", partition.partition.value}}; }
+boost::json::object json_of(const TopicPartition& partition) {
+  return {{"topic", partition.topic}, {"partition", partition.partition.value}};
+}
 boost::json::value json_of(const std::optional<Bytes>& text) {
   if (!text) return nullptr;
-  return boost::json::string(readable_utf8({reinterpret_cast<const char*>(text->data()), text->size()}));
+  return boost::json::string(
+      readable_utf8({reinterpret_cast<const char*>(text->data()), text->size()}));
 }
 
 class VerifiableConsumer {
  public:
-  VerifiableConsumer(const Options& options, BlockingClient& client, const ConsumerSettings& reading, const GroupMembershipSettings& membership)
+  VerifiableConsumer(const Options& options, BlockingClient& client,
+                     const ConsumerSettings& reading, const GroupMembershipSettings& membership)
       : group_(membership.group),
         is_verbose_(options.has("verbose")),
         commits_(!membership.auto_commit),
@@ -72,7 +91,8 @@ class VerifiableConsumer {
                  [this](const auto& partitions) {
                    consumer_.read_only(partitions);
                    partitions_.clear();
-                   for (const auto& [partition, position] : partitions) partitions_.insert(partition);
+                   for (const auto& [partition, position] : partitions)
+                     partitions_.insert(partition);
                  }},
                 warn) {
     member_.subscribe({*options.text("topic")});
@@ -118,13 +138,14 @@ class VerifiableConsumer {
   Status read(int64_t count) {
     std::map<TopicPartition, Range> ranges;
     const int64_t before = consumed_;
-    const Status polled = consumer_.poll(kInterruptDelay, [&](const TopicPartition& partition, const FetchedRecord& fetched) {
-      Range& range = ranges[partition];
-      if (range.count++ == 0) range.first = fetched.record.offset;
-      range.last = fetched.record.offset;
-      if (is_verbose_) print_record(partition, fetched.record);
-      return ++consumed_ < count;
-    });
+    const Status polled = consumer_.poll(
+        kInterruptDelay, [&](const TopicPartition& partition, const FetchedRecord& fetched) {
+          Range& range = ranges[partition];
+          if (range.count++ == 0) range.first = fetched.record.offset;
+          range.last = fetched.record.offset;
+          if (is_verbose_) print_record(partition, fetched.record);
+          return ++consumed_ < count;
+        });
     if (!polled || ranges.empty()) return polled;
     boost::json::array summaries;
     OffsetsByPartition offsets;
@@ -136,7 +157,8 @@ class VerifiableConsumer {
       summaries.push_back(std::move(summary));
       offsets[partition] = Offset(range.last.value + 1);
     }
-    print_event(client_.wall_now(), "records_consumed", {{"count", consumed_ - before}, {"partitions", std::move(summaries)}});
+    print_event(client_.wall_now(), "records_consumed",
+                {{"count", consumed_ - before}, {"partitions", std::move(summaries)}});
     if (commits_) commit(offsets);
     return {};
   }
@@ -182,19 +204,23 @@ Status run(const Options& options) {
   (*properties)["session.timeout.ms"] = options.text_or("session-timeout", "30000");
   (*properties)["enable.auto.commit"] = options.has("enable-autocommit") ? "true" : "false";
   (*properties)["partition.assignment.strategy"] = options.text_or("assignment-strategy", "range");
-  if (const auto instance = options.text("group-instance-id")) (*properties)["group.instance.id"] = *instance;
+  if (const auto instance = options.text("group-instance-id"))
+    (*properties)["group.instance.id"] = *instance;
   const Result<ConsumerSettings> reading = consumer_settings(*properties);
   if (!reading) return reading.error();
-  const Result<GroupMembershipSettings> membership = membership_settings(*options.text("group-id"), *properties);
+  const Result<GroupMembershipSettings> membership =
+      membership_settings(*options.text("group-id"), *properties);
   if (!membership) return membership.error();
   const Result<std::string> servers = servers_of(options);
   if (!servers) return servers.error();
-  Result<BlockingClientSettings> cluster = client_settings(*servers, *properties, "verifiable-consumer");
+  Result<BlockingClientSettings> cluster =
+      client_settings(*servers, *properties, "verifiable-consumer");
   if (!cluster) return cluster.error();
   catch_interruptions();
   BlockingClient client(*std::move(cluster), warn);
   const int64_t count = options.number("max-messages").value_or(-1);
-  return VerifiableConsumer(options, client, *reading, *membership).run(count < 0 ? INT64_MAX : count);
+  return VerifiableConsumer(options, client, *reading, *membership)
+      .run(count < 0 ? INT64_MAX : count);
 }
 
 int start(const std::vector<std::string>& arguments) {
@@ -207,6 +233,8 @@ int start(const std::vector<std::string>& arguments) {
 }  // namespace
 }  // namespace kafka_verifiable_consumer_tool
 
-int kafka_verifiable_consumer(const std::vector<std::string>& arguments) { return kafka_verifiable_consumer_tool::start(arguments); }
+int kafka_verifiable_consumer(const std::vector<std::string>& arguments) {
+  return kafka_verifiable_consumer_tool::start(arguments);
+}
 
 }  // namespace quokka

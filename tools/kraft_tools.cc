@@ -1,4 +1,5 @@
-// Kafka's tools for clusters without ZooKeeper: what of them makes sense here, and a clear answer to the rest.
+// Kafka's tools for clusters without ZooKeeper: what of them makes sense here, and a clear answer
+// to the rest.
 #include <algorithm>
 #include <iostream>
 #include <random>
@@ -15,8 +16,10 @@ std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
 
 ToolUsage quorum_usage() {
   return {"kafka-metadata-quorum",
-          "Describes the quorum of clusters without ZooKeeper. Of others, it says which broker is the controller.",
-          {{"bootstrap-server", Argument::TEXT, "REQUIRED: The servers to connect to: host:port, commas between several."},
+          "Describes the quorum of clusters without ZooKeeper. Of others, it says which broker is "
+          "the controller.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The servers to connect to: host:port, commas between several."},
            {"command-config", Argument::TEXT, "Property file with settings of the connection."},
            {"status", Argument::NONE, "Accepted for old scripts."},
            {"replication", Argument::NONE, "Accepted for old scripts."},
@@ -25,15 +28,20 @@ ToolUsage quorum_usage() {
 }
 
 Status name_controller(const Options&, BlockingClient& client) {
-  const auto metadata = client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata =
+      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
   if (!metadata) return metadata.error();
   const auto& brokers = metadata->message.brokers;
   const BrokerId id = metadata->message.controller_id;
-  const auto controller = std::find_if(brokers.begin(), brokers.end(), [id](const auto& broker) { return broker.node_id == id; });
-  const std::string who = controller == brokers.end() ? "It has no controller at the moment."
-                                                      : "Its controller is broker " + std::to_string(id.value) + " (" +
-                                                            std::string(controller->host) + ":" + std::to_string(controller->port) + ").";
-  return invalid_request("This cluster is coordinated by ZooKeeper and has no metadata quorum. " + who);
+  const auto controller = std::find_if(brokers.begin(), brokers.end(),
+                                       [id](const auto& broker) { return broker.node_id == id; });
+  const std::string who = controller == brokers.end()
+                              ? "It has no controller at the moment."
+                              : "Its controller is broker " + std::to_string(id.value) + " (" +
+                                    std::string(controller->host) + ":" +
+                                    std::to_string(controller->port) + ").";
+  return invalid_request("This cluster is coordinated by ZooKeeper and has no metadata quorum. " +
+                         who);
 }
 
 int start_quorum(const std::vector<std::string>& given) {
@@ -44,7 +52,8 @@ int start_quorum(const std::vector<std::string>& given) {
 
 ToolUsage storage_usage() {
   return {"kafka-storage",
-          "Prints a new id for a cluster: random-uuid. The other commands are for clusters without ZooKeeper.",
+          "Prints a new id for a cluster: random-uuid. The other commands are for clusters without "
+          "ZooKeeper.",
           {{"config", Argument::TEXT, "Accepted for old scripts."},
            {"cluster-id", Argument::TEXT, "Accepted for old scripts."},
            {"ignore-formatted", Argument::NONE, "Accepted for old scripts."}},
@@ -68,8 +77,8 @@ int start_storage(const std::vector<std::string>& given) {
     return 0;
   }
   if (!command.empty())
-    return refuse(
-        invalid_request("Brokers that ZooKeeper coordinates need no kafka-storage " + command + ": they make their log.dirs when they start."));
+    return refuse(invalid_request("Brokers that ZooKeeper coordinates need no kafka-storage " +
+                                  command + ": they make their log.dirs when they start."));
   Options options;
   if (const auto code = take_options(storage_usage(), arguments, no_mistake, options)) return *code;
   return refuse_usage(storage_usage(), "A command is missing: random-uuid");
@@ -78,7 +87,11 @@ int start_storage(const std::vector<std::string>& given) {
 }  // namespace
 }  // namespace kraft_tools
 
-int kafka_metadata_quorum(const std::vector<std::string>& arguments) { return kraft_tools::start_quorum(arguments); }
-int kafka_storage(const std::vector<std::string>& arguments) { return kraft_tools::start_storage(arguments); }
+int kafka_metadata_quorum(const std::vector<std::string>& arguments) {
+  return kraft_tools::start_quorum(arguments);
+}
+int kafka_storage(const std::vector<std::string>& arguments) {
+  return kraft_tools::start_storage(arguments);
+}
 
 }  // namespace quokka

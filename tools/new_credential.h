@@ -21,7 +21,8 @@ struct NewCredential {
   std::vector<uint8_t> salt, salted_password;
 };
 
-// `words`: "iterations=8192,password=secret" or "password=secret". The password is salted here, and no broker sees it.
+// `words`: "iterations=8192,password=secret" or "password=secret". The password is salted here, and
+// no broker sees it.
 Result<NewCredential> new_credential(const std::string& mechanism, std::string_view words);
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// The JSON by which people name partitions to Kafka's tools: {"partitions":[{"topic":"orders","partition":0,"offset":10}],"version":1}.
+// The JSON by which people name partitions to Kafka's tools:
+// {"partitions":[{"topic":"orders","partition":0,"offset":10}],"version":1}.
 #pragma once
 
 #include <map>
@@ -9,7 +10,9 @@
 
 namespace quokka {
 
-// INVALID_REQUEST says what is missing or there twice. Offsets are read if `with_offsets`, and are -1 otherwise.
-Result<std::map<TopicPartition, int64_t>> parse_partition_list(const std::string& json, bool with_offsets);
+// INVALID_REQUEST says what is missing or there twice. Offsets are read if `with_offsets`, and are
+// -1 otherwise.
+Result<std::map<TopicPartition, int64_t>> parse_partition_list(const std::string& json,
+                                                               bool with_offsets);
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// Which brokers are to hold the replicas of partitions, in the JSON of kafka-reassign-partitions, and which throttles such moves need. PURE.
+// Which brokers are to hold the replicas of partitions, in the JSON of kafka-reassign-partitions,
+// and which throttles such moves need. PURE.
 //
 //   {"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2],"log_dirs":["any","/data/2"]}]}
 #pragma once
@@ -43,9 +44,11 @@ struct Move {
 using Moves = std::map<TopicPartition, Move>;
 
 // All moves, when `proposed` is started in addition to those under way.
-Moves moves_of(Moves under_way, const ReplicaAssignments& proposed, const ReplicaAssignments& current);
+Moves moves_of(Moves under_way, const ReplicaAssignments& proposed,
+               const ReplicaAssignments& current);
 
-// The settings of topics that throttle these moves: "0:1,1:2" are the replicas of partitions 0 and 1 on brokers 1 and 2.
+// The settings of topics that throttle these moves: "0:1,1:2" are the replicas of partitions 0 and
+// 1 on brokers 1 and 2.
 struct ThrottledReplicas {
   std::string leaders, followers;
 };

@@ -18,8 +18,9 @@ namespace quokka {
 namespace {
 
 // By their numbers in a record.
-constexpr std::string_view kTransactionStates[] = {"Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
-                                                   "CompleteCommit", "CompleteAbort", "Dead",          "PrepareEpochFence"};
+constexpr std::string_view kTransactionStates[] = {
+    "Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
+    "CompleteCommit", "CompleteAbort", "Dead",          "PrepareEpochFence"};
 
 Result<int16_t> version_in(Bytes bytes) {
   if (bytes.size() < 2) return Error{ErrorCode::INVALID_RECORD, "it is shorter than its version"};
@@ -28,7 +29,8 @@ Result<int16_t> version_in(Bytes bytes) {
 
 template <class M>
 boost::json::value json_of(const M& message, int16_t version) {
-  return json_of_object(const_cast<M*>(&message), type_of<M>(), kSchemaOf<M>, std::min(version, M::kVersionMax));  // nothing is changed
+  return json_of_object(const_cast<M*>(&message), type_of<M>(), kSchemaOf<M>,
+                        std::min(version, M::kVersionMax));  // nothing is changed
 }
 
 template <class M>
@@ -43,7 +45,8 @@ Result<StoredPart> part_of(Bytes bytes) {
 // What a consumer told its group stands in a field of bytes. What cannot be read stays as it is.
 template <class M>
 void decode_field(boost::json::object& member, const char* name, Bytes bytes, Arena& arena) {
-  if (const Result<M> message = read_versioned<M>(bytes, arena)) member[name] = json_of(*message, load_be<int16_t>(bytes.data()));
+  if (const Result<M> message = read_versioned<M>(bytes, arena))
+    member[name] = json_of(*message, load_be<int16_t>(bytes.data()));
 }
 
 Result<StoredPart> group_value(Bytes value) {
@@ -54,8 +57,10 @@ Result<StoredPart> group_value(Bytes value) {
   boost::json::value json = json_of(*group, version);
   boost::json::array& members = json.as_object()["members"].as_array();
   for (size_t i = 0; i < members.size(); ++i) {
-    decode_field<ConsumerProtocolSubscription>(members[i].as_object(), "subscription", group->members[i].subscription, arena);
-    decode_field<ConsumerProtocolAssignment>(members[i].as_object(), "assignment", group->members[i].assignment, arena);
+    decode_field<ConsumerProtocolSubscription>(members[i].as_object(), "subscription",
+                                               group->members[i].subscription, arena);
+    decode_field<ConsumerProtocolAssignment>(members[i].as_object(), "assignment",
+                                             group->members[i].assignment, arena);
   }
   return StoredPart{version, boost::json::serialize(json)};
 }
@@ -67,7 +72,8 @@ Result<StoredPart> offsets_key(Bytes key) {
   if (!version) return version.error();
   if (*version >= 0 && *version <= kOffsetKeyVersionMax) return part_of<OffsetCommitKey>(key);
   if (*version == kGroupKeyVersion) return part_of<GroupMetadataKey>(key);
-  if (*version >= ConsumerGroupKey::kVersionMin && *version <= ConsumerGroupKey::kVersionMax) return part_of<ConsumerGroupKey>(key);
+  if (*version >= ConsumerGroupKey::kVersionMin && *version <= ConsumerGroupKey::kVersionMax)
+    return part_of<ConsumerGroupKey>(key);
   return StoredPart{*version, ""};
 }
 
@@ -112,36 +118,50 @@ Result<std::string> old_offset_text(Bytes key, const std::optional<Bytes>& value
   Arena arena = Arena::for_frame(key.size() + (value ? value->size() : 0));
   const Result<OffsetCommitKey> name = read_versioned<OffsetCommitKey>(key, arena);
   if (!name) return name.error();
-  const std::string text = "[" + escape_controls(name->group) + "," + std::string(name->topic) + "," + std::to_string(name->partition) + "]::";
+  const std::string text = "[" + escape_controls(name->group) + "," + std::string(name->topic) +
+                           "," + std::to_string(name->partition) + "]::";
   if (!value) return text + "NULL";
   const Result<OffsetCommitValue> committed = read_versioned<OffsetCommitValue>(*value, arena);
   if (!committed) return committed.error();
-  const std::string epoch = committed->leader_epoch < 0 ? "Optional.empty" : "Optional[" + std::to_string(committed->leader_epoch) + "]",
-                    expiry = committed->expire_timestamp < 0 ? "None" : "Some(" + std::to_string(committed->expire_timestamp) + ")";
-  return text + "OffsetAndMetadata(offset=" + std::to_string(committed->offset) + ", leaderEpoch=" + epoch +
-         ", metadata=" + escape_controls(committed->metadata) + ", commitTimestamp=" + std::to_string(committed->commit_timestamp) +
+  const std::string epoch = committed->leader_epoch < 0
+                                ? "Optional.empty"
+                                : "Optional[" + std::to_string(committed->leader_epoch) + "]",
+                    expiry = committed->expire_timestamp < 0
+                                 ? "None"
+                                 : "Some(" + std::to_string(committed->expire_timestamp) + ")";
+  return text + "OffsetAndMetadata(offset=" + std::to_string(committed->offset) +
+         ", leaderEpoch=" + epoch + ", metadata=" + escape_controls(committed->metadata) +
+         ", commitTimestamp=" + std::to_string(committed->commit_timestamp) +
          ", expireTimestamp=" + expiry + ")";
 }
 
-Result<TransactionText> transaction_text(const std::optional<Bytes>& key, const std::optional<Bytes>& value) {
+Result<TransactionText> transaction_text(const std::optional<Bytes>& key,
+                                         const std::optional<Bytes>& value) {
   const Result<int16_t> version = version_in(key.value_or(Bytes()));
   if (!version) return version.error();
-  if (*version != 0) return TransactionText{"unknown::version=" + std::to_string(*version), std::nullopt};
+  if (*version != 0)
+    return TransactionText{"unknown::version=" + std::to_string(*version), std::nullopt};
   Arena arena = Arena::for_frame(key->size() + (value ? value->size() : 0));
   const Result<TransactionLogKey> name = read_versioned<TransactionLogKey>(*key, arena);
   if (!name) return name.error();
-  TransactionText text{"transaction_metadata::transactionalId=" + escape_controls(name->transactional_id), "<DELETE>"};
+  TransactionText text{
+      "transaction_metadata::transactionalId=" + escape_controls(name->transactional_id),
+      "<DELETE>"};
   if (!value) return text;
   const Result<TransactionLogValue> state = read_versioned<TransactionLogValue>(*value, arena);
   if (!state) return state.error();
   std::vector<std::string> partitions;
   if (state->transaction_partitions)
     for (const auto& topic : *state->transaction_partitions)
-      for (const PartitionIndex partition : topic.partition_ids) partitions.push_back(TopicPartition{std::string(topic.topic), partition}.str());
+      for (const PartitionIndex partition : topic.partition_ids)
+        partitions.push_back(TopicPartition{std::string(topic.topic), partition}.str());
   const auto status = static_cast<size_t>(state->transaction_status);
-  text.value = "producerId:" + std::to_string(state->producer_id.value) + ",producerEpoch:" + std::to_string(state->producer_epoch.value) +
-               ",state=" + (status < std::size(kTransactionStates) ? std::string(kTransactionStates[status]) : std::to_string(status)) +
-               ",partitions=[" + joined(partitions, ",") + "],txnLastUpdateTimestamp=" + std::to_string(state->transaction_last_update_timestamp_ms) +
+  text.value = "producerId:" + std::to_string(state->producer_id.value) +
+               ",producerEpoch:" + std::to_string(state->producer_epoch.value) + ",state=" +
+               (status < std::size(kTransactionStates) ? std::string(kTransactionStates[status])
+                                                       : std::to_string(status)) +
+               ",partitions=[" + joined(partitions, ",") + "],txnLastUpdateTimestamp=" +
+               std::to_string(state->transaction_last_update_timestamp_ms) +
                ",txnTimeoutMs=" + std::to_string(state->transaction_timeout_ms);
   return text;
 }

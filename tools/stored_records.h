@@ -17,15 +17,17 @@ struct StoredPart {
 
 // INVALID_RECORD if it cannot be read.
 Result<StoredPart> offsets_key(Bytes key);
-// Decodes the value of a record of __consumer_offsets. The version of its key tells whether that is an offset or a group. With `decodes_members` the
-// subscriptions and assignments of a group's members are decoded too.
+// Decodes the value of a record of __consumer_offsets. The version of its key tells whether that is
+// an offset or a group. With `decodes_members` the subscriptions and assignments of a group's
+// members are decoded too.
 Result<StoredPart> decoded_offsets_value(int16_t key_version, Bytes value, bool decodes_members);
 Result<StoredPart> transactions_key(Bytes key);
 Result<StoredPart> transactions_value(Bytes value);
 
 inline constexpr int16_t kOffsetKeyVersionMax = 1, kGroupKeyVersion = 2;
 
-// [group,topic,partition]::OffsetAndMetadata(...), as Kafka's tools up to 3.8 show a committed offset. Empty for other records.
+// [group,topic,partition]::OffsetAndMetadata(...), as Kafka's tools up to 3.8 show a committed
+// offset. Empty for other records.
 Result<std::string> old_offset_text(Bytes key, const std::optional<Bytes>& value);
 
 // Key and value as `kafka-dump-log --transaction-log-decoder` shows them.
@@ -33,6 +35,7 @@ struct TransactionText {
   std::string key;
   std::optional<std::string> value;
 };
-Result<TransactionText> transaction_text(const std::optional<Bytes>& key, const std::optional<Bytes>& value);
+Result<TransactionText> transaction_text(const std::optional<Bytes>& key,
+                                         const std::optional<Bytes>& value);
 
 }  // namespace quokka

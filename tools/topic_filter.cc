@@ -15,18 +15,22 @@ Result<TopicFilter> TopicFilter::of_list(const std::string& text) {
       expression += c;
     }
   }
-  while (!expression.empty() && (expression.front() == '"' || expression.front() == '\'')) expression.erase(0, 1);
-  while (!expression.empty() && (expression.back() == '"' || expression.back() == '\'')) expression.pop_back();
+  while (!expression.empty() && (expression.front() == '"' || expression.front() == '\''))
+    expression.erase(0, 1);
+  while (!expression.empty() && (expression.back() == '"' || expression.back() == '\''))
+    expression.pop_back();
   return of_regex(expression);
 }
 
 Result<TopicFilter> TopicFilter::of_regex(const std::string& expression) {
   Result<JavaPattern> pattern = JavaPattern::compile(expression);
-  if (!pattern) return invalid_request(expression + " is an invalid regex: " + pattern.error().message);
+  if (!pattern)
+    return invalid_request(expression + " is an invalid regex: " + pattern.error().message);
   return TopicFilter(*std::move(pattern));
 }
 
-Result<std::set<std::string>> TopicFilter::topics_in(const MetadataResponse& metadata, bool exclude_internal) const {
+Result<std::set<std::string>> TopicFilter::topics_in(const MetadataResponse& metadata,
+                                                     bool exclude_internal) const {
   std::set<std::string> topics;
   for (const auto& topic : metadata.topics) {
     const std::string name(topic.name.value_or(""));

@@ -1,4 +1,5 @@
-// The help of a tool in the forms that programs read. `make install` writes man pages and completions from them.
+// The help of a tool in the forms that programs read. `make install` writes man pages and
+// completions from them.
 #pragma once
 
 #include <optional>

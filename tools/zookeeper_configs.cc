@@ -28,7 +28,8 @@ struct Entity {
 };
 
 std::string shown(znodes::ConfigType type, const std::string& entity) {
-  const std::string kind = type == znodes::ConfigType::users ? "user-principal" : std::string(name(type));
+  const std::string kind =
+      type == znodes::ConfigType::users ? "user-principal" : std::string(name(type));
   if (entity == znodes::kDefaultEntity) return "default " + kind;
   return kind + " '" + escape_controls(znodes::desanitize(entity).value_or(entity)) + "'";
 }
@@ -36,9 +37,12 @@ std::string shown(znodes::ConfigType type, const std::string& entity) {
 Result<Entity> entity_of(const std::vector<ConfigEntity>& entities) {
   const ConfigEntity& first = entities.front();
   const std::optional<znodes::ConfigType> type = znodes::config_type(first.type);
-  if (entities.size() > 1 || (type != znodes::ConfigType::users && type != znodes::ConfigType::brokers))
-    return invalid_request("--bootstrap-server option must be specified for " + entities.back().type +
-                           ". With --zookeeper there are the SCRAM credentials of users, and the settings of brokers that do not run.");
+  if (entities.size() > 1 ||
+      (type != znodes::ConfigType::users && type != znodes::ConfigType::brokers))
+    return invalid_request("--bootstrap-server option must be specified for " +
+                           entities.back().type +
+                           ". With --zookeeper there are the SCRAM credentials of users, and the "
+                           "settings of brokers that do not run.");
   const std::string name = first.name->empty()                 ? std::string(znodes::kDefaultEntity)
                            : type == znodes::ConfigType::users ? znodes::sanitize(*first.name)
                                                                : *first.name;
@@ -53,10 +57,11 @@ class Zookeeper {
   Result<std::vector<std::string>> children(const std::string& path) {
     std::optional<ZkOutcome> ended;
     std::vector<std::string> names;
-    session_.session().get_children(path, Watch::no, [&](ZkOutcome outcome, std::vector<std::string> found, const ZnodeStat&) {
-      ended = outcome;
-      names = std::move(found);
-    });
+    session_.session().get_children(
+        path, Watch::no, [&](ZkOutcome outcome, std::vector<std::string> found, const ZnodeStat&) {
+          ended = outcome;
+          names = std::move(found);
+        });
     if (const Status answered = wait_for(ended, "list", path); !answered) return answered.error();
     std::sort(names.begin(), names.end());
     return names;
@@ -66,10 +71,11 @@ class Zookeeper {
     const std::string path = znodes::config_path(entity.path());
     std::optional<ZkOutcome> ended;
     ZnodeData data;
-    session_.session().get(path, Watch::no, [&](ZkOutcome outcome, ZnodeData found, const ZnodeStat&) {
-      ended = outcome;
-      data = std::move(found);
-    });
+    session_.session().get(path, Watch::no,
+                           [&](ZkOutcome outcome, ZnodeData found, const ZnodeStat&) {
+                             ended = outcome;
+                             data = std::move(found);
+                           });
     if (const Status answered = wait_for(ended, "read", path); !answered) return answered.error();
     return data ? znodes::parse_config(path, *data) : Result<Configs>(Configs());
   }
@@ -80,10 +86,14 @@ class Zookeeper {
     const Result<std::vector<std::string>> running = children(std::string(znodes::kBrokerIds));
     if (!running) return running.error();
     const bool is_default = entity.znode.entity == znodes::kDefaultEntity;
-    if (is_default ? running->empty() : std::count(running->begin(), running->end(), entity.znode.entity) == 0) return {};
+    if (is_default ? running->empty()
+                   : std::count(running->begin(), running->end(), entity.znode.entity) == 0)
+      return {};
     return invalid_request("--bootstrap-server option must be specified: " +
-                           (is_default ? std::to_string(running->size()) + " brokers are" : "broker " + entity.znode.entity + " is") +
-                           " running. Broker configuration operations using ZooKeeper are only supported if the affected broker(s) are not running.");
+                           (is_default ? std::to_string(running->size()) + " brokers are"
+                                       : "broker " + entity.znode.entity + " is") +
+                           " running. Broker configuration operations using ZooKeeper are only "
+                           "supported if the affected broker(s) are not running.");
   }
 
   Status change(const Entity& entity, const Configs& added, const std::set<std::string>& removed) {
@@ -97,15 +107,21 @@ class Zookeeper {
       return wanted;
     };
     change_config(
-        session_.session(), entity.znode, edit, false, [&changed](Status status) { changed = std::move(status); }, NoController::allowed);
-    if (const Status answered = session_.wait([&changed] { return changed.has_value(); }); !answered) return answered;
+        session_.session(), entity.znode, edit, false,
+        [&changed](Status status) { changed = std::move(status); }, NoController::allowed);
+    if (const Status answered = session_.wait([&changed] { return changed.has_value(); });
+        !answered)
+      return answered;
     return *changed;
   }
 
  private:
   Status wait_for(std::optional<ZkOutcome>& ended, const char* what, const std::string& path) {
-    if (const Status answered = session_.wait([&ended] { return ended.has_value(); }); !answered) return answered;
-    return *ended == ZkOutcome::ok || *ended == ZkOutcome::no_node ? Status() : zookeeper_error(what, path, *ended);
+    if (const Status answered = session_.wait([&ended] { return ended.has_value(); }); !answered)
+      return answered;
+    return *ended == ZkOutcome::ok || *ended == ZkOutcome::no_node
+               ? Status()
+               : zookeeper_error(what, path, *ended);
   }
 
   ToolSession& session_;
@@ -116,27 +132,36 @@ Status create_chroot(const std::string& ensemble, const Properties& tls) {
   const Result<ConnectString> connect = parse_connect_string(ensemble);
   if (!connect) return connect.error();
   if (connect->chroot.empty()) return {};
-  const Result<std::unique_ptr<ToolSession>> above = ToolSession::open(connect->servers_text(), tls);
+  const Result<std::unique_ptr<ToolSession>> above =
+      ToolSession::open(connect->servers_text(), tls);
   if (!above) return above.error();
   std::optional<Status> created;
-  ensure_path((*above)->session(), connect->chroot, [&created](Status status) { created = std::move(status); });
-  if (const Status answered = (*above)->wait([&created] { return created.has_value(); }); !answered) return answered;
+  ensure_path((*above)->session(), connect->chroot,
+              [&created](Status status) { created = std::move(status); });
+  if (const Status answered = (*above)->wait([&created] { return created.has_value(); }); !answered)
+    return answered;
   return *created;
 }
 
 // Credentials take the place of users' passwords, and those of brokers are encrypted.
-Result<Configs> stored(const Entity& entity, const Configs& added, const std::set<std::string>& removed) {
+Result<Configs> stored(const Entity& entity, const Configs& added,
+                       const std::set<std::string>& removed) {
   Configs stored = added;
   if (entity.znode.type == znodes::ConfigType::users) {
     for (const std::string& key : removed)
       if (!mechanism_number(key))
-        return invalid_request(key + ": with --zookeeper only SCRAM credentials of users can be changed. Use --bootstrap-server for quotas.");
+        return invalid_request(key +
+                               ": with --zookeeper only SCRAM credentials of users can be changed. "
+                               "Use --bootstrap-server for quotas.");
     for (auto& [key, value] : stored) {
       if (!mechanism_number(key))
-        return invalid_request(key + ": with --zookeeper only SCRAM credentials of users can be changed. Use --bootstrap-server for quotas.");
+        return invalid_request(key +
+                               ": with --zookeeper only SCRAM credentials of users can be changed. "
+                               "Use --bootstrap-server for quotas.");
       const Result<NewCredential> credential = new_credential(key, value);
       if (!credential) return credential.error();
-      value = encode(make_scram_credential(*scram_digest(key), credential->salt, credential->salted_password, credential->iterations));
+      value = encode(make_scram_credential(*scram_digest(key), credential->salt,
+                                           credential->salted_password, credential->iterations));
     }
     return stored;
   }
@@ -145,7 +170,8 @@ Result<Configs> stored(const Entity& entity, const Configs& added, const std::se
 
 }  // namespace
 
-Status describe_in_zookeeper(const std::string& ensemble, const Properties& tls, const std::vector<ConfigEntity>& entities) {
+Status describe_in_zookeeper(const std::string& ensemble, const Properties& tls,
+                             const std::vector<ConfigEntity>& entities) {
   const Result<std::unique_ptr<ToolSession>> session = ToolSession::open(ensemble, tls);
   if (!session) return session.error();
   Zookeeper zookeeper(**session);
@@ -157,9 +183,11 @@ Status describe_in_zookeeper(const std::string& ensemble, const Properties& tls,
   std::vector<Entity> all;
   if (is_all) {
     const znodes::ConfigType type = checked->znode.type;
-    const Result<std::vector<std::string>> names = zookeeper.children(std::string(znodes::kConfig) + "/" + std::string(name(type)));
+    const Result<std::vector<std::string>> names =
+        zookeeper.children(std::string(znodes::kConfig) + "/" + std::string(name(type)));
     if (!names) return names.error();
-    for (const std::string& each : *names) all.push_back({{type, each, std::nullopt}, shown(type, each)});
+    for (const std::string& each : *names)
+      all.push_back({{type, each, std::nullopt}, shown(type, each)});
   } else {
     all.push_back(*checked);
   }
@@ -175,7 +203,8 @@ Status describe_in_zookeeper(const std::string& ensemble, const Properties& tls,
   return {};
 }
 
-Status alter_in_zookeeper(const std::string& ensemble, const Properties& tls, const std::vector<ConfigEntity>& entities, const Configs& added,
+Status alter_in_zookeeper(const std::string& ensemble, const Properties& tls,
+                          const std::vector<ConfigEntity>& entities, const Configs& added,
                           const std::set<std::string>& removed) {
   const Result<Entity> entity = entity_of(entities);
   if (!entity) return entity.error();

@@ -14,7 +14,8 @@ constexpr Duration kCloseTimeout = Duration::seconds(2);
 
 }  // namespace
 
-Result<std::unique_ptr<ToolSession>> ToolSession::open(const std::string& ensemble, const Properties& tls) {
+Result<std::unique_ptr<ToolSession>> ToolSession::open(const std::string& ensemble,
+                                                       const Properties& tls) {
   const Result<ConnectString> connect = parse_connect_string(ensemble);
   if (!connect) return connect.error();
   const auto given = [&tls](const std::string& key) {
@@ -26,12 +27,17 @@ Result<std::unique_ptr<ToolSession>> ToolSession::open(const std::string& ensemb
   return std::unique_ptr<ToolSession>(new ToolSession(ensemble, *connect, *security));
 }
 
-ToolSession::ToolSession(const std::string& ensemble, const ConnectString& connect, const ZookeeperSecurity& security)
+ToolSession::ToolSession(const std::string& ensemble, const ConnectString& connect,
+                         const ZookeeperSecurity& security)
     : ensemble_(ensemble),
-      streams_(security.is_plain() ? nullptr : std::make_unique<TcpStreams>(loop_.io_context(), loop_, NameLookups::shared(), -1, security.tls)),
-      tunnel_(security.is_plain()
-                  ? nullptr
-                  : std::make_unique<ZookeeperTunnel>(loop_.io_context(), loop_, *streams_, tunnel_settings(security, connect, loop_, &pool_))),
+      streams_(security.is_plain()
+                   ? nullptr
+                   : std::make_unique<TcpStreams>(loop_.io_context(), loop_, NameLookups::shared(),
+                                                  -1, security.tls)),
+      tunnel_(security.is_plain() ? nullptr
+                                  : std::make_unique<ZookeeperTunnel>(
+                                        loop_.io_context(), loop_, *streams_,
+                                        tunnel_settings(security, connect, loop_, &pool_))),
       client_(loop_, pool_, client_settings(security)) {}
 
 ZookeeperSettings ToolSession::client_settings(const ZookeeperSecurity& security) const {
@@ -51,7 +57,8 @@ ToolSession::~ToolSession() {
 Status ToolSession::wait(const std::function<bool()>& is_done) {
   if (loop_.run_until(is_done, kAnswerTimeout)) return {};
   const std::string reason = client_.connection_problem();
-  return Error{ErrorCode::NETWORK_EXCEPTION, "--zookeeper " + ensemble_ + ": no answer in time" + (reason.empty() ? "" : ": " + reason)};
+  return Error{ErrorCode::NETWORK_EXCEPTION, "--zookeeper " + ensemble_ + ": no answer in time" +
+                                                 (reason.empty() ? "" : ": " + reason)};
 }
 
 }  // namespace quokka

@@ -19,20 +19,24 @@ namespace quokka {
 // One thread.
 class ToolSession {
  public:
-  // `ensemble`: host:port,host:port/chroot. `tls`: the keys zookeeper.ssl.*. The login is that of KAFKA_OPTS, and with one only this user may change
-  // the znodes that are created. INVALID_CONFIG says what is wrong with any of these.
-  static Result<std::unique_ptr<ToolSession>> open(const std::string& ensemble, const Properties& tls = {});
+  // `ensemble`: host:port,host:port/chroot. `tls`: the keys zookeeper.ssl.*. The login is that of
+  // KAFKA_OPTS, and with one only this user may change the znodes that are created. INVALID_CONFIG
+  // says what is wrong with any of these.
+  static Result<std::unique_ptr<ToolSession>> open(const std::string& ensemble,
+                                                   const Properties& tls = {});
   // Ends the session in order.
   ~ToolSession();
   ToolSession(const ToolSession&) = delete;
   ToolSession& operator=(const ToolSession&) = delete;
 
   ZookeeperSession& session() { return client_; }
-  // Waits until `is_done` of what was started. NETWORK_EXCEPTION: no answer came; it names the ensemble, and why if that is known.
+  // Waits until `is_done` of what was started. NETWORK_EXCEPTION: no answer came; it names the
+  // ensemble, and why if that is known.
   Status wait(const std::function<bool()>& is_done);
 
  private:
-  ToolSession(const std::string& ensemble, const ConnectString& connect, const ZookeeperSecurity& security);
+  ToolSession(const std::string& ensemble, const ConnectString& connect,
+              const ZookeeperSecurity& security);
   ZookeeperSettings client_settings(const ZookeeperSecurity& security) const;
 
   class Threads final : public Pool {
@@ -50,7 +54,8 @@ class ToolSession {
   WaitingLoop loop_;
   Threads pool_;
   std::unique_ptr<TcpStreams> streams_;
-  std::unique_ptr<ZookeeperTunnel> tunnel_;  // nullptr: connections are neither encrypted nor logged in
+  std::unique_ptr<ZookeeperTunnel>
+      tunnel_;  // nullptr: connections are neither encrypted nor logged in
   ZookeeperClient client_;
 };
 

@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::chrono::seconds kLookupTimeout(1), kLookupInterval(60);
 
-// host := name | ipv4 | "[" ipv6 "]", each with an optional ":" port. Some probes omit the brackets.
+// host := name | ipv4 | "[" ipv6 "]", each with an optional ":" port. Some probes omit the
+// brackets.
 std::string bare_host(std::string_view host) {
   if (host.starts_with('['))
     host = host.substr(1, host.find(']') - 1);
@@ -29,17 +30,22 @@ std::string bare_host(std::string_view host) {
   return canonical_ip_address(lower).value_or(lower);
 }
 
-// `address` is canonical. The interfaces are listed for each request, because addresses come and go.
+// `address` is canonical. The interfaces are listed for each request, because addresses come and
+// go.
 bool is_own_address(const std::string& address) {
-  if (address.starts_with("127.") || address == "::1" || address == "0.0.0.0" || address == "::") return true;
+  if (address.starts_with("127.") || address == "::1" || address == "0.0.0.0" || address == "::")
+    return true;
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return false;
   const Owned<ifaddrs, freeifaddrs> interfaces(first);
   for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
     if (each->ifa_addr == nullptr) continue;
-    const socklen_t size = each->ifa_addr->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    const socklen_t size =
+        each->ifa_addr->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
     char text[NI_MAXHOST];
-    if (getnameinfo(each->ifa_addr, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0 && canonical_ip_address(text) == address) return true;
+    if (getnameinfo(each->ifa_addr, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0 &&
+        canonical_ip_address(text) == address)
+      return true;
   }
   return false;
 }
@@ -65,7 +71,8 @@ std::vector<std::string> resolve_machine_names() {
 AllowedHosts::AllowedHosts(NameLookup lookup) : lookup_(std::move(lookup)) {
   const std::string own = machine_name();
   // Names below localhost never reach DNS (RFC 6761). The next two are in most /etc/hosts files.
-  for (const char* each : {"localhost", "*.localhost", "localhost.localdomain", "ip6-localhost"}) add(each);
+  for (const char* each : {"localhost", "*.localhost", "localhost.localdomain", "ip6-localhost"})
+    add(each);
   add(own);
   add(own.substr(0, own.find('.')));
 }

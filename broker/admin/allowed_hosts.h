@@ -33,9 +33,11 @@ class AllowedHosts {
   // a slow resolver cannot delay the start. Its thread is detached and may outlive this object.
   explicit AllowedHosts(NameLookup lookup = resolve_machine_names);
 
-  // Allows a name, an address, all names in a domain ("*.example.com"), or all names ("*"). Ignores a port.
+  // Allows a name, an address, all names in a domain ("*.example.com"), or all names ("*"). Ignores
+  // a port.
   void add(std::string_view host) EXCLUDES(mutex_);
-  // An unknown name starts a DNS lookup at most once a minute, which blocks this call for up to a second.
+  // An unknown name starts a DNS lookup at most once a minute, which blocks this call for up to a
+  // second.
   bool allows(std::string_view host_header) EXCLUDES(mutex_);
 
  private:

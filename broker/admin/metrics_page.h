@@ -8,7 +8,8 @@
 
 namespace quokka {
 
-// `query`: with names=jmx the metrics have the names of jmx_names.h. Other values of `names` are refused, and other parameters ignored.
+// `query`: with names=jmx the metrics have the names of jmx_names.h. Other values of `names` are
+// refused, and other parameters ignored.
 AdminAnswer metrics_page(const Registry& metrics, const std::string& query);
 
 }  // namespace quokka

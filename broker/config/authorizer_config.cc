@@ -27,16 +27,18 @@ Status check_shares_zookeeper(const ConfigSources& sources) {
     const std::string own_name = is_url ? "zookeeper.connect" : name.substr(kPrefix.size());
     const ConfigKey* const key = find_broker_key(own_name);
     if (key == nullptr || canonical_value(*key, value) == sources.effective(own_name)) continue;
-    return invalid_config(name + " differs from " + own_name +
-                          ", but ACLs are read over the broker's own ZooKeeper connection. Copy the "
-                          "ACLs to that ZooKeeper if they are elsewhere, then remove the key");
+    return invalid_config(
+        name + " differs from " + own_name +
+        ", but ACLs are read over the broker's own ZooKeeper connection. Copy the "
+        "ACLs to that ZooKeeper if they are elsewhere, then remove the key");
   }
   return {};
 }
 
 // Kafka applies a dynamic super.users or allow.everyone.if.no.acl.found at its next start. Quokka
 // creates its authorizer before it reads dynamic configs, so a stricter one would be lost.
-Status reject_stricter_dynamic_authorizer_configs(const BrokerConfig& config, const ConfigSources& sources) {
+Status reject_stricter_dynamic_authorizer_configs(const BrokerConfig& config,
+                                                  const ConfigSources& sources) {
   const auto stored = [&](const char* key) {
     const std::optional<std::string> own = trimmed_value(sources.broker, key);
     return own ? own : trimmed_value(sources.cluster_default, key);
@@ -47,7 +49,8 @@ Status reject_stricter_dynamic_authorizer_configs(const BrokerConfig& config, co
                           "the file applies. Put the stricter value into server.properties");
   };
   if (const std::optional<std::string> allows = stored(kAllowEveryone))
-    if (config.allow_everyone_if_no_acl_found && boolean_in(*allows) != true) return rejection(kAllowEveryone);
+    if (config.allow_everyone_if_no_acl_found && boolean_in(*allows) != true)
+      return rejection(kAllowEveryone);
   if (const std::optional<std::string> text = stored(kSuperUsers)) {
     const auto users = parse_super_users(*text);
     if (!users || !std::ranges::includes(*users, config.super_users)) return rejection(kSuperUsers);
@@ -61,13 +64,18 @@ Status set_authorizer_config(BrokerConfig& config, const ConfigSources& sources)
   const std::string name = sources.effective("authorizer.class.name").value_or("");
   config.has_authorizer = !name.empty();
   // SimpleAclAuthorizer is the name of the class before Kafka 2.4.
-  if (config.has_authorizer && name != "kafka.security.authorizer.AclAuthorizer" && name != "kafka.security.auth.SimpleAclAuthorizer")
-    return invalid_config("authorizer.class.name=" + name + ": classes cannot be loaded; kafka.security.authorizer.AclAuthorizer is built in");
+  if (config.has_authorizer && name != "kafka.security.authorizer.AclAuthorizer" &&
+      name != "kafka.security.auth.SimpleAclAuthorizer")
+    return invalid_config(
+        "authorizer.class.name=" + name +
+        ": classes cannot be loaded; kafka.security.authorizer.AclAuthorizer is built in");
   auto super_users = parse_super_users(trimmed_value(sources.fixed, kSuperUsers).value_or(""));
   if (!super_users) return super_users.error();
   config.super_users = *std::move(super_users);
   const std::string allows = trimmed_value(sources.fixed, kAllowEveryone).value_or("");
-  if (!allows.empty() && !boolean_in(allows)) return invalid_config(std::string(kAllowEveryone) + "=" + allows + ": it must be true or false");
+  if (!allows.empty() && !boolean_in(allows))
+    return invalid_config(std::string(kAllowEveryone) + "=" + allows +
+                          ": it must be true or false");
   config.allow_everyone_if_no_acl_found = boolean_in(allows) == true;
   if (!config.has_authorizer) return {};
   if (Status shared = check_shares_zookeeper(sources); !shared) return shared;
@@ -82,7 +90,8 @@ Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view te
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
     if (user.empty()) continue;
     if (user.find(",User:") != std::string_view::npos)
-      return invalid_config("super.users: '" + std::string(user) + "' would be one user. Put semicolons between users, not commas");
+      return invalid_config("super.users: '" + std::string(user) +
+                            "' would be one user. Put semicolons between users, not commas");
     const size_t colon = user.find(':');
     if (colon == 0 || colon == std::string_view::npos || colon + 1 == user.size())
       return invalid_config("super.users: '" + std::string(user) +
@@ -93,6 +102,8 @@ Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view te
   return users;
 }
 
-bool is_authorizer_key(std::string_view name) { return name == kSuperUsers || name == kAllowEveryone; }
+bool is_authorizer_key(std::string_view name) {
+  return name == kSuperUsers || name == kAllowEveryone;
+}
 
 }  // namespace quokka

@@ -1,5 +1,6 @@
 // Parses authorizer.class.name and the keys that Kafka's AclAuthorizer reads itself. Those are not
-// part of Kafka's key table: super.users, allow.everyone.if.no.acl.found and authorizer.zookeeper.*.
+// part of Kafka's key table: super.users, allow.everyone.if.no.acl.found and
+// authorizer.zookeeper.*.
 #pragma once
 
 #include <set>

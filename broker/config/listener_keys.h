@@ -4,8 +4,8 @@
 //   listener.name.<listener>.<key>
 //   <key>
 //
-// Kafka reads these prefixes in lower case only. A prefix in another case is obeyed here too, unless
-// that would override a value that Kafka would use and so could admit other clients.
+// Kafka reads these prefixes in lower case only. A prefix in another case is obeyed here too,
+// unless that would override a value that Kafka would use and so could admit other clients.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +50,8 @@ class ListenerKeys {
   };
 
   std::optional<Setting> first_of(const std::vector<std::string>& names, bool in_any_case) const;
-  std::optional<std::string> choose(const std::string& key, const std::vector<std::string>& names, std::optional<std::string> unprefixed);
+  std::optional<std::string> choose(const std::string& key, const std::vector<std::string>& names,
+                                    std::optional<std::string> unprefixed);
 
   const ConfigSources& sources_;
   const std::string listener_;  // in lower case

@@ -11,7 +11,8 @@
 namespace quokka {
 namespace {
 
-constexpr std::string_view kMechanismNames[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"};
+constexpr std::string_view kMechanismNames[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512",
+                                                "OAUTHBEARER", "GSSAPI"};
 constexpr const char* kServerHandlerKey = "sasl.server.callback.handler.class";
 
 template <class Config>
@@ -31,19 +32,23 @@ void check_built_in(ListenerKeys& keys, std::string_view family, std::string_vie
     if (key.effect.kind != KeyEffect::Kind::built_in_only) continue;
     if (!name.starts_with(family) && name != "security.providers") continue;
     const std::string value = keys.text(key.name, mechanism);
-    const auto is_named = [&](std::string_view each) { return key.type == ConfigType::class_name ? each == value : boost::iequals(each, value); };
+    const auto is_named = [&](std::string_view each) {
+      return key.type == ConfigType::class_name ? each == value : boost::iequals(each, value);
+    };
     if (value.empty() || std::ranges::any_of(key.effect.built_in, is_named)) continue;
     const std::string choices = joined_words(key.effect.built_in);
     const bool needs_java = !name.ends_with(".type") && name != "ssl.protocol";
-    keys.fail(invalid_config(keys.given_name(key.name, mechanism) + "=" + value + " is not supported" +
-                             (needs_java ? ", because Java classes and providers cannot be loaded" : "") + ". Remove the key" +
-                             (choices.empty() ? "" : ", or use one of these: " + choices)));
+    keys.fail(invalid_config(
+        keys.given_name(key.name, mechanism) + "=" + value + " is not supported" +
+        (needs_java ? ", because Java classes and providers cannot be loaded" : "") +
+        ". Remove the key" + (choices.empty() ? "" : ", or use one of these: " + choices)));
   }
 }
 
 TlsSettings parse_tls(ListenerKeys& keys) {
   check_built_in(keys, "ssl.");
-  Result<TlsSettings> settings = read_tls_settings([&keys](const std::string& key) { return keys.find(key); });
+  Result<TlsSettings> settings =
+      read_tls_settings([&keys](const std::string& key) { return keys.find(key); });
   if (settings) return *std::move(settings);
   keys.fail(settings.error());
   return {};
@@ -51,9 +56,12 @@ TlsSettings parse_tls(ListenerKeys& keys) {
 
 TlsSettings::ClientAuth parse_client_auth(ListenerKeys& keys, SecurityProtocol protocol) {
   // On a SASL listener only the listener's own key applies (KIP-684).
-  const std::string word = uses_sasl(protocol) ? keys.find_prefixed("ssl.client.auth").value_or("none") : keys.text("ssl.client.auth");
+  const std::string word = uses_sasl(protocol)
+                               ? keys.find_prefixed("ssl.client.auth").value_or("none")
+                               : keys.text("ssl.client.auth");
   if (word == "none") return TlsSettings::ClientAuth::none;
-  return word == "requested" ? TlsSettings::ClientAuth::requested : TlsSettings::ClientAuth::required;
+  return word == "requested" ? TlsSettings::ClientAuth::requested
+                             : TlsSettings::ClientAuth::required;
 }
 
 // Without a truststore, every public CA may issue client certificates. Kafka does not fall back to
@@ -61,11 +69,15 @@ TlsSettings::ClientAuth parse_client_auth(ListenerKeys& keys, SecurityProtocol p
 void check_truststore_is_named(ListenerKeys& keys, const TlsSettings& tls) {
   if (tls.client_auth == TlsSettings::ClientAuth::none) return;
   if (!tls.truststore_location.empty() || !tls.truststore_certificates.empty()) return;
-  for (const std::string key : {"ssl.truststore.location", "ssl.truststore.certificates", "ssl.truststore.password"})
+  for (const std::string key :
+       {"ssl.truststore.location", "ssl.truststore.certificates", "ssl.truststore.password"})
     if (keys.find(key))
-      keys.fail(invalid_config(keys.given_name(key) + (key.ends_with("password") ? " is set without a truststore" : " is empty") +
-                               ", and clients are asked for certificates. Set ssl.truststore.location, or remove the key to accept client "
-                               "certificates from all of the system's CAs"));
+      keys.fail(invalid_config(
+          keys.given_name(key) +
+          (key.ends_with("password") ? " is set without a truststore" : " is empty") +
+          ", and clients are asked for certificates. Set ssl.truststore.location, or remove the "
+          "key to accept client "
+          "certificates from all of the system's CAs"));
 }
 
 std::optional<JaasEntry> parse_jaas_of(ListenerKeys& keys, const std::string& mechanism) {
@@ -87,23 +99,29 @@ std::optional<JaasEntry> parse_jaas_of(ListenerKeys& keys, const std::string& me
 }
 
 // `key` is the config that names the mechanism.
-MechanismConfig parse_mechanism(ListenerKeys& keys, const std::string& key, const std::string& name) {
+MechanismConfig parse_mechanism(ListenerKeys& keys, const std::string& key,
+                                const std::string& name) {
   if (std::ranges::find(kMechanismNames, name) == std::end(kMechanismNames))
     keys.fail(invalid_config(key + ": " + name +
                              " is not served; PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and "
                              "GSSAPI are"));
   check_built_in(keys, "sasl.", name);
-  return {name, parse_jaas_of(keys, name), keys.name_of("sasl.jaas.config", name), Duration::millis(keys.integer("connections.max.reauth.ms", name))};
+  return {name, parse_jaas_of(keys, name), keys.name_of("sasl.jaas.config", name),
+          Duration::millis(keys.integer("connections.max.reauth.ms", name))};
 }
 
 // Kafka rejects every client if the callback handler or login module belongs to another mechanism.
 void check_classes_fit(ListenerKeys& keys, const MechanismConfig& mechanism) {
   const std::string handler = keys.find_prefixed(kServerHandlerKey, mechanism.name).value_or("");
-  const bool fits = handler.empty() || (mechanism.name == "PLAIN" && handler.ends_with("PlainServerCallbackHandler")) ||
-                    (mechanism.name == "OAUTHBEARER" && handler.ends_with("ValidatorCallbackHandler"));
+  const bool fits =
+      handler.empty() ||
+      (mechanism.name == "PLAIN" && handler.ends_with("PlainServerCallbackHandler")) ||
+      (mechanism.name == "OAUTHBEARER" && handler.ends_with("ValidatorCallbackHandler"));
   if (!fits)
-    keys.fail(invalid_config(keys.name_of(kServerHandlerKey, mechanism.name) + "=" + handler + " belongs to another mechanism. Remove the key"));
-  if (mechanism.name == "PLAIN" && mechanism.jaas && mechanism.jaas->built_in_module() != LoginModule::plain)
+    keys.fail(invalid_config(keys.name_of(kServerHandlerKey, mechanism.name) + "=" + handler +
+                             " belongs to another mechanism. Remove the key"));
+  if (mechanism.name == "PLAIN" && mechanism.jaas &&
+      mechanism.jaas->built_in_module() != LoginModule::plain)
     keys.fail(invalid_config(mechanism.jaas_key + " names " + mechanism.jaas->module +
                              ", but the users of PLAIN must be options of "
                              "org.apache.kafka.common.security.plain.PlainLoginModule"));
@@ -119,17 +137,21 @@ JwtConfig parse_jwt(ListenerKeys& keys, const MechanismConfig& mechanism) {
   const std::string& name = mechanism.name;
   JwtConfig jwt;
   jwt.jwks_url = parse_oauth_url(keys, "sasl.oauthbearer.jwks.endpoint.url");
-  jwt.jwks_refresh_interval = Duration::millis(keys.integer("sasl.oauthbearer.jwks.endpoint.refresh.ms", name));
+  jwt.jwks_refresh_interval =
+      Duration::millis(keys.integer("sasl.oauthbearer.jwks.endpoint.refresh.ms", name));
   jwt.subject_claim = keys.text("sasl.oauthbearer.sub.claim.name", name);
   jwt.scope_claim = keys.text("sasl.oauthbearer.scope.claim.name", name);
   jwt.issuer = keys.text("sasl.oauthbearer.expected.issuer", name);
   jwt.audiences = keys.list("sasl.oauthbearer.expected.audience", name);
   jwt.clock_skew = Duration::seconds(keys.integer("sasl.oauthbearer.clock.skew.seconds", name));
   if (!mechanism.jaas) return jwt;
-  if (keys.text(kServerHandlerKey, name).empty() && mechanism.jaas->option("unsecuredValidatorRequiredScope"))
-    keys.fail(invalid_config(mechanism.jaas_key + ": unsecuredValidatorRequiredScope cannot be obeyed, because tokens "
-                                                  "are always validated against the JWKS. Remove the option"));
-  Result<TlsSettings> tls = read_tls_settings([&](const std::string& key) { return mechanism.jaas->option(key); });
+  if (keys.text(kServerHandlerKey, name).empty() &&
+      mechanism.jaas->option("unsecuredValidatorRequiredScope"))
+    keys.fail(invalid_config(mechanism.jaas_key +
+                             ": unsecuredValidatorRequiredScope cannot be obeyed, because tokens "
+                             "are always validated against the JWKS. Remove the option"));
+  Result<TlsSettings> tls =
+      read_tls_settings([&](const std::string& key) { return mechanism.jaas->option(key); });
   if (tls)
     jwt.jwks_tls = *std::move(tls);
   else
@@ -140,7 +162,8 @@ JwtConfig parse_jwt(ListenerKeys& keys, const MechanismConfig& mechanism) {
 SaslConfig parse_sasl(ListenerKeys& keys, const std::string& listener) {
   SaslConfig sasl;
   for (const std::string& name : keys.list("sasl.enabled.mechanisms")) {
-    const MechanismConfig& mechanism = sasl.mechanisms.emplace_back(parse_mechanism(keys, "sasl.enabled.mechanisms of listener " + listener, name));
+    const MechanismConfig& mechanism = sasl.mechanisms.emplace_back(
+        parse_mechanism(keys, "sasl.enabled.mechanisms of listener " + listener, name));
     check_classes_fit(keys, mechanism);
     if (name == "OAUTHBEARER") sasl.jwt = parse_jwt(keys, mechanism);
     if (name == "GSSAPI") {
@@ -148,7 +171,9 @@ SaslConfig parse_sasl(ListenerKeys& keys, const std::string& listener) {
       sasl.kerberos_name_rules = keys.list("sasl.kerberos.principal.to.local.rules");
     }
   }
-  if (sasl.mechanisms.empty()) keys.fail(invalid_config("sasl.enabled.mechanisms is empty, but listener " + listener + " needs one"));
+  if (sasl.mechanisms.empty())
+    keys.fail(invalid_config("sasl.enabled.mechanisms is empty, but listener " + listener +
+                             " needs one"));
   sasl.receive_bytes_max = static_cast<int32_t>(keys.integer("sasl.server.max.receive.size"));
   sasl.failure_delay = Duration::millis(keys.integer("connection.failed.authentication.delay.ms"));
   return sasl;
@@ -162,7 +187,8 @@ bool allows_unless_forbidden(ListenerKeys& keys, const ConfigSources& sources, c
 
 }  // namespace
 
-Result<ListenerSecurityConfig> listener_security_config(const ConfigSources& sources, const ListenerEndpoint& listener) {
+Result<ListenerSecurityConfig> listener_security_config(const ConfigSources& sources,
+                                                        const ListenerEndpoint& listener) {
   ListenerKeys keys(sources, listener.listener);
   ListenerSecurityConfig config;
   if (uses_tls(listener.protocol)) {
@@ -177,7 +203,8 @@ Result<ListenerSecurityConfig> listener_security_config(const ConfigSources& sou
   return unless_failed(keys, std::move(config));
 }
 
-Result<PeerSecurityConfig> peer_security_config(const ConfigSources& sources, const Listeners& listeners) {
+Result<PeerSecurityConfig> peer_security_config(const ConfigSources& sources,
+                                                const Listeners& listeners) {
   ListenerKeys keys(sources, listeners.inter_broker);
   PeerSecurityConfig config;
   if (uses_tls(listeners.inter_broker_protocol)) config.tls = parse_tls(keys);
@@ -188,7 +215,8 @@ Result<PeerSecurityConfig> peer_security_config(const ConfigSources& sources, co
     sasl.kerberos_service_name = keys.text("sasl.kerberos.service.name");
     if (sasl.mechanism.name == "OAUTHBEARER") {
       sasl.token_url = parse_oauth_url(keys, "sasl.oauthbearer.token.endpoint.url");
-      sasl.encodes_token_request_header = boolean_in(keys.text("sasl.oauthbearer.header.urlencode", "OAUTHBEARER")) == true;
+      sasl.encodes_token_request_header =
+          boolean_in(keys.text("sasl.oauthbearer.header.urlencode", "OAUTHBEARER")) == true;
     }
   }
   return unless_failed(keys, std::move(config));

@@ -16,8 +16,12 @@
 
 namespace quokka {
 
-constexpr bool uses_tls(SecurityProtocol protocol) { return protocol == SecurityProtocol::SSL || protocol == SecurityProtocol::SASL_SSL; }
-constexpr bool uses_sasl(SecurityProtocol protocol) { return protocol == SecurityProtocol::SASL_PLAINTEXT || protocol == SecurityProtocol::SASL_SSL; }
+constexpr bool uses_tls(SecurityProtocol protocol) {
+  return protocol == SecurityProtocol::SSL || protocol == SecurityProtocol::SASL_SSL;
+}
+constexpr bool uses_sasl(SecurityProtocol protocol) {
+  return protocol == SecurityProtocol::SASL_PLAINTEXT || protocol == SecurityProtocol::SASL_SSL;
+}
 
 struct MechanismConfig {
   std::string name;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI
@@ -82,8 +86,10 @@ struct PeerSecurityConfig {
 
 // INVALID_CONFIG names the key and says what to change. It never shows a password. The values in
 // `sources` must have passed check_value.
-Result<ListenerSecurityConfig> listener_security_config(const ConfigSources& sources, const ListenerEndpoint& listener);
-Result<PeerSecurityConfig> peer_security_config(const ConfigSources& sources, const Listeners& listeners);
+Result<ListenerSecurityConfig> listener_security_config(const ConfigSources& sources,
+                                                        const ListenerEndpoint& listener);
+Result<PeerSecurityConfig> peer_security_config(const ConfigSources& sources,
+                                                const Listeners& listeners);
 // The ssl.* keys without a prefix, which the HTTP port uses.
 Result<TlsSettings> broker_wide_tls_settings(const ConfigSources& sources);
 

@@ -8,9 +8,10 @@ namespace {
 constexpr std::string_view kRoot = "root";
 
 // Of the broker's components those that log.
-constexpr std::string_view kComponents[] = {"admin", "authorizer",   "broker",   "cleaner", "client",   "config",  "configs", "controller",
-                                            "disk",  "group",        "handlers", "journal", "log",      "net",     "node",    "peers",
-                                            "quota", "registration", "replica",  "runner",  "security", "session", "txn"};
+constexpr std::string_view kComponents[] = {
+    "admin", "authorizer",   "broker",   "cleaner", "client",   "config",  "configs", "controller",
+    "disk",  "group",        "handlers", "journal", "log",      "net",     "node",    "peers",
+    "quota", "registration", "replica",  "runner",  "security", "session", "txn"};
 
 struct KafkaLogger {
   std::string_view name;  // of a package or class; loggers below it are the component's as well
@@ -37,7 +38,8 @@ constexpr KafkaLogger kKafkaLoggers[] = {{"kafka.controller.KafkaController", "c
                                          {"org.apache.zookeeper", "session"}};
 
 bool is_below(std::string_view logger, std::string_view parent) {
-  return logger.starts_with(parent) && (logger.size() == parent.size() || logger[parent.size()] == '.');
+  return logger.starts_with(parent) &&
+         (logger.size() == parent.size() || logger[parent.size()] == '.');
 }
 
 // "" for root; nullopt if there is no such logger.
@@ -51,16 +53,19 @@ std::optional<std::string_view> component_of(std::string_view logger) {
 }
 
 Error does_not_exist(std::string_view logger) {
-  return invalid_config("Logger " + std::string(logger) + " does not exist! There are root and the names in brackets in log lines.");
+  return invalid_config("Logger " + std::string(logger) +
+                        " does not exist! There are root and the names in brackets in log lines.");
 }
 
 }  // namespace
 
 std::vector<std::pair<std::string, LogLevel>> logger_levels() {
   std::vector<std::pair<std::string, LogLevel>> levels{{std::string(kRoot), log_level()}};
-  for (std::string_view component : kComponents) levels.emplace_back(component, log_level(component));
+  for (std::string_view component : kComponents)
+    levels.emplace_back(component, log_level(component));
   // kafka-configs.sh refuses to change a logger that DescribeConfigs does not list.
-  for (const KafkaLogger& known : kKafkaLoggers) levels.emplace_back(known.name, log_level(known.component));
+  for (const KafkaLogger& known : kKafkaLoggers)
+    levels.emplace_back(known.name, log_level(known.component));
   return levels;
 }
 
@@ -69,8 +74,10 @@ Status set_logger(std::string_view logger, std::string_view level, bool check_on
   if (!component) return does_not_exist(logger);
   const std::optional<LogLevel> parsed = parse_log_level(level);
   if (!parsed || *parsed == LogLevel::off)
-    return invalid_config("Cannot set the log level of " + std::string(logger) + " to " + std::string(level) +
-                          " as it is not a supported log level. Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN");
+    return invalid_config("Cannot set the log level of " + std::string(logger) + " to " +
+                          std::string(level) +
+                          " as it is not a supported log level. Valid log levels are DEBUG, ERROR, "
+                          "FATAL, INFO, TRACE, WARN");
   if (check_only) return {};
   if (component->empty())
     set_log_level(*parsed);
@@ -83,7 +90,9 @@ Status set_logger(std::string_view logger, std::string_view level, bool check_on
 Status reset_logger(std::string_view logger, bool check_only) {
   const std::optional<std::string_view> component = component_of(logger);
   if (!component) return does_not_exist(logger);
-  if (component->empty()) return Error{ErrorCode::INVALID_REQUEST, "Removing the log level of the root logger is not allowed"};
+  if (component->empty())
+    return Error{ErrorCode::INVALID_REQUEST,
+                 "Removing the log level of the root logger is not allowed"};
   if (!check_only) clear_log_level(*component);
   return {};
 }

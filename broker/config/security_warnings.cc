@@ -9,7 +9,9 @@
 namespace quokka {
 namespace {
 
-std::string prefix_of(const ListenerEndpoint& listener) { return "listener.name." + boost::to_lower_copy(listener.listener) + "."; }
+std::string prefix_of(const ListenerEndpoint& listener) {
+  return "listener.name." + boost::to_lower_copy(listener.listener) + ".";
+}
 
 // Empty if the name is as Kafka expects it.
 std::string warning_about_name(const std::string& name, const Listeners& listeners) {
@@ -21,12 +23,17 @@ std::string warning_about_name(const std::string& name, const Listeners& listene
       (lower.find(".ssl.") != std::string::npos || lower.find(".sasl.") != std::string::npos))
     return "unknown key " + name + " has no effect";
   if (key == nullptr || !is_security_key(name)) return {};
-  const auto listener = std::ranges::find_if(listeners.bound, [&](const ListenerEndpoint& each) { return lower.starts_with(prefix_of(each)); });
-  if (name != key->name && listener == listeners.bound.end()) return name + " has no effect, because this broker has no listener of that name";
-  if (std::string_view(key->name) == "sasl.jaas.config" && (name == key->name || lower == prefix_of(*listener) + key->name))
+  const auto listener = std::ranges::find_if(listeners.bound, [&](const ListenerEndpoint& each) {
+    return lower.starts_with(prefix_of(each));
+  });
+  if (name != key->name && listener == listeners.bound.end())
+    return name + " has no effect, because this broker has no listener of that name";
+  if (std::string_view(key->name) == "sasl.jaas.config" &&
+      (name == key->name || lower == prefix_of(*listener) + key->name))
     return name + " has no effect without the prefix listener.name.<listener>.<mechanism>.";
   if (!is_name_of(*key, name)) return name + " has no effect with this prefix";
-  if (name != lower) return name + " applies here, but Kafka would ignore it. Write it in lower case";
+  if (name != lower)
+    return name + " applies here, but Kafka would ignore it. Write it in lower case";
   return {};
 }
 
@@ -35,14 +42,17 @@ std::string warning_about_name(const std::string& name, const Listeners& listene
 std::vector<std::string> security_warnings(const Properties& given, const Listeners& listeners) {
   std::vector<std::string> warnings;
   for (const auto& [name, value] : given)
-    if (std::string warning = warning_about_name(name, listeners); !warning.empty()) warnings.push_back(std::move(warning));
+    if (std::string warning = warning_about_name(name, listeners); !warning.empty())
+      warnings.push_back(std::move(warning));
   const auto client_auth = given.find("ssl.client.auth");
   if (client_auth == given.end() || trimmed(client_auth->second) == "none") return warnings;
   ConfigSources sources;
   sources.fixed = given;
   for (const ListenerEndpoint& listener : listeners.bound)
-    if (listener.protocol == SecurityProtocol::SASL_SSL && !sources.of_listener(listener.listener, "ssl.client.auth"))
-      warnings.push_back("ssl.client.auth does not apply to the SASL_SSL listener " + listener.listener + ". Set " + prefix_of(listener) +
+    if (listener.protocol == SecurityProtocol::SASL_SSL &&
+        !sources.of_listener(listener.listener, "ssl.client.auth"))
+      warnings.push_back("ssl.client.auth does not apply to the SASL_SSL listener " +
+                         listener.listener + ". Set " + prefix_of(listener) +
                          "ssl.client.auth to require client certificates there");
   return warnings;
 }

@@ -25,7 +25,9 @@ std::string with_elements(std::string_view list, std::string_view more) {
 std::string without_elements(std::string_view list, std::string_view unwanted) {
   std::vector<std::string_view> all = between_commas(list);
   const std::vector<std::string_view> gone = between_commas(unwanted);
-  std::erase_if(all, [&](std::string_view element) { return std::find(gone.begin(), gone.end(), element) != gone.end(); });
+  std::erase_if(all, [&](std::string_view element) {
+    return std::find(gone.begin(), gone.end(), element) != gone.end();
+  });
   return joined(all, ",");
 }
 
@@ -42,16 +44,20 @@ std::string keys_that(const Properties& settings, IsWrong is_wrong) {
 
 // Thread counts change in steps, so that a mistake in one digit cannot stop a broker that is busy.
 Status check_thread_counts(const Properties& wanted, const ConfigSources& in_force) {
-  for (const char* name : {"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir",
-                           "num.replica.fetchers"}) {
+  for (const char* name :
+       {"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads",
+        "num.recovery.threads.per.data.dir", "num.replica.fetchers"}) {
     const auto given = wanted.find(name);
     if (given == wanted.end()) continue;
-    const int64_t count = number_in(trimmed(given->second)).value_or(0), now = integer_in(in_force.effective(name).value());
-    const char* rule = count > now * 2   ? "value should not be greater than double the current value "
+    const int64_t count = number_in(trimmed(given->second)).value_or(0),
+                  now = integer_in(in_force.effective(name).value());
+    const char* rule = count > now * 2
+                           ? "value should not be greater than double the current value "
                        : count < now / 2 ? "value should be at least half the current value "
                                          : nullptr;
     if (rule != nullptr)
-      return invalid_request("Dynamic thread count update validation failed for " + std::string(name) + "=" + std::to_string(count) + ", " + rule +
+      return invalid_request("Dynamic thread count update validation failed for " +
+                             std::string(name) + "=" + std::to_string(count) + ", " + rule +
                              std::to_string(now));
   }
   return {};
@@ -63,29 +69,36 @@ Status check_admits_somebody(const Properties& wanted) {
     const ConfigKey* key = find_broker_key(name);
     if (key == nullptr || number_in(trimmed(value)) != 0) continue;
     for (const std::string_view limit : {"max.connections", "max.connection.creation.rate"})
-      if (key->name == limit) return invalid_request("Invalid " + name + " 0: it must be at least 1 while the broker runs");
+      if (key->name == limit)
+        return invalid_request("Invalid " + name +
+                               " 0: it must be at least 1 while the broker runs");
   }
   return {};
 }
 
-// Kafka refuses a reporter class that it cannot load. This broker loads no classes, so only the reporter that Kafka itself has built in may be named.
+// Kafka refuses a reporter class that it cannot load. This broker loads no classes, so only the
+// reporter that Kafka itself has built in may be named.
 Status check_metric_reporters(const Properties& wanted) {
   const auto given = wanted.find("metric.reporters");
   if (given == wanted.end()) return {};
   for (const std::string_view reporter : between_commas(given->second))
     if (reporter != "org.apache.kafka.common.metrics.JmxReporter")
       return invalid_request("Invalid value " + std::string(reporter) +
-                             " for configuration metric.reporters: classes cannot be loaded. Metrics are read at /metrics of quokka.admin.port");
+                             " for configuration metric.reporters: classes cannot be loaded. "
+                             "Metrics are read at /metrics of quokka.admin.port");
   return {};
 }
 
 }  // namespace
 
-Result<Properties> apply_changes(SettingsOf whose, Properties stored, const std::vector<SettingChange>& changes) {
+Result<Properties> apply_changes(SettingsOf whose, Properties stored,
+                                 const std::vector<SettingChange>& changes) {
   for (const SettingChange& change : changes) {
-    if (change.operation < SettingChange::Operation::set || change.operation > SettingChange::Operation::subtract)
+    if (change.operation < SettingChange::Operation::set ||
+        change.operation > SettingChange::Operation::subtract)
       return Error{ErrorCode::UNKNOWN_SERVER_ERROR,
-                   "There is no operation " + std::to_string(static_cast<int>(change.operation)) + " for " + change.key};
+                   "There is no operation " + std::to_string(static_cast<int>(change.operation)) +
+                       " for " + change.key};
     if (change.operation == SettingChange::Operation::set) {
       stored[change.key] = change.value;
       continue;
@@ -98,36 +111,53 @@ Result<Properties> apply_changes(SettingsOf whose, Properties stored, const std:
     const ConfigKey* key = find_key(whose, change.key);
     if (key == nullptr) return invalid_config("Unknown topic config name: " + change.key);
     if (key->type != ConfigType::list)
-      return invalid_config("Config value " + std::string(appends ? "append" : "subtract") + " is not allowed for config key: " + change.key);
+      return invalid_config("Config value " + std::string(appends ? "append" : "subtract") +
+                            " is not allowed for config key: " + change.key);
     const auto found = stored.find(change.key);
-    const std::string now = found != stored.end() ? found->second : key->default_value != nullptr ? key->default_value : "";
-    stored[change.key] = appends ? with_elements(now, change.value) : without_elements(now, change.value);
+    const std::string now = found != stored.end()           ? found->second
+                            : key->default_value != nullptr ? key->default_value
+                                                            : "";
+    stored[change.key] =
+        appends ? with_elements(now, change.value) : without_elements(now, change.value);
   }
   return stored;
 }
 
-Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties& stored, const Properties& all, const ConfigSources& in_force) {
+Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties& stored,
+                                             const Properties& all, const ConfigSources& in_force) {
   Properties wanted;
   for (const auto& [name, value] : all)
-    if (const auto before = stored.find(name); before == stored.end() || before->second != value) wanted[name] = value;
-  const std::string fixed = keys_that(wanted, [](const ConfigKey& key, const std::string& name) { return is_fixed(key, name); });
+    if (const auto before = stored.find(name); before == stored.end() || before->second != value)
+      wanted[name] = value;
+  const std::string fixed = keys_that(
+      wanted, [](const ConfigKey& key, const std::string& name) { return is_fixed(key, name); });
   if (!fixed.empty()) return invalid_request("Cannot update these configs dynamically: " + fixed);
-  const std::string bare =
-      keys_that(wanted, [](const ConfigKey& key, const std::string& name) { return key.update == UpdateMode::per_listener && key.name == name; });
-  if (!bare.empty()) return invalid_request("These security configs can be dynamically updated only per-listener using the listener prefix: " + bare);
+  const std::string bare = keys_that(wanted, [](const ConfigKey& key, const std::string& name) {
+    return key.update == UpdateMode::per_listener && key.name == name;
+  });
+  if (!bare.empty())
+    return invalid_request(
+        "These security configs can be dynamically updated only per-listener using the listener "
+        "prefix: " +
+        bare);
   for (const auto& [name, value] : wanted)
     if (const ConfigKey* key = find_broker_key(name))
-      if (const Status valid = check_value(*key, value); !valid) return invalid_request(valid.error().message);
+      if (const Status valid = check_value(*key, value); !valid)
+        return invalid_request(valid.error().message);
   if (whose == SettingsOf::all_brokers) {
     const std::string single = keys_that(wanted, [](const ConfigKey& key, const std::string&) {
       return key.update == UpdateMode::per_broker || key.update == UpdateMode::per_listener;
     });
-    if (!single.empty()) return invalid_request("Cannot update these configs at default cluster level, broker id must be specified: " + single);
+    if (!single.empty())
+      return invalid_request(
+          "Cannot update these configs at default cluster level, broker id must be specified: " +
+          single);
   }
   if (const Status reporters = check_metric_reporters(wanted); !reporters) return reporters.error();
 
   ConfigSources together = in_force;
-  if (whose == SettingsOf::all_brokers) together.broker.clear();  // what this broker has of its own says nothing about the others
+  if (whose == SettingsOf::all_brokers)
+    together.broker.clear();  // what this broker has of its own says nothing about the others
   if (const Status steps = check_thread_counts(wanted, together); !steps) return steps.error();
   if (const Status open = check_admits_somebody(wanted); !open) return open.error();
   Properties& here = whose == SettingsOf::broker ? together.broker : together.cluster_default;

@@ -1,5 +1,6 @@
-// What AlterConfigs and IncrementalAlterConfigs make of the settings that ZooKeeper holds for a topic, a broker or all brokers. Errors have Kafka's
-// codes and words; they name the key, the value and what is allowed.
+// What AlterConfigs and IncrementalAlterConfigs make of the settings that ZooKeeper holds for a
+// topic, a broker or all brokers. Errors have Kafka's codes and words; they name the key, the value
+// and what is allowed.
 #pragma once
 
 #include <string>
@@ -23,12 +24,17 @@ struct SettingChange {
 // Whose settings they are.
 enum class SettingsOf { topic, broker, all_brokers };
 
-// Applies the changes in order. A key that takes no list can only be set or removed: INVALID_CONFIG.
-Result<Properties> apply_changes(SettingsOf whose, Properties stored, const std::vector<SettingChange>& changes);
+// Applies the changes in order. A key that takes no list can only be set or removed:
+// INVALID_CONFIG.
+Result<Properties> apply_changes(SettingsOf whose, Properties stored,
+                                 const std::vector<SettingChange>& changes);
 
-// Checks whether a running broker accepts `wanted` in the place of `stored`, the settings that ZooKeeper holds now. Only settings that differ are
-// checked, because the others may belong to another release. They must also fit together with `in_force`, the broker's settings. Returns the
+// Checks whether a running broker accepts `wanted` in the place of `stored`, the settings that
+// ZooKeeper holds now. Only settings that differ are checked, because the others may belong to
+// another release. They must also fit together with `in_force`, the broker's settings. Returns the
 // configuration that they lead to. Error: INVALID_REQUEST.
-Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties& stored, const Properties& wanted, const ConfigSources& in_force);
+Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties& stored,
+                                             const Properties& wanted,
+                                             const ConfigSources& in_force);
 
 }  // namespace quokka

@@ -2,8 +2,9 @@
 
 #include <array>
 
-// Embeds the HTML, CSS and JavaScript files of this folder in the broker: .incbin copies the bytes of a file into the program, between two symbols.
-// The Makefile compiles this source again when one of these files changes.
+// Embeds the HTML, CSS and JavaScript files of this folder in the broker: .incbin copies the bytes
+// of a file into the program, between two symbols. The Makefile compiles this source again when one
+// of these files changes.
 #define DASHBOARD_FILE(symbol, file)                                                            \
   __asm__(".pushsection .rodata\n" #symbol ":\n.incbin \"broker/dashboard/" file "\"\n" #symbol \
           "_end:\n"                                                                             \
@@ -24,7 +25,9 @@ std::span<const Asset> dashboard_assets() {
   constexpr std::string_view script = "text/javascript; charset=utf-8";
   static const std::array assets{
       Asset{"/", "text/html; charset=utf-8", {quokka_dashboard_html, quokka_dashboard_html_end}},
-      Asset{"/dashboard/dashboard.css", "text/css; charset=utf-8", {quokka_dashboard_css, quokka_dashboard_css_end}},
+      Asset{"/dashboard/dashboard.css",
+            "text/css; charset=utf-8",
+            {quokka_dashboard_css, quokka_dashboard_css_end}},
       Asset{"/dashboard/dashboard.js", script, {quokka_dashboard_js, quokka_dashboard_js_end}},
       Asset{"/dashboard/figures.js", script, {quokka_figures_js, quokka_figures_js_end}},
       Asset{"/dashboard/plots.js", script, {quokka_plots_js, quokka_plots_js_end}},

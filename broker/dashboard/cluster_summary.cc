@@ -9,7 +9,9 @@ namespace quokka {
 
 bool TopicSummary::is_internal() const { return topic->name.starts_with("__"); }
 
-bool is_leaderless(const ClusterView& view, const PartitionView& partition) { return !view.is_live(partition.leader); }
+bool is_leaderless(const ClusterView& view, const PartitionView& partition) {
+  return !view.is_live(partition.leader);
+}
 
 ClusterSummary::ClusterSummary(ClusterViewPtr of) : view(std::move(of)) {
   for (const BrokerView& broker : view->brokers()) brokers[broker.id].live = &broker;
@@ -21,7 +23,9 @@ ClusterSummary::ClusterSummary(ClusterViewPtr of) : view(std::move(of)) {
       for (const BrokerId replica : partition.replicas) {
         BrokerSummary& broker = brokers[replica];
         ++broker.replicas;
-        if (std::ranges::find(partition.isr, replica) == partition.isr.end() || broker.live == nullptr) ++broker.out_of_sync;
+        if (std::ranges::find(partition.isr, replica) == partition.isr.end() ||
+            broker.live == nullptr)
+          ++broker.out_of_sync;
       }
       if (is_leaderless(*view, partition)) {
         ++summary.leaderless;
@@ -35,7 +39,8 @@ ClusterSummary::ClusterSummary(ClusterViewPtr of) : view(std::move(of)) {
   });
   std::ranges::sort(topics, [](const TopicSummary& a, const TopicSummary& b) {
     const auto rank = [](const TopicSummary& each) {
-      return std::make_tuple(each.leaderless == 0, each.under_replicated == 0, each.is_internal(), std::string_view(each.topic->name));
+      return std::make_tuple(each.leaderless == 0, each.under_replicated == 0, each.is_internal(),
+                             std::string_view(each.topic->name));
     };
     return rank(a) < rank(b);
   });

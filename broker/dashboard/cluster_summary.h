@@ -1,4 +1,5 @@
-// Counts the brokers, topics and partitions of a cluster view, and sorts the topics: those with offline partitions first, then under-replicated ones.
+// Counts the brokers, topics and partitions of a cluster view, and sorts the topics: those with
+// offline partitions first, then under-replicated ones.
 #pragma once
 
 #include <cstddef>

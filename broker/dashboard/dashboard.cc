@@ -20,17 +20,23 @@ namespace {
 
 namespace json = boost::json;
 
-AdminAnswer json_answer(const json::object& answer) { return {200, "application/json", json::serialize(answer)}; }
+AdminAnswer json_answer(const json::object& answer) {
+  return {200, "application/json", json::serialize(answer)};
+}
 
-AdminAnswer refusal(int status, const std::string& sentence) { return {status, "text/plain; charset=utf-8", sentence + "\n"}; }
+AdminAnswer refusal(int status, const std::string& sentence) {
+  return {status, "text/plain; charset=utf-8", sentence + "\n"};
+}
 
-// "b c" of "a=1&name=b%20c". nullopt if the query does not have it, or what it has is no percent-encoding.
+// "b c" of "a=1&name=b%20c". nullopt if the query does not have it, or what it has is no
+// percent-encoding.
 std::optional<std::string> value_in(std::string_view query, std::string_view name) {
   while (!query.empty()) {
     const size_t end = query.find('&');
     const std::string_view part = query.substr(0, end);
     query.remove_prefix(end == std::string_view::npos ? query.size() : end + 1);
-    if (const size_t equals = part.find('='); part.substr(0, equals) == name && equals != std::string_view::npos)
+    if (const size_t equals = part.find('=');
+        part.substr(0, equals) == name && equals != std::string_view::npos)
       return znodes::desanitize(part.substr(equals + 1));
   }
   return std::nullopt;
@@ -56,7 +62,8 @@ json::object object_of(BrokerId id, const BrokerSummary& broker) {
   if (broker.live == nullptr) return made;
   json::array addresses;
   for (const Endpoint& each : broker.live->endpoints)
-    addresses.push_back(json::object{{"listener", each.listener}, {"host", each.host}, {"port", each.port}});
+    addresses.push_back(
+        json::object{{"listener", each.listener}, {"host", each.host}, {"port", each.port}});
   made["addresses"] = std::move(addresses);
   made["rack"] = broker.live->rack ? json::value(*broker.live->rack) : nullptr;
   return made;
@@ -73,7 +80,8 @@ json::object object_of(const TopicSummary& topic, const Traffic::TopicRate* rate
 }
 
 // Those in trouble come first, then the busiest.
-std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster, const std::string& search, const TopicRates& rates) {
+std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster,
+                                             const std::string& search, const TopicRates& rates) {
   struct Ranked {
     std::tuple<bool, bool, bool, double> rank;
     const TopicSummary* topic;
@@ -81,8 +89,9 @@ std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster, cons
   std::vector<Ranked> ranked;
   for (const TopicSummary* each : cluster.find(search)) {
     const auto rate = rates.find(each->topic->name);
-    ranked.push_back(
-        {{each->leaderless == 0, each->under_replicated == 0, each->is_internal(), rate == rates.end() ? 0 : -rate->second.records}, each});
+    ranked.push_back({{each->leaderless == 0, each->under_replicated == 0, each->is_internal(),
+                       rate == rates.end() ? 0 : -rate->second.records},
+                      each});
   }
   std::ranges::stable_sort(ranked, {}, &Ranked::rank);
   std::vector<const TopicSummary*> found;
@@ -94,7 +103,8 @@ std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster, cons
 
 const ClusterSummary& Dashboard::summary() {
   ClusterViewPtr now = ports_.view.get();
-  if (!summary_ || summary_->view->revision() != now->revision()) summary_ = std::make_unique<const ClusterSummary>(std::move(now));
+  if (!summary_ || summary_->view->revision() != now->revision())
+    summary_ = std::make_unique<const ClusterSummary>(std::move(now));
   return *summary_;
 }
 
@@ -121,13 +131,15 @@ AdminAnswer Dashboard::topics(const std::string& query) {
     return rates_;
   }();
   const ClusterSummary& now = summary();
-  const std::vector<const TopicSummary*> found = find_topics(now, value_in(query, "search").value_or(""), *rates);
+  const std::vector<const TopicSummary*> found =
+      find_topics(now, value_in(query, "search").value_or(""), *rates);
   json::array topics;
   for (size_t i = 0; i < std::min(found.size(), rows); ++i) {
     const auto rate = rates->find(found[i]->topic->name);
     topics.push_back(object_of(*found[i], rate == rates->end() ? nullptr : &rate->second));
   }
-  return json_answer({{"total", now.topics.size()}, {"found", found.size()}, {"topics", std::move(topics)}});
+  return json_answer(
+      {{"total", now.topics.size()}, {"found", found.size()}, {"topics", std::move(topics)}});
 }
 
 AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_max) const {
@@ -144,11 +156,13 @@ AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_
   for (const PartitionView* partition : ordered) {
     const PartitionView& each = *partition;
     json::object made{{"partition", each.index.value},
-                      {"leader", is_leaderless(*view, each) ? json::value(nullptr) : json::value(each.leader.value)},
+                      {"leader", is_leaderless(*view, each) ? json::value(nullptr)
+                                                            : json::value(each.leader.value)},
                       {"replicas", ids_of(each.replicas)},
                       {"isr", ids_of(each.isr)}};
     // Of the copy that this broker has.
-    if (const PartitionPtr own = ports_.replicas != nullptr ? ports_.replicas->find(topic_name, each.index) : nullptr) {
+    if (const PartitionPtr own =
+            ports_.replicas != nullptr ? ports_.replicas->find(topic_name, each.index) : nullptr) {
       const Partition::State state = own->state();
       made["log_start"] = state.log_start.value;
       made["log_end"] = state.log_end.value;
@@ -156,8 +170,10 @@ AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_
     }
     partitions.push_back(std::move(made));
   }
-  return json_answer(
-      {{"topic", topic_name}, {"topic_id", topic->id.str()}, {"total", topic->partitions.size()}, {"partitions", std::move(partitions)}});
+  return json_answer({{"topic", topic_name},
+                      {"topic_id", topic->id.str()},
+                      {"total", topic->partitions.size()},
+                      {"partitions", std::move(partitions)}});
 }
 
 AdminAnswer Dashboard::history(const std::string& query) {
@@ -178,7 +194,8 @@ AdminAnswer Dashboard::history(const std::string& query) {
       history.as_object()["broker"] = each.broker.value;
       brokers.push_back(std::move(history));
     }
-    late->set(json_answer({{"interval_ms", History::kInterval.to_millis()}, {"brokers", std::move(brokers)}}));
+    late->set(json_answer(
+        {{"interval_ms", History::kInterval.to_millis()}, {"brokers", std::move(brokers)}}));
     MutexLock lock(mutex_);
     rates_ = rates;
   });

@@ -29,18 +29,23 @@ PartitionView partition(int32_t index, int32_t leader, std::vector<BrokerId> isr
   return made;
 }
 
-TopicView topic(const std::string& name, std::vector<PartitionView> partitions) { return {name, {}, std::move(partitions)}; }
+TopicView topic(const std::string& name, std::vector<PartitionView> partitions) {
+  return {name, {}, std::move(partitions)};
+}
 
 // Brokers 1 and 3 live, broker 2 has replicas and is down.
 class ClusterSummaryTest : public ::testing::Test {
  protected:
   ClusterSummaryTest() {
-    view_.apply({BrokerId(1),
-                 ControllerEpoch(1),
-                 {{BrokerId(1), {}, std::nullopt}, {BrokerId(3), {}, std::nullopt}},
-                 {topic("__consumer_offsets", {partition(0, 1, ids({1, 2}))}), topic("b", {partition(0, 1, ids({1, 2}))}),
-                  topic("behind", {partition(0, 1, ids({1}))}), topic("A", {partition(0, 1, ids({1, 2}))}),
-                  topic("lost", {partition(0, 1, ids({1})), partition(1, 2, ids({2})), partition(2, -1, ids({2}))})}});
+    view_.apply(
+        {BrokerId(1),
+         ControllerEpoch(1),
+         {{BrokerId(1), {}, std::nullopt}, {BrokerId(3), {}, std::nullopt}},
+         {topic("__consumer_offsets", {partition(0, 1, ids({1, 2}))}),
+          topic("b", {partition(0, 1, ids({1, 2}))}), topic("behind", {partition(0, 1, ids({1}))}),
+          topic("A", {partition(0, 1, ids({1, 2}))}),
+          topic("lost", {partition(0, 1, ids({1})), partition(1, 2, ids({2})),
+                         partition(2, -1, ids({2}))})}});
   }
 
   ViewHolder view_;
@@ -61,7 +66,9 @@ TEST_F(ClusterSummaryTest, SortsOfflineTopicsFirstAndInternalTopicsLast) {
 TEST_F(ClusterSummaryTest, CountsLeadersAndReplicasOfEachBroker) {
   const ClusterSummary summary(view_.get());
   ASSERT_EQ(summary.brokers.size(), 3u);
-  const BrokerSummary &first = summary.brokers.at(BrokerId(1)), &down = summary.brokers.at(BrokerId(2)), &idle = summary.brokers.at(BrokerId(3));
+  const BrokerSummary &first = summary.brokers.at(BrokerId(1)),
+                      &down = summary.brokers.at(BrokerId(2)),
+                      &idle = summary.brokers.at(BrokerId(3));
   EXPECT_TRUE(first.live != nullptr && idle.live != nullptr && down.live == nullptr);
   EXPECT_EQ(first.leaders, 5u);
   EXPECT_EQ(first.out_of_sync, 2u) << "of the partitions that are lost";
@@ -79,35 +86,43 @@ class DashboardPagesTest : public ClusterSummaryTest {
     AdminAnswer answer = pages_.at(path)(query);
     return answer.late ? answer.late->take().value() : answer;
   }
-  json::value json_of(const std::string& path, const std::string& query = "") { return json::parse(ask(path, query).body); }
+  json::value json_of(const std::string& path, const std::string& query = "") {
+    return json::parse(ask(path, query).body);
+  }
   std::string topics(const std::string& query = "") {
     std::string names;
     const json::value answer = json_of("/api/topics", query);
-    for (const json::value& each : answer.at("topics").as_array()) names.append(each.at("topic").as_string()).append(" ");
+    for (const json::value& each : answer.at("topics").as_array())
+      names.append(each.at("topic").as_string()).append(" ");
     return names;
   }
 
   std::vector<BrokerFigures> figures_;
   WallTime asked_after_;
-  Dashboard dashboard_{{BrokerId(1), "cluster", view_, nullptr,
-                        [this](WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
-                          asked_after_ = after;
-                          done(figures_);
-                        },
-                        [] { return WallTime{77}; }}};
+  Dashboard dashboard_{
+      {BrokerId(1), "cluster", view_, nullptr,
+       [this](WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
+         asked_after_ = after;
+         done(figures_);
+       },
+       [] { return WallTime{77}; }}};
   std::map<std::string, AdminEndpoint::Page> pages_;
 };
 
 TEST_F(DashboardPagesTest, BusyTopicsComeBeforeIdleOnes) {
   EXPECT_EQ(topics(), "lost behind A b __consumer_offsets ");
-  figures_ = {{BrokerId(1), R"({"columns":["at_ms"],"samples":[[5]]})", {{"b", 2, 20}, {"__consumer_offsets", 9, 9}}},
+  figures_ = {{BrokerId(1),
+               R"({"columns":["at_ms"],"samples":[[5]]})",
+               {{"b", 2, 20}, {"__consumer_offsets", 9, 9}}},
               {BrokerId(3), "{}", {{"b", 1, 10}, {"gone", 1, 1}}},
               {BrokerId(4), "no JSON", {}}};
-  EXPECT_EQ(json::serialize(json_of("/api/history", "after=5")),
-            R"({"interval_ms":10000,"brokers":[{"columns":["at_ms"],"samples":[[5]],"broker":1},{"broker":3}]})");
+  EXPECT_EQ(
+      json::serialize(json_of("/api/history", "after=5")),
+      R"({"interval_ms":10000,"brokers":[{"columns":["at_ms"],"samples":[[5]],"broker":1},{"broker":3}]})");
   EXPECT_EQ(asked_after_.ms, 5);
   EXPECT_EQ(topics(), "lost behind b A __consumer_offsets ");
-  EXPECT_EQ(json_of("/api/topics", "search=b").at("topics").at(1).at("records_per_second"), 3.0) << "of both brokers";
+  EXPECT_EQ(json_of("/api/topics", "search=b").at("topics").at(1).at("records_per_second"), 3.0)
+      << "of both brokers";
 }
 
 TEST_F(DashboardPagesTest, AnswersAreLimitedAndSayHowMuchThereIs) {
@@ -139,7 +154,9 @@ TEST(DashboardAssets, AreWhatThePageLoads) {
   EXPECT_TRUE(page.starts_with("<!doctype html>") && page.ends_with("</html>\n"));
   for (const Asset& asset : assets.subspan(1)) {
     const std::string name(asset.path.substr(asset.path.rfind('/') + 1));
-    const bool is_loaded = std::ranges::any_of(assets, [&](const Asset& by) { return by.content.find("/" + name) != std::string_view::npos; });
+    const bool is_loaded = std::ranges::any_of(assets, [&](const Asset& by) {
+      return by.content.find("/" + name) != std::string_view::npos;
+    });
     EXPECT_TRUE(is_loaded) << "nothing loads " << name;
     EXPECT_TRUE(asset.content.ends_with('\n')) << name;
   }

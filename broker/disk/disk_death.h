@@ -13,7 +13,8 @@
 
 namespace quokka::testing {
 
-// How a broker dies. With `power_lost_names_kept` the device has the latest names of directories, but only the synced content of files.
+// How a broker dies. With `power_lost_names_kept` the device has the latest names of directories,
+// but only the synced content of files.
 enum class Death { killed, power_lost, power_lost_names_kept };
 
 class DiskDeath {
@@ -21,11 +22,13 @@ class DiskDeath {
   // From the operation with this number on, counted from now, all fail.
   DiskDeath(MemoryDisk& disk, size_t operation, Death death) : disk_(disk), death_(death) {
     disk.set_fault([this, operation](const MemoryDisk::Operation& each) {
-      static const std::set<std::string_view> changes_nothing{"read", "open", "exists", "list", "forget_cached", "writeback"};
+      static const std::set<std::string_view> changes_nothing{"read", "open",          "exists",
+                                                              "list", "forget_cached", "writeback"};
       if (changes_nothing.contains(each.name)) return dead_;
       if (!dead_ && names_.size() == operation) {
         dead_ = true;
-        where_ = (death_ == Death::killed ? "killed at " : "power lost at ") + std::string(each.name) + " of " + each.path;
+        where_ = (death_ == Death::killed ? "killed at " : "power lost at ") +
+                 std::string(each.name) + " of " + each.path;
       }
       if (!dead_) names_.emplace_back(each.name);
       return dead_;
@@ -35,7 +38,8 @@ class DiskDeath {
   DiskDeath& operator=(const DiskDeath&) = delete;
 
   bool has_come() const { return dead_; }
-  // The broker is dead now, and the disk works again for the next one. `directories` are those whose names power_lost_names_kept keeps.
+  // The broker is dead now, and the disk works again for the next one. `directories` are those
+  // whose names power_lost_names_kept keeps.
   void bury(std::initializer_list<const char*> directories) {
     disk_.set_fault(nullptr);
     if (death_ == Death::power_lost_names_kept) {
@@ -58,8 +62,8 @@ class DiskDeath {
   std::string where_;
 };
 
-// Runs a test that dies at operation 0, 1 and so on until it comes to its end alive. `die_at` returns DiskDeath::names(). Returns the names of all
-// operations at which it died.
+// Runs a test that dies at operation 0, 1 and so on until it comes to its end alive. `die_at`
+// returns DiskDeath::names(). Returns the names of all operations at which it died.
 template <class DieAt>
 std::set<std::string> die_at_each(Death death, DieAt die_at) {
   std::set<std::string> died_at;

@@ -5,14 +5,16 @@
 namespace quokka {
 
 size_t MemoryContent::first_difference() const {
-  const auto differing = std::mismatch(cached_.begin(), cached_.end(), synced_.begin(), synced_.end());
+  const auto differing =
+      std::mismatch(cached_.begin(), cached_.end(), synced_.begin(), synced_.end());
   return static_cast<size_t>(differing.first - cached_.begin());
 }
 
 void MemoryContent::apply(const Change& change, size_t first, size_t end, std::string& content) {
   if (change.kind == Change::Kind::truncation) return content.resize(change.position);
   if (content.size() < change.position + end) content.resize(change.position + end);
-  if (change.kind == Change::Kind::write) content.replace(change.position + first, end - first, change.bytes, first, end - first);
+  if (change.kind == Change::Kind::write)
+    content.replace(change.position + first, end - first, change.bytes, first, end - first);
 }
 
 void MemoryContent::write(size_t position, std::string_view bytes) {
@@ -39,7 +41,8 @@ void MemoryContent::drop_unsynced() {
 
 void MemoryContent::evict(size_t first, size_t end) {
   end = std::min(end, cached_.size());
-  if (has_dropped_ && first < end) cached_.replace(first, end - first, after_sync(), first, end - first);
+  if (has_dropped_ && first < end)
+    cached_.replace(first, end - first, after_sync(), first, end - first);
 }
 
 std::string MemoryContent::after_sync() const {
@@ -51,7 +54,9 @@ std::string MemoryContent::after_sync() const {
 std::string MemoryContent::after_power_loss(Random& random) const {
   std::string content = synced_;
   if (changes_.empty()) return content;
-  const auto up_to = [&random](size_t most) { return static_cast<size_t>(random.next() % (most + 1)); };
+  const auto up_to = [&random](size_t most) {
+    return static_cast<size_t>(random.next() % (most + 1));
+  };
   // Writeback mostly goes in order, so some first changes arrive whole. That is also the outcome
   // which is hardest to detect, because it leaves no damaged batch.
   const size_t whole = up_to(3) == 0 ? changes_.size() : up_to(changes_.size());

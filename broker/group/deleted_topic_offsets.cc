@@ -11,7 +11,9 @@ namespace {
 // How far the clock of a broker may be ahead of the clock of ZooKeeper.
 constexpr int64_t kClockSkewMaxMs = 60'000;
 
-bool are_different_ids(const TopicId& a, const TopicId& b) { return !a.is_zero() && !b.is_zero() && a != b; }
+bool are_different_ids(const TopicId& a, const TopicId& b) {
+  return !a.is_zero() && !b.is_zero() && a != b;
+}
 
 bool is_suspect(const ClusterView& view, const std::string& topic, const TopicId& committed_for) {
   const TopicView* known = view.topic(topic);
@@ -22,18 +24,25 @@ bool confirms_deletion(const TopicZnode& znode, const OffsetRecord& record) {
   if (!znode.exists) return true;
   // A znode that is older than the commit is the same topic with a new id. A controller assigns one
   // when a tool has rewritten the znode without its id.
-  return are_different_ids(record.topic_id, znode.id) && znode.created_ms + kClockSkewMaxMs >= record.commit_timestamp_ms;
+  return are_different_ids(record.topic_id, znode.id) &&
+         znode.created_ms + kClockSkewMaxMs >= record.commit_timestamp_ms;
 }
 
 }  // namespace
 
-DeletedTopicOffsets::DeletedTopicOffsets(Loop& loop, const ViewHolder& view, ReadTopicZnodes read, GroupOffsets& offsets,
+DeletedTopicOffsets::DeletedTopicOffsets(Loop& loop, const ViewHolder& view, ReadTopicZnodes read,
+                                         GroupOffsets& offsets,
                                          Function<void(GroupEffects)> perform)
-    : loop_(loop), view_(view), read_(std::move(read)), offsets_(offsets), perform_(std::move(perform)) {}
+    : loop_(loop),
+      view_(view),
+      read_(std::move(read)),
+      offsets_(offsets),
+      perform_(std::move(perform)) {}
 
 void DeletedTopicOffsets::on_loaded() {
   is_active_ = true;
-  if (!deleted_while_loading_.empty()) on_partitions_deleted(std::exchange(deleted_while_loading_, {}));
+  if (!deleted_while_loading_.empty())
+    on_partitions_deleted(std::exchange(deleted_while_loading_, {}));
   check_all();
 }
 
@@ -46,11 +55,14 @@ void DeletedTopicOffsets::on_unloaded() {
 
 void DeletedTopicOffsets::on_partitions_deleted(const std::vector<TopicPartition>& partitions) {
   if (!is_active_) {
-    deleted_while_loading_.insert(deleted_while_loading_.end(), partitions.begin(), partitions.end());
+    deleted_while_loading_.insert(deleted_while_loading_.end(), partitions.begin(),
+                                  partitions.end());
     return;
   }
   const std::set<TopicPartition> deleted(partitions.begin(), partitions.end());
-  offsets_.mark_obsolete([&](const TopicPartition& partition, const OffsetRecord&) { return deleted.contains(partition); });
+  offsets_.mark_obsolete([&](const TopicPartition& partition, const OffsetRecord&) {
+    return deleted.contains(partition);
+  });
   perform_(offsets_.on_partitions_deleted(partitions, now()));
   // The next check also finds a commit that was validated before the deletion and arrives after it.
   pause_ = kPauseMin;
@@ -68,8 +80,10 @@ void DeletedTopicOffsets::check() {
   const ClusterViewPtr view = view_.get();
   // This broker leads a partition of __consumer_offsets, so a view without it has no topics yet.
   if (view->topic(kGroupMetadataTopic) == nullptr) return check_later();
-  std::set<std::string> topics = offsets_.topics_where(
-      [&](const TopicPartition& partition, const OffsetRecord& record) { return is_suspect(*view, partition.topic, record.topic_id); });
+  std::set<std::string> topics =
+      offsets_.topics_where([&](const TopicPartition& partition, const OffsetRecord& record) {
+        return is_suspect(*view, partition.topic, record.topic_id);
+      });
   if (had_obsolete) check_later();
   if (topics.empty()) return;
   is_checking_ = true;
@@ -87,17 +101,20 @@ void DeletedTopicOffsets::check_later() {
   pause_ = std::min(pause_ + pause_, kPauseMax);
 }
 
-std::set<std::string> DeletedTopicOffsets::suspect_topics(const std::vector<FetchedOffset>& fetched) const {
+std::set<std::string> DeletedTopicOffsets::suspect_topics(
+    const std::vector<FetchedOffset>& fetched) const {
   const ClusterViewPtr view = view_.get();
   std::set<std::string> topics;
   for (const FetchedOffset& each : fetched) {
-    if (each.committed_at && is_suspect(*view, each.partition.topic, each.topic_id)) topics.insert(each.partition.topic);
+    if (each.committed_at && is_suspect(*view, each.partition.topic, each.topic_id))
+      topics.insert(each.partition.topic);
   }
   return topics;
 }
 
 void DeletedTopicOffsets::resolve(std::set<std::string> topics, Function<void(bool)> done) {
-  auto finish = [this, topics, unloads = unloads_, done = std::move(done)](const TopicZnodes& znodes) mutable {
+  auto finish = [this, topics, unloads = unloads_,
+                 done = std::move(done)](const TopicZnodes& znodes) mutable {
     if (unloads != unloads_) return done(false);
     const bool is_known = mark_obsolete(topics, znodes);
     remove_obsolete();
@@ -109,15 +126,19 @@ void DeletedTopicOffsets::resolve(std::set<std::string> topics, Function<void(bo
   });
 }
 
-bool DeletedTopicOffsets::mark_obsolete(const std::set<std::string>& topics, const TopicZnodes& znodes) {
+bool DeletedTopicOffsets::mark_obsolete(const std::set<std::string>& topics,
+                                        const TopicZnodes& znodes) {
   // The view is taken after the read: it has the topic of every offset that was committed since.
   const ClusterViewPtr view = view_.get();
   offsets_.mark_obsolete([&](const TopicPartition& partition, const OffsetRecord& record) {
     const auto znode = znodes.find(partition.topic);
-    return znode != znodes.end() && is_suspect(*view, partition.topic, record.topic_id) && confirms_deletion(znode->second, record);
+    return znode != znodes.end() && is_suspect(*view, partition.topic, record.topic_id) &&
+           confirms_deletion(znode->second, record);
   });
   // An offset of a topic that the view lacks is served as long as nothing more is known about it.
-  return std::ranges::all_of(topics, [&](const std::string& topic) { return znodes.contains(topic) || view->topic(topic) == nullptr; });
+  return std::ranges::all_of(topics, [&](const std::string& topic) {
+    return znodes.contains(topic) || view->topic(topic) == nullptr;
+  });
 }
 
 bool DeletedTopicOffsets::remove_obsolete() {

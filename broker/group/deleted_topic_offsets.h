@@ -22,7 +22,8 @@ class DeletedTopicOffsets {
  public:
   // The references must outlive it. `perform` carries out effects, and applies the records of a
   // successful append before it returns.
-  DeletedTopicOffsets(Loop& loop, const ViewHolder& view, ReadTopicZnodes read, GroupOffsets& offsets, Function<void(GroupEffects)> perform);
+  DeletedTopicOffsets(Loop& loop, const ViewHolder& view, ReadTopicZnodes read,
+                      GroupOffsets& offsets, Function<void(GroupEffects)> perform);
 
   void on_loaded();
   void on_unloaded();

@@ -36,7 +36,8 @@ class DeletedTopicOffsetsTest : public testing::Test {
     record.offset = offset;
     record.commit_timestamp_ms = kCommittedAtMs;
     record.topic_id = id;
-    groups_.core.apply({"g", partition_, record, std::nullopt}, Offset(offset), producer, groups_.now());
+    groups_.core.apply({"g", partition_, record, std::nullopt}, Offset(offset), producer,
+                       groups_.now());
   }
   void zookeeper_has(TopicId id, int64_t created_ms) { znode_ = TopicZnode{true, id, created_ms}; }
   int64_t offset_after_check() {
@@ -53,11 +54,13 @@ class DeletedTopicOffsetsTest : public testing::Test {
   ViewHolder view_;
   GroupHarness groups_;
   std::optional<TopicZnode> znode_;  // of topic t; nullopt: the read fails
-  DeletedTopicOffsets deleted_{loop_, view_,
-                               [this](const std::set<std::string>&, Function<void(TopicZnodes)> done) {
-                                 done(znode_ ? TopicZnodes{{"t", *znode_}} : TopicZnodes());
-                               },
-                               groups_.core.offsets(), [this](GroupEffects effects) { groups_.perform(std::move(effects)); }};
+  DeletedTopicOffsets deleted_{
+      loop_, view_,
+      [this](const std::set<std::string>&, Function<void(TopicZnodes)> done) {
+        done(znode_ ? TopicZnodes{{"t", *znode_}} : TopicZnodes());
+      },
+      groups_.core.offsets(),
+      [this](GroupEffects effects) { groups_.perform(std::move(effects)); }};
 };
 
 TEST_F(DeletedTopicOffsetsTest, AnOffsetIsHiddenUntilItsTombstoneCanBeWritten) {
@@ -125,7 +128,8 @@ TEST_F(DeletedTopicOffsetsTest, AnotherTopicIdCountsOnlyIfZookeeperHasANewerTopi
 }
 
 TEST(OffsetTopicId, LeavesKeyAndValueAsKafkaWritesThem) {
-  StoredGroupRecord record{"g", TopicPartition{"t", PartitionIndex(0)}, OffsetRecord(), std::nullopt};
+  StoredGroupRecord record{"g", TopicPartition{"t", PartitionIndex(0)}, OffsetRecord(),
+                           std::nullopt};
   const JournalEntry without = encode_group_record(record);
   record.offset->topic_id = {1, 2};
   const JournalEntry with = encode_group_record(record);

@@ -18,7 +18,8 @@ struct TopicZnodesRead {
   Function<void(TopicZnodes)> done;
 };
 
-void read_topic_znode(ZookeeperSession& session, const std::string& topic, const std::shared_ptr<TopicZnodesRead>& read) {
+void read_topic_znode(ZookeeperSession& session, const std::string& topic,
+                      const std::shared_ptr<TopicZnodesRead>& read) {
   const auto finish = [read] {
     if (--read->pending == 0) read->done(std::move(read->found));
   };
@@ -26,21 +27,24 @@ void read_topic_znode(ZookeeperSession& session, const std::string& topic, const
     read->found[topic] = {};
     return finish();
   }
-  session.get(znodes::topic_path(topic), Watch::no, [topic, read, finish](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-    if (outcome == ZkOutcome::no_node) read->found[topic] = {};
-    if (outcome == ZkOutcome::ok) {
-      const Result<znodes::Topic> parsed = znodes::parse_topic(topic, data.value_or(""));
-      read->found[topic] = {true, parsed ? parsed->id : TopicId(), stat.ctime_ms};
-    }
-    finish();
-  });
+  session.get(
+      znodes::topic_path(topic), Watch::no,
+      [topic, read, finish](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
+        if (outcome == ZkOutcome::no_node) read->found[topic] = {};
+        if (outcome == ZkOutcome::ok) {
+          const Result<znodes::Topic> parsed = znodes::parse_topic(topic, data.value_or(""));
+          read->found[topic] = {true, parsed ? parsed->id : TopicId(), stat.ctime_ms};
+        }
+        finish();
+      });
 }
 
 }  // namespace
 
 ReadTopicZnodes topic_znode_reader(ZookeeperSession& session, Loop& coordination) {
   return [&session, &coordination](std::set<std::string> topics, Function<void(TopicZnodes)> done) {
-    const auto read = std::make_shared<TopicZnodesRead>(TopicZnodesRead{topics.size(), {}, std::move(done)});
+    const auto read =
+        std::make_shared<TopicZnodesRead>(TopicZnodesRead{topics.size(), {}, std::move(done)});
     coordination.post([&session, names = std::move(topics), read] {
       for (const std::string& topic : names) read_topic_znode(session, topic, read);
     });

@@ -24,7 +24,8 @@ struct TopicZnode {
 using TopicZnodes = std::map<std::string, TopicZnode>;
 
 // Any thread may call it. `done` runs later, on any thread. `topics` must not be empty.
-using ReadTopicZnodes = std::function<void(std::set<std::string> topics, Function<void(TopicZnodes)> done)>;
+using ReadTopicZnodes =
+    std::function<void(std::set<std::string> topics, Function<void(TopicZnodes)> done)>;
 
 // Reads on `coordination`, the session's loop. Both must outlive the result.
 ReadTopicZnodes topic_znode_reader(ZookeeperSession& session, Loop& coordination);

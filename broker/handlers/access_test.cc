@@ -1,5 +1,5 @@
-// With an authorizer and without rules nobody but super users may do anything: every API refuses, with its own error, and lists show nothing. The
-// rule that an API needs opens it.
+// With an authorizer and without rules nobody but super users may do anything: every API refuses,
+// with its own error, and lists show nothing. The rule that an API needs opens it.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -21,22 +21,26 @@ class AccessTest : public testing::Test {
  protected:
   void SetUp() override {
     RunnerCluster::Node& node = cluster_.start(1);
-    broker_ = std::make_unique<BrokerForTest>(cluster_, node,
-                                              Properties{{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
-                                                         {"super.users", "User:admin"},
-                                                         {"offsets.topic.replication.factor", "1"}});
+    broker_ = std::make_unique<BrokerForTest>(
+        cluster_, node,
+        Properties{{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+                   {"super.users", "User:admin"},
+                   {"offsets.topic.replication.factor", "1"}});
     broker_->rules->start([](const Status& status) { EXPECT_TRUE(status); });
     cluster_.loop.run_ready();
     broker_->broker_epoch = cluster_.epoch(1).value;
   }
 
   template <class Response, class Request>
-  std::unique_ptr<Answered<Response>> ask(void (*handle)(Services&, CallPtr), const Request& request, int16_t version = Request::kVersionMax) {
+  std::unique_ptr<Answered<Response>> ask(void (*handle)(Services&, CallPtr),
+                                          const Request& request,
+                                          int16_t version = Request::kVersionMax) {
     return broker_->ask<Response>(handle, request, version);
   }
   // The error of an answer that has one for the whole.
   template <class Response, class Request>
-  ErrorCode whole(void (*handle)(Services&, CallPtr), const Request& request, int16_t version = Request::kVersionMax) {
+  ErrorCode whole(void (*handle)(Services&, CallPtr), const Request& request,
+                  int16_t version = Request::kVersionMax) {
     return ask<Response>(handle, request, version)->response.error_code;
   }
   void allow(Operation operation, ResourceType type, std::string_view name) {
@@ -58,29 +62,35 @@ std::map<int16_t, std::string> full_requests(ApiKey key) {
   for (std::string line; std::getline(file, line);) {
     std::istringstream columns(line);
     std::string message, version, variant, digits;
-    if (!(columns >> message >> version >> variant >> digits) || message != std::string(name(key)) + "Request" || variant != "full") continue;
+    if (!(columns >> message >> version >> variant >> digits) ||
+        message != std::string(name(key)) + "Request" || variant != "full")
+      continue;
     std::string& body = bodies[static_cast<int16_t>(std::stoi(version))];
-    for (size_t i = 0; i < digits.size(); i += 2) body += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
+    for (size_t i = 0; i < digits.size(); i += 2)
+      body += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
   }
   return bodies;
 }
 
-// An API that this finds needs an Access in its handler (broker/security/authorizer.h): whoever reaches the broker may use it. The exceptions tell
-// everybody the same, list only what the client may see, or look at whose a delegation token is; and the vectors of DescribeConfigs ask for a kind of
-// resource that does not exist.
+// An API that this finds needs an Access in its handler (broker/security/authorizer.h): whoever
+// reaches the broker may use it. The exceptions tell everybody the same, list only what the client
+// may see, or look at whose a delegation token is; and the vectors of DescribeConfigs ask for a
+// kind of resource that does not exist.
 TEST_F(AccessTest, EveryApiAsksForARight) {
-  const std::set<ApiKey> exceptions = {ApiKey::API_VERSIONS,           ApiKey::SASL_HANDSHAKE,
-                                       ApiKey::SASL_AUTHENTICATE,      ApiKey::ENVELOPE,
-                                       ApiKey::DESCRIBE_CLUSTER,       ApiKey::LIST_GROUPS,
-                                       ApiKey::LIST_TRANSACTIONS,      ApiKey::DESCRIBE_DELEGATION_TOKEN,
-                                       ApiKey::RENEW_DELEGATION_TOKEN, ApiKey::EXPIRE_DELEGATION_TOKEN,
-                                       ApiKey::DESCRIBE_CONFIGS};
+  const std::set<ApiKey> exceptions = {
+      ApiKey::API_VERSIONS,           ApiKey::SASL_HANDSHAKE,
+      ApiKey::SASL_AUTHENTICATE,      ApiKey::ENVELOPE,
+      ApiKey::DESCRIBE_CLUSTER,       ApiKey::LIST_GROUPS,
+      ApiKey::LIST_TRANSACTIONS,      ApiKey::DESCRIBE_DELEGATION_TOKEN,
+      ApiKey::RENEW_DELEGATION_TOKEN, ApiKey::EXPIRE_DELEGATION_TOKEN,
+      ApiKey::DESCRIBE_CONFIGS};
   for (const HandledApi& api : handled_apis()) {
     if (exceptions.contains(api.key)) continue;
     bool is_denied = false;
     for (const auto& [version, body] : full_requests(api.key)) {
       log_.drain();
-      auto call = std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(api.key), version, body, std::make_shared<CallOutcome>());
+      auto call = std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(api.key),
+                                                version, body, std::make_shared<CallOutcome>());
       call->peer().principal = "User:nobody";
       api.handle(*broker_->services, std::move(call));
       cluster_.loop.run_ready();
@@ -94,33 +104,56 @@ TEST_F(AccessTest, RequestsOfBrokersNeedClusterAction) {
   constexpr ErrorCode kDenied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   EXPECT_EQ(whole<LeaderAndIsrResponse>(handle_leader_and_isr, LeaderAndIsrRequest()), kDenied);
   EXPECT_EQ(whole<StopReplicaResponse>(handle_stop_replica, StopReplicaRequest()), kDenied);
-  EXPECT_EQ(whole<UpdateMetadataResponse>(handle_update_metadata, UpdateMetadataRequest()), kDenied);
-  EXPECT_EQ(whole<ControlledShutdownResponse>(handle_controlled_shutdown, ControlledShutdownRequest()), kDenied);
-  EXPECT_EQ(whole<AlterPartitionResponse>(handle_alter_partition, AlterPartitionRequest()), kDenied);
-  EXPECT_EQ(whole<AllocateProducerIdsResponse>(handle_allocate_producer_ids, AllocateProducerIdsRequest()), kDenied);
-  EXPECT_EQ(whole<AddPartitionsToTxnResponse>(handle_add_partitions_to_txn, AddPartitionsToTxnRequest()), kDenied);
+  EXPECT_EQ(whole<UpdateMetadataResponse>(handle_update_metadata, UpdateMetadataRequest()),
+            kDenied);
+  EXPECT_EQ(
+      whole<ControlledShutdownResponse>(handle_controlled_shutdown, ControlledShutdownRequest()),
+      kDenied);
+  EXPECT_EQ(whole<AlterPartitionResponse>(handle_alter_partition, AlterPartitionRequest()),
+            kDenied);
+  EXPECT_EQ(whole<AllocateProducerIdsResponse>(handle_allocate_producer_ids,
+                                               AllocateProducerIdsRequest()),
+            kDenied);
+  EXPECT_EQ(
+      whole<AddPartitionsToTxnResponse>(handle_add_partitions_to_txn, AddPartitionsToTxnRequest()),
+      kDenied);
   allow(Operation::cluster_action, ResourceType::cluster, kClusterResource);
-  EXPECT_NE(whole<AllocateProducerIdsResponse>(handle_allocate_producer_ids, AllocateProducerIdsRequest()), kDenied);
+  EXPECT_NE(whole<AllocateProducerIdsResponse>(handle_allocate_producer_ids,
+                                               AllocateProducerIdsRequest()),
+            kDenied);
 }
 
 TEST_F(AccessTest, AdministrationNeedsRightsOnTheCluster) {
   constexpr ErrorCode kDenied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   EXPECT_EQ(whole<ElectLeadersResponse>(handle_elect_leaders, ElectLeadersRequest()), kDenied);
-  EXPECT_EQ(whole<AlterPartitionReassignmentsResponse>(handle_alter_partition_reassignments, AlterPartitionReassignmentsRequest()), kDenied);
-  EXPECT_EQ(whole<ListPartitionReassignmentsResponse>(handle_list_partition_reassignments, ListPartitionReassignmentsRequest()), kDenied);
-  EXPECT_EQ(whole<UpdateFeaturesResponse>(handle_update_features, UpdateFeaturesRequest()), kDenied);
-  EXPECT_EQ(whole<DescribeLogDirsResponse>(handle_describe_log_dirs, DescribeLogDirsRequest()), kDenied);
-  EXPECT_EQ(whole<DescribeClientQuotasResponse>(handle_describe_client_quotas, DescribeClientQuotasRequest()), kDenied);
-  EXPECT_EQ(whole<DescribeUserScramCredentialsResponse>(handle_describe_user_scram_credentials, DescribeUserScramCredentialsRequest()), kDenied);
+  EXPECT_EQ(whole<AlterPartitionReassignmentsResponse>(handle_alter_partition_reassignments,
+                                                       AlterPartitionReassignmentsRequest()),
+            kDenied);
+  EXPECT_EQ(whole<ListPartitionReassignmentsResponse>(handle_list_partition_reassignments,
+                                                      ListPartitionReassignmentsRequest()),
+            kDenied);
+  EXPECT_EQ(whole<UpdateFeaturesResponse>(handle_update_features, UpdateFeaturesRequest()),
+            kDenied);
+  EXPECT_EQ(whole<DescribeLogDirsResponse>(handle_describe_log_dirs, DescribeLogDirsRequest()),
+            kDenied);
+  EXPECT_EQ(whole<DescribeClientQuotasResponse>(handle_describe_client_quotas,
+                                                DescribeClientQuotasRequest()),
+            kDenied);
+  EXPECT_EQ(whole<DescribeUserScramCredentialsResponse>(handle_describe_user_scram_credentials,
+                                                        DescribeUserScramCredentialsRequest()),
+            kDenied);
   DescribeAclsRequest acls;
   acls.resource_type_filter = acls.pattern_type_filter = acls.operation = acls.permission_type = 1;
   EXPECT_EQ(whole<DescribeAclsResponse>(handle_describe_acls, acls), kDenied);
   allow(Operation::alter, ResourceType::cluster, kClusterResource);
-  EXPECT_EQ(whole<DescribeAclsResponse>(handle_describe_acls, acls), ErrorCode::NONE) << "who may alter may describe";
-  EXPECT_EQ(whole<UpdateFeaturesResponse>(handle_update_features, UpdateFeaturesRequest()), ErrorCode::NONE);
+  EXPECT_EQ(whole<DescribeAclsResponse>(handle_describe_acls, acls), ErrorCode::NONE)
+      << "who may alter may describe";
+  EXPECT_EQ(whole<UpdateFeaturesResponse>(handle_update_features, UpdateFeaturesRequest()),
+            ErrorCode::NONE);
 }
 
-// As Kafka does: where each partition has an error of its own, it has this one, and version 0 of ElectLeaders has no other.
+// As Kafka does: where each partition has an error of its own, it has this one, and version 0 of
+// ElectLeaders has no other.
 TEST_F(AccessTest, ARefusedRequestHasTheErrorInEachPartitionOfItsAnswer) {
   constexpr ErrorCode kDenied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   std::vector<PartitionIndex> indexes{PartitionIndex(3)};
@@ -132,12 +165,15 @@ TEST_F(AccessTest, ARefusedRequestHasTheErrorInEachPartitionOfItsAnswer) {
     ASSERT_EQ(answer->response.replica_election_results.size(), 1u);
     EXPECT_EQ(answer->response.replica_election_results[0].partition_result[0].error_code, kDenied);
   }
-  std::vector<AlterPartitionReassignmentsRequest::ReassignableTopic::ReassignablePartition> partitions(1);
+  std::vector<AlterPartitionReassignmentsRequest::ReassignableTopic::ReassignablePartition>
+      partitions(1);
   partitions[0].partition_index = PartitionIndex(3);
-  std::vector<AlterPartitionReassignmentsRequest::ReassignableTopic> moved{{kTopicName, partitions}};
+  std::vector<AlterPartitionReassignmentsRequest::ReassignableTopic> moved{
+      {kTopicName, partitions}};
   AlterPartitionReassignmentsRequest move;
   move.topics = moved;
-  const auto answer = ask<AlterPartitionReassignmentsResponse>(handle_alter_partition_reassignments, move);
+  const auto answer =
+      ask<AlterPartitionReassignmentsResponse>(handle_alter_partition_reassignments, move);
   EXPECT_EQ(answer->response.error_code, kDenied);
   EXPECT_FALSE(answer->response.error_message) << "clients have a text of their own";
   ASSERT_EQ(answer->response.responses.size(), 1u);
@@ -153,25 +189,37 @@ TEST_F(AccessTest, GroupRequestsNeedReadOnTheGroup) {
     return whole<decltype(response)>(handle, request);
   };
   EXPECT_EQ(denied(JoinGroupRequest(), JoinGroupResponse(), handle_join_group), kDenied);
-  EXPECT_FALSE(ask<JoinGroupResponse>(handle_join_group, JoinGroupRequest())->response.protocol_name);
+  EXPECT_FALSE(
+      ask<JoinGroupResponse>(handle_join_group, JoinGroupRequest())->response.protocol_name);
   EXPECT_EQ(denied(SyncGroupRequest(), SyncGroupResponse(), handle_sync_group), kDenied);
   EXPECT_EQ(denied(HeartbeatRequest(), HeartbeatResponse(), handle_heartbeat), kDenied);
   EXPECT_EQ(denied(LeaveGroupRequest(), LeaveGroupResponse(), handle_leave_group), kDenied);
   EXPECT_EQ(denied(OffsetDeleteRequest(), OffsetDeleteResponse(), handle_offset_delete), kDenied);
-  EXPECT_EQ(denied(ConsumerGroupHeartbeatRequest(), ConsumerGroupHeartbeatResponse(), handle_consumer_group_heartbeat), kDenied);
+  EXPECT_EQ(denied(ConsumerGroupHeartbeatRequest(), ConsumerGroupHeartbeatResponse(),
+                   handle_consumer_group_heartbeat),
+            kDenied);
   std::vector<std::string_view> names{kGroupName};
   DescribeGroupsRequest describe;
   describe.groups = names;
-  EXPECT_EQ(ask<DescribeGroupsResponse>(handle_describe_groups, describe)->response.groups[0].error_code, kDenied);
+  EXPECT_EQ(
+      ask<DescribeGroupsResponse>(handle_describe_groups, describe)->response.groups[0].error_code,
+      kDenied);
   DeleteGroupsRequest remove;
   remove.groups_names = names;
-  EXPECT_EQ(ask<DeleteGroupsResponse>(handle_delete_groups, remove)->response.results[0].error_code, kDenied);
+  EXPECT_EQ(ask<DeleteGroupsResponse>(handle_delete_groups, remove)->response.results[0].error_code,
+            kDenied);
   FindCoordinatorRequest find;
   find.coordinator_keys = names;
-  EXPECT_EQ(ask<FindCoordinatorResponse>(handle_find_coordinator, find)->response.coordinators[0].error_code, kDenied);
+  EXPECT_EQ(ask<FindCoordinatorResponse>(handle_find_coordinator, find)
+                ->response.coordinators[0]
+                .error_code,
+            kDenied);
   allow(Operation::read, ResourceType::group, kGroupName);
   EXPECT_NE(denied(HeartbeatRequest(), HeartbeatResponse(), handle_heartbeat), kDenied);
-  EXPECT_NE(ask<FindCoordinatorResponse>(handle_find_coordinator, find)->response.coordinators[0].error_code, kDenied);
+  EXPECT_NE(ask<FindCoordinatorResponse>(handle_find_coordinator, find)
+                ->response.coordinators[0]
+                .error_code,
+            kDenied);
 }
 
 TEST_F(AccessTest, TransactionsNeedWriteOnTheirId) {
@@ -187,7 +235,8 @@ TEST_F(AccessTest, TransactionsNeedWriteOnTheirId) {
   offsets.group_id = kGroupName;
   EXPECT_EQ(whole<AddOffsetsToTxnResponse>(handle_add_offsets_to_txn, offsets), kDenied);
   allow(Operation::write, ResourceType::transactional_id, kTransaction);
-  EXPECT_EQ(whole<AddOffsetsToTxnResponse>(handle_add_offsets_to_txn, offsets), ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  EXPECT_EQ(whole<AddOffsetsToTxnResponse>(handle_add_offsets_to_txn, offsets),
+            ErrorCode::GROUP_AUTHORIZATION_FAILED);
 }
 
 TEST_F(AccessTest, IdempotentProducersNeedATopicToWriteTo) {
@@ -195,7 +244,8 @@ TEST_F(AccessTest, IdempotentProducersNeedATopicToWriteTo) {
   request.transactional_id = std::nullopt;
   request.producer_id = ProducerId(-1);
   request.producer_epoch = ProducerEpoch(-1);
-  EXPECT_EQ(whole<InitProducerIdResponse>(handle_init_producer_id, request), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  EXPECT_EQ(whole<InitProducerIdResponse>(handle_init_producer_id, request),
+            ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   allow(Operation::write, ResourceType::topic, kTopicName);
   EXPECT_EQ(whole<InitProducerIdResponse>(handle_init_producer_id, request), ErrorCode::NONE);
 }
@@ -232,11 +282,13 @@ TEST_F(AccessTest, WhoCreatesATopicLearnsItsSettingsWithTheRightToDescribeThem) 
   };
   const auto refused = create(kTopicName);
   EXPECT_EQ(refused->response.topics[0].error_code, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
-  EXPECT_EQ(refused->response.topics[0].topic_config_error_code, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+  EXPECT_EQ(refused->response.topics[0].topic_config_error_code,
+            ErrorCode::TOPIC_AUTHORIZATION_FAILED);
   allow(Operation::create, ResourceType::cluster, kClusterResource);
   const auto created = create(kTopicName);
   EXPECT_EQ(created->response.topics[0].error_code, ErrorCode::NONE);
-  EXPECT_EQ(created->response.topics[0].topic_config_error_code, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+  EXPECT_EQ(created->response.topics[0].topic_config_error_code,
+            ErrorCode::TOPIC_AUTHORIZATION_FAILED);
   EXPECT_TRUE(created->response.topics[0].topic_id.is_zero());
   allow(Operation::describe_configs, ResourceType::topic, "payments");
   const auto described = create("payments");
@@ -263,39 +315,53 @@ TEST_F(AccessTest, TopicsNeedTheRightOfEachRequest) {
   std::vector<DeleteTopicsRequest::DeleteTopicState> doomed{{kTopicName, {}}};
   DeleteTopicsRequest remove;
   remove.topics = doomed;
-  EXPECT_EQ(ask<DeleteTopicsResponse>(handle_delete_topics, remove)->response.responses[0].error_code, kDenied);
+  EXPECT_EQ(
+      ask<DeleteTopicsResponse>(handle_delete_topics, remove)->response.responses[0].error_code,
+      kDenied);
   std::vector<CreatePartitionsRequest::CreatePartitionsTopic> grown(1);
   grown[0].name = kTopicName;
   grown[0].count = 2;
   CreatePartitionsRequest grow;
   grow.topics = grown;
-  EXPECT_EQ(ask<CreatePartitionsResponse>(handle_create_partitions, grow)->response.results[0].error_code, kDenied);
+  EXPECT_EQ(
+      ask<CreatePartitionsResponse>(handle_create_partitions, grow)->response.results[0].error_code,
+      kDenied);
   std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources(1);
   resources[0].resource_type = 2;
   resources[0].resource_name = kTopicName;
   DescribeConfigsRequest configs;
   configs.resources = resources;
-  EXPECT_EQ(ask<DescribeConfigsResponse>(handle_describe_configs, configs)->response.results[0].error_code, kDenied);
+  EXPECT_EQ(ask<DescribeConfigsResponse>(handle_describe_configs, configs)
+                ->response.results[0]
+                .error_code,
+            kDenied);
 }
 
 TEST_F(AccessTest, RulesAreCreatedListedAndDeletedByWhoMayAlterTheCluster) {
-  std::vector<CreateAclsRequest::AclCreation> creations = {{2, kTopicName, 3, "User:alice", "*", 3, 3}, {4, "wrong", 3, "User:alice", "*", 3, 3}};
+  std::vector<CreateAclsRequest::AclCreation> creations = {
+      {2, kTopicName, 3, "User:alice", "*", 3, 3}, {4, "wrong", 3, "User:alice", "*", 3, 3}};
   CreateAclsRequest create;
   create.creations = creations;
-  EXPECT_EQ(ask<CreateAclsResponse>(handle_create_acls, create)->response.results[0].error_code, ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  EXPECT_EQ(ask<CreateAclsResponse>(handle_create_acls, create)->response.results[0].error_code,
+            ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   allow(Operation::alter, ResourceType::cluster, kClusterResource);
   const auto created = ask<CreateAclsResponse>(handle_create_acls, create);
   EXPECT_EQ(created->response.results[0].error_code, ErrorCode::NONE);
   EXPECT_EQ(created->response.results[1].error_code, ErrorCode::INVALID_REQUEST);
-  EXPECT_EQ(broker_->authorizer->rules()->judge({"User:alice", "10.0.0.1"}, Operation::read, ResourceType::topic, kTopicName), Verdict::allowed);
+  EXPECT_EQ(broker_->authorizer->rules()->judge({"User:alice", "10.0.0.1"}, Operation::read,
+                                                ResourceType::topic, kTopicName),
+            Verdict::allowed);
 
-  std::vector<DeleteAclsRequest::DeleteAclsFilter> filters = {{2, std::nullopt, 1, "User:alice", std::nullopt, 1, 1}};
+  std::vector<DeleteAclsRequest::DeleteAclsFilter> filters = {
+      {2, std::nullopt, 1, "User:alice", std::nullopt, 1, 1}};
   DeleteAclsRequest remove;
   remove.filters = filters;
   const auto removed = ask<DeleteAclsResponse>(handle_delete_acls, remove);
   ASSERT_EQ(removed->response.filter_results[0].matching_acls.size(), 1u);
   EXPECT_EQ(removed->response.filter_results[0].matching_acls[0].resource_name, kTopicName);
-  EXPECT_EQ(broker_->authorizer->rules()->judge({"User:alice", "10.0.0.1"}, Operation::read, ResourceType::topic, kTopicName), Verdict::no_rules);
+  EXPECT_EQ(broker_->authorizer->rules()->judge({"User:alice", "10.0.0.1"}, Operation::read,
+                                                ResourceType::topic, kTopicName),
+            Verdict::no_rules);
 }
 
 }  // namespace

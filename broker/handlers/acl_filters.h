@@ -9,12 +9,16 @@
 
 namespace quokka {
 
-// `Filter`: DescribeAclsRequest, or a filter of DeleteAclsRequest. nullopt if an element has type 0, which stands for what the client itself did not
-// know.
+// `Filter`: DescribeAclsRequest, or a filter of DeleteAclsRequest. nullopt if an element has type
+// 0, which stands for what the client itself did not know.
 template <class Filter>
 std::optional<RuleFilter> rule_filter(const Filter& from) {
-  if (from.resource_type_filter == 0 || from.pattern_type_filter == 0 || from.operation == 0 || from.permission_type == 0) return std::nullopt;
-  const auto owned = [](const std::optional<std::string_view>& text) { return text ? std::optional<std::string>(*text) : std::nullopt; };
+  if (from.resource_type_filter == 0 || from.pattern_type_filter == 0 || from.operation == 0 ||
+      from.permission_type == 0)
+    return std::nullopt;
+  const auto owned = [](const std::optional<std::string_view>& text) {
+    return text ? std::optional<std::string>(*text) : std::nullopt;
+  };
   RuleFilter filter;
   filter.type = static_cast<ResourceType>(from.resource_type_filter);
   filter.kind = static_cast<PatternKind>(from.pattern_type_filter);

@@ -1,7 +1,8 @@
-// AlterClientQuotas (key 49), versions 0-1: sets and removes quotas of users, client ids, both together, and ip addresses (KIP-546). They count at
-// once, on all brokers.
+// AlterClientQuotas (key 49), versions 0-1: sets and removes quotas of users, client ids, both
+// together, and ip addresses (KIP-546). They count at once, on all brokers.
 //
-// INVALID_REQUEST by entity. An entity that is named twice is answered once, and its last changes count. Version 1 is flexible.
+// INVALID_REQUEST by entity. An entity that is named twice is answered once, and its last changes
+// count. Version 1 is flexible.
 #include <utility>
 #include <vector>
 
@@ -36,10 +37,13 @@ void answer(Request& request) {
   std::vector<std::vector<Entry::EntityData>> entities(request.alterations.size());
   for (const auto& [entity, alteration] : request.alterations) {
     std::vector<Entry::EntityData>& parts = entities[entries.size()];
-    for (const auto& [type, name] : entity) parts.push_back({type, name ? std::optional<std::string_view>(*name) : std::nullopt});
+    for (const auto& [type, name] : entity)
+      parts.push_back({type, name ? std::optional<std::string_view>(*name) : std::nullopt});
     Entry& entry = entries.emplace_back();
     entry.error_code = alteration.outcome.ok() ? ErrorCode::NONE : alteration.outcome.code();
-    entry.error_message = alteration.outcome.ok() ? std::nullopt : std::optional<std::string_view>(alteration.outcome.error().message);
+    entry.error_message = alteration.outcome.ok()
+                              ? std::nullopt
+                              : std::optional<std::string_view>(alteration.outcome.error().message);
     entry.entity = parts;
   }
   AlterClientQuotasResponse response;
@@ -47,21 +51,24 @@ void answer(Request& request) {
   reply(std::move(request.call), response);
 }
 
-void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coordination, ZookeeperSession& session, ConfigStore& configs,
-            const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coordination,
+            ZookeeperSession& session, ConfigStore& configs, const Authorizer& authorizer) {
   const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter_configs);
   auto request = std::make_shared<Request>(Request{std::move(call), std::move(decoded)});
   for (const auto& entry : request->decoded.request.entries) {
     QuotaEntity entity;
     for (const auto& part : entry.entity)
-      entity[std::string(part.entity_type)] = part.entity_name ? std::optional(std::string(*part.entity_name)) : std::nullopt;
+      entity[std::string(part.entity_type)] =
+          part.entity_name ? std::optional(std::string(*part.entity_name)) : std::nullopt;
     std::vector<QuotaChange>& changes = request->alterations[entity].changes;
     changes.clear();
-    for (const auto& op : entry.ops) changes.push_back({std::string(op.key), op.remove ? std::nullopt : std::optional(op.value)});
+    for (const auto& op : entry.ops)
+      changes.push_back({std::string(op.key), op.remove ? std::nullopt : std::optional(op.value)});
   }
   if (!is_allowed) {
     for (auto& [entity, alteration] : request->alterations)
-      alteration.outcome = Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
+      alteration.outcome =
+          Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
     return answer(*request);
   }
   coordination.post([request, &coordination, &session, &configs] {
@@ -72,18 +79,22 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
         alteration.outcome = znode.error();
         continue;
       }
-      const auto edit = [&entity = entity, &changes = alteration.changes,
-                         request](const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+      const auto edit = [&entity = entity, &changes = alteration.changes, request](
+                            const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
         if (!now) return now.error();
         return apply_quota_changes(entity, *now, changes);
       };
-      auto done = gathering->expect<Status>([&outcome = alteration.outcome, request](Status status) { outcome = std::move(status); });
+      auto done = gathering->expect<Status>(
+          [&outcome = alteration.outcome, request](Status status) { outcome = std::move(status); });
       const bool check_only = request->decoded.request.validate_only;
-      change_config(session, *znode, edit, check_only, [&configs, znode = *znode, done = std::move(done)](Status status) mutable {
-        // This broker knows the quota before it answers.
-        configs.read(znode,
-                     [done = std::move(done), status = std::move(status)](const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });
-      });
+      change_config(session, *znode, edit, check_only,
+                    [&configs, znode = *znode, done = std::move(done)](Status status) mutable {
+                      // This broker knows the quota before it answers.
+                      configs.read(znode, [done = std::move(done), status = std::move(status)](
+                                              const Result<znodes::ConfigMap>&) mutable {
+                        done(std::move(status));
+                      });
+                    });
     }
     gathering->all_are_asked();
   });
@@ -92,6 +103,8 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
 }  // namespace
 }  // namespace alter_client_quotas
 
-void handle_alter_client_quotas(Services& services, CallPtr call) { run_handler(&alter_client_quotas::handle, services, std::move(call)); }
+void handle_alter_client_quotas(Services& services, CallPtr call) {
+  run_handler(&alter_client_quotas::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -1,8 +1,9 @@
-// AlterConfigs (key 33), versions 0-2: replaces the settings of topics, of this broker, or of all brokers (name ""). Every setting that is not named
-// goes back to its default, which is why IncrementalAlterConfigs came.
+// AlterConfigs (key 33), versions 0-2: replaces the settings of topics, of this broker, or of all
+// brokers (name ""). Every setting that is not named goes back to its default, which is why
+// IncrementalAlterConfigs came.
 //
-// By resource: INVALID_CONFIG, INVALID_REQUEST (also for a resource that is named twice, where Kafka never answers), UNKNOWN_TOPIC_OR_PARTITION.
-// Version 2 is flexible.
+// By resource: INVALID_CONFIG, INVALID_REQUEST (also for a resource that is named twice, where
+// Kafka never answers), UNKNOWN_TOPIC_OR_PARTITION. Version 2 is flexible.
 #include <utility>
 #include <vector>
 
@@ -15,23 +16,29 @@ namespace quokka {
 namespace alter_configs {
 namespace {
 
-void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity, ViewHolder& view,
-            Loop& coordination, ZookeeperSession& session, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configuration& configuration,
+            const BrokerIdentity& identity, ViewHolder& view, Loop& coordination,
+            ZookeeperSession& session, const Authorizer& authorizer) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
-    ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{resource.resource_type, std::string(resource.resource_name), {}, {}, true});
+    ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
+        resource.resource_type, std::string(resource.resource_name), {}, {}, true});
     for (const auto& config : resource.configs) {
       if (!config.value) alteration.keys_without_value.emplace_back(config.name);
-      alteration.changes.push_back({std::string(config.name), SettingChange::Operation::set, std::string(config.value.value_or(""))});
+      alteration.changes.push_back({std::string(config.name), SettingChange::Operation::set,
+                                    std::string(config.value.value_or(""))});
     }
   }
-  alter_configs_and_reply<AlterConfigsResponse>(std::move(call), std::move(decoded), std::move(wanted),
-                                                {configuration, identity, view, coordination, session, authorizer});
+  alter_configs_and_reply<AlterConfigsResponse>(
+      std::move(call), std::move(decoded), std::move(wanted),
+      {configuration, identity, view, coordination, session, authorizer});
 }
 
 }  // namespace
 }  // namespace alter_configs
 
-void handle_alter_configs(Services& services, CallPtr call) { run_handler(&alter_configs::handle, services, std::move(call)); }
+void handle_alter_configs(Services& services, CallPtr call) {
+  run_handler(&alter_configs::handle, services, std::move(call));
+}
 
 }  // namespace quokka

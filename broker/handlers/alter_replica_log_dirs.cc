@@ -1,7 +1,9 @@
-// AlterReplicaLogDirs (key 34), versions 0-2: moves replicas of this broker to other log directories.
+// AlterReplicaLogDirs (key 34), versions 0-2: moves replicas of this broker to other log
+// directories.
 //
-// Answered when the moves have begun; DescribeLogDirs shows how far they are. In order with the requests of the controller, which create and remove
-// replicas. Of a partition that is named several times the last directory counts.
+// Answered when the moves have begun; DescribeLogDirs shows how far they are. In order with the
+// requests of the controller, which create and remove replicas. Of a partition that is named
+// several times the last directory counts.
 #include <map>
 #include <string>
 #include <string_view>
@@ -24,17 +26,20 @@ namespace {
 using TopicResult = AlterReplicaLogDirsResponse::AlterReplicaLogDirTopicResult;
 using PartitionResult = TopicResult::AlterReplicaLogDirPartitionResult;
 
-void run(CallPtr call, const AlterReplicaLogDirsRequest& request, ReplicaTable& replicas, const ClusterView& view, bool is_allowed) {
+void run(CallPtr call, const AlterReplicaLogDirsRequest& request, ReplicaTable& replicas,
+         const ClusterView& view, bool is_allowed) {
   std::map<std::pair<std::string_view, PartitionIndex>, std::string_view> wishes;
   for (const auto& directory : request.dirs)
     for (const auto& topic : directory.topics)
-      for (const PartitionIndex partition : topic.partitions) wishes[{topic.name, partition}] = directory.path;
+      for (const PartitionIndex partition : topic.partitions)
+        wishes[{topic.name, partition}] = directory.path;
   std::map<std::string_view, std::vector<PartitionResult>> results;
   for (const auto& [replica, directory] : wishes) {
     const auto& [topic, partition] = replica;
     const bool exists = view.partition(topic, partition) != nullptr;
     const ErrorCode outcome =
-        is_allowed ? replicas.move({std::string(topic), partition}, std::string(directory), exists) : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+        is_allowed ? replicas.move({std::string(topic), partition}, std::string(directory), exists)
+                   : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     results[topic].push_back({partition, outcome});
   }
   std::vector<TopicResult> topics;
@@ -44,14 +49,16 @@ void run(CallPtr call, const AlterReplicaLogDirsRequest& request, ReplicaTable& 
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTable& replicas, ControlRequests& control, ViewHolder& view,
-            const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTable& replicas,
+            ControlRequests& control, ViewHolder& view, const Authorizer& authorizer) {
   const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter);
   using Topic = AlterReplicaLogDirsRequest::AlterReplicaLogDir::AlterReplicaLogDirTopic;
   NamedMemory memory;
-  for (const auto& directory : decoded.request.dirs) memory.add_all(directory.topics, &Topic::name, &Topic::partitions);
+  for (const auto& directory : decoded.request.dirs)
+    memory.add_all(directory.topics, &Topic::name, &Topic::partitions);
   if (!memory.reserve(call, decoded.arena.bytes_used())) return;
-  control.run([call = std::move(call), decoded = std::move(decoded), &replicas, &view, is_allowed]() mutable {
+  control.run([call = std::move(call), decoded = std::move(decoded), &replicas, &view,
+               is_allowed]() mutable {
     run(std::move(call), decoded.request, replicas, *view.get(), is_allowed);
   });
 }
@@ -59,6 +66,8 @@ void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTa
 }  // namespace
 }  // namespace alter_replica_log_dirs
 
-void handle_alter_replica_log_dirs(Services& services, CallPtr call) { run_handler(&alter_replica_log_dirs::handle, services, std::move(call)); }
+void handle_alter_replica_log_dirs(Services& services, CallPtr call) {
+  run_handler(&alter_replica_log_dirs::handle, services, std::move(call));
+}
 
 }  // namespace quokka

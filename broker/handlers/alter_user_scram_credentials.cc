@@ -1,5 +1,6 @@
-// AlterUserScramCredentials (key 51), version 0: sets and removes SCRAM credentials of users (KIP-554). The client has salted the password, which no
-// broker sees. All changes of a user are made, or none. NOT_CONTROLLER elsewhere.
+// AlterUserScramCredentials (key 51), version 0: sets and removes SCRAM credentials of users
+// (KIP-554). The client has salted the password, which no broker sees. All changes of a user are
+// made, or none. NOT_CONTROLLER elsewhere.
 #include "protocol/messages/alter_user_scram_credentials.h"
 
 #include <map>
@@ -22,7 +23,8 @@ namespace quokka {
 namespace alter_user_scram_credentials {
 namespace {
 
-constexpr std::pair<int8_t, const char*> kMechanisms[] = {{1, "SCRAM-SHA-256"}, {2, "SCRAM-SHA-512"}};
+constexpr std::pair<int8_t, const char*> kMechanisms[] = {{1, "SCRAM-SHA-256"},
+                                                          {2, "SCRAM-SHA-512"}};
 
 const char* name_of(int8_t mechanism) {
   for (const auto& [number, name] : kMechanisms)
@@ -43,14 +45,18 @@ struct Request {
 void answer(Request& request) {
   std::vector<AlterUserScramCredentialsResponse::AlterUserScramCredentialsResult> results;
   for (const auto& [name, user] : request.users)
-    results.push_back({name, user.outcome.code(), user.outcome.ok() ? std::nullopt : std::optional<std::string_view>(user.outcome.error().message)});
+    results.push_back({name, user.outcome.code(),
+                       user.outcome.ok()
+                           ? std::nullopt
+                           : std::optional<std::string_view>(user.outcome.error().message)});
   AlterUserScramCredentialsResponse response;
   response.results = results;
   reply(std::move(request.call), response);
 }
 
 // Adds a change; the first mistake is the user's outcome.
-void add(Request& request, std::string_view name, int8_t mechanism, const Status& status, std::optional<std::string> credential) {
+void add(Request& request, std::string_view name, int8_t mechanism, const Status& status,
+         std::optional<std::string> credential) {
   OfUser& user = request.users[std::string(name)];
   if (!user.outcome) return;
   const char* key = name_of(mechanism);
@@ -61,7 +67,8 @@ void add(Request& request, std::string_view name, int8_t mechanism, const Status
   } else if (!status) {
     user.outcome = status;
   } else if (!user.changes.emplace(key, std::move(credential)).second) {
-    user.outcome = Error{ErrorCode::DUPLICATE_RESOURCE, "A user credential cannot be altered twice in the same request"};
+    user.outcome = Error{ErrorCode::DUPLICATE_RESOURCE,
+                         "A user credential cannot be altered twice in the same request"};
   }
 }
 
@@ -70,14 +77,18 @@ void read(const AlterUserScramCredentialsRequest& from, Request& request) {
   for (const auto& each : from.upsertions) {
     Status status;
     if (each.salt.empty() || each.salted_password.empty())
-      status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "The salt and the salted password must not be empty"};
-    if (each.iterations < kScramIterationsMin) status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too few iterations"};
-    if (each.iterations > kScramIterationsMax) status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too many iterations"};
+      status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL,
+                     "The salt and the salted password must not be empty"};
+    if (each.iterations < kScramIterationsMin)
+      status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too few iterations"};
+    if (each.iterations > kScramIterationsMax)
+      status = Error{ErrorCode::UNACCEPTABLE_CREDENTIAL, "Too many iterations"};
     const char* mechanism = name_of(each.mechanism);
     std::string credential;
     if (mechanism != nullptr)
-      credential =
-          encode(make_scram_credential(*scram_digest(mechanism), {each.salt.begin(), each.salt.end()}, each.salted_password, each.iterations));
+      credential = encode(make_scram_credential(*scram_digest(mechanism),
+                                                {each.salt.begin(), each.salt.end()},
+                                                each.salted_password, each.iterations));
     add(request, each.name, each.mechanism, status, std::move(credential));
   }
 }
@@ -89,35 +100,46 @@ Result<znodes::ConfigMap> settings_after(const OfUser& user, const Result<znodes
     if (credential)
       settings[mechanism] = *credential;
     else if (settings.erase(mechanism) == 0)
-      return Error{ErrorCode::RESOURCE_NOT_FOUND, "Attempt to delete a user credential that does not exist"};
+      return Error{ErrorCode::RESOURCE_NOT_FOUND,
+                   "Attempt to delete a user credential that does not exist"};
   }
   return settings;
 }
 
-void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, const Authorizer& authorizer, ControllerRunner& controller,
-            Loop& coordination, ZookeeperSession& session, ConfigStore& configs) {
+void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded,
+            const Authorizer& authorizer, ControllerRunner& controller, Loop& coordination,
+            ZookeeperSession& session, ConfigStore& configs) {
   const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter);
   auto request = std::make_shared<Request>(Request{std::move(call), {}});
   read(decoded.request, *request);
   const bool is_here = controller.is_active();
   if (!is_here || !is_allowed) {
     for (auto& [name, user] : request->users)
-      user.outcome = is_here ? Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."}
-                             : Error{ErrorCode::NOT_CONTROLLER, "This is not the correct controller for this cluster."};
+      user.outcome =
+          is_here ? Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."}
+                  : Error{ErrorCode::NOT_CONTROLLER,
+                          "This is not the correct controller for this cluster."};
     return answer(*request);
   }
   coordination.post([request, &coordination, &session, &configs] {
     const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
     for (auto& [name, user] : request->users) {
       if (!user.outcome) continue;
-      const znodes::ConfigEntity entity{znodes::ConfigType::users, znodes::sanitize(name), std::nullopt};
-      auto done = gathering->expect<Status>([&user = user, request](Status status) { user.outcome = std::move(status); });
+      const znodes::ConfigEntity entity{znodes::ConfigType::users, znodes::sanitize(name),
+                                        std::nullopt};
+      auto done = gathering->expect<Status>(
+          [&user = user, request](Status status) { user.outcome = std::move(status); });
       change_config(
-          session, entity, [&user = user, request](const Result<znodes::ConfigMap>& now) { return settings_after(user, now); }, false,
+          session, entity,
+          [&user = user, request](const Result<znodes::ConfigMap>& now) {
+            return settings_after(user, now);
+          },
+          false,
           [&configs, entity, done = std::move(done)](Status status) mutable {
             // This broker knows the credential before it answers.
-            configs.read(entity,
-                         [done = std::move(done), status = std::move(status)](const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });
+            configs.read(
+                entity, [done = std::move(done), status = std::move(status)](
+                            const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });
           });
     }
     gathering->all_are_asked();

@@ -19,26 +19,30 @@ namespace {
 
 bool names_a_key_twice(const std::vector<SettingChange>& changes) {
   std::set<std::string_view> keys;
-  return !std::all_of(changes.begin(), changes.end(), [&](const SettingChange& change) { return keys.insert(change.key).second; });
+  return !std::all_of(changes.begin(), changes.end(),
+                      [&](const SettingChange& change) { return keys.insert(change.key).second; });
 }
 
 // `kept`: what a request that replaces all settings leaves as it is.
-Result<Properties> changed(SettingsOf whose, const ConfigAlteration& wanted, const Result<znodes::ConfigMap>& now, const Properties& kept = {}) {
+Result<Properties> changed(SettingsOf whose, const ConfigAlteration& wanted,
+                           const Result<znodes::ConfigMap>& now, const Properties& kept = {}) {
   if (wanted.replaces) return apply_changes(whose, kept, wanted.changes);
   if (!now) return now.error();
   return apply_changes(whose, *now, wanted.changes);
 }
 
-// Stored settings that are not in force, so that DescribeConfigs does not show them. A client that replaces all settings has read them from there,
-// and cannot have meant to remove these.
-Properties hidden_settings(SettingsOf whose, const Properties& fixed, BrokerId self, const OpenedSettings& opened) {
+// Stored settings that are not in force, so that DescribeConfigs does not show them. A client that
+// replaces all settings has read them from there, and cannot have meant to remove these.
+Properties hidden_settings(SettingsOf whose, const Properties& fixed, BrokerId self,
+                           const OpenedSettings& opened) {
   StoredSettings stored;
   (whose == SettingsOf::broker ? stored.broker : stored.cluster_default) = opened.settings;
   if (whose == SettingsOf::broker) stored.unreadable = opened.unreadable;
   const Result<SettingsInForce> used = stored_settings_at_start(fixed, self, stored);
   Properties hidden = opened.settings;
   if (!used) return hidden;
-  const Properties& shown = whose == SettingsOf::broker ? used->sources.broker : used->sources.cluster_default;
+  const Properties& shown =
+      whose == SettingsOf::broker ? used->sources.broker : used->sources.cluster_default;
   std::erase_if(hidden, [&](const auto& setting) { return shown.contains(setting.first); });
   return hidden;
 }
@@ -55,25 +59,33 @@ std::vector<Status> refuse_repeated(const std::vector<ConfigAlteration>& wanted)
       first.push_back(i);
       continue;
     }
-    outcomes[i] = outcomes[first[place.index]] = invalid_request("Each resource must appear at most once.");
+    outcomes[i] = outcomes[first[place.index]] =
+        invalid_request("Each resource must appear at most once.");
   }
   return outcomes;
 }
 
-void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wanted, std::vector<Status>& outcomes) {
+void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wanted,
+                   std::vector<Status>& outcomes) {
   for (size_t i = 0; i < wanted.size(); ++i) {
     const bool is_topic = static_cast<ConfigResource>(wanted[i].type) == ConfigResource::topic;
     const bool is_allowed =
-        is_topic ? access.allows(Operation::alter_configs, ResourceType::topic, wanted[i].name) : access.allows_on_cluster(Operation::alter_configs);
+        is_topic ? access.allows(Operation::alter_configs, ResourceType::topic, wanted[i].name)
+                 : access.allows_on_cluster(Operation::alter_configs);
     if (is_allowed || !outcomes[i]) continue;
-    outcomes[i] = is_topic ? Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed."}
-                           : Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
+    outcomes[i] =
+        is_topic ? Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed."}
+                 : Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
   }
 }
 
-void ConfigAlterer::alter(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const {
-  if (names_a_key_twice(wanted.changes)) return done(invalid_request("Error due to duplicate config keys"));
-  if (!wanted.keys_without_value.empty()) return done(invalid_request("Null value not supported for : " + joined(wanted.keys_without_value, ", ")));
+void ConfigAlterer::alter(const ConfigAlteration& wanted, bool check_only,
+                          Function<void(Status)> done) const {
+  if (names_a_key_twice(wanted.changes))
+    return done(invalid_request("Error due to duplicate config keys"));
+  if (!wanted.keys_without_value.empty())
+    return done(invalid_request("Null value not supported for : " +
+                                joined(wanted.keys_without_value, ", ")));
   switch (static_cast<ConfigResource>(wanted.type)) {
     case ConfigResource::topic:
       return alter_topic(wanted, check_only, std::move(done));
@@ -83,59 +95,77 @@ void ConfigAlterer::alter(const ConfigAlteration& wanted, bool check_only, Funct
       if (wanted.replaces) break;
       return done(alter_loggers(wanted, check_only));
     case ConfigResource::client_metrics:
-      return done(invalid_request("AlterConfigs is only supported for topics and brokers, but resource type is CLIENT_METRICS"));
+      return done(
+          invalid_request("AlterConfigs is only supported for topics and brokers, but resource "
+                          "type is CLIENT_METRICS"));
   }
   done(invalid_request("Unknown resource type " + std::to_string(wanted.type)));
 }
 
-void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const {
+void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
+                                Function<void(Status)> done) const {
   if (wanted.name.empty()) return done(invalid_request("Default topic resources are not allowed."));
   if (parts_.view.get()->topic(wanted.name) == nullptr)
-    return done(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + wanted.name + "' does not exist."});
-  const auto edit = [wanted, settings = parts_.configuration.get()](const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+    return done(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                      "The topic '" + wanted.name + "' does not exist."});
+  const auto edit = [wanted, settings = parts_.configuration.get()](
+                        const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
     Result<Properties> overrides = changed(SettingsOf::topic, wanted, now);
     if (!overrides) return overrides.error();
-    if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid) return valid.error();
+    if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid)
+      return valid.error();
     return overrides;
   };
-  change_config(parts_.session, {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit, check_only, std::move(done));
+  change_config(parts_.session, {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit,
+                check_only, std::move(done));
 }
 
-void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const {
+void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_only,
+                                  Function<void(Status)> done) const {
   const SettingsOf whose = wanted.name.empty() ? SettingsOf::all_brokers : SettingsOf::broker;
   if (whose == SettingsOf::broker)
     if (Status known = check_is_this_broker(wanted.name); !known) return done(std::move(known));
   const auto leads_to = std::make_shared<std::optional<ConfigSnapshot>>();
   const auto edit = [wanted, whose, leads_to, self = parts_.identity.id,
-                     settings = parts_.configuration.get()](const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+                     settings = parts_.configuration.get()](
+                        const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
     const StoredPasswords passwords(settings->config);
     const Properties stored = now ? *now : Properties();
     const OpenedSettings opened = passwords.open(stored);
-    const Properties kept = wanted.replaces ? hidden_settings(whose, settings->sources.fixed, self, opened) : Properties();
-    Result<Properties> all = changed(whose, wanted, now ? Result<znodes::ConfigMap>(opened.settings) : now, kept);
+    const Properties kept = wanted.replaces
+                                ? hidden_settings(whose, settings->sources.fixed, self, opened)
+                                : Properties();
+    Result<Properties> all =
+        changed(whose, wanted, now ? Result<znodes::ConfigMap>(opened.settings) : now, kept);
     if (!all) return all.error();
-    Result<ConfigSnapshot> valid = check_broker_settings(whose, opened.settings, *all, settings->sources);
+    Result<ConfigSnapshot> valid =
+        check_broker_settings(whose, opened.settings, *all, settings->sources);
     if (!valid) return valid.error();
     *leads_to = *std::move(valid);
     Result<Properties> sealed = passwords.seal(*std::move(all), opened, stored);
     if (!sealed)
       return Error{sealed.code(),
-                   "Invalid config value for resource ConfigResource(type=BROKER, name='" + wanted.name + "'): " + sealed.error().message};
+                   "Invalid config value for resource ConfigResource(type=BROKER, name='" +
+                       wanted.name + "'): " + sealed.error().message};
     return sealed;
   };
-  const std::string name = whose == SettingsOf::broker ? std::to_string(parts_.identity.id.value) : std::string(znodes::kDefaultEntity);
+  const std::string name = whose == SettingsOf::broker ? std::to_string(parts_.identity.id.value)
+                                                       : std::string(znodes::kDefaultEntity);
   const znodes::ConfigEntity entity{znodes::ConfigType::brokers, name, std::nullopt};
   // Settings of all brokers say nothing about this one, which may have its own.
-  if (whose == SettingsOf::all_brokers) return change_config(parts_.session, entity, edit, check_only, std::move(done));
+  if (whose == SettingsOf::all_brokers)
+    return change_config(parts_.session, entity, edit, check_only, std::move(done));
   // Nothing is stored that this broker cannot do.
-  change_config(parts_.session, entity, edit, true, [=, parts = parts_, done = std::move(done)](Status valid) mutable {
-    if (!valid) return done(std::move(valid));
-    parts.configuration.try_out(**leads_to, [=, done = std::move(done)](Status possible) mutable {
-      if (!possible) return done(invalid_request(possible.error().message));
-      if (check_only) return done({});
-      change_config(parts.session, entity, edit, false, std::move(done));
-    });
-  });
+  change_config(parts_.session, entity, edit, true,
+                [=, parts = parts_, done = std::move(done)](Status valid) mutable {
+                  if (!valid) return done(std::move(valid));
+                  parts.configuration.try_out(
+                      **leads_to, [=, done = std::move(done)](Status possible) mutable {
+                        if (!possible) return done(invalid_request(possible.error().message));
+                        if (check_only) return done({});
+                        change_config(parts.session, entity, edit, false, std::move(done));
+                      });
+                });
 }
 
 Status ConfigAlterer::alter_loggers(const ConfigAlteration& wanted, bool check_only) const {
@@ -146,9 +176,13 @@ Status ConfigAlterer::alter_loggers(const ConfigAlteration& wanted, bool check_o
     for (const SettingChange& change : wanted.changes) {
       const bool appends = change.operation == SettingChange::Operation::append;
       if (appends || change.operation == SettingChange::Operation::subtract)
-        return invalid_request(std::string(appends ? "APPEND" : "SUBTRACT") + " operation is not allowed for the BROKER_LOGGER resource");
+        return invalid_request(std::string(appends ? "APPEND" : "SUBTRACT") +
+                               " operation is not allowed for the BROKER_LOGGER resource");
       const bool sets = change.operation == SettingChange::Operation::set;
-      if (const Status done = sets ? set_logger(change.key, change.value, checks) : reset_logger(change.key, checks); !done) return done;
+      if (const Status done = sets ? set_logger(change.key, change.value, checks)
+                                   : reset_logger(change.key, checks);
+          !done)
+        return done;
     }
   }
   return {};
@@ -158,7 +192,8 @@ Status ConfigAlterer::check_is_this_broker(const std::string& name) const {
   const std::optional<int32_t> id = number_in<int32_t>(name);
   if (!id) return invalid_request("Node id must be an integer, but it is: " + name);
   if (*id != parts_.identity.id.value)
-    return invalid_request("Unexpected broker id, expected " + std::to_string(parts_.identity.id.value) + ", but received " + name);
+    return invalid_request("Unexpected broker id, expected " +
+                           std::to_string(parts_.identity.id.value) + ", but received " + name);
   return {};
 }
 

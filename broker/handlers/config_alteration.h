@@ -1,5 +1,6 @@
-// What AlterConfigs and IncrementalAlterConfigs have in common. They change the settings of topics, of this broker, of all brokers, and this broker's
-// log levels. Of a resource all changes count, or none.
+// What AlterConfigs and IncrementalAlterConfigs have in common. They change the settings of topics,
+// of this broker, of all brokers, and this broker's log levels. Of a resource all changes count, or
+// none.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,12 @@
 namespace quokka {
 
 // The values are those of requests.
-enum class ConfigResource : int8_t { topic = 2, broker = 4, broker_logger = 8, client_metrics = 16 };
+enum class ConfigResource : int8_t {
+  topic = 2,
+  broker = 4,
+  broker_logger = 8,
+  client_metrics = 16
+};
 
 struct ConfigAlteration {
   int8_t type = 0;  // a ConfigResource, or what a client took for one
@@ -41,12 +47,15 @@ class ConfigAlterer {
   };
   explicit ConfigAlterer(const Parts& parts) : parts_(parts) {}
 
-  // `done` runs on the same loop. Errors are Kafka's, and name the key, its value and what is allowed.
+  // `done` runs on the same loop. Errors are Kafka's, and name the key, its value and what is
+  // allowed.
   void alter(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const;
 
  private:
-  void alter_topic(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const;
-  void alter_brokers(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const;
+  void alter_topic(const ConfigAlteration& wanted, bool check_only,
+                   Function<void(Status)> done) const;
+  void alter_brokers(const ConfigAlteration& wanted, bool check_only,
+                     Function<void(Status)> done) const;
   Status alter_loggers(const ConfigAlteration& wanted, bool check_only) const;
   Status check_is_this_broker(const std::string& name) const;
 
@@ -57,11 +66,14 @@ class ConfigAlterer {
 std::vector<Status> refuse_repeated(const std::vector<ConfigAlteration>& wanted);
 
 // Sets the outcome of each alteration that the client may not do.
-void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wanted, std::vector<Status>& outcomes);
+void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wanted,
+                   std::vector<Status>& outcomes);
 
-// Performs the alterations and answers. M and R are the request and the response of one of the two APIs.
+// Performs the alterations and answers. M and R are the request and the response of one of the two
+// APIs.
 template <class R, class M>
-void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<ConfigAlteration> wanted, const ConfigAlterer::Parts& parts) {
+void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<ConfigAlteration> wanted,
+                             const ConfigAlterer::Parts& parts) {
   struct Alteration {
     CallPtr call;
     Decoded<M> decoded;
@@ -71,8 +83,9 @@ void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<Confi
   };
   std::vector<Status> outcomes = refuse_repeated(wanted);
   refuse_denied(Access(parts.authorizer, *call), wanted, outcomes);
-  auto self =
-      std::make_shared<Alteration>(Alteration{std::move(call), std::move(decoded), std::move(wanted), std::move(outcomes), ConfigAlterer(parts)});
+  auto self = std::make_shared<Alteration>(Alteration{std::move(call), std::move(decoded),
+                                                      std::move(wanted), std::move(outcomes),
+                                                      ConfigAlterer(parts)});
   parts.coordination.post([self, &loop = parts.coordination] {
     const auto gathering = Gathering::begin(loop, [self] {
       std::vector<typename R::AlterConfigsResourceResponse> answers(self->wanted.size());
@@ -91,7 +104,8 @@ void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<Confi
     for (size_t i = 0; i < self->wanted.size(); ++i)
       if (self->outcomes[i].ok())
         self->alterer.alter(self->wanted[i], self->decoded.request.validate_only,
-                            gathering->template expect<Status>([self, i](Status done) { self->outcomes[i] = std::move(done); }));
+                            gathering->template expect<Status>(
+                                [self, i](Status done) { self->outcomes[i] = std::move(done); }));
     gathering->all_are_asked();
   });
 }

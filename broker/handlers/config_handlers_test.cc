@@ -36,18 +36,23 @@ class ConfigHandlersTest : public testing::Test {
   }
   Errors change(const std::vector<Resource>& resources, bool validate_only = false) {
     std::vector<IncrementalAlterConfigsRequest::AlterConfigsResource> asked;
-    for (const Resource& resource : resources) asked.push_back({resource.type, resource.name, resource.changes});
+    for (const Resource& resource : resources)
+      asked.push_back({resource.type, resource.name, resource.changes});
     IncrementalAlterConfigsRequest request;
     request.resources = asked;
     request.validate_only = validate_only;
-    return errors_of(broker_->ask<IncrementalAlterConfigsResponse>(handle_incremental_alter_configs, request, 1)->response.responses);
+    return errors_of(
+        broker_->ask<IncrementalAlterConfigsResponse>(handle_incremental_alter_configs, request, 1)
+            ->response.responses);
   }
-  ErrorCode replace(int8_t type, std::string_view name, std::string_view key, std::string_view value) {
+  ErrorCode replace(int8_t type, std::string_view name, std::string_view key,
+                    std::string_view value) {
     std::vector<AlterConfigsRequest::AlterConfigsResource::AlterableConfig> configs{{key, value}};
     std::vector<AlterConfigsRequest::AlterConfigsResource> asked{{type, name, configs}};
     AlterConfigsRequest request;
     request.resources = asked;
-    return errors_of(broker_->ask<AlterConfigsResponse>(handle_alter_configs, request, 2)->response.responses)[0];
+    return errors_of(broker_->ask<AlterConfigsResponse>(handle_alter_configs, request, 2)
+                         ->response.responses)[0];
   }
   template <class Responses>
   static Errors errors_of(const Responses& responses) {
@@ -55,49 +60,65 @@ class ConfigHandlersTest : public testing::Test {
     for (const auto& each : responses) errors.push_back(each.error_code);
     return errors;
   }
-  std::optional<std::string> znode(const std::string& path) { return cluster_.zookeeper.data(path); }
+  std::optional<std::string> znode(const std::string& path) {
+    return cluster_.zookeeper.data(path);
+  }
 
   RunnerCluster cluster_;
   std::unique_ptr<BrokerForTest> broker_;
 };
 
 TEST_F(ConfigHandlersTest, SingleSettingsOfATopicChange) {
-  EXPECT_EQ(change({{kTopic, "t", {{"retention.ms", 0, "1000"}, {"cleanup.policy", 2, "compact"}}}}), Errors{ErrorCode::NONE});
-  EXPECT_EQ(znode("/config/topics/t"), R"({"version":1,"config":{"cleanup.policy":"delete,compact","retention.ms":"1000"}})");
+  EXPECT_EQ(
+      change({{kTopic, "t", {{"retention.ms", 0, "1000"}, {"cleanup.policy", 2, "compact"}}}}),
+      Errors{ErrorCode::NONE});
+  EXPECT_EQ(znode("/config/topics/t"),
+            R"({"version":1,"config":{"cleanup.policy":"delete,compact","retention.ms":"1000"}})");
   EXPECT_EQ(change({{kTopic, "t", {{"retention.ms", 1, std::nullopt}}}}), Errors{ErrorCode::NONE});
-  EXPECT_EQ(znode("/config/topics/t"), R"({"version":1,"config":{"cleanup.policy":"delete,compact"}})");
+  EXPECT_EQ(znode("/config/topics/t"),
+            R"({"version":1,"config":{"cleanup.policy":"delete,compact"}})");
   EXPECT_EQ(replace(kTopic, "t", "segment.ms", "5000"), ErrorCode::NONE);
-  EXPECT_EQ(znode("/config/topics/t"), R"({"version":1,"config":{"segment.ms":"5000"}})") << "the others are gone";
+  EXPECT_EQ(znode("/config/topics/t"), R"({"version":1,"config":{"segment.ms":"5000"}})")
+      << "the others are gone";
 }
 
 TEST_F(ConfigHandlersTest, OfAResourceAllChangesCountOrNone) {
   const auto before = znode("/config/topics/t");
   EXPECT_EQ(
-      change({{kTopic, "t", {{"retention.ms", 0, "1000"}, {"nope", 0, "1"}}}, {kTopic, "gone", {}}, {kBroker, "", {{"log.retention.ms", 0, "7"}}}}),
+      change({{kTopic, "t", {{"retention.ms", 0, "1000"}, {"nope", 0, "1"}}},
+              {kTopic, "gone", {}},
+              {kBroker, "", {{"log.retention.ms", 0, "7"}}}}),
       (Errors{ErrorCode::INVALID_CONFIG, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ErrorCode::NONE}));
   EXPECT_EQ(znode("/config/topics/t"), before);
-  EXPECT_EQ(znode("/config/brokers/<default>"), R"({"version":1,"config":{"log.retention.ms":"7"}})");
+  EXPECT_EQ(znode("/config/brokers/<default>"),
+            R"({"version":1,"config":{"log.retention.ms":"7"}})");
   EXPECT_EQ(change({{kTopic, "t", {{"retention.ms", 0, "1000"}}}}, true), Errors{ErrorCode::NONE});
   EXPECT_EQ(znode("/config/topics/t"), before) << "it was only checked";
 }
 
 TEST_F(ConfigHandlersTest, WhatABrokerCannotDoIsNotStored) {
   broker_->configuration.on_trial([](const ConfigSnapshot& wanted, Function<void(Status)> done) {
-    done(wanted.config.max_connections == 7 ? Status(invalid_config("seven are too many")) : Status());
+    done(wanted.config.max_connections == 7 ? Status(invalid_config("seven are too many"))
+                                            : Status());
   });
-  EXPECT_EQ(change({{kBroker, "1", {{"max.connections", 0, "7"}}}}), Errors{ErrorCode::INVALID_REQUEST});
+  EXPECT_EQ(change({{kBroker, "1", {{"max.connections", 0, "7"}}}}),
+            Errors{ErrorCode::INVALID_REQUEST});
   EXPECT_FALSE(znode("/config/brokers/1").has_value());
   EXPECT_EQ(change({{kBroker, "1", {{"max.connections", 0, "6"}}}}, true), Errors{ErrorCode::NONE});
   EXPECT_FALSE(znode("/config/brokers/1").has_value()) << "validate_only";
   EXPECT_EQ(change({{kBroker, "1", {{"max.connections", 0, "6"}}}}), Errors{ErrorCode::NONE});
   EXPECT_TRUE(znode("/config/brokers/1").has_value());
-  EXPECT_EQ(change({{kBroker, "", {{"max.connections", 0, "7"}}}}), Errors{ErrorCode::NONE}) << "this broker has its own value";
+  EXPECT_EQ(change({{kBroker, "", {{"max.connections", 0, "7"}}}}), Errors{ErrorCode::NONE})
+      << "this broker has its own value";
 }
 
 TEST_F(ConfigHandlersTest, PasswordsAreStoredEncrypted) {
   const std::string key = "listener.name.clients.ssl.key.password";
-  const auto stored = [&] { return znodes::parse_config("", znode("/config/brokers/1").value_or("{}")).value()[key]; };
-  EXPECT_EQ(change({{kBroker, "1", {{key, 0, "pw"}}}}), Errors{ErrorCode::INVALID_CONFIG}) << "there is no password.encoder.secret";
+  const auto stored = [&] {
+    return znodes::parse_config("", znode("/config/brokers/1").value_or("{}")).value()[key];
+  };
+  EXPECT_EQ(change({{kBroker, "1", {{key, 0, "pw"}}}}), Errors{ErrorCode::INVALID_CONFIG})
+      << "there is no password.encoder.secret";
   broker_->set_properties({{"zookeeper.connect", "zk:2181"}, {"password.encoder.secret", "s"}});
   EXPECT_EQ(change({{kBroker, "1", {{key, 0, "pw"}}}}), Errors{ErrorCode::NONE});
   const std::string encoded = stored();
@@ -112,7 +133,8 @@ TEST_F(ConfigHandlersTest, PasswordsAreStoredEncrypted) {
 TEST_F(ConfigHandlersTest, ReplacingAllSettingsLeavesThoseThatAreNotShown) {
   const std::string password = "listener.name.clients.ssl.key.password";
   broker_->set_properties({{"zookeeper.connect", "zk:2181"}, {"password.encoder.secret", "s"}});
-  ASSERT_EQ(change({{kBroker, "1", {{password, 0, "pw"}, {"log.cleaner.threads", 0, "2"}}}}), Errors{ErrorCode::NONE});
+  ASSERT_EQ(change({{kBroker, "1", {{password, 0, "pw"}, {"log.cleaner.threads", 0, "2"}}}}),
+            Errors{ErrorCode::NONE});
   broker_->set_properties({{"zookeeper.connect", "zk:2181"}, {"password.encoder.secret", "lost"}});
   EXPECT_EQ(replace(kBroker, "1", "max.connections", "5"), ErrorCode::NONE);
   const auto stored = znodes::parse_config("", *znode("/config/brokers/1")).value();
@@ -124,8 +146,10 @@ TEST_F(ConfigHandlersTest, ReplacingAllSettingsLeavesThoseThatAreNotShown) {
 TEST_F(ConfigHandlersTest, RequestsThatAreWrongInThemselves) {
   const Errors invalid{ErrorCode::INVALID_REQUEST};
   EXPECT_EQ(change({{kTopic, "t", {{"retention.ms", 0, std::nullopt}}}}), invalid);
-  EXPECT_EQ(change({{kTopic, "t", {{"retention.ms", 0, "1"}, {"retention.ms", 1, std::nullopt}}}}), invalid);
-  EXPECT_EQ(change({{kTopic, "t", {}}, {kTopic, "t", {}}}), (Errors{ErrorCode::INVALID_REQUEST, ErrorCode::INVALID_REQUEST}));
+  EXPECT_EQ(change({{kTopic, "t", {{"retention.ms", 0, "1"}, {"retention.ms", 1, std::nullopt}}}}),
+            invalid);
+  EXPECT_EQ(change({{kTopic, "t", {}}, {kTopic, "t", {}}}),
+            (Errors{ErrorCode::INVALID_REQUEST, ErrorCode::INVALID_REQUEST}));
   EXPECT_EQ(change({{kTopic, "", {}}}), invalid);
   EXPECT_EQ(change({{kBroker, "9", {}}}), invalid);
   EXPECT_EQ(change({{kBroker, "abc", {}}}), invalid);
@@ -134,36 +158,46 @@ TEST_F(ConfigHandlersTest, RequestsThatAreWrongInThemselves) {
 }
 
 TEST_F(ConfigHandlersTest, LogLevelsChangeByOurNamesAndKafkas) {
-  EXPECT_EQ(change({{kLogger, "1", {{"kafka.controller.KafkaController", 0, "ERROR"}}}}), Errors{ErrorCode::NONE});
+  EXPECT_EQ(change({{kLogger, "1", {{"kafka.controller.KafkaController", 0, "ERROR"}}}}),
+            Errors{ErrorCode::NONE});
   EXPECT_EQ(log_level("controller"), LogLevel::error);
-  EXPECT_EQ(change({{kLogger, "1", {{"controller", 0, "WARN"}, {"no.such", 0, "INFO"}}}}), Errors{ErrorCode::INVALID_CONFIG});
+  EXPECT_EQ(change({{kLogger, "1", {{"controller", 0, "WARN"}, {"no.such", 0, "INFO"}}}}),
+            Errors{ErrorCode::INVALID_CONFIG});
   EXPECT_EQ(log_level("controller"), LogLevel::error) << "none of them counts";
-  EXPECT_EQ(change({{kLogger, "1", {{"controller", 0, "LOUD"}}}}), Errors{ErrorCode::INVALID_CONFIG});
+  EXPECT_EQ(change({{kLogger, "1", {{"controller", 0, "LOUD"}}}}),
+            Errors{ErrorCode::INVALID_CONFIG});
   EXPECT_EQ(change({{kLogger, "1", {{"controller", 1, std::nullopt}}}}), Errors{ErrorCode::NONE});
   EXPECT_EQ(log_level("controller"), log_level());
-  EXPECT_EQ(change({{kLogger, "1", {{"root", 1, std::nullopt}}}}), Errors{ErrorCode::INVALID_REQUEST});
+  EXPECT_EQ(change({{kLogger, "1", {{"root", 1, std::nullopt}}}}),
+            Errors{ErrorCode::INVALID_REQUEST});
 }
 
 TEST_F(ConfigHandlersTest, QuotasAreStoredAndFound) {
   using Entry = AlterClientQuotasRequest::EntryData;
-  std::vector<Entry::EntityData> both{{"user", "u"}, {"client-id", std::nullopt}}, ip{{"ip", "10.0.0.1"}}, robot{{"robot", "r"}};
-  std::vector<Entry::OpData> bytes{{"producer_byte_rate", 1000, false}}, rate{{"connection_creation_rate", 5, false}},
-      none{{"producer_byte_rate", 0, true}};
+  std::vector<Entry::EntityData> both{{"user", "u"}, {"client-id", std::nullopt}},
+      ip{{"ip", "10.0.0.1"}}, robot{{"robot", "r"}};
+  std::vector<Entry::OpData> bytes{{"producer_byte_rate", 1000, false}},
+      rate{{"connection_creation_rate", 5, false}}, none{{"producer_byte_rate", 0, true}};
   const auto alter = [&](std::vector<Entry> entries) {
     AlterClientQuotasRequest request;
     request.entries = entries;
-    return errors_of(broker_->ask<AlterClientQuotasResponse>(handle_alter_client_quotas, request, 1)->response.entries);
+    return errors_of(broker_->ask<AlterClientQuotasResponse>(handle_alter_client_quotas, request, 1)
+                         ->response.entries);
   };
   EXPECT_EQ(alter({{both, bytes}, {ip, rate}}), (Errors{ErrorCode::NONE, ErrorCode::NONE}));
   EXPECT_EQ(alter({{robot, bytes}}), Errors{ErrorCode::INVALID_REQUEST});
-  EXPECT_EQ(znode("/config/users/u/clients/<default>"), R"({"version":1,"config":{"producer_byte_rate":"1000"}})");
+  EXPECT_EQ(znode("/config/users/u/clients/<default>"),
+            R"({"version":1,"config":{"producer_byte_rate":"1000"}})");
 
-  const auto found = [&](std::vector<DescribeClientQuotasRequest::ComponentData> components, bool strict = false) {
+  const auto found = [&](std::vector<DescribeClientQuotasRequest::ComponentData> components,
+                         bool strict = false) {
     DescribeClientQuotasRequest request;
     request.components = components;
     request.strict = strict;
-    const auto answer = broker_->ask<DescribeClientQuotasResponse>(handle_describe_client_quotas, request, 1);
-    return answer->response.entries ? static_cast<int>(answer->response.entries->size()) : -static_cast<int>(answer->response.error_code);
+    const auto answer =
+        broker_->ask<DescribeClientQuotasResponse>(handle_describe_client_quotas, request, 1);
+    return answer->response.entries ? static_cast<int>(answer->response.entries->size())
+                                    : -static_cast<int>(answer->response.error_code);
   };
   EXPECT_EQ(found({}), 2);
   EXPECT_EQ(found({}, true), 0);
@@ -171,7 +205,8 @@ TEST_F(ConfigHandlersTest, QuotasAreStoredAndFound) {
   EXPECT_EQ(found({{"user", 0, "u"}}, true), 0) << "it has a client id as well";
   EXPECT_EQ(found({{"user", 2, std::nullopt}, {"client-id", 1, std::nullopt}}, true), 1);
   EXPECT_EQ(found({{"user", 1, std::nullopt}}), 0);
-  EXPECT_EQ(found({{"ip", 2, std::nullopt}, {"user", 2, std::nullopt}}), -static_cast<int>(ErrorCode::INVALID_REQUEST));
+  EXPECT_EQ(found({{"ip", 2, std::nullopt}, {"user", 2, std::nullopt}}),
+            -static_cast<int>(ErrorCode::INVALID_REQUEST));
   EXPECT_EQ(alter({{both, none}}), Errors{ErrorCode::NONE});
   EXPECT_EQ(znode("/config/users/u"), std::nullopt) << "the parents go with the last quota";
 }
@@ -184,7 +219,8 @@ TEST_F(ConfigHandlersTest, ProducersAboveTheirQuotaAreThrottled) {
     CallUnderTest call(cluster_.loop, request, 9);
     dispatch.on_call(call.take());
     cluster_.loop.run_ready();
-    EXPECT_EQ(call.answer<ProduceResponse>()->response.throttle_time_ms, call.outcome().throttled.to_millis());
+    EXPECT_EQ(call.answer<ProduceResponse>()->response.throttle_time_ms,
+              call.outcome().throttled.to_millis());
     return call.outcome().throttled > Duration();
   };
   EXPECT_FALSE(throttled());
@@ -198,7 +234,9 @@ TEST_F(ConfigHandlersTest, WithoutAnAuthorizerSecurityIsDisabled) {
   std::vector<CreateAclsRequest::AclCreation> creations{{2, "t", 3, "User:a", "*", 3, 3}};
   CreateAclsRequest request;
   request.creations = creations;
-  EXPECT_EQ(errors_of(broker_->ask<CreateAclsResponse>(handle_create_acls, request, 3)->response.results), Errors{ErrorCode::SECURITY_DISABLED});
+  EXPECT_EQ(
+      errors_of(broker_->ask<CreateAclsResponse>(handle_create_acls, request, 3)->response.results),
+      Errors{ErrorCode::SECURITY_DISABLED});
 }
 
 TEST_F(ConfigHandlersTest, NoFeatureCanBeFinalized) {
@@ -207,7 +245,8 @@ TEST_F(ConfigHandlersTest, NoFeatureCanBeFinalized) {
   updates[0].max_version_level = 1;
   UpdateFeaturesRequest request;
   request.feature_updates = updates;
-  EXPECT_EQ(errors_of(broker_->ask<UpdateFeaturesResponse>(handle_update_features, request, 1)->response.results),
+  EXPECT_EQ(errors_of(broker_->ask<UpdateFeaturesResponse>(handle_update_features, request, 1)
+                          ->response.results),
             Errors{ErrorCode::INVALID_REQUEST});
 }
 

@@ -1,6 +1,7 @@
-// CreateAcls (key 30), versions 0-3: adds rules to the authorizer's, in force on this broker when it answers. Those that are there already are no
-// error. SECURITY_DISABLED for each if no authorizer is configured. An element of type 0 (unknown) closes the connection. Version 1 brought prefixed
-// patterns.
+// CreateAcls (key 30), versions 0-3: adds rules to the authorizer's, in force on this broker when
+// it answers. Those that are there already are no error. SECURITY_DISABLED for each if no
+// authorizer is configured. An element of type 0 (unknown) closes the connection. Version 1 brought
+// prefixed patterns.
 #include "protocol/messages/create_acls.h"
 
 #include <algorithm>
@@ -29,7 +30,9 @@ struct Request {
 void answer(Request& request) {
   std::vector<CreateAclsResponse::AclCreationResult> results;
   for (const Status& each : request.outcomes)
-    results.push_back({each.code(), each.ok() ? std::nullopt : std::optional<std::string_view>(each.error().message)});
+    results.push_back({each.code(), each.ok()
+                                        ? std::nullopt
+                                        : std::optional<std::string_view>(each.error().message)});
   CreateAclsResponse response;
   response.results = results;
   reply(std::move(request.call), response);
@@ -37,42 +40,56 @@ void answer(Request& request) {
 
 Status check(const Creation& wanted) {
   const bool is_rule =
-      wanted.resource_type >= static_cast<int8_t>(ResourceType::topic) && wanted.resource_type <= static_cast<int8_t>(ResourceType::user) &&
+      wanted.resource_type >= static_cast<int8_t>(ResourceType::topic) &&
+      wanted.resource_type <= static_cast<int8_t>(ResourceType::user) &&
       (wanted.resource_pattern_type == static_cast<int8_t>(PatternKind::literal) ||
        wanted.resource_pattern_type == static_cast<int8_t>(PatternKind::prefixed)) &&
-      wanted.operation >= static_cast<int8_t>(Operation::all) && wanted.operation <= static_cast<int8_t>(Operation::describe_tokens) &&
-      wanted.permission_type >= static_cast<int8_t>(Permission::deny) && wanted.permission_type <= static_cast<int8_t>(Permission::allow);
+      wanted.operation >= static_cast<int8_t>(Operation::all) &&
+      wanted.operation <= static_cast<int8_t>(Operation::describe_tokens) &&
+      wanted.permission_type >= static_cast<int8_t>(Permission::deny) &&
+      wanted.permission_type <= static_cast<int8_t>(Permission::allow);
   if (!is_rule)
-    return invalid_request("An ACL needs a resource type, a literal or prefixed pattern, an operation and a permission type, and none may be ANY");
-  if (wanted.resource_type == static_cast<int8_t>(ResourceType::cluster) && wanted.resource_name != kClusterResource)
-    return invalid_request("The only valid name for the CLUSTER resource is " + std::string(kClusterResource));
+    return invalid_request(
+        "An ACL needs a resource type, a literal or prefixed pattern, an operation and a "
+        "permission type, and none may be ANY");
+  if (wanted.resource_type == static_cast<int8_t>(ResourceType::cluster) &&
+      wanted.resource_name != kClusterResource)
+    return invalid_request("The only valid name for the CLUSTER resource is " +
+                           std::string(kClusterResource));
   if (wanted.resource_name.empty()) return invalid_request("Invalid empty resource name");
   if (wanted.principal.find(':') == std::string_view::npos || wanted.host.empty())
     return invalid_request("An ACL needs a principal of the form User:name and a host");
   return {};
 }
 
-void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Authorizer& authorizer, RuleStore& rules, Loop& coordination) {
+void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Authorizer& authorizer,
+            RuleStore& rules, Loop& coordination) {
   const auto& creations = decoded.request.creations;
   if (std::any_of(creations.begin(), creations.end(), [](const Creation& acl) {
-        return acl.resource_type == 0 || acl.resource_pattern_type == 0 || acl.operation == 0 || acl.permission_type == 0;
+        return acl.resource_type == 0 || acl.resource_pattern_type == 0 || acl.operation == 0 ||
+               acl.permission_type == 0;
       }))
     return call->close("its CreateAcls contains unknown elements");
   const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter);
-  auto request = std::make_shared<Request>(Request{std::move(call), std::vector<Status>(creations.size())});
+  auto request =
+      std::make_shared<Request>(Request{std::move(call), std::vector<Status>(creations.size())});
   // What is added to each resource, and the places of its creations.
   std::map<ResourcePattern, std::pair<std::vector<AccessRule>, std::vector<size_t>>> changes;
   for (size_t i = 0; i < creations.size(); ++i) {
     const Creation& each = creations[i];
     Status& outcome = request->outcomes[i];
-    outcome = !authorizer.enabled() ? Error{ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."}
-              : !is_allowed         ? Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."}
-                                    : check(each);
+    outcome = !authorizer.enabled()
+                  ? Error{ErrorCode::SECURITY_DISABLED, "No Authorizer is configured."}
+              : !is_allowed
+                  ? Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."}
+                  : check(each);
     if (!outcome) continue;
-    auto& [added, places] = changes[{static_cast<ResourceType>(each.resource_type), static_cast<PatternKind>(each.resource_pattern_type),
+    auto& [added, places] = changes[{static_cast<ResourceType>(each.resource_type),
+                                     static_cast<PatternKind>(each.resource_pattern_type),
                                      std::string(each.resource_name)}];
-    added.push_back(
-        {std::string(each.principal), std::string(each.host), static_cast<Operation>(each.operation), static_cast<Permission>(each.permission_type)});
+    added.push_back({std::string(each.principal), std::string(each.host),
+                     static_cast<Operation>(each.operation),
+                     static_cast<Permission>(each.permission_type)});
     places.push_back(i);
   }
   if (changes.empty()) return answer(*request);
@@ -83,9 +100,11 @@ void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Authorizer& 
         now.insert(now.end(), added.begin(), added.end());
         return now;
       };
-      rules.change(resource, add, gathering->expect<Status>([request, places = change.second](const Status& status) {
-        for (const size_t place : places) request->outcomes[place] = status;
-      }));
+      rules.change(
+          resource, add,
+          gathering->expect<Status>([request, places = change.second](const Status& status) {
+            for (const size_t place : places) request->outcomes[place] = status;
+          }));
     }
     gathering->all_are_asked();
   });
@@ -94,6 +113,8 @@ void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Authorizer& 
 }  // namespace
 }  // namespace create_acls
 
-void handle_create_acls(Services& services, CallPtr call) { run_handler(&create_acls::handle, services, std::move(call)); }
+void handle_create_acls(Services& services, CallPtr call) {
+  run_handler(&create_acls::handle, services, std::move(call));
+}
 
 }  // namespace quokka

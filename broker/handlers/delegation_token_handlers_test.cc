@@ -26,7 +26,8 @@ class DelegationTokenHandlersTest : public testing::Test {
     cluster_->loop.run_ready();
   }
   template <class Response, class Request>
-  std::unique_ptr<Answered<Response>> ask(void (*handle)(Services&, CallPtr), const std::string& client, const Request& request,
+  std::unique_ptr<Answered<Response>> ask(void (*handle)(Services&, CallPtr),
+                                          const std::string& client, const Request& request,
                                           int16_t version = Request::kVersionMax) {
     CallUnderTest call(cluster_->loop, request, version);
     CallPtr taken = call.take();
@@ -36,8 +37,9 @@ class DelegationTokenHandlersTest : public testing::Test {
     cluster_->loop.run_ready();
     return call.answer<Response>();
   }
-  std::unique_ptr<Answered<CreateDelegationTokenResponse>> create(const std::string& client, std::string_view owner = "",
-                                                                  const std::vector<Renewer>& renewers = {}) {
+  std::unique_ptr<Answered<CreateDelegationTokenResponse>> create(
+      const std::string& client, std::string_view owner = "",
+      const std::vector<Renewer>& renewers = {}) {
     CreateDelegationTokenRequest request;
     request.owner_principal_type = "User";
     request.owner_principal_name = owner;
@@ -48,25 +50,31 @@ class DelegationTokenHandlersTest : public testing::Test {
     RenewDelegationTokenRequest request;
     request.hmac = hmac;
     request.renew_period_ms = -1;
-    return ask<RenewDelegationTokenResponse>(handle_renew_delegation_token, client, request)->response.error_code;
+    return ask<RenewDelegationTokenResponse>(handle_renew_delegation_token, client, request)
+        ->response.error_code;
   }
   ErrorCode expire(const std::string& client, Bytes hmac) {
     ExpireDelegationTokenRequest request;
     request.hmac = hmac;
     request.expiry_time_period_ms = -1;
-    return ask<ExpireDelegationTokenResponse>(handle_expire_delegation_token, client, request)->response.error_code;
+    return ask<ExpireDelegationTokenResponse>(handle_expire_delegation_token, client, request)
+        ->response.error_code;
   }
   // How many tokens the client sees. nullopt: of all owners.
-  size_t seen(const std::string& client, const std::optional<std::vector<Owner>>& owners = std::nullopt) {
+  size_t seen(const std::string& client,
+              const std::optional<std::vector<Owner>>& owners = std::nullopt) {
     DescribeDelegationTokenRequest request;
     request.owners = std::nullopt;
     if (owners) request.owners = *owners;
-    const auto answer = ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token, client, request);
+    const auto answer =
+        ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token, client, request);
     EXPECT_EQ(answer->response.error_code, ErrorCode::NONE);
     return answer->response.tokens.size();
   }
-  void allow(const std::string& client, Operation operation, ResourceType type, std::string_view name) {
-    broker_->authorizer->change({{{type, PatternKind::literal, std::string(name)}, {{client, "*", operation, Permission::allow}}}});
+  void allow(const std::string& client, Operation operation, ResourceType type,
+             std::string_view name) {
+    broker_->authorizer->change({{{type, PatternKind::literal, std::string(name)},
+                                  {{client, "*", operation, Permission::allow}}}});
   }
 
   LogCapture log_;
@@ -85,17 +93,20 @@ TEST_F(DelegationTokenHandlersTest, AClientMakesATokenOfItsOwn) {
   EXPECT_EQ(renew("User:carol", made->response.hmac), ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH);
   EXPECT_EQ(expire("User:alice", made->response.hmac), ErrorCode::NONE);
   EXPECT_EQ(renew("User:alice", made->response.hmac), ErrorCode::DELEGATION_TOKEN_NOT_FOUND);
-  EXPECT_EQ(create("User:alice", "", {{"Group", "bob"}})->response.error_code, ErrorCode::INVALID_PRINCIPAL_TYPE);
+  EXPECT_EQ(create("User:alice", "", {{"Group", "bob"}})->response.error_code,
+            ErrorCode::INVALID_PRINCIPAL_TYPE);
 }
 
 TEST_F(DelegationTokenHandlersTest, OldVersionsDoNotSayWhoRequestedAToken) {
   for (int16_t version = 0; version <= 3; ++version) {
-    const auto made = ask<CreateDelegationTokenResponse>(handle_create_delegation_token, "User:alice", CreateDelegationTokenRequest(), version);
+    const auto made = ask<CreateDelegationTokenResponse>(
+        handle_create_delegation_token, "User:alice", CreateDelegationTokenRequest(), version);
     EXPECT_EQ(made->response.principal_name, "alice") << version;
     EXPECT_EQ(made->response.token_requester_principal_name, version < 3 ? "" : "alice");
     DescribeDelegationTokenRequest request;
     request.owners = std::nullopt;
-    const auto seen = ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token, "User:alice", request, version);
+    const auto seen = ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token,
+                                                           "User:alice", request, version);
     ASSERT_EQ(seen->response.tokens.size(), static_cast<size_t>(version) + 1) << version;
     EXPECT_EQ(seen->response.tokens[0].token_requester_principal_name, version < 3 ? "" : "alice");
   }
@@ -119,7 +130,8 @@ TEST_F(DelegationTokenHandlersTest, AClientSeesTheTokensThatConcernIt) {
   for (const char* client : {"User:alice", "User:bob"}) EXPECT_EQ(seen(client), 1u) << client;
   EXPECT_EQ(seen("User:alice", std::vector<Owner>()), 0u);
   EXPECT_EQ(seen("User:alice", std::vector<Owner>{{"User", "carol"}}), 0u);
-  EXPECT_EQ(seen("User:alice", std::vector<Owner>{{"User", "carol"}, {"User", "bob"}}), 1u) << "renewers count as owners, as in Kafka";
+  EXPECT_EQ(seen("User:alice", std::vector<Owner>{{"User", "carol"}, {"User", "bob"}}), 1u)
+      << "renewers count as owners, as in Kafka";
   EXPECT_EQ(seen("User:carol"), 0u);
   allow("User:carol", Operation::describe, ResourceType::delegation_token, id);
   EXPECT_EQ(seen("User:carol"), 1u);
@@ -135,7 +147,8 @@ TEST_F(DelegationTokenHandlersTest, WhoIsNotKnownOrHasATokenIsRefused) {
     EXPECT_EQ(create(client)->response.error_code, kRefused) << client;
     EXPECT_EQ(renew(client, made->response.hmac), kRefused) << client;
     EXPECT_EQ(expire(client, made->response.hmac), kRefused) << client;
-    const auto described = ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token, client, DescribeDelegationTokenRequest());
+    const auto described = ask<DescribeDelegationTokenResponse>(
+        handle_describe_delegation_token, client, DescribeDelegationTokenRequest());
     EXPECT_EQ(described->response.error_code, kRefused) << client;
     has_token_ = true;
   }
@@ -147,9 +160,10 @@ TEST_F(DelegationTokenHandlersTest, WithoutASecretThereAreNoTokens) {
   EXPECT_EQ(create("User:alice")->response.error_code, kDisabled);
   EXPECT_EQ(renew("User:alice", {}), kDisabled);
   EXPECT_EQ(expire("User:alice", {}), kDisabled);
-  EXPECT_EQ(
-      ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token, "User:alice", DescribeDelegationTokenRequest())->response.error_code,
-      kDisabled);
+  EXPECT_EQ(ask<DescribeDelegationTokenResponse>(handle_describe_delegation_token, "User:alice",
+                                                 DescribeDelegationTokenRequest())
+                ->response.error_code,
+            kDisabled);
   EXPECT_FALSE(cluster_->zookeeper.has("/delegation_token"));
 }
 

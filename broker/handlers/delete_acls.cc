@@ -1,5 +1,6 @@
-// DeleteAcls (key 31), versions 0-3: removes the rules that fit the filters, and names them. A rule that several filters fit is named by the first.
-// SECURITY_DISABLED for each filter if no authorizer is configured. An element of type 0 (unknown) closes the connection.
+// DeleteAcls (key 31), versions 0-3: removes the rules that fit the filters, and names them. A rule
+// that several filters fit is named by the first. SECURITY_DISABLED for each filter if no
+// authorizer is configured. An element of type 0 (unknown) closes the connection.
 #include "protocol/messages/delete_acls.h"
 
 #include <algorithm>
@@ -38,7 +39,9 @@ void answer(Request& request) {
     for (const auto& [rule, filter] : deletion.rules) {
       auto& acl = matching[filter].emplace_back();
       acl.error_code = deletion.outcome.code();
-      acl.error_message = deletion.outcome.ok() ? std::nullopt : std::optional<std::string_view>(deletion.outcome.error().message);
+      acl.error_message = deletion.outcome.ok()
+                              ? std::nullopt
+                              : std::optional<std::string_view>(deletion.outcome.error().message);
       acl.resource_type = static_cast<int8_t>(resource.type);
       acl.resource_name = resource.name;
       acl.pattern_type = static_cast<int8_t>(resource.kind);
@@ -49,7 +52,8 @@ void answer(Request& request) {
     }
   }
   std::vector<FilterResult> results;
-  for (const auto& of_filter : matching) results.push_back({ErrorCode::NONE, std::nullopt, of_filter});
+  for (const auto& of_filter : matching)
+    results.push_back({ErrorCode::NONE, std::nullopt, of_filter});
   DeleteAclsResponse response;
   response.filter_results = results;
   reply(std::move(request.call), response);
@@ -62,20 +66,28 @@ void refuse_all(CallPtr call, size_t filters, ErrorCode error, std::string_view 
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Authorizer& authorizer, RuleStore& rules, Loop& coordination) {
+void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Authorizer& authorizer,
+            RuleStore& rules, Loop& coordination) {
   std::vector<RuleFilter> filters;
   for (const auto& each : decoded.request.filters) {
     const std::optional<RuleFilter> filter = rule_filter(each);
     if (!filter) return call->close("its DeleteAcls contains unknown elements");
     filters.push_back(*filter);
   }
-  if (!authorizer.enabled()) return refuse_all(std::move(call), filters.size(), ErrorCode::SECURITY_DISABLED, "No Authorizer is configured.");
+  if (!authorizer.enabled())
+    return refuse_all(std::move(call), filters.size(), ErrorCode::SECURITY_DISABLED,
+                      "No Authorizer is configured.");
   if (!Access(authorizer, *call).allows_on_cluster(Operation::alter))
-    return refuse_all(std::move(call), filters.size(), ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed.");
+    return refuse_all(std::move(call), filters.size(), ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                      "Cluster authorization failed.");
   auto request = std::make_shared<Request>(Request{std::move(call), filters.size()});
   authorizer.rules()->for_each([&](const ResourcePattern& resource, const AccessRule& rule) {
-    const auto first = std::find_if(filters.begin(), filters.end(), [&](const RuleFilter& each) { return each.fits(resource) && each.fits(rule); });
-    if (first != filters.end()) request->deletions[resource].rules.emplace_back(rule, static_cast<size_t>(first - filters.begin()));
+    const auto first = std::find_if(filters.begin(), filters.end(), [&](const RuleFilter& each) {
+      return each.fits(resource) && each.fits(rule);
+    });
+    if (first != filters.end())
+      request->deletions[resource].rules.emplace_back(rule,
+                                                      static_cast<size_t>(first - filters.begin()));
   });
   coordination.post([request, &rules, &coordination] {
     const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
@@ -85,7 +97,9 @@ void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Authorizer& 
         return now;
       };
       rules.change(resource, remove,
-                   gathering->expect<Status>([&deletion = deletion, request](Status status) { deletion.outcome = std::move(status); }));
+                   gathering->expect<Status>([&deletion = deletion, request](Status status) {
+                     deletion.outcome = std::move(status);
+                   }));
     }
     gathering->all_are_asked();
   });
@@ -94,6 +108,8 @@ void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Authorizer& 
 }  // namespace
 }  // namespace delete_acls
 
-void handle_delete_acls(Services& services, CallPtr call) { run_handler(&delete_acls::handle, services, std::move(call)); }
+void handle_delete_acls(Services& services, CallPtr call) {
+  run_handler(&delete_acls::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -1,5 +1,6 @@
-// DescribeAcls (key 29), versions 0-3: the rules of the authorizer that fit a filter. SECURITY_DISABLED if none is configured. A filter with an
-// element of type 0 (unknown) closes the connection. Version 1 brought prefixed patterns.
+// DescribeAcls (key 29), versions 0-3: the rules of the authorizer that fit a filter.
+// SECURITY_DISABLED if none is configured. A filter with an element of type 0 (unknown) closes the
+// connection. Version 1 brought prefixed patterns.
 #include "protocol/messages/describe_acls.h"
 
 #include <deque>
@@ -39,8 +40,10 @@ void handle(CallPtr call, Decoded<DescribeAclsRequest> decoded, const Authorizer
   for (const auto& [resource, rules] : found) {
     auto& acls = descriptions.emplace_back();
     for (const AccessRule& rule : rules)
-      acls.push_back({rule.principal, rule.host, static_cast<int8_t>(rule.operation), static_cast<int8_t>(rule.permission)});
-    resources.push_back({static_cast<int8_t>(resource.type), resource.name, static_cast<int8_t>(resource.kind), acls});
+      acls.push_back({rule.principal, rule.host, static_cast<int8_t>(rule.operation),
+                      static_cast<int8_t>(rule.permission)});
+    resources.push_back({static_cast<int8_t>(resource.type), resource.name,
+                         static_cast<int8_t>(resource.kind), acls});
   }
   response.error_message = std::nullopt;
   response.resources = resources;
@@ -50,6 +53,8 @@ void handle(CallPtr call, Decoded<DescribeAclsRequest> decoded, const Authorizer
 }  // namespace
 }  // namespace describe_acls
 
-void handle_describe_acls(Services& services, CallPtr call) { run_handler(&describe_acls::handle, services, std::move(call)); }
+void handle_describe_acls(Services& services, CallPtr call) {
+  run_handler(&describe_acls::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -1,8 +1,10 @@
-// DescribeClientQuotas (key 48), versions 0-1: the quotas that ZooKeeper holds of users, client ids, both together, and ip addresses (KIP-546).
+// DescribeClientQuotas (key 48), versions 0-1: the quotas that ZooKeeper holds of users, client
+// ids, both together, and ip addresses (KIP-546).
 //
-// Each component of the filter names a type and one name, the default, or any name. Without `strict` entities with other types beside them match,
-// too. Errors are of the whole request: INVALID_REQUEST, UNSUPPORTED_VERSION for types that there are not, UNKNOWN_SERVER_ERROR for other kinds of
-// match, as in Kafka.
+// Each component of the filter names a type and one name, the default, or any name. Without
+// `strict` entities with other types beside them match, too. Errors are of the whole request:
+// INVALID_REQUEST, UNSUPPORTED_VERSION for types that there are not, UNKNOWN_SERVER_ERROR for other
+// kinds of match, as in Kafka.
 #include <utility>
 #include <vector>
 
@@ -32,20 +34,29 @@ Result<Filter> filter_of(const DescribeClientQuotasRequest& request) {
   for (const auto& component : request.components) {
     const bool is_known = component.match_type >= 0 && component.match_type <= 2;
     if (!is_known || (component.match_type == 0 && !component.match))
-      return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "There is no match type " + std::to_string(component.match_type) + " without a name"};
+      return Error{
+          ErrorCode::UNKNOWN_SERVER_ERROR,
+          "There is no match type " + std::to_string(component.match_type) + " without a name"};
   }
   Filter filter;
   for (const auto& component : request.components) {
     const std::string type(component.entity_type);
-    if (type.empty()) return Error{ErrorCode::INVALID_REQUEST, "Unexpected empty filter component entity type"};
+    if (type.empty())
+      return Error{ErrorCode::INVALID_REQUEST, "Unexpected empty filter component entity type"};
     if (type != kQuotaUser && type != kQuotaClientId && type != kQuotaIp)
-      return Error{ErrorCode::UNSUPPORTED_VERSION, "Custom entity type '" + type + "' not supported"};
-    if (!filter.emplace(type, Component{static_cast<Match>(component.match_type), std::string(component.match.value_or(""))}).second)
-      return Error{ErrorCode::INVALID_REQUEST, "Duplicate " + type + " filter component entity type"};
+      return Error{ErrorCode::UNSUPPORTED_VERSION,
+                   "Custom entity type '" + type + "' not supported"};
+    if (!filter
+             .emplace(type, Component{static_cast<Match>(component.match_type),
+                                      std::string(component.match.value_or(""))})
+             .second)
+      return Error{ErrorCode::INVALID_REQUEST,
+                   "Duplicate " + type + " filter component entity type"};
   }
   if (filter.contains(kQuotaIp) && filter.size() > 1)
     return Error{ErrorCode::INVALID_REQUEST,
-                 "Invalid entity filter component combination, IP filter component should not be used with user or clientId filter component."};
+                 "Invalid entity filter component combination, IP filter component should not be "
+                 "used with user or clientId filter component."};
   return filter;
 }
 
@@ -97,24 +108,29 @@ void take(Request& request, const Result<ConfigStore::Configs>& read) {
     const Result<znodes::ConfigEntity> znode = znodes::parse_entity_path(path);
     const std::optional<QuotaEntity> entity = znode ? quota_entity(*znode) : std::nullopt;
     if (!settings || !entity || !matches(request.filter, request.strict, *entity)) continue;
-    if (Quotas quotas = quotas_in(*settings); !quotas.empty()) request.found.emplace_back(*entity, std::move(quotas));
+    if (Quotas quotas = quotas_in(*settings); !quotas.empty())
+      request.found.emplace_back(*entity, std::move(quotas));
   }
 }
 
-void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& coordination, ConfigStore& configs, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& coordination,
+            ConfigStore& configs, const Authorizer& authorizer) {
   Result<Filter> filter = filter_of(decoded.request);
   if (!Access(authorizer, *call).allows_on_cluster(Operation::describe_configs))
     filter = Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
-  auto request = std::make_shared<Request>(Request{std::move(call), decoded.request.strict, filter ? *filter : Filter()});
+  auto request = std::make_shared<Request>(
+      Request{std::move(call), decoded.request.strict, filter ? *filter : Filter()});
   if (!filter) {
     request->status = filter.error();
     return answer(*request);
   }
   coordination.post([request, &coordination, &configs] {
     const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
-    for (const znodes::ConfigType type : {znodes::ConfigType::users, znodes::ConfigType::clients, znodes::ConfigType::ips})
-      configs.load(type,
-                   gathering->expect<Result<ConfigStore::Configs>>([request](const Result<ConfigStore::Configs>& read) { take(*request, read); }));
+    for (const znodes::ConfigType type :
+         {znodes::ConfigType::users, znodes::ConfigType::clients, znodes::ConfigType::ips})
+      configs.load(
+          type, gathering->expect<Result<ConfigStore::Configs>>(
+                    [request](const Result<ConfigStore::Configs>& read) { take(*request, read); }));
     gathering->all_are_asked();
   });
 }
@@ -122,6 +138,8 @@ void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& co
 }  // namespace
 }  // namespace describe_client_quotas
 
-void handle_describe_client_quotas(Services& services, CallPtr call) { run_handler(&describe_client_quotas::handle, services, std::move(call)); }
+void handle_describe_client_quotas(Services& services, CallPtr call) {
+  run_handler(&describe_client_quotas::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// DescribeCluster lists the problems of the cluster if the request asks for them and the client has Describe or ClusterAction on the cluster.
+// DescribeCluster lists the problems of the cluster if the request asks for them and the client has
+// Describe or ClusterAction on the cluster.
 #include <gtest/gtest.h>
 
 #include "broker/handlers/broker_for_test.h"
@@ -31,7 +32,8 @@ TEST_F(DescribeClusterTest, ListsProblemsOnlyIfTheRequestAsks) {
   const auto asked = ask("topic=orders");
   EXPECT_EQ(asked->response.wall_ms, cluster_.loop.wall_now().ms);
   ASSERT_EQ(asked->response.problems.size(), 1u);
-  EXPECT_EQ(asked->response.problems[0].subject, "topic=orders") << "the question reached who explains";
+  EXPECT_EQ(asked->response.problems[0].subject, "topic=orders")
+      << "the question reached who explains";
   EXPECT_EQ(asked->response.problems[0].since_ms, 7);
   EXPECT_EQ(ask("colour=red")->response.error_code, ErrorCode::INVALID_REQUEST);
 }
@@ -40,8 +42,10 @@ TEST_F(DescribeClusterTest, TellsNothingToClientsThatMayNotDescribeTheCluster) {
   start({{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"}});
   EXPECT_EQ(ask("")->response.wall_ms, -1);
   const auto allow = [this](Operation operation) {
-    const ResourcePattern resource{ResourceType::cluster, PatternKind::literal, std::string(kClusterResource)};
-    broker_->authorizer->change({{resource, {{"User:ANONYMOUS", "*", operation, Permission::allow}}}});
+    const ResourcePattern resource{ResourceType::cluster, PatternKind::literal,
+                                   std::string(kClusterResource)};
+    broker_->authorizer->change(
+        {{resource, {{"User:ANONYMOUS", "*", operation, Permission::allow}}}});
   };
   allow(Operation::cluster_action);
   EXPECT_EQ(ask("")->response.problems.size(), 1u) << "a broker asks";

@@ -1,6 +1,7 @@
-// DescribeDelegationToken (key 41), versions 0-3: the tokens of some principals, or of all, with the HMACs by which one logs in. A client sees those
-// that it owns, requested or may renew, and others with Describe on the token or DescribeTokens on its owner (KIP-373). Version 3 tells who requested
-// a token.
+// DescribeDelegationToken (key 41), versions 0-3: the tokens of some principals, or of all, with
+// the HMACs by which one logs in. A client sees those that it owns, requested or may renew, and
+// others with Describe on the token or DescribeTokens on its owner (KIP-373). Version 3 tells who
+// requested a token.
 #include "protocol/messages/describe_delegation_token.h"
 
 #include <algorithm>
@@ -25,15 +26,19 @@ constexpr int32_t kDescribeTokens = 1 << static_cast<int32_t>(Operation::describ
 
 bool belongs_to(const znodes::DelegationToken& token, const std::set<std::string>& principals) {
   return principals.contains(token.owner) || principals.contains(token.requester) ||
-         std::any_of(token.renewers.begin(), token.renewers.end(), [&](const std::string& each) { return principals.contains(each); });
+         std::any_of(token.renewers.begin(), token.renewers.end(),
+                     [&](const std::string& each) { return principals.contains(each); });
 }
 
-bool is_shown(const znodes::DelegationToken& token, const std::string& client, const Access& access) {
-  return belongs_to(token, {client}) || access.shows(ResourceType::delegation_token, token.token_id) ||
+bool is_shown(const znodes::DelegationToken& token, const std::string& client,
+              const Access& access) {
+  return belongs_to(token, {client}) ||
+         access.shows(ResourceType::delegation_token, token.token_id) ||
          access.operations(kDescribeTokens, ResourceType::user, token.owner) != 0;
 }
 
-Described described(int16_t version, const DelegationTokens::Token& token, const std::vector<Renewer>& renewers) {
+Described described(int16_t version, const DelegationTokens::Token& token,
+                    const std::vector<Renewer>& renewers) {
   const PrincipalParts owner(token.details.owner), requester(token.details.requester);
   Described one;
   one.principal_type = owner.type;
@@ -51,17 +56,23 @@ Described described(int16_t version, const DelegationTokens::Token& token, const
   return one;
 }
 
-void handle(CallPtr call, Decoded<DescribeDelegationTokenRequest> decoded, const Authorizer& authorizer, DelegationTokenStore& store) {
+void handle(CallPtr call, Decoded<DescribeDelegationTokenRequest> decoded,
+            const Authorizer& authorizer, DelegationTokenStore& store) {
   if (!may_ask_for_delegation_tokens(call->peer()))
-    return refuse<DescribeDelegationTokenResponse>(std::move(call), ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
-  if (!store.enabled()) return refuse<DescribeDelegationTokenResponse>(std::move(call), ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED);
+    return refuse<DescribeDelegationTokenResponse>(std::move(call),
+                                                   ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+  if (!store.enabled())
+    return refuse<DescribeDelegationTokenResponse>(std::move(call),
+                                                   ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED);
   std::set<std::string> owners;
   if (decoded.request.owners)
-    for (const auto& each : *decoded.request.owners) owners.insert(std::string(each.principal_type) + ":" + std::string(each.principal_name));
+    for (const auto& each : *decoded.request.owners)
+      owners.insert(std::string(each.principal_type) + ":" + std::string(each.principal_name));
   const Access access(authorizer, *call);
   std::vector<DelegationTokens::TokenPtr> tokens = store.tokens().all();
   std::erase_if(tokens, [&](const DelegationTokens::TokenPtr& token) {
-    return (decoded.request.owners && !belongs_to(token->details, owners)) || !is_shown(token->details, call->peer().principal, access);
+    return (decoded.request.owners && !belongs_to(token->details, owners)) ||
+           !is_shown(token->details, call->peer().principal, access);
   });
   std::vector<std::vector<Renewer>> renewers(tokens.size());
   std::vector<Described> answers;

@@ -26,7 +26,8 @@ TEST(DescribeLogDirs, TellsWhatTheBrokerDidInsteadOfItsDirectories) {
   EXPECT_GT(answer->response.busiest_topics[0].records, 1);
   EXPECT_TRUE(answer->response.results.empty());
 
-  const auto directories = broker.ask<DescribeLogDirsResponse>(handle_describe_log_dirs, DescribeLogDirsRequest(), 2);
+  const auto directories =
+      broker.ask<DescribeLogDirsResponse>(handle_describe_log_dirs, DescribeLogDirsRequest(), 2);
   EXPECT_TRUE(directories->response.history.empty());
   EXPECT_EQ(directories->response.results.size(), 1u);
 }

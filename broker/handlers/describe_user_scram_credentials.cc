@@ -1,7 +1,9 @@
-// DescribeUserScramCredentials (key 50), version 0: which SCRAM credentials ZooKeeper holds of users, with their iterations (KIP-554). Kafka's
-// kafka-configs.sh asks for them whenever it describes users.
+// DescribeUserScramCredentials (key 50), version 0: which SCRAM credentials ZooKeeper holds of
+// users, with their iterations (KIP-554). Kafka's kafka-configs.sh asks for them whenever it
+// describes users.
 //
-// RESOURCE_NOT_FOUND for a user without any, DUPLICATE_RESOURCE for one that is named twice. Null and an empty list ask for all.
+// RESOURCE_NOT_FOUND for a user without any, DUPLICATE_RESOURCE for one that is named twice. Null
+// and an empty list ask for all.
 #include <map>
 #include <memory>
 #include <vector>
@@ -39,13 +41,15 @@ std::map<std::string, Credentials> credentials_in(const ConfigStore::Configs& us
     int8_t mechanism = 0;
     for (const char* key : {"SCRAM-SHA-256", "SCRAM-SHA-512"}) {
       ++mechanism;
-      if (const auto at = settings->find(key); at != settings->end()) found[*name].push_back({mechanism, iterations_in(at->second)});
+      if (const auto at = settings->find(key); at != settings->end())
+        found[*name].push_back({mechanism, iterations_in(at->second)});
     }
   }
   return found;
 }
 
-void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request, const Result<ConfigStore::Configs>& users) {
+void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request,
+            const Result<ConfigStore::Configs>& users) {
   DescribeUserScramCredentialsResponse response;
   response.error_message = std::nullopt;
   std::vector<Described> results;
@@ -55,7 +59,8 @@ void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request, co
     response.error_code = users.code();
     response.error_message = users.error().message;
   } else if (!request.users || request.users->empty()) {
-    for (const auto& [name, credentials] : found) results.push_back({name, ErrorCode::NONE, std::nullopt, credentials});
+    for (const auto& [name, credentials] : found)
+      results.push_back({name, ErrorCode::NONE, std::nullopt, credentials});
   } else {
     std::map<std::string_view, int> asked;
     for (const auto& user : *request.users) ++asked[user.name];
@@ -63,9 +68,15 @@ void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request, co
       const auto credentials = found.find(std::string(name));
       if (times > 1)
         results.push_back(
-            {name, ErrorCode::DUPLICATE_RESOURCE, "Cannot describe SCRAM credentials for the same user twice in a single request.", {}});
+            {name,
+             ErrorCode::DUPLICATE_RESOURCE,
+             "Cannot describe SCRAM credentials for the same user twice in a single request.",
+             {}});
       else if (credentials == found.end())
-        results.push_back({name, ErrorCode::RESOURCE_NOT_FOUND, "Attempt to describe a user credential that does not exist.", {}});
+        results.push_back({name,
+                           ErrorCode::RESOURCE_NOT_FOUND,
+                           "Attempt to describe a user credential that does not exist.",
+                           {}});
       else
         results.push_back({name, ErrorCode::NONE, std::nullopt, credentials->second});
     }
@@ -74,13 +85,15 @@ void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request, co
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<DescribeUserScramCredentialsRequest> decoded, Loop& coordination, ConfigStore& configs,
-            const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<DescribeUserScramCredentialsRequest> decoded, Loop& coordination,
+            ConfigStore& configs, const Authorizer& authorizer) {
   if (!Access(authorizer, *call).allows_on_cluster(Operation::describe))
-    return refuse<DescribeUserScramCredentialsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+    return refuse<DescribeUserScramCredentialsResponse>(std::move(call),
+                                                        ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   auto request = std::make_shared<Decoded<DescribeUserScramCredentialsRequest>>(std::move(decoded));
   coordination.post([call = std::move(call), request, &configs]() mutable {
-    configs.load(znodes::ConfigType::users, [call = std::move(call), request](const Result<ConfigStore::Configs>& users) mutable {
+    configs.load(znodes::ConfigType::users, [call = std::move(call), request](
+                                                const Result<ConfigStore::Configs>& users) mutable {
       answer(std::move(call), request->request, users);
     });
   });

@@ -1,5 +1,5 @@
-// Envelope (key 58), version 0: a request that one broker passes on for a client. With ZooKeeper no request is passed on, and the connection is
-// closed, as Kafka does.
+// Envelope (key 58), version 0: a request that one broker passes on for a client. With ZooKeeper no
+// request is passed on, and the connection is closed, as Kafka does.
 #include "protocol/messages/envelope.h"
 
 #include "broker/handlers/handler.h"
@@ -10,11 +10,15 @@ namespace quokka {
 namespace envelope {
 namespace {
 
-void handle(CallPtr call, Decoded<EnvelopeRequest>) { call->close("it sent an Envelope, and requests are not forwarded in a ZooKeeper cluster"); }
+void handle(CallPtr call, Decoded<EnvelopeRequest>) {
+  call->close("it sent an Envelope, and requests are not forwarded in a ZooKeeper cluster");
+}
 
 }  // namespace
 }  // namespace envelope
 
-void handle_envelope(Services& services, CallPtr call) { run_handler(&envelope::handle, services, std::move(call)); }
+void handle_envelope(Services& services, CallPtr call) {
+  run_handler(&envelope::handle, services, std::move(call));
+}
 
 }  // namespace quokka

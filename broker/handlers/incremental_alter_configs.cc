@@ -1,7 +1,9 @@
-// IncrementalAlterConfigs (key 44), versions 0-1: changes single settings of topics, of this broker, of all brokers (name ""), and this broker's log
-// levels. A setting is set or removed; elements are appended to a list or subtracted from it (KIP-339).
+// IncrementalAlterConfigs (key 44), versions 0-1: changes single settings of topics, of this
+// broker, of all brokers (name ""), and this broker's log levels. A setting is set or removed;
+// elements are appended to a list or subtracted from it (KIP-339).
 //
-// By resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; UNKNOWN_SERVER_ERROR for an operation that there is not, as in Kafka.
+// By resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; UNKNOWN_SERVER_ERROR
+// for an operation that there is not, as in Kafka.
 #include <utility>
 #include <vector>
 
@@ -14,19 +16,24 @@ namespace quokka {
 namespace incremental_alter_configs {
 namespace {
 
-void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view, Loop& coordination, ZookeeperSession& session, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded,
+            const Configuration& configuration, const BrokerIdentity& identity, ViewHolder& view,
+            Loop& coordination, ZookeeperSession& session, const Authorizer& authorizer) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
-    ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{resource.resource_type, std::string(resource.resource_name), {}, {}, false});
+    ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
+        resource.resource_type, std::string(resource.resource_name), {}, {}, false});
     for (const auto& config : resource.configs) {
       const auto operation = static_cast<SettingChange::Operation>(config.config_operation);
-      if (!config.value && operation != SettingChange::Operation::remove) alteration.keys_without_value.emplace_back(config.name);
-      alteration.changes.push_back({std::string(config.name), operation, std::string(config.value.value_or(""))});
+      if (!config.value && operation != SettingChange::Operation::remove)
+        alteration.keys_without_value.emplace_back(config.name);
+      alteration.changes.push_back(
+          {std::string(config.name), operation, std::string(config.value.value_or(""))});
     }
   }
-  alter_configs_and_reply<IncrementalAlterConfigsResponse>(std::move(call), std::move(decoded), std::move(wanted),
-                                                           {configuration, identity, view, coordination, session, authorizer});
+  alter_configs_and_reply<IncrementalAlterConfigsResponse>(
+      std::move(call), std::move(decoded), std::move(wanted),
+      {configuration, identity, view, coordination, session, authorizer});
 }
 
 }  // namespace

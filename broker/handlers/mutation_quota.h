@@ -1,7 +1,9 @@
-// controller_mutation_rate (KIP-599): how many partitions a client may create and delete in a second.
+// controller_mutation_rate (KIP-599): how many partitions a client may create and delete in a
+// second.
 //
-// Clients that know THROTTLING_QUOTA_EXCEEDED are refused what comes after they have used up their quota. Requests of older versions are performed,
-// and the client is throttled afterwards. A request that only checks counts nothing.
+// Clients that know THROTTLING_QUOTA_EXCEEDED are refused what comes after they have used up their
+// quota. Requests of older versions are performed, and the client is throttled afterwards. A
+// request that only checks counts nothing.
 #pragma once
 
 #include <cstddef>
@@ -15,15 +17,20 @@ namespace quokka {
 class MutationQuota {
  public:
   // `strict_since`: the version of the API that brought THROTTLING_QUOTA_EXCEEDED.
-  MutationQuota(ClientQuotas& quotas, Call& call, int16_t strict_since) : strict_(call.version() >= strict_since) {
-    if (quotas.any()) account_ = quotas.account(QuotaKind::mutation, quotas.user_of(call.peer()), call.client_id(), call.loop().now());
+  MutationQuota(ClientQuotas& quotas, Call& call, int16_t strict_since)
+      : strict_(call.version() >= strict_since) {
+    if (quotas.any())
+      account_ = quotas.account(QuotaKind::mutation, quotas.user_of(call.peer()), call.client_id(),
+                                call.loop().now());
   }
 
-  // Counts partitions that are about to be created or deleted. False: the quota is used up, and they must not be.
+  // Counts partitions that are about to be created or deleted. False: the quota is used up, and
+  // they must not be.
   bool admit(size_t partitions, MonoTime now) {
     if (!account_) return true;
     const auto count = static_cast<int64_t>(partitions);
-    const Duration throttle = strict_ ? account_->charge_if_within(count, now) : account_->charge(count, now);
+    const Duration throttle =
+        strict_ ? account_->charge_if_within(count, now) : account_->charge(count, now);
     if (throttle == Duration()) return true;
     throttled_until_ = now + throttle;
     return !strict_;

@@ -24,11 +24,15 @@ bool is_inter_broker_request(const HandledApi& api, Call& call) {
   switch (api.key) {
     case ApiKey::FETCH:
       // Up to version 14 the replica id is the first field. Later it is a tagged field at the end.
-      if (call.version() < 15) return call.body().size() >= 4 && load_be<int32_t>(call.body().data()) >= 0;
-      return names_a_replica<FetchRequest>(call, [](const FetchRequest& request) { return request.replica_state.replica_id; });
+      if (call.version() < 15)
+        return call.body().size() >= 4 && load_be<int32_t>(call.body().data()) >= 0;
+      return names_a_replica<FetchRequest>(
+          call, [](const FetchRequest& request) { return request.replica_state.replica_id; });
     case ApiKey::OFFSET_FOR_LEADER_EPOCH:
-      return call.version() >= 3 &&
-             names_a_replica<OffsetForLeaderEpochRequest>(call, [](const OffsetForLeaderEpochRequest& request) { return request.replica_id; });
+      return call.version() >= 3 && names_a_replica<OffsetForLeaderEpochRequest>(
+                                        call, [](const OffsetForLeaderEpochRequest& request) {
+                                          return request.replica_id;
+                                        });
     case ApiKey::ADD_PARTITIONS_TO_TXN:
       return call.version() >= 4;  // KIP-890
     default:
@@ -42,7 +46,8 @@ bool is_exempt_from_quotas(const HandledApi& api, Call& call, const Authorizer& 
   if (!call.peer().may_be_broker || !is_inter_broker_request(api, call)) return false;
   // operations() records no denial. The handler does that when it rejects the request.
   constexpr int32_t kClusterAction = 1 << static_cast<int>(Operation::cluster_action);
-  return Access(authorizer, call).operations(kClusterAction, ResourceType::cluster, kClusterResource) != 0;
+  return Access(authorizer, call)
+             .operations(kClusterAction, ResourceType::cluster, kClusterResource) != 0;
 }
 
 }  // namespace quokka

@@ -1,5 +1,5 @@
-// RenewDelegationToken (key 39), versions 0-2: lets a token live longer, up to the end that it was made with. Its owner and renewers may do that. Any
-// broker serves it.
+// RenewDelegationToken (key 39), versions 0-2: lets a token live longer, up to the end that it was
+// made with. Its owner and renewers may do that. Any broker serves it.
 #include "protocol/messages/renew_delegation_token.h"
 
 #include "broker/handlers/delegation_token_requests.h"
@@ -20,19 +20,27 @@ void answer(CallPtr call, const Result<int64_t>& expiry_ms) {
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<RenewDelegationTokenRequest> decoded, DelegationTokenStore& store, Loop& coordination) {
-  if (!may_ask_for_delegation_tokens(call->peer())) return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, ""});
-  if (!store.enabled()) return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED, ""});
+void handle(CallPtr call, Decoded<RenewDelegationTokenRequest> decoded, DelegationTokenStore& store,
+            Loop& coordination) {
+  if (!may_ask_for_delegation_tokens(call->peer()))
+    return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, ""});
+  if (!store.enabled())
+    return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED, ""});
   const Bytes hmac = decoded.request.hmac;
-  DelegationTokenStore::Extension extension{{hmac.begin(), hmac.end()}, call->peer().principal, decoded.request.renew_period_ms};
+  DelegationTokenStore::Extension extension{
+      {hmac.begin(), hmac.end()}, call->peer().principal, decoded.request.renew_period_ms};
   coordination.post([&store, call = std::move(call), extension = std::move(extension)]() mutable {
-    store.renew(extension, [call = std::move(call)](const Result<int64_t>& expiry_ms) mutable { answer(std::move(call), expiry_ms); });
+    store.renew(extension, [call = std::move(call)](const Result<int64_t>& expiry_ms) mutable {
+      answer(std::move(call), expiry_ms);
+    });
   });
 }
 
 }  // namespace
 }  // namespace renew_delegation_token
 
-void handle_renew_delegation_token(Services& services, CallPtr call) { run_handler(&renew_delegation_token::handle, services, std::move(call)); }
+void handle_renew_delegation_token(Services& services, CallPtr call) {
+  run_handler(&renew_delegation_token::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// SaslAuthenticate (key 36), versions 0-2: ILLEGAL_SASL_STATE, since no SaslHandshake came before it. See sasl_handshake.cc.
+// SaslAuthenticate (key 36), versions 0-2: ILLEGAL_SASL_STATE, since no SaslHandshake came before
+// it. See sasl_handshake.cc.
 #include "protocol/messages/sasl_authenticate.h"
 
 #include "broker/handlers/handler.h"
@@ -19,6 +20,8 @@ void handle(CallPtr call, Decoded<SaslAuthenticateRequest>) {
 }  // namespace
 }  // namespace sasl_authenticate
 
-void handle_sasl_authenticate(Services& services, CallPtr call) { run_handler(&sasl_authenticate::handle, services, std::move(call)); }
+void handle_sasl_authenticate(Services& services, CallPtr call) {
+  run_handler(&sasl_authenticate::handle, services, std::move(call));
+}
 
 }  // namespace quokka

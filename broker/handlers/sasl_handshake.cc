@@ -1,5 +1,6 @@
-// SaslHandshake (key 17), versions 0-1: ILLEGAL_SASL_STATE. On a listener with SASL the connection answers it before a handler is asked
-// (broker/security/sasl_authentication.h), so that it only comes here from a client that need not authenticate.
+// SaslHandshake (key 17), versions 0-1: ILLEGAL_SASL_STATE. On a listener with SASL the connection
+// answers it before a handler is asked (broker/security/sasl_authentication.h), so that it only
+// comes here from a client that need not authenticate.
 #include "protocol/messages/sasl_handshake.h"
 
 #include "broker/handlers/handler.h"
@@ -11,10 +12,10 @@ namespace sasl_handshake {
 namespace {
 
 void handle(CallPtr call, Decoded<SaslHandshakeRequest>) {
-  log_warn_every_for(
-      call->peer().address, Duration::seconds(60),
-      "Client {} wants to authenticate (SaslHandshake), which listener {} does not offer: set security.protocol=PLAINTEXT in that client",
-      call->peer().address, call->peer().listener);
+  log_warn_every_for(call->peer().address, Duration::seconds(60),
+                     "Client {} wants to authenticate (SaslHandshake), which listener {} does not "
+                     "offer: set security.protocol=PLAINTEXT in that client",
+                     call->peer().address, call->peer().listener);
   SaslHandshakeResponse response;
   response.error_code = ErrorCode::ILLEGAL_SASL_STATE;
   reply(std::move(call), response);
@@ -23,6 +24,8 @@ void handle(CallPtr call, Decoded<SaslHandshakeRequest>) {
 }  // namespace
 }  // namespace sasl_handshake
 
-void handle_sasl_handshake(Services& services, CallPtr call) { run_handler(&sasl_handshake::handle, services, std::move(call)); }
+void handle_sasl_handshake(Services& services, CallPtr call) {
+  run_handler(&sasl_handshake::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -18,13 +18,16 @@ class UntrustedFieldsTest : public testing::Test {
  protected:
   void start(bool has_authorizer) {
     Properties properties;
-    if (has_authorizer) properties["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer";
+    if (has_authorizer)
+      properties["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer";
     broker_ = std::make_unique<BrokerForTest>(cluster_, cluster_.start(1), properties);
     broker_->broker_epoch = cluster_.epoch(1).value;
   }
   void allow_cluster_action() {
-    const ResourcePattern cluster{ResourceType::cluster, PatternKind::literal, std::string(kClusterResource)};
-    broker_->authorizer->change({{cluster, {{"User:ANONYMOUS", "*", Operation::cluster_action, Permission::allow}}}});
+    const ResourcePattern cluster{ResourceType::cluster, PatternKind::literal,
+                                  std::string(kClusterResource)};
+    broker_->authorizer->change(
+        {{cluster, {{"User:ANONYMOUS", "*", Operation::cluster_action, Permission::allow}}}});
   }
   template <class Request>
   bool is_exempt(const Request& request, int16_t version, bool may_be_broker = true) {
@@ -92,12 +95,16 @@ TEST_F(UntrustedFieldsTest, ClientsCannotAddInternalTopicsToATransaction) {
   const std::vector<PartitionIndex> partitions{PartitionIndex(0)};
   for (const std::string_view topic : {kGroupMetadataTopic, kTransactionStateTopic}) {
     broker_->create_topic(topic, 1);
-    const std::vector<AddPartitionsToTxnRequest::AddPartitionsToTxnTopic> topics{{topic, partitions}};
+    const std::vector<AddPartitionsToTxnRequest::AddPartitionsToTxnTopic> topics{
+        {topic, partitions}};
     AddPartitionsToTxnRequest request;
     request.v3_and_below_transactional_id = "id";
     request.v3_and_below_topics = topics;
-    const auto response = broker_->ask<AddPartitionsToTxnResponse>(handle_add_partitions_to_txn, request, 3);
-    EXPECT_EQ(response->response.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code,
+    const auto response =
+        broker_->ask<AddPartitionsToTxnResponse>(handle_add_partitions_to_txn, request, 3);
+    EXPECT_EQ(response->response.results_by_topic_v3_and_below[0]
+                  .results_by_partition[0]
+                  .partition_error_code,
               ErrorCode::TOPIC_AUTHORIZATION_FAILED);
   }
 }
@@ -109,7 +116,8 @@ TEST_F(UntrustedFieldsTest, AScramCredentialNeedsASaltAndAPassword) {
       {"a", 1, 4096, {}, some}, {"b", 1, 4096, some, {}}, {"c", 1, 4096, some, some}};
   AlterUserScramCredentialsRequest request;
   request.upsertions = upsertions;
-  const auto response = broker_->ask<AlterUserScramCredentialsResponse>(handle_alter_user_scram_credentials, request, 0);
+  const auto response = broker_->ask<AlterUserScramCredentialsResponse>(
+      handle_alter_user_scram_credentials, request, 0);
   EXPECT_EQ(response->response.results[0].error_code, ErrorCode::UNACCEPTABLE_CREDENTIAL);
   EXPECT_EQ(response->response.results[1].error_code, ErrorCode::UNACCEPTABLE_CREDENTIAL);
   EXPECT_EQ(response->response.results[2].error_code, ErrorCode::NONE);

@@ -1,5 +1,6 @@
-// UpdateFeatures (key 57), versions 0-1: no feature can be finalized in a ZooKeeper cluster, so each is refused with INVALID_REQUEST and Kafka's
-// reason. NOT_CONTROLLER elsewhere. A feature that is named twice is answered once.
+// UpdateFeatures (key 57), versions 0-1: no feature can be finalized in a ZooKeeper cluster, so
+// each is refused with INVALID_REQUEST and Kafka's reason. NOT_CONTROLLER elsewhere. A feature that
+// is named twice is answered once.
 #include "protocol/messages/update_features.h"
 
 #include <vector>
@@ -18,12 +19,16 @@ const char* why_not(const UpdateFeaturesRequest::FeatureUpdateKey& update) {
   constexpr int8_t kUpgrade = 1;
   if (update.feature.empty()) return "Feature name can not be empty.";
   const bool may_go_down = update.allow_downgrade || update.upgrade_type != kUpgrade;
-  if (update.max_version_level >= 1) return "Could not apply finalized feature update because the provided feature is not supported.";
+  if (update.max_version_level >= 1)
+    return "Could not apply finalized feature update because the provided feature is not "
+           "supported.";
   return may_go_down ? "Can not delete non-existing finalized feature."
-                     : "Can not provide versionLevel: less than 1 without setting the SAFE downgradeType in the request.";
+                     : "Can not provide versionLevel: less than 1 without setting the SAFE "
+                       "downgradeType in the request.";
 }
 
-void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunner& controller, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunner& controller,
+            const Authorizer& authorizer) {
   if (!Access(authorizer, *call).allows_on_cluster(Operation::alter))
     return refuse<UpdateFeaturesResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   UpdateFeaturesResponse response;
@@ -33,7 +38,8 @@ void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunn
     response.error_code = ErrorCode::NOT_CONTROLLER;
   } else {
     for (const auto& update : decoded.request.feature_updates)
-      if (places.of(update.feature).is_new) results.push_back({update.feature, ErrorCode::INVALID_REQUEST, why_not(update)});
+      if (places.of(update.feature).is_new)
+        results.push_back({update.feature, ErrorCode::INVALID_REQUEST, why_not(update)});
   }
   response.error_message = std::nullopt;
   response.results = results;
@@ -43,6 +49,8 @@ void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunn
 }  // namespace
 }  // namespace update_features
 
-void handle_update_features(Services& services, CallPtr call) { run_handler(&update_features::handle, services, std::move(call)); }
+void handle_update_features(Services& services, CallPtr call) {
+  run_handler(&update_features::handle, services, std::move(call));
+}
 
 }  // namespace quokka

@@ -9,12 +9,16 @@
 
 namespace quokka {
 
-// The loop of the links. `take` runs once, before the gathering ends: with an error if there is no answer within `patience`.
+// The loop of the links. `take` runs once, before the gathering ends: with an error if there is no
+// answer within `patience`.
 template <class Response, class Request>
-void ask_broker(BrokerLinks& links, BrokerId broker, const Request& request, int16_t version, Duration patience, Gathering& gathering,
+void ask_broker(BrokerLinks& links, BrokerId broker, const Request& request, int16_t version,
+                Duration patience, Gathering& gathering,
                 Function<void(const Result<Answer<Response>>&)> take) {
-  auto answered = gathering.expect<Result<Answer<Response>>>([take = std::move(take)](Result<Answer<Response>> answer) mutable { take(answer); });
-  if (ClientConnection* connection = links.to(broker)) return send<Response>(*connection, request, version, patience, std::move(answered));
+  auto answered = gathering.expect<Result<Answer<Response>>>(
+      [take = std::move(take)](Result<Answer<Response>> answer) mutable { take(answer); });
+  if (ClientConnection* connection = links.to(broker))
+    return send<Response>(*connection, request, version, patience, std::move(answered));
   answered(Error{ErrorCode::BROKER_NOT_AVAILABLE, "the broker is not registered"});
 }
 

@@ -5,7 +5,9 @@
 namespace quokka {
 namespace {
 
-bool tells(const std::string& text, const std::string& words) { return text.find(words) != std::string::npos; }
+bool tells(const std::string& text, const std::string& words) {
+  return text.find(words) != std::string::npos;
+}
 
 GroupDescription group_with_rebalances(const std::vector<RebalanceNote>& notes) {
   GroupDescription made;
@@ -15,9 +17,11 @@ GroupDescription group_with_rebalances(const std::vector<RebalanceNote>& notes) 
 }
 
 TEST(GroupCauses, TellWhyAGroupRebalancesAndForWhomItWaits) {
-  GroupDescription group = group_with_rebalances({{WallTime{1000}, "no heartbeat of member a-1 within its session timeout", {}, -1, 0}});
+  GroupDescription group = group_with_rebalances(
+      {{WallTime{1000}, "no heartbeat of member a-1 within its session timeout", {}, -1, 0}});
   group.state = GroupState::PREPARING_REBALANCE;
-  group.members = {{"a-1", {}, "a", "/10.0.0.1", "", "", false}, {"b-2", {}, "b", "/10.0.0.2", "", "", true}};
+  group.members = {{"a-1", {}, "a", "/10.0.0.1", "", "", false},
+                   {"b-2", {}, "b", "/10.0.0.2", "", "", true}};
   const std::optional<Problem> problem = explain("billing", group, WallTime{2000}, false);
   ASSERT_TRUE(problem);
   EXPECT_EQ(problem->kind, "group-rebalancing");
@@ -26,20 +30,25 @@ TEST(GroupCauses, TellWhyAGroupRebalancesAndForWhomItWaits) {
   EXPECT_TRUE(tells(problem->cause, "join again: b-2 at /10.0.0.2.")) << problem->cause;
   EXPECT_TRUE(tells(problem->advice, "session.timeout.ms")) << problem->advice;
   EXPECT_EQ(problem->severity, Severity::notice);
-  EXPECT_EQ(explain("billing", group, WallTime{100'000}, false)->severity, Severity::warning) << "it takes long";
+  EXPECT_EQ(explain("billing", group, WallTime{100'000}, false)->severity, Severity::warning)
+      << "it takes long";
 }
 
 TEST(GroupCauses, OneRebalanceIsNoTroubleAndManyAre) {
   const RebalanceNote joined{WallTime{1000}, "new member c joined", WallTime{1500}, 1, 1};
   EXPECT_FALSE(explain("g", group_with_rebalances({joined}), WallTime{2000}, false));
-  const std::optional<Problem> asked = explain("g", group_with_rebalances({joined}), WallTime{2000}, true);
+  const std::optional<Problem> asked =
+      explain("g", group_with_rebalances({joined}), WallTime{2000}, true);
   ASSERT_TRUE(asked);
   EXPECT_EQ(asked->kind, "group-rebalanced");
   const std::vector<RebalanceNote> many(kRebalancesMany, joined);
-  const std::optional<Problem> often = explain("g", group_with_rebalances(many), WallTime{2000}, false);
+  const std::optional<Problem> often =
+      explain("g", group_with_rebalances(many), WallTime{2000}, false);
   ASSERT_TRUE(often);
   EXPECT_EQ(often->kind, "group-rebalances-often");
-  EXPECT_FALSE(explain("g", group_with_rebalances(many), WallTime{2000 + kRebalancesCounted.to_millis()}, false)) << "that was long ago";
+  EXPECT_FALSE(explain("g", group_with_rebalances(many),
+                       WallTime{2000 + kRebalancesCounted.to_millis()}, false))
+      << "that was long ago";
 }
 
 TEST(GroupCauses, AMemberHasToGiveUpAPartition) {

@@ -12,7 +12,8 @@ namespace quokka {
 namespace {
 
 // Versions that Apache Kafka 3.0 and all later ones have.
-constexpr int16_t kListGroups = 4, kDescribeGroups = 5, kConsumerGroupDescribe = 0, kOffsetFetch = 8;
+constexpr int16_t kListGroups = 4, kDescribeGroups = 5, kConsumerGroupDescribe = 0,
+                  kOffsetFetch = 8;
 
 }  // namespace
 
@@ -36,11 +37,13 @@ std::optional<double> GroupLag::seconds() const {
   return longest;
 }
 
-void GroupLags::look(Ports ports, const std::vector<BrokerId>& coordinators, Duration patience, Done done) {
+void GroupLags::look(Ports ports, const std::vector<BrokerId>& coordinators, Duration patience,
+                     Done done) {
   const auto self = std::make_shared<GroupLags>(ports, patience, std::move(done));
   const auto gathering = Gathering::begin(ports.loop, [self] {
-    UnreadRecords::look(self->ports_, std::move(self->positions_), self->patience_,
-                        [self](const std::vector<ReadPosition>& positions) { self->finish(positions); });
+    UnreadRecords::look(
+        self->ports_, std::move(self->positions_), self->patience_,
+        [self](const std::vector<ReadPosition>& positions) { self->finish(positions); });
   });
   for (const BrokerId each : coordinators) self->list_groups(each, gathering);
   gathering->all_are_asked();
@@ -48,9 +51,11 @@ void GroupLags::look(Ports ports, const std::vector<BrokerId>& coordinators, Dur
 
 // An error counts as an empty answer.
 template <class Response, class Request>
-void GroupLags::ask(BrokerId broker, const Request& request, int16_t version, Gathering& gathering, Function<void(const Response&)> take) {
+void GroupLags::ask(BrokerId broker, const Request& request, int16_t version, Gathering& gathering,
+                    Function<void(const Response&)> take) {
   ask_broker<Response>(ports_.links, broker, request, version, patience_, gathering,
-                       [self = shared_from_this(), take = std::move(take)](const Result<Answer<Response>>& answer) mutable {
+                       [self = shared_from_this(),
+                        take = std::move(take)](const Result<Answer<Response>>& answer) mutable {
                          if (answer) take(answer->message);
                        });
 }
@@ -58,57 +63,69 @@ void GroupLags::ask(BrokerId broker, const Request& request, int16_t version, Ga
 // --- Groups and their offsets
 
 void GroupLags::list_groups(BrokerId coordinator, const std::shared_ptr<Gathering>& gathering) {
-  ask<ListGroupsResponse>(
-      coordinator, ListGroupsRequest(), kListGroups, *gathering, [this, coordinator, gathering](const ListGroupsResponse& response) {
-        std::vector<std::string> names;
-        for (const auto& each : response.groups) names.emplace_back(each.group_id);
-        std::ranges::sort(names);
-        names.resize(std::min(names.size(), kGroupsMax));
-        for (const std::string& name : names) groups_[name] = GroupLag{name, "", "", 0, coordinator, {}};
-        for (size_t at = 0; at < names.size(); at += kGroupsAtOnce) {
-          const auto first = names.begin() + static_cast<std::ptrdiff_t>(at);
-          const std::vector<std::string> some(first, first + static_cast<std::ptrdiff_t>(std::min(kGroupsAtOnce, names.size() - at)));
-          describe(coordinator, some, gathering);
-          fetch_offsets(coordinator, some, *gathering);
+  ask<ListGroupsResponse>(coordinator, ListGroupsRequest(), kListGroups, *gathering,
+                          [this, coordinator, gathering](const ListGroupsResponse& response) {
+                            std::vector<std::string> names;
+                            for (const auto& each : response.groups)
+                              names.emplace_back(each.group_id);
+                            std::ranges::sort(names);
+                            names.resize(std::min(names.size(), kGroupsMax));
+                            for (const std::string& name : names)
+                              groups_[name] = GroupLag{name, "", "", 0, coordinator, {}};
+                            for (size_t at = 0; at < names.size(); at += kGroupsAtOnce) {
+                              const auto first = names.begin() + static_cast<std::ptrdiff_t>(at);
+                              const std::vector<std::string> some(
+                                  first, first + static_cast<std::ptrdiff_t>(
+                                                     std::min(kGroupsAtOnce, names.size() - at)));
+                              describe(coordinator, some, gathering);
+                              fetch_offsets(coordinator, some, *gathering);
+                            }
+                          });
+}
+
+void GroupLags::describe(BrokerId coordinator, const std::vector<std::string>& names,
+                         const std::shared_ptr<Gathering>& gathering) {
+  std::vector<std::string_view> ids(names.begin(), names.end());
+  DescribeGroupsRequest request;
+  request.groups = ids;
+  ask<DescribeGroupsResponse>(
+      coordinator, request, kDescribeGroups, *gathering,
+      [this, coordinator, gathering](const DescribeGroupsResponse& response) {
+        for (const auto& each : response.groups) {
+          const auto found = groups_.find(each.group_id);
+          if (found == groups_.end()) continue;
+          GroupLag& group = found->second;
+          group.state = each.group_state;
+          group.protocol = each.protocol_data;
+          group.members = each.members.size();
+          // That is the answer for a group of the consumer protocol, which has a request of its
+          // own.
+          if (each.group_state == "Dead")
+            describe_consumer_group(coordinator, group.group, *gathering);
         }
       });
 }
 
-void GroupLags::describe(BrokerId coordinator, const std::vector<std::string>& names, const std::shared_ptr<Gathering>& gathering) {
-  std::vector<std::string_view> ids(names.begin(), names.end());
-  DescribeGroupsRequest request;
-  request.groups = ids;
-  ask<DescribeGroupsResponse>(coordinator, request, kDescribeGroups, *gathering,
-                              [this, coordinator, gathering](const DescribeGroupsResponse& response) {
-                                for (const auto& each : response.groups) {
-                                  const auto found = groups_.find(each.group_id);
-                                  if (found == groups_.end()) continue;
-                                  GroupLag& group = found->second;
-                                  group.state = each.group_state;
-                                  group.protocol = each.protocol_data;
-                                  group.members = each.members.size();
-                                  // That is the answer for a group of the consumer protocol, which has a request of its own.
-                                  if (each.group_state == "Dead") describe_consumer_group(coordinator, group.group, *gathering);
-                                }
-                              });
-}
-
-void GroupLags::describe_consumer_group(BrokerId coordinator, const std::string& name, Gathering& gathering) {
+void GroupLags::describe_consumer_group(BrokerId coordinator, const std::string& name,
+                                        Gathering& gathering) {
   const std::vector<std::string_view> ids{name};
   ConsumerGroupDescribeRequest request;
   request.group_ids = ids;
-  ask<ConsumerGroupDescribeResponse>(coordinator, request, kConsumerGroupDescribe, gathering, [this](const ConsumerGroupDescribeResponse& response) {
-    for (const auto& each : response.groups) {
-      const auto found = groups_.find(each.group_id);
-      if (found == groups_.end() || each.error_code != ErrorCode::NONE) continue;
-      found->second.state = each.group_state;
-      found->second.protocol = each.assignor_name;
-      found->second.members = each.members.size();
-    }
-  });
+  ask<ConsumerGroupDescribeResponse>(
+      coordinator, request, kConsumerGroupDescribe, gathering,
+      [this](const ConsumerGroupDescribeResponse& response) {
+        for (const auto& each : response.groups) {
+          const auto found = groups_.find(each.group_id);
+          if (found == groups_.end() || each.error_code != ErrorCode::NONE) continue;
+          found->second.state = each.group_state;
+          found->second.protocol = each.assignor_name;
+          found->second.members = each.members.size();
+        }
+      });
 }
 
-void GroupLags::fetch_offsets(BrokerId coordinator, const std::vector<std::string>& names, Gathering& gathering) {
+void GroupLags::fetch_offsets(BrokerId coordinator, const std::vector<std::string>& names,
+                              Gathering& gathering) {
   std::vector<OffsetFetchRequest::OffsetFetchRequestGroup> groups;
   for (const std::string& name : names) {
     auto& group = groups.emplace_back();
@@ -117,16 +134,22 @@ void GroupLags::fetch_offsets(BrokerId coordinator, const std::vector<std::strin
   }
   OffsetFetchRequest request;
   request.groups = groups;
-  ask<OffsetFetchResponse>(coordinator, request, kOffsetFetch, gathering, [this](const OffsetFetchResponse& response) { take_offsets(response); });
+  ask<OffsetFetchResponse>(coordinator, request, kOffsetFetch, gathering,
+                           [this](const OffsetFetchResponse& response) { take_offsets(response); });
 }
 
 void GroupLags::take_offsets(const OffsetFetchResponse& response) {
   for (const auto& group : response.groups) {
     for (const auto& topic : group.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::NONE || partition.committed_offset.value < 0) continue;
-        positions_.push_back(
-            {std::string(group.group_id), {std::string(topic.name), partition.partition_index}, partition.committed_offset, {}, {}, {}});
+        if (partition.error_code != ErrorCode::NONE || partition.committed_offset.value < 0)
+          continue;
+        positions_.push_back({std::string(group.group_id),
+                              {std::string(topic.name), partition.partition_index},
+                              partition.committed_offset,
+                              {},
+                              {},
+                              {}});
       }
     }
   }
@@ -138,7 +161,8 @@ void GroupLags::finish(const std::vector<ReadPosition>& positions) {
     const auto found = groups_.find(position.group);
     if (found == groups_.end()) continue;
     std::vector<TopicLag>& topics = found->second.topics;
-    if (topics.empty() || topics.back().topic != position.partition.topic) topics.push_back({position.partition.topic, 0, 0});
+    if (topics.empty() || topics.back().topic != position.partition.topic)
+      topics.push_back({position.partition.topic, 0, 0});
     TopicLag& topic = topics.back();
     if (!position.end || !topic.records) {
       topic.records = std::nullopt;

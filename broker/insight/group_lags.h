@@ -1,5 +1,7 @@
-// Finds out how far groups are behind: by committed offsets of their coordinators, ends of partitions at their leaders, and the first record that a
-// group has not read. All of it is asked over Kafka's protocol, so that brokers of Apache Kafka answer too, and old clients count like new ones.
+// Finds out how far groups are behind: by committed offsets of their coordinators, ends of
+// partitions at their leaders, and the first record that a group has not read. All of it is asked
+// over Kafka's protocol, so that brokers of Apache Kafka answer too, and old clients count like new
+// ones.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +23,8 @@ namespace quokka {
 struct TopicLag {
   std::string topic;
   std::optional<int64_t> records;  // nullopt: a leader did not tell the end of a partition
-  std::optional<double> seconds;   // age of the oldest record that is not read; 0 without any; nullopt: not known
+  std::optional<double>
+      seconds;  // age of the oldest record that is not read; 0 without any; nullopt: not known
 };
 
 struct GroupLag {
@@ -39,7 +42,8 @@ struct GroupLag {
   std::optional<double> seconds() const;
 };
 
-// One look at the groups of some coordinators. It keeps itself alive until it has told the result. The loop's own thread only.
+// One look at the groups of some coordinators. It keeps itself alive until it has told the result.
+// The loop's own thread only.
 class GroupLags : public std::enable_shared_from_this<GroupLags> {
  public:
   static constexpr size_t kGroupsMax = 2000;    // of one coordinator; others are left out
@@ -48,17 +52,22 @@ class GroupLags : public std::enable_shared_from_this<GroupLags> {
   // `done` gets the groups by name. Brokers that do not answer within `patience` are left out.
   using Ports = UnreadRecords::Ports;
   using Done = Function<void(std::vector<GroupLag>)>;
-  static void look(Ports ports, const std::vector<BrokerId>& coordinators, Duration patience, Done done);
+  static void look(Ports ports, const std::vector<BrokerId>& coordinators, Duration patience,
+                   Done done);
 
-  GroupLags(Ports ports, Duration patience, Done done) : ports_(ports), patience_(patience), done_(std::move(done)) {}
+  GroupLags(Ports ports, Duration patience, Done done)
+      : ports_(ports), patience_(patience), done_(std::move(done)) {}
 
  private:
   template <class Response, class Request>
-  void ask(BrokerId broker, const Request& request, int16_t version, Gathering& gathering, Function<void(const Response&)> take);
+  void ask(BrokerId broker, const Request& request, int16_t version, Gathering& gathering,
+           Function<void(const Response&)> take);
   void list_groups(BrokerId coordinator, const std::shared_ptr<Gathering>& gathering);
-  void describe(BrokerId coordinator, const std::vector<std::string>& names, const std::shared_ptr<Gathering>& gathering);
+  void describe(BrokerId coordinator, const std::vector<std::string>& names,
+                const std::shared_ptr<Gathering>& gathering);
   void describe_consumer_group(BrokerId coordinator, const std::string& name, Gathering& gathering);
-  void fetch_offsets(BrokerId coordinator, const std::vector<std::string>& names, Gathering& gathering);
+  void fetch_offsets(BrokerId coordinator, const std::vector<std::string>& names,
+                     Gathering& gathering);
   void take_offsets(const OffsetFetchResponse& response);
   void finish(const std::vector<ReadPosition>& positions);
 

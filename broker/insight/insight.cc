@@ -37,7 +37,8 @@ Problem explain_silence(BrokerId broker, const Error& error) {
           Severity::warning,
           broker_text(broker),
           std::nullopt,
-          "The broker is registered in ZooKeeper, but did not answer within " + duration_text(Insight::kPatience) + ": " + error.message + ".",
+          "The broker is registered in ZooKeeper, but did not answer within " +
+              duration_text(Insight::kPatience) + ": " + error.message + ".",
           "Look into its log. It may hang, or the network between the brokers may be interrupted."};
 }
 
@@ -47,27 +48,39 @@ std::optional<Problem> compare_clocks(BrokerId broker, int64_t ahead_ms, BrokerI
                  Severity::warning,
                  broker_text(broker),
                  std::nullopt,
-                 "The clock of " + broker_text(broker) + " is " + duration_text(Duration::millis(std::abs(ahead_ms))) +
-                     (ahead_ms > 0 ? " ahead of" : " behind") + " that of " + broker_text(self) + ".",
-                 "Synchronize the clocks of the brokers (NTP): retention, offsets by time and tokens go by them."};
+                 "The clock of " + broker_text(broker) + " is " +
+                     duration_text(Duration::millis(std::abs(ahead_ms))) +
+                     (ahead_ms > 0 ? " ahead of" : " behind") + " that of " + broker_text(self) +
+                     ".",
+                 "Synchronize the clocks of the brokers (NTP): retention, offsets by time and "
+                 "tokens go by them."};
 }
 
 // `all_have_told`: every broker that may coordinate groups has said what it knows.
 Problem nothing_known(const Question& question, const ClusterView& view, bool all_have_told) {
-  Problem problem{"nothing-wrong", Severity::notice, "", std::nullopt, "No broker knows of anything that is wrong with it.", ""};
+  Problem problem{"nothing-wrong",
+                  Severity::notice,
+                  "",
+                  std::nullopt,
+                  "No broker knows of anything that is wrong with it.",
+                  ""};
   if (question.group) {
     problem.subject = "group " + *question.group;
     if (all_have_told) {
       problem.kind = "group-missing";
-      problem.cause = "It does not exist: no consumer with this group.id has joined it or committed offsets, or its offsets have expired.";
+      problem.cause =
+          "It does not exist: no consumer with this group.id has joined it or committed offsets, "
+          "or its offsets have expired.";
       problem.advice = "kafka-consumer-groups.sh --list shows all groups.";
     }
   }
   if (question.client) problem.subject = "client " + *question.client;
   if (!question.topic) return problem;
-  problem.subject = *question.topic + (question.partition ? "-" + std::to_string(question.partition->value) : "");
+  problem.subject =
+      *question.topic + (question.partition ? "-" + std::to_string(question.partition->value) : "");
   const TopicView* topic = view.topic(*question.topic);
-  if (topic == nullptr || (question.partition && topic->partition(*question.partition) == nullptr)) {
+  if (topic == nullptr ||
+      (question.partition && topic->partition(*question.partition) == nullptr)) {
     problem.kind = "topic-missing";
     problem.cause = "It does not exist.";
     problem.advice = "kafka-topics.sh --describe shows all topics and their partitions.";
@@ -77,12 +90,14 @@ Problem nothing_known(const Question& question, const ClusterView& view, bool al
 
 }  // namespace
 
-Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports, const OwnCauses::Ports& own)
+Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports,
+                 const OwnCauses::Ports& own)
     : self_(self),
       ports_(ports),
       links_(ports.loop, ports.streams, ports.view, link),
       own_(self, own, links_),
-      problems_(ports.loop, kProblemsKept, [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }),
+      problems_(ports.loop, kProblemsKept,
+                [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }),
       groups_(ports.loop, kGroupsKept, [this](Function<void(std::vector<GroupLag>)> done) {
         std::vector<BrokerId> all = live_brokers();
         all.push_back(self_);
@@ -100,15 +115,20 @@ std::vector<BrokerId> Insight::live_brokers() const {
 void Insight::explain(Question question, ExplainScope scope, Function<void(Problems)> done) {
   ports_.loop.post([this, question = std::move(question), scope, done = std::move(done)]() mutable {
     if (scope == ExplainScope::broker)
-      return own_.explain(question, [done = std::move(done)](Problems found) mutable { done(the_worst_of(std::move(found))); });
+      return own_.explain(question, [done = std::move(done)](Problems found) mutable {
+        done(the_worst_of(std::move(found)));
+      });
     if (!question.is_about_everything()) return explain_all(question, std::move(done));
-    problems_.ask([done = std::move(done)](const Lookup<Problems>::FoundPtr& found) mutable { done(found->value); });
+    problems_.ask([done = std::move(done)](const Lookup<Problems>::FoundPtr& found) mutable {
+      done(found->value);
+    });
   });
 }
 
 void Insight::groups(Function<void(const std::vector<GroupLag>&, Duration age)> done) {
   ports_.loop.post([this, done = std::move(done)]() mutable {
-    groups_.ask([this, done = std::move(done)](const Lookup<std::vector<GroupLag>>::FoundPtr& found) mutable {
+    groups_.ask([this, done = std::move(done)](
+                    const Lookup<std::vector<GroupLag>>::FoundPtr& found) mutable {
       done(found->value, ports_.loop.now() - found->at);
     });
   });
@@ -117,13 +137,15 @@ void Insight::groups(Function<void(const std::vector<GroupLag>&, Duration age)> 
 void Insight::figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
   ports_.loop.post([this, after, done = std::move(done)]() mutable {
     BrokerFigures own{self_, ports_.traffic.history().json(after), ports_.traffic.busiest_topics()};
-    ask_figures(ports_.loop, links_, live_brokers(), std::move(own), after, kPatience, std::move(done));
+    ask_figures(ports_.loop, links_, live_brokers(), std::move(own), after, kPatience,
+                std::move(done));
   });
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
-  return quokka::endangered_by_stop(*ports_.view.get(), self_,
-                                    [this](const std::string& topic) { return ports_.topic_configs.settings_of(topic)->min_insync_replicas; });
+  return quokka::endangered_by_stop(*ports_.view.get(), self_, [this](const std::string& topic) {
+    return ports_.topic_configs.settings_of(topic)->min_insync_replicas;
+  });
 }
 
 // --- What the cluster knows
@@ -134,16 +156,19 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
   auto finish = [this, question, found, told, done = std::move(done)]() mutable {
     Problems worst = the_worst_of(std::move(*found));
     const ClusterViewPtr view = ports_.view.get();
-    const bool all_have_told = std::ranges::all_of(view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
-    if (worst.empty() && !question.is_about_everything()) worst.push_back(nothing_known(question, *view, all_have_told));
+    const bool all_have_told = std::ranges::all_of(
+        view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
+    if (worst.empty() && !question.is_about_everything())
+      worst.push_back(nothing_known(question, *view, all_have_told));
     done(std::move(worst));
   };
-  const auto gathering = Gathering::begin(ports_.loop, [this, question, found, told, finish = std::move(finish)]() mutable {
-    const auto rest = Gathering::begin(ports_.loop, std::move(finish));
-    rest->end_within(kTimesPatience);
-    add_from_view(question, *told, found, rest);
-    rest->all_are_asked();
-  });
+  const auto gathering = Gathering::begin(
+      ports_.loop, [this, question, found, told, finish = std::move(finish)]() mutable {
+        const auto rest = Gathering::begin(ports_.loop, std::move(finish));
+        rest->end_within(kTimesPatience);
+        add_from_view(question, *told, found, rest);
+        rest->all_are_asked();
+      });
   own_.explain(question, gathering->expect<Problems>([this, found, told](Problems own) {
     told->insert(self_);
     std::ranges::move(own, std::back_inserter(*found));
@@ -154,36 +179,43 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
 
 void Insight::find_all_problems(Function<void(Problems)> done) {
   const auto found = std::make_shared<Problems>();
-  const auto gathering = Gathering::begin(ports_.loop, [found, done = std::move(done)]() mutable { done(the_worst_of(std::move(*found))); });
+  const auto gathering = Gathering::begin(ports_.loop, [found, done = std::move(done)]() mutable {
+    done(the_worst_of(std::move(*found)));
+  });
   const auto take = [found](Problems some) { std::ranges::move(some, std::back_inserter(*found)); };
   explain_all({}, gathering->expect<Problems>(take));
-  groups_.ask([told = gathering->expect<Problems>(take)](const Lookup<std::vector<GroupLag>>::FoundPtr& groups) mutable {
+  groups_.ask([told = gathering->expect<Problems>(take)](
+                  const Lookup<std::vector<GroupLag>>::FoundPtr& groups) mutable {
     told(find_late_groups(groups->value));
   });
   gathering->all_are_asked();
 }
 
-void Insight::ask_other(BrokerId broker, const Question& question, const Answers& answers, Gathering& gathering) {
+void Insight::ask_other(BrokerId broker, const Question& question, const Answers& answers,
+                        Gathering& gathering) {
   const std::string query = query_of(question);
   DescribeClusterRequest request;
   request.explain_alone = true;
   request.question = query;
-  ask_broker<DescribeClusterResponse>(links_, broker, request, kDescribeCluster, kPatience, gathering,
-                                      [this, broker, answers, asked_at = ports_.loop.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
-                                        if (!answer) return answers.found->push_back(explain_silence(broker, answer.error()));
-                                        const DescribeClusterResponse& response = answer->message;
-                                        if (response.wall_ms < 0) return;
-                                        answers.told->insert(broker);
-                                        for (const auto& each : response.problems) answers.found->push_back(problem_of(each));
-                                        const int64_t travelled_ms = (ports_.loop.now() - asked_at).to_millis() / 2;
-                                        const int64_t ahead_ms = response.wall_ms + travelled_ms - ports_.loop.wall_now().ms;
-                                        if (auto differs = compare_clocks(broker, ahead_ms, self_)) answers.found->push_back(*std::move(differs));
-                                      });
+  ask_broker<DescribeClusterResponse>(
+      links_, broker, request, kDescribeCluster, kPatience, gathering,
+      [this, broker, answers,
+       asked_at = ports_.loop.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
+        if (!answer) return answers.found->push_back(explain_silence(broker, answer.error()));
+        const DescribeClusterResponse& response = answer->message;
+        if (response.wall_ms < 0) return;
+        answers.told->insert(broker);
+        for (const auto& each : response.problems) answers.found->push_back(problem_of(each));
+        const int64_t travelled_ms = (ports_.loop.now() - asked_at).to_millis() / 2;
+        const int64_t ahead_ms = response.wall_ms + travelled_ms - ports_.loop.wall_now().ms;
+        if (auto differs = compare_clocks(broker, ahead_ms, self_))
+          answers.found->push_back(*std::move(differs));
+      });
 }
 
 // Adds partitions without a leader, and under-replicated partitions whose leaders did not answer.
-void Insight::add_from_view(const Question& question, const std::set<BrokerId>& told, const Gathered& found,
-                            const std::shared_ptr<Gathering>& gathering) {
+void Insight::add_from_view(const Question& question, const std::set<BrokerId>& told,
+                            const Gathered& found, const std::shared_ptr<Gathering>& gathering) {
   const ClusterViewPtr view = ports_.view.get();
   if (!told.contains(view->controller())) own_.add_deletions(question, found, gathering);
   if (question.group || question.client) return;
@@ -193,22 +225,31 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
       found->push_back(explain_offline(name, partition, *view, std::nullopt));
       if (++times_read > kTimesReadMax || !ports_.session.is_connected()) return;
       // Only the time comes later, if ZooKeeper tells it soon enough.
-      auto take = gathering->expect<std::optional<WallTime>>([view, name, partition, found, at = found->size() - 1](std::optional<WallTime> since) {
-        (*found)[at] = explain_offline(name, partition, *view, since);
-      });
-      return ports_.session.exists(znodes::partition_state_path(name.topic, name.partition), Watch::no,
-                                   [take = std::move(take)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
-                                     take(outcome == ZkOutcome::ok ? std::optional(WallTime{stat.mtime_ms}) : std::nullopt);
-                                   });
+      auto take = gathering->expect<std::optional<WallTime>>(
+          [view, name, partition, found, at = found->size() - 1](std::optional<WallTime> since) {
+            (*found)[at] = explain_offline(name, partition, *view, since);
+          });
+      return ports_.session.exists(
+          znodes::partition_state_path(name.topic, name.partition), Watch::no,
+          [take = std::move(take)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
+            take(outcome == ZkOutcome::ok ? std::optional(WallTime{stat.mtime_ms}) : std::nullopt);
+          });
     }
-    if (told.contains(partition.leader) || partition.isr.size() >= partition.replicas.size()) return;
-    found->push_back(
-        quokka::explain(UnderReplicated{name, partition.leader, partition.isr.size(), 0, false, {}, missing_replicas(*view, partition)}));
+    if (told.contains(partition.leader) || partition.isr.size() >= partition.replicas.size())
+      return;
+    found->push_back(quokka::explain(UnderReplicated{name,
+                                                     partition.leader,
+                                                     partition.isr.size(),
+                                                     0,
+                                                     false,
+                                                     {},
+                                                     missing_replicas(*view, partition)}));
   };
   view->for_each_topic([&](const TopicView& topic) {
     if (question.topic && *question.topic != topic.name) return;
     for (const PartitionView& each : topic.partitions)
-      if (!question.partition || *question.partition == each.index) look_at({topic.name, each.index}, each);
+      if (!question.partition || *question.partition == each.index)
+        look_at({topic.name, each.index}, each);
   });
 }
 
@@ -220,10 +261,11 @@ void Insight::tick() {
   const bool is_wanted = scraped_at_us >= 0 && now - MonoTime{scraped_at_us} < kScrapedWithin;
   if (!is_wanted || (own_groups_asked_at_ && now - *own_groups_asked_at_ < kOwnGroupsEvery)) return;
   own_groups_asked_at_ = now;
-  GroupLags::look({ports_.loop, links_, ports_.view}, {self_}, kPatience, [this](std::vector<GroupLag> groups) {
-    MutexLock lock(mutex_);
-    own_groups_ = std::move(groups);
-  });
+  GroupLags::look({ports_.loop, links_, ports_.view}, {self_}, kPatience,
+                  [this](std::vector<GroupLag> groups) {
+                    MutexLock lock(mutex_);
+                    own_groups_ = std::move(groups);
+                  });
 }
 
 void Insight::collect(MetricSink& sink) {
@@ -232,10 +274,12 @@ void Insight::collect(MetricSink& sink) {
   const std::string family = "kafka_consumergroup";
   size_t series = 0;
   for (const GroupLag& group : own_groups_) {
-    sink.sample(family, "members", label_text("", {{"consumergroup", group.group}}), static_cast<double>(group.members));
+    sink.sample(family, "members", label_text("", {{"consumergroup", group.group}}),
+                static_cast<double>(group.members));
     for (const TopicLag& topic : group.topics) {
       if (++series > kSeriesMax) return;
-      const std::string labels = label_text("", {{"consumergroup", group.group}, {"topic", topic.topic}});
+      const std::string labels =
+          label_text("", {{"consumergroup", group.group}, {"topic", topic.topic}});
       if (topic.records) sink.sample(family, "lag", labels, static_cast<double>(*topic.records));
       if (topic.seconds) sink.sample(family, "lag_seconds", labels, *topic.seconds);
     }

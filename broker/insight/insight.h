@@ -1,5 +1,6 @@
-// Gathers what this broker and the others know about troubles and groups, when somebody looks: for the pages /api/problems, /api/groups, /explain and
-// /health/safe-to-stop, for `quokka explain`, and for the lag of groups in the metrics. The reasons are found by coord/causes.
+// Gathers what this broker and the others know about troubles and groups, when somebody looks: for
+// the pages /api/problems, /api/groups, /explain and /health/safe-to-stop, for `quokka explain`,
+// and for the lag of groups in the metrics. The reasons are found by coord/causes.
 //
 // The node owns it. Answers are kept for some seconds, so that many who look cost as much as one.
 #pragma once
@@ -29,10 +30,12 @@ class ZookeeperSession;
 
 class Insight final : public Explainer {
  public:
-  static constexpr size_t kProblemsMax = 1000;                   // that are told; the worst come first
-  static constexpr Duration kPatience = Duration::millis(1500);  // with another broker, for somebody waits
+  static constexpr size_t kProblemsMax = 1000;  // that are told; the worst come first
+  static constexpr Duration kPatience =
+      Duration::millis(1500);  // with another broker, for somebody waits
 
-  // The loop is that of the ZooKeeper session. All outlive this; the loop runs nothing any more when it is destroyed.
+  // The loop is that of the ZooKeeper session. All outlive this; the loop runs nothing any more
+  // when it is destroyed.
   struct Ports {
     Loop& loop;
     Streams& streams;
@@ -51,7 +54,8 @@ class Insight final : public Explainer {
   void figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
   std::vector<EndangeredPartition> endangered_by_stop() const;
   WallTime wall_now() const { return ports_.loop.wall_now(); }
-  // The lag of the groups that this broker coordinates, as found out last. It is found out again as long as somebody scrapes the metrics.
+  // The lag of the groups that this broker coordinates, as found out last. It is found out again as
+  // long as somebody scrapes the metrics.
   void collect(MetricSink& sink) EXCLUDES(mutex_);
 
   // Loop. Every second.
@@ -68,8 +72,10 @@ class Insight final : public Explainer {
     Gathered found;
     std::shared_ptr<std::set<BrokerId>> told;  // brokers that have told what they know
   };
-  void ask_other(BrokerId broker, const Question& question, const Answers& answers, Gathering& gathering);
-  void add_from_view(const Question& question, const std::set<BrokerId>& told, const Gathered& found, const std::shared_ptr<Gathering>& gathering);
+  void ask_other(BrokerId broker, const Question& question, const Answers& answers,
+                 Gathering& gathering);
+  void add_from_view(const Question& question, const std::set<BrokerId>& told,
+                     const Gathered& found, const std::shared_ptr<Gathering>& gathering);
   std::vector<BrokerId> live_brokers() const;
 
   const BrokerId self_;

@@ -11,27 +11,40 @@ constexpr size_t kPartitionsShown = 5;
 // With one decimal below ten.
 std::string number_text(double value) {
   const auto tenths = std::llround(value * 10);
-  return tenths >= 100 || tenths % 10 == 0 ? std::to_string(std::llround(value)) : std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
+  return tenths >= 100 || tenths % 10 == 0
+             ? std::to_string(std::llround(value))
+             : std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-std::string records_text(int64_t count) { return std::to_string(count) + (count == 1 ? " record" : " records"); }
+std::string records_text(int64_t count) {
+  return std::to_string(count) + (count == 1 ? " record" : " records");
+}
 
 Duration of_seconds(double seconds) { return Duration::millis(std::llround(seconds * 1000)); }
 
-Offset first_unread(const PartitionLag& lag) { return std::max(lag.committed.value_or(lag.start), lag.start); }
-int64_t records_left(const PartitionLag& lag) { return std::max<int64_t>(lag.end - first_unread(lag), 0); }
+Offset first_unread(const PartitionLag& lag) {
+  return std::max(lag.committed.value_or(lag.start), lag.start);
+}
+int64_t records_left(const PartitionLag& lag) {
+  return std::max<int64_t>(lag.end - first_unread(lag), 0);
+}
 
 // Offsets in which there are no records any more.
 std::optional<std::string> deleted_text(const TopicPartition& name, const PartitionLag& lag) {
   if (!lag.committed || *lag.committed >= lag.start) return std::nullopt;
-  return name.str() + " from offset " + std::to_string(lag.committed->value) + " to " + std::to_string(lag.start.value - 1);
+  return name.str() + " from offset " + std::to_string(lag.committed->value) + " to " +
+         std::to_string(lag.start.value - 1);
 }
 
-std::string left_text(const TopicPartition& name, const PartitionLag& lag) { return name.str() + " (" + records_text(records_left(lag)) + " left)"; }
+std::string left_text(const TopicPartition& name, const PartitionLag& lag) {
+  return name.str() + " (" + records_text(records_left(lag)) + " left)";
+}
 
 std::string last_commit_text(const TopicPartition& name, const PartitionLag& lag) {
   return name.str() + " (" + records_text(records_left(lag)) + " left; " + lag.member +
-         (lag.committed_at ? " committed last at " + time_text(*lag.committed_at) : " has committed no offset yet") + ")";
+         (lag.committed_at ? " committed last at " + time_text(*lag.committed_at)
+                           : " has committed no offset yet") +
+         ")";
 }
 
 // How many records a second producers have written since the first unread one. nullopt: not known.
@@ -48,12 +61,14 @@ bool is_read_too_slowly(const PartitionLag& lag) {
 std::string pace_text(const TopicPartition& name, const PartitionLag& lag) {
   std::string text = name.str() + " (" + records_text(records_left(lag)) + " left";
   if (const std::optional<double> written = written_per_second(lag); written && lag.read_per_second)
-    text += "; " + number_text(*lag.read_per_second) + " a second are read, " + number_text(*written) + " were written";
+    text += "; " + number_text(*lag.read_per_second) + " a second are read, " +
+            number_text(*written) + " were written";
   return text + ")";
 }
 
 Problem make(const GroupReading& reading, const char* kind, std::string cause, std::string advice) {
-  return {kind, Severity::warning, "group " + reading.group, std::nullopt, std::move(cause), std::move(advice)};
+  return {kind,         Severity::warning, "group " + reading.group,
+          std::nullopt, std::move(cause),  std::move(advice)};
 }
 
 // nullopt if nothing is left to read.
@@ -68,11 +83,12 @@ std::optional<Problem> explain_idle(const GroupReading& reading) {
     names.push_back(name.str());
   }
   if (names.empty()) return std::nullopt;
-  std::string cause =
-      "The group has no members, so nobody reads the " + records_text(records) + " left in " + list_text(names, kPartitionsShown) + ".";
+  std::string cause = "The group has no members, so nobody reads the " + records_text(records) +
+                      " left in " + list_text(names, kPartitionsShown) + ".";
   if (oldest_s > 0) cause += " The oldest one is " + duration_text(of_seconds(oldest_s)) + " old.";
   return make(reading, "group-without-members", std::move(cause),
-              "Start the consumers of the group. If they should be running, look into their logs, and whether their group.id is this one.");
+              "Start the consumers of the group. If they should be running, look into their logs, "
+              "and whether their group.id is this one.");
 }
 
 }  // namespace
@@ -92,9 +108,11 @@ Problems explain_lag(const GroupReading& reading, WallTime now) {
   }
   if (!deleted.empty())
     problems.push_back(make(reading, "group-lost-unread-records",
-                            "Records were deleted before the group had read them: " + list_text(deleted, kPartitionsShown) +
+                            "Records were deleted before the group had read them: " +
+                                list_text(deleted, kPartitionsShown) +
                                 ". Its consumers go on where auto.offset.reset says.",
-                            "Raise retention.ms or retention.bytes of the topic, so that records outlast the longest pause of the group."));
+                            "Raise retention.ms or retention.bytes of the topic, so that records "
+                            "outlast the longest pause of the group."));
   if (!reading.has_members) {
     if (auto idle = explain_idle(reading)) problems.push_back(*std::move(idle));
     return problems;
@@ -102,19 +120,27 @@ Problems explain_lag(const GroupReading& reading, WallTime now) {
   if (reading.is_rebalancing) return problems;
   if (!unassigned.empty())
     problems.push_back(make(reading, "group-does-not-read",
-                            "No member reads these partitions, though the group did before: " + list_text(unassigned, kPartitionsShown) + ".",
-                            "Let the consumers subscribe to the topic again, or delete its offsets with kafka-consumer-groups.sh --delete-offsets."));
+                            "No member reads these partitions, though the group did before: " +
+                                list_text(unassigned, kPartitionsShown) + ".",
+                            "Let the consumers subscribe to the topic again, or delete its offsets "
+                            "with kafka-consumer-groups.sh --delete-offsets."));
   if (!silent.empty())
     problems.push_back(make(reading, "group-does-not-commit",
-                            "Members do not commit offsets, though there are records to read: " + list_text(silent, kPartitionsShown) + ".",
-                            "The application does not commit (enable.auto.commit=false), or still works on the records that it polled last. Look "
-                            "into its log. With auto.offset.reset=latest a consumer commits once there are new records."));
+                            "Members do not commit offsets, though there are records to read: " +
+                                list_text(silent, kPartitionsShown) + ".",
+                            "The application does not commit (enable.auto.commit=false), or still "
+                            "works on the records that it polled last. Look "
+                            "into its log. With auto.offset.reset=latest a consumer commits once "
+                            "there are new records."));
   if (!slow.empty())
     problems.push_back(make(reading, "group-reads-too-slowly",
-                            "The group reads more slowly than producers write: " + list_text(slow, kPartitionsShown) + ".",
+                            "The group reads more slowly than producers write: " +
+                                list_text(slow, kPartitionsShown) + ".",
                             "Add consumers, up to one for each partition, or make them faster."));
   if (!catching_up.empty()) {
-    problems.push_back(make(reading, "group-catches-up", "The group reads, and is behind: " + list_text(catching_up, kPartitionsShown) + ".", ""));
+    problems.push_back(make(
+        reading, "group-catches-up",
+        "The group reads, and is behind: " + list_text(catching_up, kPartitionsShown) + ".", ""));
     problems.back().severity = Severity::notice;
   }
   return problems;
@@ -123,13 +149,17 @@ Problems explain_lag(const GroupReading& reading, WallTime now) {
 Problems find_late_groups(const std::vector<GroupLag>& groups) {
   std::vector<std::pair<double, const GroupLag*>> late;
   for (const GroupLag& each : groups)
-    if (const std::optional<double> seconds = each.seconds(); seconds && of_seconds(*seconds) > kLateAfter) late.emplace_back(*seconds, &each);
-  std::sort(late.begin(), late.end(), [](const auto& a, const auto& b) { return a.first > b.first; });
+    if (const std::optional<double> seconds = each.seconds();
+        seconds && of_seconds(*seconds) > kLateAfter)
+      late.emplace_back(*seconds, &each);
+  std::sort(late.begin(), late.end(),
+            [](const auto& a, const auto& b) { return a.first > b.first; });
   late.resize(std::min(late.size(), kLateGroupsMax));
   Problems problems;
   for (const auto& [seconds, group] : late)
     problems.push_back({"group-behind", Severity::notice, "group " + group->group, std::nullopt,
-                        "It has " + records_text(group->records().value_or(1)) + " to read. The oldest one is " + duration_text(of_seconds(seconds)) +
+                        "It has " + records_text(group->records().value_or(1)) +
+                            " to read. The oldest one is " + duration_text(of_seconds(seconds)) +
                             " old." + (group->members == 0 ? " The group has no members." : ""),
                         "quokka explain tells why if you name the group with --group."});
   return problems;

@@ -1,5 +1,5 @@
-// Why a group lags: it has no members, a member does not commit, it reads more slowly than producers write, or records were deleted before it had
-// read them. PURE.
+// Why a group lags: it has no members, a member does not commit, it reads more slowly than
+// producers write, or records were deleted before it had read them. PURE.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@ namespace quokka {
 
 // What is known of a partition that the group has read, or that a member was assigned.
 struct PartitionLag {
-  std::string member;               // to which it is assigned: "consumer-1 at /10.0.0.1"; "" if there is none
+  std::string member;  // to which it is assigned: "consumer-1 at /10.0.0.1"; "" if there is none
   std::optional<Offset> committed;  // nullopt: no offset is committed
   std::optional<WallTime> committed_at;
   std::optional<double> read_per_second;  // by the last commits; nullopt: not known
   Offset start{0}, end{0};                // of the log; equal if they are not known
-  std::optional<double> oldest_s;         // age of the first unread record in seconds; nullopt: not known
+  std::optional<double> oldest_s;  // age of the first unread record in seconds; nullopt: not known
 };
 
 struct GroupReading {
@@ -30,14 +30,16 @@ struct GroupReading {
   std::map<TopicPartition, PartitionLag> partitions;
 };
 
-// A member with records to read commits more often than this, by default every 5 s (auto.commit.interval.ms).
+// A member with records to read commits more often than this, by default every 5 s
+// (auto.commit.interval.ms).
 inline constexpr Duration kCommitsExpected = Duration::seconds(30);
 
 // One problem for each cause. Empty if nothing is left to read.
 Problems explain_lag(const GroupReading& reading, WallTime now);
 
-// Names the groups with a record that has waited for them longer than this, the latest first. They are notices: nobody can tell from outside whether
-// an old record is late, or an old group is still wanted.
+// Names the groups with a record that has waited for them longer than this, the latest first. They
+// are notices: nobody can tell from outside whether an old record is late, or an old group is still
+// wanted.
 inline constexpr Duration kLateAfter = Duration::seconds(300);
 inline constexpr size_t kLateGroupsMax = 200;
 Problems find_late_groups(const std::vector<GroupLag>& groups);

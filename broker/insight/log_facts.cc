@@ -6,7 +6,8 @@
 
 namespace quokka {
 
-std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Duration check_interval, WallTime now, bool is_asked) {
+std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Duration check_interval,
+                                              WallTime now, bool is_asked) {
   RetentionFacts facts;
   std::shared_ptr<const SegmentList> segments;
   std::optional<TimestampPlan> newest;  // of the whole log, if it has one segment only
@@ -15,7 +16,8 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
     const Log& stored = *log->log;
     if (stored.log_start() == stored.log_end()) return std::nullopt;
     const LogConfig& config = *stored.config();
-    facts = {log->partition, config.cleanup_delete, config.retention_ms, config.retention_bytes, check_interval, stored.size_bytes()};
+    facts = {log->partition,         config.cleanup_delete, config.retention_ms,
+             config.retention_bytes, check_interval,        stored.size_bytes()};
     segments = stored.segments();
     facts.is_active = !segments->front()->sealed();
     const Offset end = facts.is_active ? stored.log_end() : segments->front()->seal()->next_offset;
@@ -40,7 +42,8 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
   return facts;
 }
 
-std::optional<CleaningFacts> cleaning_facts(const PartitionLogPtr& log, const LogCleaner* cleaner, bool is_asked) {
+std::optional<CleaningFacts> cleaning_facts(const PartitionLogPtr& log, const LogCleaner* cleaner,
+                                            bool is_asked) {
   CleaningFacts facts;
   facts.partition = log->partition;
   {
@@ -71,7 +74,9 @@ std::optional<OpenTransaction> oldest_transaction(const PartitionLogPtr& log) {
   const std::optional<Offset> first = producers.oldest_open_transaction();
   if (!first) return std::nullopt;
   const std::vector<ProducerEntry> entries = producers.entries();
-  const auto found = std::find_if(entries.begin(), entries.end(), [&](const ProducerEntry& each) { return each.open_transaction_start == *first; });
+  const auto found = std::find_if(entries.begin(), entries.end(), [&](const ProducerEntry& each) {
+    return each.open_transaction_start == *first;
+  });
   if (found == entries.end()) return std::nullopt;
   return OpenTransaction{log->partition, found->producer_id, *first, WallTime{found->timestamp}};
 }

@@ -1,4 +1,5 @@
-// Caches a value that takes long to compute. It is computed when somebody asks and the cached one is too old; all who ask meanwhile share the result.
+// Caches a value that takes long to compute. It is computed when somebody asks and the cached one
+// is too old; all who ask meanwhile share the result.
 #pragma once
 
 #include <memory>
@@ -23,7 +24,8 @@ class Lookup {
   // Calls its argument once, on the loop.
   using FindOut = Function<void(Function<void(T)>)>;
 
-  Lookup(Loop& loop, Duration kept, FindOut find_out) : loop_(loop), kept_(kept), find_out_(std::move(find_out)) {}
+  Lookup(Loop& loop, Duration kept, FindOut find_out)
+      : loop_(loop), kept_(kept), find_out_(std::move(find_out)) {}
 
   void ask(Function<void(FoundPtr)> done) {
     if (is_fresh()) return done(found_);

@@ -31,13 +31,16 @@ constexpr size_t kGroupsDescribedMax = 200, kDeletionsMax = 100, kTransactionsMa
 // Shorter transactions are everyday.
 constexpr Duration kTransactionLong = Duration::seconds(60);
 constexpr Duration kRefusedLately = Duration::seconds(300);
-// With each of the questions about unread records. Whoever asks this broker waits Insight::kPatience for all of them.
+// With each of the questions about unread records. Whoever asks this broker waits
+// Insight::kPatience for all of them.
 constexpr Duration kLeaderPatience = Duration::millis(500);
-// How long the questions to ZooKeeper may take together. Its session holds them until it is connected again.
+// How long the questions to ZooKeeper may take together. Its session holds them until it is
+// connected again.
 constexpr Duration kZookeeperPatience = Duration::millis(500);
 
 bool is_rebalancing(const GroupOverview& group) {
-  return group.state != GroupState::STABLE && group.state != GroupState::EMPTY && group.state != GroupState::DEAD;
+  return group.state != GroupState::STABLE && group.state != GroupState::EMPTY &&
+         group.state != GroupState::DEAD;
 }
 
 struct QuotaUnit {
@@ -75,18 +78,24 @@ ThrottledClient facts_of(const ClientQuotas::Throttled& throttled) {
 
 void OwnCauses::explain(const Question& question, Function<void(Problems)> done) {
   const auto found = std::make_shared<Problems>();
-  const auto gathering = Gathering::begin(ports_.loop, [found, done = std::move(done)]() mutable { done(std::move(*found)); });
+  const auto gathering = Gathering::begin(
+      ports_.loop, [found, done = std::move(done)]() mutable { done(std::move(*found)); });
   if (!question.group && !question.client) {
     // Every partition is looked at, which takes some milliseconds with tens of thousands.
-    ports_.pool.run([this, question, take = gathering->expect<OfPartitions>([this, found, gathering](OfPartitions of_partitions) {
-      std::ranges::move(of_partitions.problems, std::back_inserter(*found));
-      add_transactions(std::move(of_partitions.transactions), found, *gathering);
-    })]() mutable { take(look_at_partitions(question)); });
+    ports_.pool.run([this, question,
+                     take = gathering->expect<OfPartitions>([this, found, gathering](
+                                                                OfPartitions of_partitions) {
+                       std::ranges::move(of_partitions.problems, std::back_inserter(*found));
+                       add_transactions(std::move(of_partitions.transactions), found, *gathering);
+                     })]() mutable { take(look_at_partitions(question)); });
   }
   if (question.is_about_everything() && !ports_.session.is_connected())
-    found->push_back({"zookeeper-unreachable", Severity::error, "broker " + std::to_string(self_.value), std::nullopt,
-                      "It has no connection to ZooKeeper. Leaders go on, but no new ones are elected, and no topic or setting can be changed.",
-                      "Start the servers that zookeeper.connect names, or open the way to them. The broker connects again by itself."});
+    found->push_back({"zookeeper-unreachable", Severity::error,
+                      "broker " + std::to_string(self_.value), std::nullopt,
+                      "It has no connection to ZooKeeper. Leaders go on, but no new ones are "
+                      "elected, and no topic or setting can be changed.",
+                      "Start the servers that zookeeper.connect names, or open the way to them. "
+                      "The broker connects again by itself."});
   if (!question.topic && !question.client) add_groups(question, found, gathering);
   if (!question.topic && !question.group) add_clients(question, *found);
   if (ports_.controller.is_active()) {
@@ -104,11 +113,13 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
   OfPartitions found;
   if (!question.topic) {
     const Descriptors files = descriptors();
-    if (auto risk = risk_of_descriptors(self_, files.open.value_or(0), files.allowed.value_or(0))) found.problems.push_back(*std::move(risk));
+    if (auto risk = risk_of_descriptors(self_, files.open.value_or(0), files.allowed.value_or(0)))
+      found.problems.push_back(*std::move(risk));
   }
   for (const PartitionPtr& partition : ports_.replicas.all()) {
     if (question.topic && !question.includes(partition->name())) continue;
-    if (auto missing = missing_replicas_of(*partition)) found.problems.push_back(*std::move(missing));
+    if (auto missing = missing_replicas_of(*partition))
+      found.problems.push_back(*std::move(missing));
     look_at_log(*partition, question.topic.has_value(), found);
   }
   return found;
@@ -121,68 +132,95 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
   const PartitionView* seen = view->partition(partition.name());
   const MonoTime now = ports_.loop.now();
   std::vector<MonoTime> left;  // when each missing replica left the in-sync set
-  UnderReplicated facts{partition.name(), self_, absences->in_sync, absences->min_insync_replicas, absences->reassigning, {}, {}};
+  UnderReplicated facts{partition.name(),
+                        self_,
+                        absences->in_sync,
+                        absences->min_insync_replicas,
+                        absences->reassigning,
+                        {},
+                        {}};
   for (const Leader::Absent& each : absences->replicas) {
     const bool is_registered = view->is_live(each.id);
-    const bool has_failed_disk = seen != nullptr && std::ranges::find(seen->offline_replicas, each.id) != seen->offline_replicas.end();
-    MissingReplica missing{each.id, is_registered, is_registered && has_failed_disk, now - each.last_fetch.value_or(each.since), std::nullopt};
-    if (each.log_end.value >= 0) missing.records_behind = std::max<int64_t>(absences->log_end - each.log_end, 0);
+    const bool has_failed_disk =
+        seen != nullptr &&
+        std::ranges::find(seen->offline_replicas, each.id) != seen->offline_replicas.end();
+    MissingReplica missing{each.id, is_registered, is_registered && has_failed_disk,
+                           now - each.last_fetch.value_or(each.since), std::nullopt};
+    if (each.log_end.value >= 0)
+      missing.records_behind = std::max<int64_t>(absences->log_end - each.log_end, 0);
     facts.missing.push_back(missing);
     left.push_back(each.since);
   }
   std::ranges::sort(left);
   // Producers are refused since one replica too many has left.
-  const size_t replicas = absences->in_sync + left.size(), needed = std::min(replicas, static_cast<size_t>(absences->min_insync_replicas));
+  const size_t replicas = absences->in_sync + left.size(),
+               needed = std::min(replicas, static_cast<size_t>(absences->min_insync_replicas));
   const MonoTime since = left[absences->in_sync < needed ? replicas - needed : 0];
   facts.since = WallTime{ports_.loop.wall_now().ms - (now - since).to_millis()};
   return quokka::explain(facts);
 }
 
-// Every replica reports problems of its log cleaner. Retention and open transactions are the same on all replicas, so only the leader reports them.
+// Every replica reports problems of its log cleaner. Retention and open transactions are the same
+// on all replicas, so only the leader reports them.
 void OwnCauses::look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const {
   const WallTime now = ports_.loop.wall_now();
   const bool leads = partition.leader() == self_;
   const auto add = [&found](std::optional<Problem> problem) {
     if (problem) found.problems.push_back(*std::move(problem));
   };
-  if (auto facts = cleaning_facts(partition.log(), ports_.cleaner.get(), is_asked && leads)) add(quokka::explain(*facts, is_asked));
+  if (auto facts = cleaning_facts(partition.log(), ports_.cleaner.get(), is_asked && leads))
+    add(quokka::explain(*facts, is_asked));
   if (!leads) return;
-  if (const auto facts = retention_facts(partition.log(), ports_.retention_check_interval, now, is_asked))
+  if (const auto facts =
+          retention_facts(partition.log(), ports_.retention_check_interval, now, is_asked))
     add(quokka::explain(*facts, now, is_asked));
   if (found.transactions.size() >= kTransactionsMax) return;
   const std::optional<OpenTransaction> open = oldest_transaction(partition.log());
-  if (open && (is_asked || now.ms - open->last_written.ms > kTransactionLong.to_millis())) found.transactions.push_back(*open);
+  if (open && (is_asked || now.ms - open->last_written.ms > kTransactionLong.to_millis()))
+    found.transactions.push_back(*open);
 }
 
-void OwnCauses::add_transactions(std::vector<OpenTransaction> open, const Found& found, Gathering& gathering) {
+void OwnCauses::add_transactions(std::vector<OpenTransaction> open, const Found& found,
+                                 Gathering& gathering) {
   if (open.empty()) return;
   std::vector<BrokerId> brokers;
   const ClusterViewPtr view = ports_.view.get();
   for (const BrokerView& each : view->brokers()) brokers.push_back(each.id);
   TransactionNames::look(ports_.loop, links_, brokers, std::move(open),
-                         gathering.expect<std::vector<OpenTransaction>>([this, found](const std::vector<OpenTransaction>& named) {
-                           for (const OpenTransaction& each : named) found->push_back(quokka::explain(each, ports_.loop.wall_now()));
-                         }));
+                         gathering.expect<std::vector<OpenTransaction>>(
+                             [this, found](const std::vector<OpenTransaction>& named) {
+                               for (const OpenTransaction& each : named)
+                                 found->push_back(quokka::explain(each, ports_.loop.wall_now()));
+                             }));
 }
 
 // --- Groups
 
-void OwnCauses::add_groups(const Question& question, const Found& found, const std::shared_ptr<Gathering>& gathering) {
-  auto take = gathering->expect<std::vector<GroupOverview>>([this, question, found, gathering](std::vector<GroupOverview> all) {
-    const auto is_interesting = [&](const GroupOverview& each) {
-      return question.group ? *question.group == each.group : is_rebalancing(each) || each.rebalances >= kRebalancesMany;
-    };
-    std::erase_if(all, [&](const GroupOverview& each) { return !is_interesting(each); });
-    std::stable_partition(all.begin(), all.end(), is_rebalancing);
-    all.resize(std::min(all.size(), kGroupsDescribedMax));
-    for (const GroupOverview& each : all) add_group(each, question.group.has_value(), found, gathering);
+void OwnCauses::add_groups(const Question& question, const Found& found,
+                           const std::shared_ptr<Gathering>& gathering) {
+  auto take = gathering->expect<std::vector<GroupOverview>>(
+      [this, question, found, gathering](std::vector<GroupOverview> all) {
+        const auto is_interesting = [&](const GroupOverview& each) {
+          return question.group ? *question.group == each.group
+                                : is_rebalancing(each) || each.rebalances >= kRebalancesMany;
+        };
+        std::erase_if(all, [&](const GroupOverview& each) { return !is_interesting(each); });
+        std::stable_partition(all.begin(), all.end(), is_rebalancing);
+        all.resize(std::min(all.size(), kGroupsDescribedMax));
+        for (const GroupOverview& each : all)
+          add_group(each, question.group.has_value(), found, gathering);
+      });
+  ports_.groups.list([take = std::move(take)](ErrorCode, std::vector<GroupOverview> all) mutable {
+    take(std::move(all));
   });
-  ports_.groups.list([take = std::move(take)](ErrorCode, std::vector<GroupOverview> all) mutable { take(std::move(all)); });
 }
 
-void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found& found, const std::shared_ptr<Gathering>& gathering) {
-  auto tell = [this, reading = GroupReading{group.group, group.members > 0, is_rebalancing(group), {}}, is_asked, found, gathering](
-                  std::optional<Problem> problem, const auto& description) mutable {
+void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found& found,
+                          const std::shared_ptr<Gathering>& gathering) {
+  auto tell = [this,
+               reading = GroupReading{group.group, group.members > 0, is_rebalancing(group), {}},
+               is_asked, found,
+               gathering](std::optional<Problem> problem, const auto& description) mutable {
     if (problem) found->push_back(*std::move(problem));
     if (!is_asked) return;
     add_readers(description, reading);
@@ -190,13 +228,15 @@ void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found
   };
   if (group.is_consumer_protocol) {
     auto take = gathering->expect<Result<ConsumerGroupDescription>>(
-        [name = group.group, is_asked, tell](const Result<ConsumerGroupDescription>& described) mutable {
+        [name = group.group, is_asked,
+         tell](const Result<ConsumerGroupDescription>& described) mutable {
           if (described) tell(quokka::explain(name, *described, is_asked), *described);
         });
     return ports_.groups.describe_consumer_group(group.group, std::move(take));
   }
   auto take = gathering->expect<Result<GroupDescription>>(
-      [name = group.group, is_asked, tell, now = ports_.loop.wall_now()](const Result<GroupDescription>& described) mutable {
+      [name = group.group, is_asked, tell,
+       now = ports_.loop.wall_now()](const Result<GroupDescription>& described) mutable {
         if (described) tell(quokka::explain(name, *described, now, is_asked), *described);
       });
   ports_.groups.describe(group.group, std::move(take));
@@ -205,28 +245,37 @@ void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found
 void OwnCauses::add_readers(const GroupDescription& description, GroupReading& reading) const {
   for (const GroupDescription::Member& each : description.members) {
     const auto assigned = read_classic_assignment(each.assignment, ViewTopics(ports_.view));
-    if (assigned) add_reader(member_text(each.id, each.client_id, each.client_host), *assigned, reading);
+    if (assigned)
+      add_reader(member_text(each.id, each.client_id, each.client_host), *assigned, reading);
   }
 }
 
-void OwnCauses::add_readers(const ConsumerGroupDescription& description, GroupReading& reading) const {
+void OwnCauses::add_readers(const ConsumerGroupDescription& description,
+                            GroupReading& reading) const {
   for (const ConsumerGroupDescription::Member& each : description.members)
-    add_reader(member_text(each.id, each.subscription.client_id, each.subscription.client_host), each.assigned, reading);
+    add_reader(member_text(each.id, each.subscription.client_id, each.subscription.client_host),
+               each.assigned, reading);
 }
 
-void OwnCauses::add_reader(const std::string& member, const AssignedPartitions& assigned, GroupReading& reading) const {
+void OwnCauses::add_reader(const std::string& member, const AssignedPartitions& assigned,
+                           GroupReading& reading) const {
   const ClusterViewPtr view = ports_.view.get();
   for (const auto& [id, partitions] : assigned) {
     const TopicView* topic = view->topic(id);
     if (topic == nullptr) continue;
-    for (const PartitionIndex each : partitions) reading.partitions[{topic->name, each}].member = member;
+    for (const PartitionIndex each : partitions)
+      reading.partitions[{topic->name, each}].member = member;
   }
 }
 
-void OwnCauses::add_lag(GroupReading reading, const Found& found, const std::shared_ptr<Gathering>& gathering) {
+void OwnCauses::add_lag(GroupReading reading, const Found& found,
+                        const std::shared_ptr<Gathering>& gathering) {
   const auto known = std::make_shared<GroupReading>(std::move(reading));
-  Task tell = gathering->expect([this, known, found] { std::ranges::move(explain_lag(*known, ports_.loop.wall_now()), std::back_inserter(*found)); });
-  auto look = [this, known, tell = std::move(tell)](const Result<std::vector<FetchedOffset>>& offsets) mutable {
+  Task tell = gathering->expect([this, known, found] {
+    std::ranges::move(explain_lag(*known, ports_.loop.wall_now()), std::back_inserter(*found));
+  });
+  auto look = [this, known,
+               tell = std::move(tell)](const Result<std::vector<FetchedOffset>>& offsets) mutable {
     if (!offsets) return tell();
     for (const FetchedOffset& each : *offsets) {
       PartitionLag& lag = known->partitions[each.partition];
@@ -235,20 +284,24 @@ void OwnCauses::add_lag(GroupReading reading, const Found& found, const std::sha
       lag.read_per_second = each.read_per_second;
     }
     std::vector<ReadPosition> positions;
-    for (const auto& [name, lag] : known->partitions) positions.push_back({known->group, name, lag.committed.value_or(Offset(-1)), {}, {}, {}});
-    UnreadRecords::look({ports_.loop, links_, ports_.view}, std::move(positions), kLeaderPatience,
-                        [known, tell = std::move(tell)](const std::vector<ReadPosition>& bounds) mutable {
-                          for (const ReadPosition& each : bounds) {
-                            if (!each.start || !each.end) continue;
-                            PartitionLag& lag = known->partitions[each.partition];
-                            lag.start = *each.start;
-                            lag.end = *each.end;
-                            lag.oldest_s = each.seconds;
-                          }
-                          tell();
-                        });
+    for (const auto& [name, lag] : known->partitions)
+      positions.push_back({known->group, name, lag.committed.value_or(Offset(-1)), {}, {}, {}});
+    UnreadRecords::look(
+        {ports_.loop, links_, ports_.view}, std::move(positions), kLeaderPatience,
+        [known, tell = std::move(tell)](const std::vector<ReadPosition>& bounds) mutable {
+          for (const ReadPosition& each : bounds) {
+            if (!each.start || !each.end) continue;
+            PartitionLag& lag = known->partitions[each.partition];
+            lag.start = *each.start;
+            lag.end = *each.end;
+            lag.oldest_s = each.seconds;
+          }
+          tell();
+        });
   };
-  ports_.groups.fetch_offsets({known->group, std::nullopt}, gathering->expect<Result<std::vector<FetchedOffset>>>(std::move(look)));
+  ports_.groups.fetch_offsets(
+      {known->group, std::nullopt},
+      gathering->expect<Result<std::vector<FetchedOffset>>>(std::move(look)));
 }
 
 // --- Clients
@@ -256,59 +309,76 @@ void OwnCauses::add_lag(GroupReading reading, const Found& found, const std::sha
 void OwnCauses::add_clients(const Question& question, Problems& found) const {
   for (const ClientQuotas::Throttled& each : ports_.quotas.throttled(ports_.loop.now())) {
     const ThrottledClient facts = facts_of(each);
-    if (!question.client || is_meant(*question.client, facts)) found.push_back(quokka::explain(facts));
+    if (!question.client || is_meant(*question.client, facts))
+      found.push_back(quokka::explain(facts));
   }
   const WallTime now = ports_.loop.wall_now();
   for (const Refusals::Noted& each : ports_.refusals.all()) {
     const Refusal& refusal = each.refusal;
     const RefusedClient facts{refusal.address, refusal.principal, refusal.client_id, refusal.cause,
                               refusal.advice,  each.first,        each.last,         each.times};
-    const bool is_wanted = question.client ? is_meant(*question.client, facts) : now.ms - each.last.ms < kRefusedLately.to_millis();
+    const bool is_wanted = question.client ? is_meant(*question.client, facts)
+                                           : now.ms - each.last.ms < kRefusedLately.to_millis();
     if (is_wanted) found.push_back(quokka::explain(facts));
   }
 }
 
 // --- Deletions of topics, as znodes tell of them
 
-void OwnCauses::add_deletions(const Question& question, const Found& found, const std::shared_ptr<Gathering>& gathering) {
+void OwnCauses::add_deletions(const Question& question, const Found& found,
+                              const std::shared_ptr<Gathering>& gathering) {
   if (question.group || question.client || !ports_.session.is_connected()) return;
-  auto take = gathering->expect<std::vector<std::string>>([this, question, found, gathering](std::vector<std::string> topics) {
-    if (question.topic) std::erase_if(topics, [&](const std::string& each) { return each != *question.topic; });
-    topics.resize(std::min(topics.size(), kDeletionsMax));
-    for (const std::string& each : topics) add_deletion(each, found, *gathering);
-  });
+  auto take = gathering->expect<std::vector<std::string>>(
+      [this, question, found, gathering](std::vector<std::string> topics) {
+        if (question.topic)
+          std::erase_if(topics, [&](const std::string& each) { return each != *question.topic; });
+        topics.resize(std::min(topics.size(), kDeletionsMax));
+        for (const std::string& each : topics) add_deletion(each, found, *gathering);
+      });
   ports_.session.get_children(
       std::string(znodes::kDeleteTopics), Watch::no,
-      [take = std::move(take)](ZkOutcome, std::vector<std::string> topics, const ZnodeStat&) mutable { take(std::move(topics)); });
+      [take = std::move(take)](ZkOutcome, std::vector<std::string> topics,
+                               const ZnodeStat&) mutable { take(std::move(topics)); });
 }
 
 void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathering& gathering) {
   const auto facts = std::make_shared<PendingDeletion>();
   using Tell = Function<void(std::vector<BrokerId>)>;
-  const auto tell = std::make_shared<Tell>(gathering.expect<std::vector<BrokerId>>([this, facts, found](std::vector<BrokerId> waits_for) {
-    if (!facts->since) return;  // it has ended
-    const ClusterViewPtr view = ports_.view.get();
-    facts->waits_for = std::move(waits_for);
-    std::ranges::copy_if(facts->waits_for, std::back_inserter(facts->unregistered), [&](BrokerId id) { return !view->is_live(id); });
-    found->push_back(quokka::explain(*facts));
-  }));
+  const auto tell = std::make_shared<Tell>(gathering.expect<std::vector<BrokerId>>(
+      [this, facts, found](std::vector<BrokerId> waits_for) {
+        if (!facts->since) return;  // it has ended
+        const ClusterViewPtr view = ports_.view.get();
+        facts->waits_for = std::move(waits_for);
+        std::ranges::copy_if(facts->waits_for, std::back_inserter(facts->unregistered),
+                             [&](BrokerId id) { return !view->is_live(id); });
+        found->push_back(quokka::explain(*facts));
+      }));
   facts->topic = topic;
-  ports_.session.exists(znodes::delete_topic_path(topic), Watch::no, [this, topic, facts, tell](ZkOutcome outcome, const ZnodeStat& stat) {
-    if (outcome != ZkOutcome::ok) return (*tell)({});
-    facts->since = WallTime{stat.ctime_ms};
-    if (ports_.controller.is_active())
-      return ports_.controller.deletion_waits_for(topic, [tell](const std::set<BrokerId>& brokers) { (*tell)({brokers.begin(), brokers.end()}); });
-    // Apache Kafka is the controller: it deletes a topic when all brokers that have replicas are there.
-    ports_.session.get(znodes::topic_path(topic), Watch::no, [this, topic, tell](ZkOutcome, const ZnodeData& data, const ZnodeStat&) {
-      std::set<BrokerId> unregistered;
-      const Result<znodes::Topic> read = znodes::parse_topic(topic, data.value_or(""));
-      const ClusterViewPtr view = ports_.view.get();
-      if (read)
-        for (const auto& [index, replicas] : read->partitions)
-          std::ranges::copy_if(replicas, std::inserter(unregistered, unregistered.end()), [&](BrokerId id) { return !view->is_live(id); });
-      (*tell)({unregistered.begin(), unregistered.end()});
-    });
-  });
+  ports_.session.exists(
+      znodes::delete_topic_path(topic), Watch::no,
+      [this, topic, facts, tell](ZkOutcome outcome, const ZnodeStat& stat) {
+        if (outcome != ZkOutcome::ok) return (*tell)({});
+        facts->since = WallTime{stat.ctime_ms};
+        if (ports_.controller.is_active())
+          return ports_.controller.deletion_waits_for(topic,
+                                                      [tell](const std::set<BrokerId>& brokers) {
+                                                        (*tell)({brokers.begin(), brokers.end()});
+                                                      });
+        // Apache Kafka is the controller: it deletes a topic when all brokers that have replicas
+        // are there.
+        ports_.session.get(
+            znodes::topic_path(topic), Watch::no,
+            [this, topic, tell](ZkOutcome, const ZnodeData& data, const ZnodeStat&) {
+              std::set<BrokerId> unregistered;
+              const Result<znodes::Topic> read = znodes::parse_topic(topic, data.value_or(""));
+              const ClusterViewPtr view = ports_.view.get();
+              if (read)
+                for (const auto& [index, replicas] : read->partitions)
+                  std::ranges::copy_if(replicas, std::inserter(unregistered, unregistered.end()),
+                                       [&](BrokerId id) { return !view->is_live(id); });
+              (*tell)({unregistered.begin(), unregistered.end()});
+            });
+      });
 }
 
 }  // namespace quokka

@@ -1,5 +1,6 @@
-// What is wrong as far as this broker knows by itself: of the partitions that it leads, the groups that it coordinates, its clients, and, if it is
-// the controller, the topics that are being deleted. Insight owns it, and asks the other brokers for the same.
+// What is wrong as far as this broker knows by itself: of the partitions that it leads, the groups
+// that it coordinates, its clients, and, if it is the controller, the topics that are being
+// deleted. Insight owns it, and asks the other brokers for the same.
 //
 // The loop's own thread only.
 #pragma once
@@ -28,7 +29,8 @@ class ZookeeperSession;
 
 class OwnCauses {
  public:
-  // The loop is that of the ZooKeeper session and of the controller. All outlive this; the loop runs nothing any more when it is destroyed.
+  // The loop is that of the ZooKeeper session and of the controller. All outlive this; the loop
+  // runs nothing any more when it is destroyed.
   struct Ports {
     Loop& loop;
     Pool& pool;
@@ -42,13 +44,16 @@ class OwnCauses {
     const Refusals& refusals;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
-  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links) : self_(self), ports_(ports), links_(links) {}
+  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links)
+      : self_(self), ports_(ports), links_(links) {}
 
   void explain(const Question& question, Function<void(Problems)> done);
 
   using Found = std::shared_ptr<Problems>;
-  // Adds the topics whose deletion has not ended. Any broker can tell them if the controller does not.
-  void add_deletions(const Question& question, const Found& found, const std::shared_ptr<Gathering>& gathering);
+  // Adds the topics whose deletion has not ended. Any broker can tell them if the controller does
+  // not.
+  void add_deletions(const Question& question, const Found& found,
+                     const std::shared_ptr<Gathering>& gathering);
 
  private:
   struct OfPartitions {
@@ -60,14 +65,19 @@ class OwnCauses {
   void look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const;
   std::optional<Problem> missing_replicas_of(const Partition& partition) const;
 
-  void add_transactions(std::vector<OpenTransaction> open, const Found& found, Gathering& gathering);
-  void add_groups(const Question& question, const Found& found, const std::shared_ptr<Gathering>& gathering);
-  void add_group(const GroupOverview& group, bool is_asked, const Found& found, const std::shared_ptr<Gathering>& gathering);
+  void add_transactions(std::vector<OpenTransaction> open, const Found& found,
+                        Gathering& gathering);
+  void add_groups(const Question& question, const Found& found,
+                  const std::shared_ptr<Gathering>& gathering);
+  void add_group(const GroupOverview& group, bool is_asked, const Found& found,
+                 const std::shared_ptr<Gathering>& gathering);
   void add_readers(const GroupDescription& description, GroupReading& reading) const;
   void add_readers(const ConsumerGroupDescription& description, GroupReading& reading) const;
-  void add_reader(const std::string& member, const AssignedPartitions& assigned, GroupReading& reading) const;
+  void add_reader(const std::string& member, const AssignedPartitions& assigned,
+                  GroupReading& reading) const;
   // `reading` has the partitions that are assigned to members.
-  void add_lag(GroupReading reading, const Found& found, const std::shared_ptr<Gathering>& gathering);
+  void add_lag(GroupReading reading, const Found& found,
+               const std::shared_ptr<Gathering>& gathering);
   void add_deletion(const std::string& topic, const Found& found, Gathering& gathering);
   void add_clients(const Question& question, Problems& found) const;
 

@@ -1,5 +1,6 @@
-// Finds out whose the open transactions of partitions are. A partition knows a producer id only; the coordinator, which may be any broker, knows the
-// transactional id, the state and the timeout. Asked over Kafka's protocol, as kafka-transactions.sh asks.
+// Finds out whose the open transactions of partitions are. A partition knows a producer id only;
+// the coordinator, which may be any broker, knows the transactional id, the state and the timeout.
+// Asked over Kafka's protocol, as kafka-transactions.sh asks.
 #pragma once
 
 #include <map>
@@ -15,18 +16,22 @@
 
 namespace quokka {
 
-// One object looks up the given transactions once, keeps itself alive until it has told the result, and is used on the thread of its loop only.
+// One object looks up the given transactions once, keeps itself alive until it has told the result,
+// and is used on the thread of its loop only.
 class TransactionNames : public std::enable_shared_from_this<TransactionNames> {
  public:
   using Done = Function<void(std::vector<OpenTransaction>)>;
-  // `loop` and `links` outlive the look. `done` gets the transactions in their order, with what the coordinators know of them.
-  static void look(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& brokers, std::vector<OpenTransaction> open, Done done);
+  // `loop` and `links` outlive the look. `done` gets the transactions in their order, with what the
+  // coordinators know of them.
+  static void look(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& brokers,
+                   std::vector<OpenTransaction> open, Done done);
 
   TransactionNames(Loop& loop, BrokerLinks& links, std::vector<OpenTransaction> open, Done done)
       : loop_(loop), links_(links), open_(std::move(open)), done_(std::move(done)) {}
 
  private:
-  void list(BrokerId broker, const std::vector<ProducerId>& producers, const std::shared_ptr<Gathering>& gathering);
+  void list(BrokerId broker, const std::vector<ProducerId>& producers,
+            const std::shared_ptr<Gathering>& gathering);
   void describe(BrokerId coordinator, const std::vector<std::string>& ids, Gathering& gathering);
 
   Loop& loop_;

@@ -1,5 +1,5 @@
-// A list of batches that a log writes with one call. The thread that appends owns the list. It holds the lock of the partition from the first batch
-// until Log::write() has returned.
+// A list of batches that a log writes with one call. The thread that appends owns the list. It
+// holds the lock of the partition from the first batch until Log::write() has returned.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +29,8 @@ class AppendRun {
   // Returns the extent of the run with this batch added, whose last offset will be `last_offset`.
   Extent extent_with(const BatchView& batch, Offset last_offset) const {
     const int64_t timestamp = batch.max_timestamp_ms();
-    return {extent_.bytes + static_cast<int64_t>(batch.size()), last_offset, empty() ? timestamp : extent_.first_timestamp,
+    return {extent_.bytes + static_cast<int64_t>(batch.size()), last_offset,
+            empty() ? timestamp : extent_.first_timestamp,
             std::max(extent_.max_timestamp, timestamp), extent_.batches + 1};
   }
 
@@ -50,11 +51,13 @@ class AppendRun {
   bool is_continued_by(const BatchView& batch) const {
     const auto next = idempotent_batch(batch);
     return next && last_of_producer_ && !next->transactional && !last_of_producer_->transactional &&
-           next->producer_id == last_of_producer_->producer_id && next->producer_epoch == last_of_producer_->producer_epoch &&
+           next->producer_id == last_of_producer_->producer_id &&
+           next->producer_epoch == last_of_producer_->producer_epoch &&
            next->base_sequence == int64_t{last_of_producer_->last_sequence} + 1;
   }
 
-  // The log calls this after it has written the run, or has failed to. A failure stays, so that whoever appends learns of it at the end.
+  // The log calls this after it has written the run, or has failed to. A failure stays, so that
+  // whoever appends learns of it at the end.
   void on_written(Status status) {
     parts_.clear();
     extent_ = {};

@@ -14,19 +14,25 @@ using testing::to_append;
 
 class AppendRunTest : public ::testing::Test {
  protected:
-  explicit AppendRunTest(LogConfig config = {}) : on_(std::move(config)) { on_.disk.forget_operations(); }
+  explicit AppendRunTest(LogConfig config = {}) : on_(std::move(config)) {
+    on_.disk.forget_operations();
+  }
 
   static BatchSpec idempotent(int64_t producer, int32_t sequence) {
-    return {.producer_id = ProducerId(producer), .producer_epoch = ProducerEpoch(0), .base_sequence = sequence};
+    return {.producer_id = ProducerId(producer),
+            .producer_epoch = ProducerEpoch(0),
+            .base_sequence = sequence};
   }
   Result<AppendResult> add(const BatchSpec& spec) {
     batches_.push_back(to_append(batch_of(spec)));
-    return on_.log->add_as_leader(batches_.back(), LeaderEpoch(0), AppendOrigin::CLIENT, kNow, {}, run_);
+    return on_.log->add_as_leader(batches_.back(), LeaderEpoch(0), AppendOrigin::CLIENT, kNow, {},
+                                  run_);
   }
   Status write() { return on_.log->write(run_, kNow); }
   size_t writes() const {
     const auto done = on_.disk.operations();
-    return static_cast<size_t>(std::count_if(done.begin(), done.end(), [](const auto& operation) { return operation.name == "write"; }));
+    return static_cast<size_t>(std::count_if(
+        done.begin(), done.end(), [](const auto& operation) { return operation.name == "write"; }));
   }
 
   LogOnMemory on_;
@@ -63,9 +69,11 @@ TEST_F(AppendRunTest, SequencesOfBatchesInOneRunAreChecked) {
 
 TEST_F(AppendRunTest, AFailedWriteLeavesNoBatchOfTheRunInTheLog) {
   for (int32_t i = 0; i < 3; ++i) ASSERT_TRUE(add(idempotent(1, i)).ok());
-  on_.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "write"; });
+  on_.disk.set_fault(
+      [](const MemoryDisk::Operation& operation) { return operation.name == "write"; });
   EXPECT_EQ(write().code(), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_EQ(write().code(), ErrorCode::KAFKA_STORAGE_ERROR) << "who asks again must not take it for written";
+  EXPECT_EQ(write().code(), ErrorCode::KAFKA_STORAGE_ERROR)
+      << "who asks again must not take it for written";
   EXPECT_TRUE(on_.log->fenced());
   EXPECT_EQ(on_.log->log_end(), Offset(0));
   EXPECT_TRUE(on_.log->producers().empty());
@@ -73,7 +81,8 @@ TEST_F(AppendRunTest, AFailedWriteLeavesNoBatchOfTheRunInTheLog) {
 
 TEST_F(AppendRunTest, AFailureBeforeTheLastBatchIsReportedAtTheEnd) {
   ASSERT_TRUE(add(idempotent(1, 0)).ok());
-  on_.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "write"; });
+  on_.disk.set_fault(
+      [](const MemoryDisk::Operation& operation) { return operation.name == "write"; });
   EXPECT_EQ(add(idempotent(2, 0)).code(), ErrorCode::KAFKA_STORAGE_ERROR);
   on_.disk.set_fault(nullptr);
   EXPECT_EQ(write().code(), ErrorCode::KAFKA_STORAGE_ERROR);

@@ -4,8 +4,12 @@
 
 namespace quokka {
 
-CheckpointFile::CheckpointFile(Disk& disk, const std::string& directory, std::string_view name, WhenEmpty when_empty)
-    : disk_(disk), directory_(directory), path_(directory + "/" + std::string(name)), when_empty_(when_empty) {}
+CheckpointFile::CheckpointFile(Disk& disk, const std::string& directory, std::string_view name,
+                               WhenEmpty when_empty)
+    : disk_(disk),
+      directory_(directory),
+      path_(directory + "/" + std::string(name)),
+      when_empty_(when_empty) {}
 
 Status CheckpointFile::read() {
   const auto text = disk_.read_file(path_);
@@ -40,10 +44,13 @@ Status CheckpointFile::write(const std::function<OffsetCheckpoint()>& collect) {
   {
     MutexLock lock(mutex_);
     if (written_.content == content && written_.durable) {
-      written_.turn = std::max(written_.turn, turn);  // a writer that collected before this one must not replace the file any more
+      written_.turn = std::max(
+          written_.turn,
+          turn);  // a writer that collected before this one must not replace the file any more
       return {};
     }
-    if (when_empty_ == WhenEmpty::leave_out && offsets.empty() && written_.turn == 0 && !stored_) return {};
+    if (when_empty_ == WhenEmpty::leave_out && offsets.empty() && written_.turn == 0 && !stored_)
+      return {};
   }
   return replace(turn, content);
 }

@@ -1,5 +1,5 @@
-// One offset checkpoint of a log directory, for example recovery-point-offset-checkpoint: a file with one offset for each partition. checkpoints.h
-// has its format. LogDirectory owns four of them.
+// One offset checkpoint of a log directory, for example recovery-point-offset-checkpoint: a file
+// with one offset for each partition. checkpoints.h has its format. LogDirectory owns four of them.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,8 @@ class CheckpointFile {
  public:
   enum class WhenEmpty { write, leave_out };  // whether the file is created while it has no entries
 
-  CheckpointFile(Disk& disk, const std::string& directory, std::string_view name, WhenEmpty when_empty = WhenEmpty::write);
+  CheckpointFile(Disk& disk, const std::string& directory, std::string_view name,
+                 WhenEmpty when_empty = WhenEmpty::write);
 
   const std::string& path() const { return path_; }
 
@@ -32,8 +33,9 @@ class CheckpointFile {
   std::optional<Offset> stored_offset(const TopicPartition& partition) const;
 
   // --- Pool.
-  // Calls `collect` and replaces the file by the offsets that it returns. If several threads write, the offsets that were collected last win. When
-  // this returns successfully, these offsets or later ones are durable.
+  // Calls `collect` and replaces the file by the offsets that it returns. If several threads write,
+  // the offsets that were collected last win. When this returns successfully, these offsets or
+  // later ones are durable.
   Status write(const std::function<OffsetCheckpoint()>& collect) EXCLUDES(mutex_);
   // Whether the file on the disk has an offset of this partition.
   bool has_entry(const TopicPartition& partition) EXCLUDES(mutex_);
@@ -54,7 +56,8 @@ class CheckpointFile {
   std::optional<OffsetCheckpoint> stored_;  // constant after read()
 
   Mutex mutex_;
-  uint64_t last_turn_ GUARDED_BY(mutex_) = 0;  // orders writers by the time at which they began to collect
+  uint64_t last_turn_ GUARDED_BY(mutex_) =
+      0;  // orders writers by the time at which they began to collect
   Written written_ GUARDED_BY(mutex_);
 };
 

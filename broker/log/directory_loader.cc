@@ -17,7 +17,8 @@ constexpr int64_t kBytesProbed = 1 << 20;
 
 }  // namespace
 
-DirectoryLoader::DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress, OnLoaded loaded)
+DirectoryLoader::DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress,
+                                 OnLoaded loaded)
     : ports_(ports),
       settings_(std::move(settings)),
       on_progress_(std::move(progress)),
@@ -27,7 +28,8 @@ DirectoryLoader::DirectoryLoader(const Ports& ports, Settings settings, OnProgre
 }
 
 void DirectoryLoader::start() {
-  for (Part& part : parts_) ports_.scheduler.run([self = shared_from_this(), &part] { self->prepare(part); });
+  for (Part& part : parts_)
+    ports_.scheduler.run([self = shared_from_this(), &part] { self->prepare(part); });
 }
 
 void DirectoryLoader::note(std::string text) {
@@ -39,34 +41,41 @@ void DirectoryLoader::prepare(Part& part) {
   LogDirectory& directory = part.directory;
   if (!directory.offline())
     if (auto status = find_logs(part); !status) directory.health()->fail(status.error().message);
-  // Some disks are slow when several threads read, so num.recovery.threads.per.data.dir bounds recovery. Loading a clean log reads nearly nothing.
+  // Some disks are slow when several threads read, so num.recovery.threads.per.data.dir bounds
+  // recovery. Loading a clean log reads nearly nothing.
   const bool reads_disk = !directory.was_clean() && !directory.offline() && !is_in_memory(part);
   int workers = 0;
   {
     MutexLock lock(part.mutex);
-    const auto wanted = static_cast<size_t>(std::max(reads_disk ? 1 : kThreadsWithoutDisk, settings_.threads_per_directory));
+    const auto wanted = static_cast<size_t>(
+        std::max(reads_disk ? 1 : kThreadsWithoutDisk, settings_.threads_per_directory));
     workers = directory.offline() ? 0 : static_cast<int>(std::min(wanted, part.to_load.size()));
     part.workers = workers;
   }
   if (workers == 0) return finish_directory(directory);
-  for (int i = 0; i < workers; ++i) ports_.scheduler.run([self = shared_from_this(), &part] { self->load_some(part); });
+  for (int i = 0; i < workers; ++i)
+    ports_.scheduler.run([self = shared_from_this(), &part] { self->load_some(part); });
 }
 
-// After a crash of the broker alone, the page cache still has what it wrote last. Many logs may be empty and say nothing, and those of one topic
-// stand together, so the logs that are looked at are spread over all.
+// After a crash of the broker alone, the page cache still has what it wrote last. Many logs may be
+// empty and say nothing, and those of one topic stand together, so the logs that are looked at are
+// spread over all.
 bool DirectoryLoader::is_in_memory(Part& part) {
   std::vector<std::string> probed;
   {
     MutexLock lock(part.mutex);
     const size_t step = part.to_load.size() / kLogsProbed + 1;
-    for (size_t i = 0; i < part.to_load.size(); i += step) probed.push_back(part.directory.path() + "/" + part.to_load[i].name);
+    for (size_t i = 0; i < part.to_load.size(); i += step)
+      probed.push_back(part.directory.path() + "/" + part.to_load[i].name);
   }
   return std::ranges::all_of(probed, [&](const std::string& path) {
     const auto entries = ports_.disk.list(path);
     if (!entries) return false;
     const DirectoryEntry* last = nullptr;
     for (const DirectoryEntry& entry : *entries)
-      if (parse_segment_file_name(entry.name, ".log") && (last == nullptr || entry.name > last->name)) last = &entry;
+      if (parse_segment_file_name(entry.name, ".log") &&
+          (last == nullptr || entry.name > last->name))
+        last = &entry;
     if (last == nullptr || last->size == 0) return true;
     const auto file = ports_.disk.open(path + "/" + last->name, Disk::Open::read);
     const int64_t length = std::min(last->size, kBytesProbed);
@@ -101,13 +110,18 @@ Result<bool> DirectoryLoader::examine(const LogDirectory& directory, const Direc
     if (LogDirectory::is_unfinished(entry.name))
       if (auto status = ports_.disk.remove(path); !status) return status.error();
     if (name && name->kind == DirectoryName::Kind::partition) {
-      const std::string reason = path + " has the name of a partition's directory but is none: move it away and restart the broker";
-      ports_.logs.add_offline({name->partition, {}, reason, settings_.config_of(name->partition.topic), {}});
+      const std::string reason = path +
+                                 " has the name of a partition's directory but is none: move it "
+                                 "away and restart the broker";
+      ports_.logs.add_offline(
+          {name->partition, {}, reason, settings_.config_of(name->partition.topic), {}});
     }
     return false;
   }
   if (!name) {
-    if (entry.name != "remote-log-index-cache") note("Ignoring " + path + ": it does not have the name of a partition's directory (topic-partition)");
+    if (entry.name != "remote-log-index-cache")
+      note("Ignoring " + path +
+           ": it does not have the name of a partition's directory (topic-partition)");
     return false;
   }
   if (name->partition.topic == "__cluster_metadata") return false;
@@ -116,10 +130,13 @@ Result<bool> DirectoryLoader::examine(const LogDirectory& directory, const Direc
     case DirectoryName::Kind::future:
       return true;
     case DirectoryName::Kind::deleted:
-      ports_.logs.remove_later({path}, Duration::millis(settings_.config_of(name->partition.topic)->file_delete_delay_ms));
+      ports_.logs.remove_later(
+          {path},
+          Duration::millis(settings_.config_of(name->partition.topic)->file_delete_delay_ms));
       return false;
     case DirectoryName::Kind::stray:
-      note("Ignoring " + path + ", the log of a stray replica. Remove the directory when nobody needs its records");
+      note("Ignoring " + path +
+           ", the log of a stray replica. Remove the directory when nobody needs its records");
       return false;
   }
   return false;
@@ -134,7 +151,8 @@ std::optional<DirectoryLoader::ToLoad> DirectoryLoader::take_next(Part& part) {
   return next;
 }
 
-// Loads logs for a few milliseconds, at least one, and then continues as a new task, so that other work of the pool has its turn too.
+// Loads logs for a few milliseconds, at least one, and then continues as a new task, so that other
+// work of the pool has its turn too.
 void DirectoryLoader::load_some(Part& part) {
   const MonoTime end = ports_.scheduler.now() + kLoadingTurn;
   std::vector<Progress> all;
@@ -156,7 +174,8 @@ void DirectoryLoader::load_some(Part& part) {
       for (const Progress& progress : all) self->on_progress_(progress);
     });
   }
-  if (next) return ports_.scheduler.run([self = shared_from_this(), &part] { self->load_some(part); });
+  if (next)
+    return ports_.scheduler.run([self = shared_from_this(), &part] { self->load_some(part); });
   bool last = false;
   {
     MutexLock lock(part.mutex);
@@ -181,7 +200,8 @@ Log::Recovery DirectoryLoader::load(LogDirectory& directory, const ToLoad& found
   }
   if (log.code() == kOutOfDescriptors) {
     MutexLock lock(mutex_);
-    refusal_ = Error{ErrorCode::KAFKA_STORAGE_ERROR, log.error().message + "; the limit of open files is too low (ulimit -n)"};
+    refusal_ = Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                     log.error().message + "; the limit of open files is too low (ulimit -n)"};
     return recovery;
   }
   if (directory.offline()) return recovery;
@@ -190,16 +210,21 @@ Log::Recovery DirectoryLoader::load(LogDirectory& directory, const ToLoad& found
     return recovery;
   }
   std::optional<PartitionMetadata> topic;
-  if (const auto text = ports_.disk.read_file(path + "/partition.metadata"); text && text->has_value())
+  if (const auto text = ports_.disk.read_file(path + "/partition.metadata");
+      text && text->has_value())
     if (const auto decoded = decode_partition_metadata(**text); decoded) topic = *decoded;
-  ports_.logs.add_offline({partition, {path}, log.error().message, settings_.config_of(partition.topic), topic});
+  ports_.logs.add_offline(
+      {partition, {path}, log.error().message, settings_.config_of(partition.topic), topic});
   return recovery;
 }
 
-Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, const ToLoad& found, Log::Recovery& recovery) {
+Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, const ToLoad& found,
+                                                   Log::Recovery& recovery) {
   const auto parsed = parse_directory_name(found.name);
   const TopicPartition& partition = parsed->partition;
-  const auto stored = [&](Checkpoint which) { return directory.checkpoint(which).stored_offset(partition); };
+  const auto stored = [&](Checkpoint which) {
+    return directory.checkpoint(which).stored_offset(partition);
+  };
   Log::Opening opening;
   opening.directory = directory.path() + "/" + found.name;
   opening.is_elsewhere = found.is_elsewhere;
@@ -215,12 +240,15 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   opening.high_watermark = stored(Checkpoint::high_watermark).value_or(Offset(0));
   opening.first_dirty = stored(Checkpoint::first_dirty);
   // A log that was an OfflineLog, or that a person copied here, was not closed with the others.
-  if (guard_on("H59 d") && directory.checkpoint(Checkpoint::recovery_point).is_stored() && !recovery_point) opening.clean = false;
+  if (guard_on("H59 d") && directory.checkpoint(Checkpoint::recovery_point).is_stored() &&
+      !recovery_point)
+    opening.clean = false;
   opening.now = ports_.scheduler.wall_now();
   opening.jitter_draw = ports_.random.next();
   const Duration delete_delay = Duration::millis(opening.config->file_delete_delay_ms);
   auto log = Log::open(ports_.disk, std::move(opening), &recovery);
-  if (!recovery.marked_deleted.empty()) ports_.logs.remove_later(std::move(recovery.marked_deleted), delete_delay);
+  if (!recovery.marked_deleted.empty())
+    ports_.logs.remove_later(std::move(recovery.marked_deleted), delete_delay);
   return log;
 }
 
@@ -252,7 +280,8 @@ void DirectoryLoader::finish() {
   }
   if (!refusal && report.offline.size() == ports_.directories.size())
     refusal = Error{ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used: " + reasons};
-  ports_.scheduler.post([self = shared_from_this(), report = std::move(report), refusal = std::move(refusal)]() mutable {
+  ports_.scheduler.post([self = shared_from_this(), report = std::move(report),
+                         refusal = std::move(refusal)]() mutable {
     if (refusal)
       self->on_loaded_(*std::move(refusal));
     else

@@ -1,5 +1,6 @@
-// Loads the logs in all log directories at the start of the broker, on the pool: the directories in parallel, and in each of them as many logs at a
-// time as num.recovery.threads.per.data.dir says, or more where no disk has to be read. LogDirectories makes one; it lives as long as its tasks.
+// Loads the logs in all log directories at the start of the broker, on the pool: the directories in
+// parallel, and in each of them as many logs at a time as num.recovery.threads.per.data.dir says,
+// or more where no disk has to be read. LogDirectories makes one; it lives as long as its tasks.
 #pragma once
 
 #include <deque>
@@ -50,7 +51,8 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
   using OnProgress = Function<void(const Progress&)>;
   using OnLoaded = Function<void(Result<Report>)>;
 
-  // Both functions run on the loop. `loaded` gets an error if no directory can be used, or if there are too few file descriptors.
+  // Both functions run on the loop. `loaded` gets an error if no directory can be used, or if there
+  // are too few file descriptors.
   DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress, OnLoaded loaded);
 
   void start();
@@ -80,7 +82,8 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
   void load_some(Part& part);
   std::optional<ToLoad> take_next(Part& part);
   Log::Recovery load(LogDirectory& directory, const ToLoad& found);
-  Result<std::unique_ptr<Log>> open(LogDirectory& directory, const ToLoad& found, Log::Recovery& recovery);
+  Result<std::unique_ptr<Log>> open(LogDirectory& directory, const ToLoad& found,
+                                    Log::Recovery& recovery);
   void finish_directory(LogDirectory& directory);
   void finish();
   void note(std::string text) EXCLUDES(mutex_);

@@ -10,20 +10,26 @@ std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which) {
       return log.high_watermark();
     case Checkpoint::log_start:
       // Otherwise it is in the name of the first segment.
-      return log.log_start() > log.segments()->front()->base_offset() ? std::optional(log.log_start()) : std::nullopt;
+      return log.log_start() > log.segments()->front()->base_offset()
+                 ? std::optional(log.log_start())
+                 : std::nullopt;
     case Checkpoint::first_dirty:
       return log.first_dirty();
   }
   return std::nullopt;
 }
 
-FutureLog::FutureLog(std::shared_ptr<Log> copy) : partition(copy->partition()), health(copy->health()), log_(std::move(copy)) { update_view(); }
+FutureLog::FutureLog(std::shared_ptr<Log> copy)
+    : partition(copy->partition()), health(copy->health()), log_(std::move(copy)) {
+  update_view();
+}
 
 void FutureLog::update_view() {
   View view;
   view.bytes = log_->size_bytes();
   view.log_end = log_->log_end();
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark, Checkpoint::log_start, Checkpoint::first_dirty})
+  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
+                                 Checkpoint::log_start, Checkpoint::first_dirty})
     view.checkpointed[static_cast<size_t>(which)] = checkpointed_offset(*log_, which);
   MutexLock lock(mutex_);
   view_ = view;

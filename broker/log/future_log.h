@@ -1,5 +1,5 @@
-// A copy of a partition's log in another log directory, "<topic>-<partition>.<32 hex>-future", that takes the place of the original when it has
-// caught up. LogMoves fills it, LogTable keeps it.
+// A copy of a partition's log in another log directory, "<topic>-<partition>.<32 hex>-future", that
+// takes the place of the original when it has caught up. LogMoves fills it, LogTable keeps it.
 #pragma once
 
 #include <array>
@@ -15,8 +15,8 @@ namespace quokka {
 // What a checkpoint keeps of a log; nullopt: nothing.
 std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which);
 
-// The log has no lock: one thread at a time works on it, between begin_work() and end_work(). What others are told is how it was at the end of the
-// last work.
+// The log has no lock: one thread at a time works on it, between begin_work() and end_work(). What
+// others are told is how it was at the end of the last work.
 class FutureLog {
  public:
   struct View {
@@ -45,7 +45,8 @@ class FutureLog {
   void update_view() EXCLUDES(mutex_);
 
   // --- Any thread.
-  // Nobody needs the copy any more. True if nobody works on it, so that the caller has to remove its files.
+  // Nobody needs the copy any more. True if nobody works on it, so that the caller has to remove
+  // its files.
   bool give_up() EXCLUDES(mutex_);
   bool is_given_up() const EXCLUDES(mutex_);
   View view() const EXCLUDES(mutex_);

@@ -8,7 +8,9 @@
 namespace quokka {
 
 const DirectoryEntry* find_entry(const std::vector<DirectoryEntry>& files, std::string_view name) {
-  const auto is_before = [](const DirectoryEntry& file, std::string_view wanted) { return file.name < wanted; };
+  const auto is_before = [](const DirectoryEntry& file, std::string_view wanted) {
+    return file.name < wanted;
+  };
   const auto found = std::lower_bound(files.begin(), files.end(), name, is_before);
   return found != files.end() && found->name == name ? &*found : nullptr;
 }
@@ -20,7 +22,8 @@ bool has_derived_files(const std::vector<DirectoryEntry>& files, Offset except) 
   });
 }
 
-Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end, int64_t largest_timestamp) {
+Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end,
+                                             int64_t largest_timestamp) {
   using Index = SegmentEvidence::Index;
   const auto offset_file = disk.read_file(segment.path(".index"));
   if (!offset_file) return offset_file.error();
@@ -38,7 +41,9 @@ Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment,
   };
   if (ends_in_gap(offsets) || ends_in_gap(times)) return Index::lists_the_gap;
   // Kafka pads the indexes of the active segment with zeros and trims them at the roll.
-  if (!time_file->has_value() || !times || times->entries().size() * TimeIndex::kEntryBytes != time_bytes.size()) return Index::unfinished;
+  if (!time_file->has_value() || !times ||
+      times->entries().size() * TimeIndex::kEntryBytes != time_bytes.size())
+    return Index::unfinished;
   const int64_t indexed = times->entries().empty() ? -1 : times->entries().back().timestamp;
   return indexed == largest_timestamp ? Index::finished : Index::unfinished;
 }

@@ -20,7 +20,8 @@ bool has_derived_files(const std::vector<DirectoryEntry>& files, Offset except);
 
 // Compares the index files of a sealed segment with its valid batches, which end at offset `end`
 // and have `largest_timestamp`.
-Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end, int64_t largest_timestamp);
+Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end,
+                                             int64_t largest_timestamp);
 
 // Returns true if the valid batches of a sealed segment do not have consecutive offsets from its
 // base offset on.

@@ -10,7 +10,8 @@ namespace quokka {
 
 namespace {
 
-// Up to where both logs have the same batches, by their leader epochs. The start of the copy if it cannot be told.
+// Up to where both logs have the same batches, by their leader epochs. The start of the copy if it
+// cannot be told.
 Offset shared_end(const Log& copy, const Log& original) {
   Offset end = copy.log_end();
   LeaderEpoch epoch = copy.epochs().latest();
@@ -28,13 +29,16 @@ Offset shared_end(const Log& copy, const Log& original) {
 }  // namespace
 
 LogCopy::Original LogCopy::look_at(const Log& original) {
-  return {original.config(), original.log_start(), original.log_end(), original.high_watermark(), original.first_dirty()};
+  return {original.config(), original.log_start(), original.log_end(), original.high_watermark(),
+          original.first_dirty()};
 }
 
 void LogCopy::follow_truncation(Log& original) {
   const Log& copy = future_->log();
-  if (const auto end = original.take_truncation(); end && guard_on("H70 a")) cut_ = std::min(*end, cut_.value_or(*end));
-  if (!std::exchange(is_compared_, true)) cut_ = std::min(shared_end(copy, original), cut_.value_or(copy.log_end()));
+  if (const auto end = original.take_truncation(); end && guard_on("H70 a"))
+    cut_ = std::min(*end, cut_.value_or(*end));
+  if (!std::exchange(is_compared_, true))
+    cut_ = std::min(shared_end(copy, original), cut_.value_or(copy.log_end()));
   if (copy.log_end() < original.log_start()) cut_ = Offset(-1);
   if (cut_ && *cut_ >= copy.log_end()) cut_.reset();
 }
@@ -46,11 +50,16 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
   {
     MutexLock lock(*original_->mutex);
     Log& log = *original_->log;
-    if (log.fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + original_->partition.str() + " is closed"};
+    if (log.fenced())
+      return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                   "the log of " + original_->partition.str() + " is closed"};
     follow_truncation(log);
     original = look_at(log);
     if (!cut_) {
-      auto planned = log.plan_read({.offset = copy.log_end(), .end = log.log_end(), .bytes_max = kStepBytes, .min_one_message = true});
+      auto planned = log.plan_read({.offset = copy.log_end(),
+                                    .end = log.log_end(),
+                                    .bytes_max = kStepBytes,
+                                    .min_one_message = true});
       if (!planned) return planned.error();
       plan = *std::move(planned);
     }
@@ -67,7 +76,9 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
 
 Status LogCopy::truncate(const Original& original, WallTime now) {
   Log& copy = future_->log();
-  const Status status = *cut_ <= copy.log_start() ? copy.truncate_fully_and_start_at(original.log_start, now) : copy.truncate_to(*cut_, now);
+  const Status status = *cut_ <= copy.log_start()
+                            ? copy.truncate_fully_and_start_at(original.log_start, now)
+                            : copy.truncate_to(*cut_, now);
   if (status) cut_.reset();
   return status;
 }
@@ -76,7 +87,8 @@ Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime 
   Log& copy = future_->log();
   const auto read = plan.run();
   // Truncated meanwhile: the next step follows.
-  if (!read) return read.code() == ErrorCode::NOT_LEADER_OR_FOLLOWER ? Status() : Status(read.error());
+  if (!read)
+    return read.code() == ErrorCode::NOT_LEADER_OR_FOLLOWER ? Status() : Status(read.error());
   if (read->slice.length == 0) return copy.skip_to(original.log_end, now);
   std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
   const auto got = read->slice.file->read_at(bytes, read->slice.position);
@@ -85,13 +97,15 @@ Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime 
   BatchCursor cursor(batches);
   while (const auto batch = cursor.next()) {
     if (batch->crc_is_valid()) continue;
-    return Error{ErrorCode::CORRUPT_MESSAGE, "the batch at offset " + std::to_string(batch->base_offset().value) + " in " + read->slice.file->path() +
-                                                 " is damaged: its CRC is wrong"};
+    return Error{ErrorCode::CORRUPT_MESSAGE,
+                 "the batch at offset " + std::to_string(batch->base_offset().value) + " in " +
+                     read->slice.file->path() + " is damaged: its CRC is wrong"};
   }
   if (copy.log_start() == copy.log_end()) {
     // The log start may lie inside a batch (DeleteRecords).
     if (read->base_offset < copy.log_end())
-      if (auto status = copy.truncate_fully_and_start_at(read->base_offset, now); !status) return status;
+      if (auto status = copy.truncate_fully_and_start_at(read->base_offset, now); !status)
+        return status;
     copy.set_first_dirty(original.first_dirty);
   } else if (read->base_offset < copy.log_end()) {
     cut_ = read->base_offset;
@@ -121,11 +135,15 @@ Result<bool> LogCopy::finish(Log& original, WallTime now) {
   follow_truncation(original);
   if (cut_) return false;
   if (copy.log_end() < original.log_end()) {
-    auto plan = original.plan_read({.offset = copy.log_end(), .end = original.log_end(), .bytes_max = kRestBytes, .min_one_message = true});
+    auto plan = original.plan_read({.offset = copy.log_end(),
+                                    .end = original.log_end(),
+                                    .bytes_max = kRestBytes,
+                                    .min_one_message = true});
     if (!plan) return plan.error();
     if (auto status = append(*plan, look_at(original), now); !status) return status.error();
   }
-  return !cut_ && copy.log_end() == original.log_end() && (!guard_on("H70 b") || copy.recovery_point() >= original.recovery_point());
+  return !cut_ && copy.log_end() == original.log_end() &&
+         (!guard_on("H70 b") || copy.recovery_point() >= original.recovery_point());
 }
 
 }  // namespace quokka

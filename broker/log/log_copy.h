@@ -1,5 +1,6 @@
-// Copies the batches of a partition's log into its future log, piece by piece, while the log is written. It follows what the original truncates, so
-// that the copy never has a batch that the original does not have. LogMoves owns it.
+// Copies the batches of a partition's log into its future log, piece by piece, while the log is
+// written. It follows what the original truncates, so that the copy never has a batch that the
+// original does not have. LogMoves owns it.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +21,20 @@ class LogCopy {
     caught_up,  // the copy had all that the original had when the step began
   };
 
-  LogCopy(PartitionLogPtr original, FutureLogPtr future) : original_(std::move(original)), future_(std::move(future)) {}
+  LogCopy(PartitionLogPtr original, FutureLogPtr future)
+      : original_(std::move(original)), future_(std::move(future)) {}
 
-  // Copies up to 1 MiB, or one batch if it is larger. Errors: KAFKA_STORAGE_ERROR, and CORRUPT_MESSAGE if a batch of the original is damaged.
+  // Copies up to 1 MiB, or one batch if it is larger. Errors: KAFKA_STORAGE_ERROR, and
+  // CORRUPT_MESSAGE if a batch of the original is damaged.
   Result<Outcome> step(WallTime now);
   // Bytes copied since the last call.
   int64_t take_copied_bytes() { return std::exchange(copied_bytes_, 0); }
   // What was copied so far is on the device.
   Status flush();
   bool wants_flush() const { return unflushed_bytes_ >= kFlushedBytes; }
-  // The caller holds the lock of the partition. Copies what the last steps have left, if it is little: it was just written and lies in the page
-  // cache. True if the copy is complete now, and has on the device what the original has there.
+  // The caller holds the lock of the partition. Copies what the last steps have left, if it is
+  // little: it was just written and lies in the page cache. True if the copy is complete now, and
+  // has on the device what the original has there.
   Result<bool> finish(Log& original, WallTime now);
 
  private:

@@ -9,16 +9,19 @@
 
 namespace quokka {
 
-LogDirectories::LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& random, Settings settings)
+LogDirectories::LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& random,
+                               Settings settings)
     : disk_(disk),
       random_(random),
       settings_(std::move(settings)),
       scheduler_(pool, loop),
       logs_(disk, scheduler_, random, directories_),
       upkeep_(disk, scheduler_, directories_, logs_,
-              settings_.recovery_point_interval.us > 0 ? LogUpkeep::RecoveryPoints::by_timer : LogUpkeep::RecoveryPoints::with_flush),
+              settings_.recovery_point_interval.us > 0 ? LogUpkeep::RecoveryPoints::by_timer
+                                                       : LogUpkeep::RecoveryPoints::with_flush),
       moves_({disk, scheduler_, directories_, logs_, upkeep_},
-             std::max(1, settings_.move_threads.value_or(static_cast<int32_t>(settings_.log_dirs.size())))) {
+             std::max(1, settings_.move_threads.value_or(
+                             static_cast<int32_t>(settings_.log_dirs.size())))) {
   for (const std::string& path : settings_.log_dirs) directories_.emplace_back(disk, path);
 }
 
@@ -38,18 +41,22 @@ Result<LogDirectories::Identity> LogDirectories::open() {
     ++usable;
     const MetaProperties& meta = directory.meta();
     if (meta.cluster_id && identity.cluster_id && *meta.cluster_id != *identity.cluster_id)
-      return Error{ErrorCode::INCONSISTENT_CLUSTER_ID, directory.path() + "/meta.properties has cluster.id " + *meta.cluster_id +
-                                                           ", but another of log.dirs has " + *identity.cluster_id};
+      return Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
+                   directory.path() + "/meta.properties has cluster.id " + *meta.cluster_id +
+                       ", but another of log.dirs has " + *identity.cluster_id};
     if (meta.broker_id && identity.broker_id && *meta.broker_id != *identity.broker_id)
-      return Error{ErrorCode::INVALID_CONFIG, directory.path() + "/meta.properties has broker.id " + std::to_string(meta.broker_id->value) +
-                                                  ", but another of log.dirs has " + std::to_string(identity.broker_id->value)};
+      return Error{ErrorCode::INVALID_CONFIG, directory.path() + "/meta.properties has broker.id " +
+                                                  std::to_string(meta.broker_id->value) +
+                                                  ", but another of log.dirs has " +
+                                                  std::to_string(identity.broker_id->value)};
     if (meta.cluster_id) identity.cluster_id = meta.cluster_id;
     if (meta.broker_id) identity.broker_id = meta.broker_id;
     identity.has_unowned_logs |= directory.has_unowned_logs();
     identity.has_empty_directory |= directory.is_empty();
     if (&directory == &directories_.front()) identity.first_place = directory.lock_place();
   }
-  if (usable == 0) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used" + reasons};
+  if (usable == 0)
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used" + reasons};
   return identity;
 }
 
@@ -62,7 +69,9 @@ Status LogDirectories::refuse_duplicates() {
     if (!identity) continue;
     const auto [first, is_new] = paths.emplace(*identity, path);
     if (!is_new)
-      return Error{ErrorCode::INVALID_CONFIG, "log.dirs has one directory twice, as " + first->second + " and as " + path + ": name it once"};
+      return Error{ErrorCode::INVALID_CONFIG, "log.dirs has one directory twice, as " +
+                                                  first->second + " and as " + path +
+                                                  ": name it once"};
   }
   return {};
 }
@@ -71,10 +80,11 @@ Status LogDirectories::expect_logs(const std::vector<TopicPartition>& partitions
   if (any_offline()) return {};  // they may be there
   std::vector<std::string> missing;
   for (const TopicPartition& partition : partitions) {
-    const bool is_there = std::any_of(directories_.begin(), directories_.end(), [&](const LogDirectory& directory) {
-      const auto exists = disk_.exists(directory.path() + "/" + partition.str());
-      return !exists || *exists;
-    });
+    const bool is_there =
+        std::any_of(directories_.begin(), directories_.end(), [&](const LogDirectory& directory) {
+          const auto exists = disk_.exists(directory.path() + "/" + partition.str());
+          return !exists || *exists;
+        });
     if (!is_there) missing.push_back(partition.str());
   }
   if (missing.empty()) return {};
@@ -82,30 +92,38 @@ Status LogDirectories::expect_logs(const std::vector<TopicPartition>& partitions
   for (const LogDirectory& directory : directories_) {
     if (!guard_on("H28 i") || !directory.is_empty()) continue;
     const std::string reason = fmt::format(
-        "{0} is empty, but this broker is the only running in-sync replica of {1} partitions that are in none of log.dirs, for example {2}. "
-        "Mount the disk that is missing, or start the brokers of the other replicas first. If the records are lost, create an empty file "
+        "{0} is empty, but this broker is the only running in-sync replica of {1} partitions that "
+        "are in none of log.dirs, for example {2}. "
+        "Mount the disk that is missing, or start the brokers of the other replicas first. If the "
+        "records are lost, create an empty file "
         "{0}/meta.properties, and the broker will use the empty directory",
         directory.path(), missing.size(), missing.front());
     directory.health()->fail(reason);
     reasons += (reasons.empty() ? "" : "; ") + reason;
   }
-  const bool any_left = std::any_of(directories_.begin(), directories_.end(), [](const LogDirectory& directory) { return !directory.offline(); });
+  const bool any_left =
+      std::any_of(directories_.begin(), directories_.end(),
+                  [](const LogDirectory& directory) { return !directory.offline(); });
   return any_left ? Status() : Status(Error{ErrorCode::KAFKA_STORAGE_ERROR, reasons});
 }
 
 Status LogDirectories::bind_identity(const std::string& cluster_id, BrokerId broker_id) {
   for (LogDirectory& directory : directories_) {
     if (directory.offline()) continue;
-    if (auto status = directory.bind_identity(cluster_id, broker_id, scheduler_.wall_now()); !status) return status;
+    if (auto status = directory.bind_identity(cluster_id, broker_id, scheduler_.wall_now());
+        !status)
+      return status;
   }
   return {};
 }
 
-void LogDirectories::load(std::function<LogConfigPtr(const std::string& topic)> config_of, DirectoryLoader::OnProgress progress,
-                          DirectoryLoader::OnLoaded done) {
+void LogDirectories::load(std::function<LogConfigPtr(const std::string& topic)> config_of,
+                          DirectoryLoader::OnProgress progress, DirectoryLoader::OnLoaded done) {
   const DirectoryLoader::Ports ports{disk_, scheduler_, random_, directories_, logs_};
-  DirectoryLoader::Settings settings{settings_.recovery_threads_per_directory, std::move(config_of)};
-  auto loader = std::make_shared<DirectoryLoader>(ports, std::move(settings), std::move(progress), std::move(done));
+  DirectoryLoader::Settings settings{settings_.recovery_threads_per_directory,
+                                     std::move(config_of)};
+  auto loader = std::make_shared<DirectoryLoader>(ports, std::move(settings), std::move(progress),
+                                                  std::move(done));
   scheduler_.run([this, loader = std::move(loader)] {
     logs_.remove_replaced_logs();
     loader->start();
@@ -114,17 +132,23 @@ void LogDirectories::load(std::function<LogConfigPtr(const std::string& topic)> 
 
 void LogDirectories::start(Function<void(const Failed&)> on_offline) {
   upkeep_.set_on_offline(std::move(on_offline));
-  const auto every = [this](Duration interval, Task work) { scheduler_.run_every(interval, interval, std::move(work)); };
+  const auto every = [this](Duration interval, Task work) {
+    scheduler_.run_every(interval, interval, std::move(work));
+  };
   every(settings_.flush_interval, [this] {
     upkeep_.renew_locks();
     upkeep_.flush_all();
   });
-  if (settings_.flush_check_interval < settings_.flush_interval) every(settings_.flush_check_interval, [this] { upkeep_.flush_due(); });
+  if (settings_.flush_check_interval < settings_.flush_interval)
+    every(settings_.flush_check_interval, [this] { upkeep_.flush_due(); });
   if (settings_.recovery_point_interval.us > 0)
-    every(settings_.recovery_point_interval, [this] { upkeep_.write_checkpoints(Checkpoint::recovery_point); });
-  every(settings_.high_watermark_interval, [this] { upkeep_.write_checkpoints(Checkpoint::high_watermark); });
+    every(settings_.recovery_point_interval,
+          [this] { upkeep_.write_checkpoints(Checkpoint::recovery_point); });
+  every(settings_.high_watermark_interval,
+        [this] { upkeep_.write_checkpoints(Checkpoint::high_watermark); });
   every(settings_.log_start_interval, [this] { upkeep_.write_checkpoints(Checkpoint::log_start); });
-  scheduler_.run_every(settings_.initial_delay, settings_.retention_interval, [this] { upkeep_.apply_retention(scheduler_.wall_now()); });
+  scheduler_.run_every(settings_.initial_delay, settings_.retention_interval,
+                       [this] { upkeep_.apply_retention(scheduler_.wall_now()); });
   every(settings_.producer_expiry_interval, [this] { upkeep_.expire_producers(); });
   moves_.resume();
 }
@@ -136,7 +160,8 @@ std::vector<DirectoryHealthPtr> LogDirectories::directories() const {
 }
 
 bool LogDirectories::any_offline() const {
-  return std::any_of(directories_.begin(), directories_.end(), [](const LogDirectory& directory) { return directory.offline(); });
+  return std::any_of(directories_.begin(), directories_.end(),
+                     [](const LogDirectory& directory) { return directory.offline(); });
 }
 
 std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
@@ -150,7 +175,8 @@ std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
       if (const auto total = disk_.total_bytes(view.path); total.ok()) view.total_bytes = *total;
       for (const PartitionLogPtr& log : logs_.all_in(directory)) {
         MutexLock lock(*log->mutex);
-        view.partitions.push_back({log->partition, log->log->size_bytes(), log->log->log_end(), false});
+        view.partitions.push_back(
+            {log->partition, log->log->size_bytes(), log->log->log_end(), false});
       }
       for (const FutureLogPtr& future : logs_.futures()) {
         if (future->health != directory.health()) continue;

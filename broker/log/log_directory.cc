@@ -41,8 +41,10 @@ Status LogDirectory::open() {
   auto lock = disk_.lock(path() + "/.lock");
   if (!lock) return go_offline(lock.error());
   if (*lock == nullptr)
-    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "another process has locked " + path() + " (" + path() +
-                                                     "/.lock): a broker runs on this log directory; stop it first. Deleting .lock does not help"};
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                 "another process has locked " + path() + " (" + path() +
+                     "/.lock): a broker runs on this log directory; stop it first. Deleting .lock "
+                     "does not help"};
   {
     MutexLock held(mutex_);
     lock_ = std::move(*lock);
@@ -59,8 +61,10 @@ Status LogDirectory::open() {
   if (meta_.broker_id) return {};
   const auto entries = disk_.list(path());
   if (!entries) return go_offline(entries.error());
-  has_unowned_logs_ = std::any_of(entries->begin(), entries->end(),
-                                  [](const DirectoryEntry& entry) { return entry.is_directory && parse_directory_name(entry.name); });
+  has_unowned_logs_ =
+      std::any_of(entries->begin(), entries->end(), [](const DirectoryEntry& entry) {
+        return entry.is_directory && parse_directory_name(entry.name);
+      });
   is_empty_ = !is_there && !has_unowned_logs_;
   return {};
 }
@@ -71,7 +75,8 @@ Status LogDirectory::read_identity(std::string_view text) {
   if (!meta) return Error{ErrorCode::INVALID_CONFIG, file + ": " + meta.error().message};
   if (meta->version != 0)
     return Error{ErrorCode::INVALID_CONFIG,
-                 file + " has version " + std::to_string(meta->version) + ": it belongs to a KRaft broker, not to one with ZooKeeper"};
+                 file + " has version " + std::to_string(meta->version) +
+                     ": it belongs to a KRaft broker, not to one with ZooKeeper"};
   meta_ = *std::move(meta);
   if (meta_.cluster_id == "") meta_.cluster_id.reset();
   return {};
@@ -82,34 +87,47 @@ std::string LogDirectory::lock_place() {
   return lock_ ? lock_->place() : std::string();
 }
 
-Status LogDirectory::bind_identity(const std::string& cluster_id, BrokerId broker_id, WallTime now) {
+Status LogDirectory::bind_identity(const std::string& cluster_id, BrokerId broker_id,
+                                   WallTime now) {
   const std::string file = path() + "/meta.properties";
   if (meta_.cluster_id && *meta_.cluster_id != cluster_id)
-    return Error{ErrorCode::INCONSISTENT_CLUSTER_ID, file + " belongs to cluster " + *meta_.cluster_id + ", but ZooKeeper has the cluster " +
-                                                         cluster_id + ": check zookeeper.connect and log.dirs"};
+    return Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
+                 file + " belongs to cluster " + *meta_.cluster_id +
+                     ", but ZooKeeper has the cluster " + cluster_id +
+                     ": check zookeeper.connect and log.dirs"};
   if (meta_.broker_id && *meta_.broker_id != broker_id)
-    return Error{ErrorCode::INVALID_CONFIG, file + " belongs to broker " + std::to_string(meta_.broker_id->value) +
-                                                ", but this broker has broker.id " + std::to_string(broker_id.value) +
-                                                ": correct broker.id or log.dirs"};
+    return Error{ErrorCode::INVALID_CONFIG,
+                 file + " belongs to broker " + std::to_string(meta_.broker_id->value) +
+                     ", but this broker has broker.id " + std::to_string(broker_id.value) +
+                     ": correct broker.id or log.dirs"};
   if (meta_.cluster_id && meta_.broker_id) return {};
   meta_.cluster_id = cluster_id;
   meta_.broker_id = broker_id;
-  if (auto status = disk_.replace_file(file, bytes_of(encode_meta_properties(meta_, now))); !status) health_->fail(status.error().message);
+  if (auto status = disk_.replace_file(file, bytes_of(encode_meta_properties(meta_, now))); !status)
+    health_->fail(status.error().message);
   return {};
 }
 
-Result<std::vector<std::string>> LogDirectory::begin_loading(const std::vector<DirectoryEntry>& entries) {
-  was_clean_ = std::any_of(entries.begin(), entries.end(), [](const auto& entry) { return entry.name == kCleanShutdownMark && !entry.is_directory; });
+Result<std::vector<std::string>> LogDirectory::begin_loading(
+    const std::vector<DirectoryEntry>& entries) {
+  was_clean_ = std::any_of(entries.begin(), entries.end(), [](const auto& entry) {
+    return entry.name == kCleanShutdownMark && !entry.is_directory;
+  });
   if (was_clean_) {
-    if (auto status = guard_on("H59 a") ? disk_.remove(path() + "/" + kCleanShutdownMark) : Status(); !status) return status.error();
-    if (auto status = guard_on("H59 b") ? disk_.sync_directory(path()) : Status(); !status) return status.error();
+    if (auto status =
+            guard_on("H59 a") ? disk_.remove(path() + "/" + kCleanShutdownMark) : Status();
+        !status)
+      return status.error();
+    if (auto status = guard_on("H59 b") ? disk_.sync_directory(path()) : Status(); !status)
+      return status.error();
   }
   std::vector<std::string> notes;
   for (CheckpointFile& checkpoint : checkpoints_) {
     const Status status = checkpoint.read();
     if (status.ok()) continue;
     if (status.code() == kOutOfDescriptors) return status.error();
-    notes.push_back("Ignoring the checkpoint " + checkpoint.path() + " because it is damaged: " + status.error().message);
+    notes.push_back("Ignoring the checkpoint " + checkpoint.path() +
+                    " because it is damaged: " + status.error().message);
   }
   return notes;
 }
@@ -136,7 +154,9 @@ void LogDirectory::renew_lock() {
   if (!renewed) health_->fail(renewed.error().message);
 }
 
-void LogDirectory::mark_clean_shutdown() { (void)disk_.replace_file(path() + "/" + kCleanShutdownMark, bytes_of(kCleanShutdownContent)); }
+void LogDirectory::mark_clean_shutdown() {
+  (void)disk_.replace_file(path() + "/" + kCleanShutdownMark, bytes_of(kCleanShutdownContent));
+}
 
 void LogDirectory::remove_lock_file() { (void)disk_.remove(path() + "/.lock"); }
 

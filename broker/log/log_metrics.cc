@@ -22,12 +22,16 @@ void collect_log_metrics(const LogTable& logs, MetricSink& sink) {
   figures.reserve(all->size());
   for (const PartitionLogPtr& each : *all) {
     LogFigures& of = figures.emplace_back();
-    of.labels = "," + label_text("", {{"topic", each->partition.topic}, {"partition", std::to_string(each->partition.partition.value)}});
+    of.labels =
+        "," + label_text("", {{"topic", each->partition.topic},
+                              {"partition", std::to_string(each->partition.partition.value)}});
     MutexLock lock(*each->mutex);
     const Log& log = *each->log;
-    of.values = {static_cast<double>(log.size_bytes()), static_cast<double>(log.log_start().value), static_cast<double>(log.log_end().value)};
+    of.values = {static_cast<double>(log.size_bytes()), static_cast<double>(log.log_start().value),
+                 static_cast<double>(log.log_end().value)};
   }
-  // Samples of the same metric follow one another, because in_jmx_names() then looks up the new name once for all of them.
+  // Samples of the same metric follow one another, because in_jmx_names() then looks up the new
+  // name once for all of them.
   std::string labels;
   for (size_t i = 0; i < kLogMetrics.size(); ++i) {
     const std::string name = label_text(kLogMetrics[i], {});

@@ -1,4 +1,5 @@
-// The metrics that Kafka has of each partition's log (kafka.log:type=Log): Size, LogStartOffset and LogEndOffset.
+// The metrics that Kafka has of each partition's log (kafka.log:type=Log): Size, LogStartOffset and
+// LogEndOffset.
 #pragma once
 
 #include "broker/log/log_table.h"

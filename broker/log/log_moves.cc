@@ -22,17 +22,21 @@ void LogMoves::resume() {
   for (const FutureLogPtr& future : ports_.logs.futures()) {
     const PartitionLogPtr original = ports_.logs.find(future->partition);
     if (!original) continue;  // LogTable::create uses the copy
-    log_info("Going on to move {} from {} to {}, which was not finished when the broker ended", future->partition, original->health()->path(),
-             future->health->path());
+    log_info("Going on to move {} from {} to {}, which was not finished when the broker ended",
+             future->partition, original->health()->path(), future->health->path());
     enqueue(std::make_shared<Move>(original, future));
   }
 }
 
 Status LogMoves::move(const PartitionLogPtr& log, const std::string& directory) {
-  const auto wanted = std::find_if(ports_.directories.begin(), ports_.directories.end(), [&](const auto& each) { return each.path() == directory; });
-  if (wanted == ports_.directories.end()) return Error{ErrorCode::LOG_DIR_NOT_FOUND, directory + " is not one of log.dirs"};
-  if (const FutureLogPtr future = ports_.logs.find_future(log->partition); future && future->health->path() != directory) {
-    log_info("The move of {} to {} was ended, because it is to be in {}", log->partition, future->health->path(), directory);
+  const auto wanted = std::find_if(ports_.directories.begin(), ports_.directories.end(),
+                                   [&](const auto& each) { return each.path() == directory; });
+  if (wanted == ports_.directories.end())
+    return Error{ErrorCode::LOG_DIR_NOT_FOUND, directory + " is not one of log.dirs"};
+  if (const FutureLogPtr future = ports_.logs.find_future(log->partition);
+      future && future->health->path() != directory) {
+    log_info("The move of {} to {} was ended, because it is to be in {}", log->partition,
+             future->health->path(), directory);
     ports_.logs.give_up_future(log->partition);
   }
   {
@@ -43,8 +47,10 @@ Status LogMoves::move(const PartitionLogPtr& log, const std::string& directory) 
   if (ports_.logs.find_future(log->partition)) return {};
   for (const LogDirectory& each : ports_.directories)
     if (each.offline())
-      return Error{ErrorCode::KAFKA_STORAGE_ERROR, log->partition.str() + " is not moved while log directory " + each.path() +
-                                                       " is offline: correct the cause, or take it out of log.dirs, and restart this broker"};
+      return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                   log->partition.str() + " is not moved while log directory " + each.path() +
+                       " is offline: correct the cause, or take it out of log.dirs, and restart "
+                       "this broker"};
   auto future = ports_.logs.create_future(log, *wanted);
   if (!future) return future.error();
   log_info("Moving {} from {} to {}", log->partition, log->health()->path(), directory);
@@ -97,8 +103,10 @@ Duration LogMoves::io_pause() const {
 
 void LogMoves::count_io(int64_t bytes) {
   MutexLock lock(mutex_);
-  const double seconds = static_cast<double>(bytes) / static_cast<double>(std::max<int64_t>(bytes_per_second_, 1));
-  io_free_at_ = std::max(io_free_at_, ports_.scheduler.now()) + Duration::micros(static_cast<int64_t>(seconds * 1e6));
+  const double seconds =
+      static_cast<double>(bytes) / static_cast<double>(std::max<int64_t>(bytes_per_second_, 1));
+  io_free_at_ = std::max(io_free_at_, ports_.scheduler.now()) +
+                Duration::micros(static_cast<int64_t>(seconds * 1e6));
 }
 
 void LogMoves::set_rate(int64_t bytes_per_second) {
@@ -107,7 +115,10 @@ void LogMoves::set_rate(int64_t bytes_per_second) {
   bytes_per_second_ = bytes_per_second;
   io_free_at_ = ports_.scheduler.now();
   if (bytes_per_second_ <= 0)
-    log_warn("No replica moves between log directories while replica.alter.log.dirs.io.max.bytes.per.second is {}", bytes_per_second_);
+    log_warn(
+        "No replica moves between log directories while "
+        "replica.alter.log.dirs.io.max.bytes.per.second is {}",
+        bytes_per_second_);
 }
 
 void LogMoves::step(const MovePtr& move) {
@@ -128,18 +139,20 @@ void LogMoves::step(const MovePtr& move) {
 void LogMoves::on_failure(const MovePtr& move, const Error& error) {
   const std::string from = move->original->health()->path(), to = move->future->health->path();
   if (move->future->health->offline()) {
-    log_error("Stopped moving {} from {} to {}, which is offline: {}", move->original->partition, from, to, error.message);
+    log_error("Stopped moving {} from {} to {}, which is offline: {}", move->original->partition,
+              from, to, error.message);
     ports_.logs.forget_future(move->future);
     ports_.upkeep.report_failures();
     return end(move, {});
   }
   if (move->original->health()->offline()) {
     // The copy stays: it may be all that is left (LogTable::create).
-    log_error("Stopped moving {} from {}, which is offline, to {}", move->original->partition, from, to);
+    log_error("Stopped moving {} from {}, which is offline, to {}", move->original->partition, from,
+              to);
     return end(move, {});
   }
-  log_warn("Failed to move {} from {} to {}. Retrying in {} s. Cause: {}", move->original->partition, from, to, kAfterFailure.to_millis() / 1000,
-           error.message);
+  log_warn("Failed to move {} from {} to {}. Retrying in {} s. Cause: {}",
+           move->original->partition, from, to, kAfterFailure.to_millis() / 1000, error.message);
   end(move, kAfterFailure);
 }
 
@@ -151,7 +164,8 @@ void LogMoves::collect(MetricSink& sink) const {
     MutexLock lock(*original->mutex);
     lag_max = std::max<int64_t>(lag_max, original->log->log_end() - future->view().log_end);
   }
-  sink.gauge("kafka_server_ReplicaAlterLogDirsManager", "MaxLag", {{"clientId", "ReplicaAlterLogDirs"}}, static_cast<double>(lag_max));
+  sink.gauge("kafka_server_ReplicaAlterLogDirsManager", "MaxLag",
+             {{"clientId", "ReplicaAlterLogDirs"}}, static_cast<double>(lag_max));
 }
 
 // --- One move
@@ -166,11 +180,13 @@ Result<LogMoves::Outcome> LogMoves::work(Move& move) {
   return *copied == LogCopy::Outcome::caught_up ? take_place(move) : Outcome::going_on;
 }
 
-// Else a power loss could bring back what was truncated, below a recovery point that says that it is right.
+// Else a power loss could bring back what was truncated, below a recovery point that says that it
+// is right.
 Status LogMoves::settle_truncation(Move& move) {
   if (auto status = move.copying.flush(); !status) return status;
   move.future->update_view();
-  return ports_.logs.write_checkpoint(ports_.logs.directory_of(move.future->health), Checkpoint::recovery_point);
+  return ports_.logs.write_checkpoint(ports_.logs.directory_of(move.future->health),
+                                      Checkpoint::recovery_point);
 }
 
 Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
@@ -179,11 +195,13 @@ Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
     if (move.original->being_cleaned) return Outcome::later;
   }
   if (auto status = prepare(move); !status) return status.error();
-  // Meanwhile nothing more counts as synced, so that the copy can have on the device all that the original has there.
+  // Meanwhile nothing more counts as synced, so that the copy can have on the device all that the
+  // original has there.
   ports_.upkeep.hold_flushes(move.original);
   const auto replaced = replace(move);
   Status synced;
-  if (replaced && *replaced && guard_on("H70 d")) synced = ports_.disk.sync_directory(move.future->health->path());
+  if (replaced && *replaced && guard_on("H70 d"))
+    synced = ports_.disk.sync_directory(move.future->health->path());
   if (!synced) (void)fail(move.future->health, synced.error());
   ports_.upkeep.release_flushes(move.original);
   if (!replaced) {
@@ -204,16 +222,21 @@ Status LogMoves::prepare(Move& move) {
     MutexLock lock(*move.original->mutex);
     original = move.original->log->directory();
   }
-  // If the original has taken another's place itself, nothing may say so any more: the two could name each other.
+  // If the original has taken another's place itself, nothing may say so any more: the two could
+  // name each other.
   const std::string file = "/" + std::string(kReplacedDirectories);
   Status status = ports_.disk.remove(original + file);
   if (status) status = ports_.disk.sync_directory(original);
   if (!status) return fail(move.original->health(), status.error());
-  status = ports_.disk.replace_file(move.future->log().directory() + file, bytes_of(original + "\n"));
+  status =
+      ports_.disk.replace_file(move.future->log().directory() + file, bytes_of(original + "\n"));
   if (!status) return fail(move.future->health, status.error());
   move.future->update_view();
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark, Checkpoint::log_start, Checkpoint::first_dirty})
-    if (status = ports_.logs.write_checkpoint(ports_.logs.directory_of(move.future->health), which); !status) return status;
+  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
+                                 Checkpoint::log_start, Checkpoint::first_dirty})
+    if (status = ports_.logs.write_checkpoint(ports_.logs.directory_of(move.future->health), which);
+        !status)
+      return status;
   return {};
 }
 
@@ -222,8 +245,8 @@ Status LogMoves::fail(const DirectoryHealthPtr& directory, const Error& error) {
   return error;
 }
 
-// The copy names the original as replaced. Now the original names the copy too, so that neither is removed, should both have their names at the next
-// start.
+// The copy names the original as replaced. Now the original names the copy too, so that neither is
+// removed, should both have their names at the next start.
 void LogMoves::note_that_original_stays(Move& move) {
   std::string original;
   {
@@ -231,7 +254,8 @@ void LogMoves::note_that_original_stays(Move& move) {
     original = move.original->log->directory();
   }
   const std::string copy = move.future->health->path() + "/" + move.original->partition.str();
-  const Status noted = ports_.disk.replace_file(original + "/" + std::string(kReplacedDirectories), bytes_of(copy + "\n"));
+  const Status noted = ports_.disk.replace_file(original + "/" + std::string(kReplacedDirectories),
+                                                bytes_of(copy + "\n"));
   if (!noted) (void)fail(move.original->health(), noted.error());
 }
 
@@ -245,14 +269,19 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
   if (auto status = move.copying.flush(); !status) return status.error();
   MutexLock lock(*move.original->mutex);
   Log& original = *move.original->log;
-  if (original.fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + original.partition().str() + " is closed"};
+  if (original.fenced())
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                 "the log of " + original.partition().str() + " is closed"};
   if (move.future->is_given_up() || move.original->being_cleaned) return std::shared_ptr<Log>();
   const auto is_complete = move.copying.finish(original, ports_.scheduler.wall_now());
   if (!is_complete) return is_complete.error();
   if (!*is_complete) return std::shared_ptr<Log>();
   Log& copy = move.future->log();
-  if (auto status = copy.place()->rename(ports_.disk, move.future->health->path() + "/" + copy.partition().str()); !status) {
-    // The new name may have reached the disk although the call failed, so the directory must not be used before the next start looks at it.
+  if (auto status = copy.place()->rename(
+          ports_.disk, move.future->health->path() + "/" + copy.partition().str());
+      !status) {
+    // The new name may have reached the disk although the call failed, so the directory must not be
+    // used before the next start looks at it.
     move.future->health->fail(status.error().message);
     return status.error();
   }
@@ -263,7 +292,8 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
 
 void LogMoves::finish(Move& move, Log& replaced) {
   const std::string from = replaced.health()->path();
-  if (const Status removed = ports_.logs.remove_replaced(replaced); !removed) return ports_.upkeep.report_failures();
+  if (const Status removed = ports_.logs.remove_replaced(replaced); !removed)
+    return ports_.upkeep.report_failures();
   std::string directory;
   {
     MutexLock lock(*move.original->mutex);
@@ -272,7 +302,8 @@ void LogMoves::finish(Move& move, Log& replaced) {
   Status status = ports_.disk.remove(directory + "/" + std::string(kReplacedDirectories));
   if (status) status = ports_.disk.sync_directory(directory);
   if (!status) (void)fail(move.original->health(), status.error());
-  log_info("Moved {} from {} to {}", move.original->partition, from, move.original->health()->path());
+  log_info("Moved {} from {} to {}", move.original->partition, from,
+           move.original->health()->path());
 }
 
 }  // namespace quokka

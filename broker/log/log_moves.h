@@ -1,15 +1,19 @@
-// Moves logs from one log directory to another while they are written and read (AlterReplicaLogDirs). LogDirectories owns it.
+// Moves logs from one log directory to another while they are written and read
+// (AlterReplicaLogDirs). LogDirectories owns it.
 //
-// A move copies the log into a future log (LogCopy). When that has caught up it takes the place of the original:
+// A move copies the log into a future log (LogCopy). When that has caught up it takes the place of
+// the original:
 //
-//   /a/t-0   /b/t-0.<id>-future          the copy has a file that names /a/t-0 (kReplacedDirectories), and is on the device as far as the original is
-//   /a/t-0   /b/t-0                      under the lock of the partition, with the last records; /b is synced
-//   /a/t-0.<id>-delete   /b/t-0          only now, so that a crash leaves one of the two at least; /a is synced, and the file is removed
+//   /a/t-0   /b/t-0.<id>-future          the copy has a file that names /a/t-0
+//   (kReplacedDirectories), and is on the device as far as the original is /a/t-0   /b/t-0 under
+//   the lock of the partition, with the last records; /b is synced /a/t-0.<id>-delete   /b/t-0 only
+//   now, so that a crash leaves one of the two at least; /a is synced, and the file is removed
 //
-// If the broker ends between the last two, there are two logs, and the next start removes the one that the other names. Kafka leaves the same state
-// there, and asks for a person.
+// If the broker ends between the last two, there are two logs, and the next start removes the one
+// that the other names. Kafka leaves the same state there, and asks for a person.
 //
-// So many moves run at a time as num.replica.alter.log.dirs.threads says, in steps on the pool. One that fails is tried again after a pause.
+// So many moves run at a time as num.replica.alter.log.dirs.threads says, in steps on the pool. One
+// that fails is tried again after a pause.
 #pragma once
 
 #include <cstdint>
@@ -42,8 +46,9 @@ class LogMoves {
 
   // Loop, once. Goes on with moves that were not finished when the broker ended.
   void resume();
-  // Pool, one caller at a time. Begins to move the log to another of log.dirs, and ends a move to any other; none is left if the log is there
-  // already. LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR (any directory is offline, since a copy may lie there), INVALID_TOPIC_EXCEPTION.
+  // Pool, one caller at a time. Begins to move the log to another of log.dirs, and ends a move to
+  // any other; none is left if the log is there already. LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR
+  // (any directory is offline, since a copy may lie there), INVALID_TOPIC_EXCEPTION.
   Status move(const PartitionLogPtr& log, const std::string& directory);
   // Any thread. replica.alter.log.dirs.io.max.bytes.per.second, for all moves together.
   void set_rate(int64_t bytes_per_second) EXCLUDES(mutex_);
@@ -51,7 +56,8 @@ class LogMoves {
 
  private:
   struct Move {
-    Move(const PartitionLogPtr& log, FutureLogPtr copy) : original(log), future(std::move(copy)), copying(original, future) {}
+    Move(const PartitionLogPtr& log, FutureLogPtr copy)
+        : original(log), future(std::move(copy)), copying(original, future) {}
     const PartitionLogPtr original;
     const FutureLogPtr future;
     LogCopy copying;

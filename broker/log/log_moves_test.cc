@@ -1,4 +1,5 @@
-// Moves of logs between log directories while they are written, and what is left if the broker dies at any moment of one.
+// Moves of logs between log directories while they are written, and what is left if the broker dies
+// at any moment of one.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -31,7 +32,9 @@ LogConfig small_segments() {
 class TwoDisks {
  public:
   explicit TwoDisks(Disk& disk, LogConfig config = small_segments())
-      : disk_(disk), config_(std::make_shared<LogConfig>(config)), directories(disk, pool, loop, random, settings()) {}
+      : disk_(disk),
+        config_(std::make_shared<LogConfig>(config)),
+        directories(disk, pool, loop, random, settings()) {}
 
   static LogDirectories::Settings settings() {
     LogDirectories::Settings settings;
@@ -40,9 +43,11 @@ class TwoDisks {
   }
   // False if the disk fails.
   bool start() {
-    if (!directories.open() || !directories.bind_identity("HIuJn5rvRwCPXTkH59j3Fg", BrokerId(1))) return false;
+    if (!directories.open() || !directories.bind_identity("HIuJn5rvRwCPXTkH59j3Fg", BrokerId(1)))
+      return false;
     bool loaded = false;
-    directories.load([this](const std::string&) { return config_; }, [](const LogDirectories::Progress&) {},
+    directories.load([this](const std::string&) { return config_; },
+                     [](const LogDirectories::Progress&) {},
                      [&](Result<LogDirectories::LoadReport> result) {
                        loaded = result.ok();
                        if (loaded) offline = result->offline_logs.size();
@@ -59,7 +64,8 @@ class TwoDisks {
     }
   }
   PartitionLogPtr create(const std::string& directory = "/a") {
-    auto created = directories.logs().create(kT0, PartitionMetadata(TopicId{1, 2}), config_, directory);
+    auto created =
+        directories.logs().create(kT0, PartitionMetadata(TopicId{1, 2}), config_, directory);
     return created ? *created : nullptr;
   }
   PartitionLogPtr find() { return directories.logs().find(kT0); }
@@ -67,12 +73,15 @@ class TwoDisks {
   Log& log() NO_THREAD_SAFETY_ANALYSIS { return *find()->log; }
   bool append(const testing::BatchSpec& spec = {}, int epoch = 0) {
     BatchToAppend batch = to_append(batch_of(spec));
-    const auto appended = log().append_as_leader(batch, LeaderEpoch(epoch), AppendOrigin::CLIENT, loop.wall_now(), TransactionGuard::trusted());
+    const auto appended = log().append_as_leader(batch, LeaderEpoch(epoch), AppendOrigin::CLIENT,
+                                                 loop.wall_now(), TransactionGuard::trusted());
     log().set_high_watermark(log().log_end());
     return appended.ok();
   }
   Status move(const std::string& directory) { return directories.moves().move(find(), directory); }
-  std::vector<ReadBatch> all() { return testing::read_all(log(), log().log_start(), log().log_end()); }
+  std::vector<ReadBatch> all() {
+    return testing::read_all(log(), log().log_start(), log().log_end());
+  }
   std::vector<std::string> names(const std::string& directory) {
     std::vector<std::string> names;
     const auto entries = disk_.list(directory);
@@ -113,8 +122,16 @@ class LogMoves : public ::testing::Test {
 
 TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
   for (int i = 0; i < 20; ++i)
-    ASSERT_TRUE(broker.append({.records = 2, .producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = 2 * i}, i / 10));
-  ASSERT_TRUE(broker.append({.producer_id = ProducerId(8), .producer_epoch = ProducerEpoch(0), .base_sequence = 0, .transactional = true}, 2));
+    ASSERT_TRUE(broker.append({.records = 2,
+                               .producer_id = ProducerId(7),
+                               .producer_epoch = ProducerEpoch(0),
+                               .base_sequence = 2 * i},
+                              i / 10));
+  ASSERT_TRUE(broker.append({.producer_id = ProducerId(8),
+                             .producer_epoch = ProducerEpoch(0),
+                             .base_sequence = 0,
+                             .transactional = true},
+                            2));
   ASSERT_TRUE(broker.log().raise_log_start(Offset(5)).ok());
   broker.log().assign_epoch(LeaderEpoch(9));
   const auto before = broker.all();
@@ -141,8 +158,12 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
   broker.advance(Duration::seconds(61));
   EXPECT_TRUE(broker.names("/a").empty());
   // The batch that was appended last is recognised when it comes again.
-  BatchToAppend again = to_append(batch_of({.records = 2, .producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = 38}));
-  const auto duplicate = broker.log().append_as_leader(again, LeaderEpoch(9), AppendOrigin::CLIENT, broker.loop.wall_now());
+  BatchToAppend again = to_append(batch_of({.records = 2,
+                                            .producer_id = ProducerId(7),
+                                            .producer_epoch = ProducerEpoch(0),
+                                            .base_sequence = 38}));
+  const auto duplicate = broker.log().append_as_leader(again, LeaderEpoch(9), AppendOrigin::CLIENT,
+                                                       broker.loop.wall_now());
   ASSERT_TRUE(duplicate.ok());
   EXPECT_TRUE(duplicate->duplicate);
 }
@@ -280,7 +301,9 @@ TEST_F(LogMoves, ADeletedLogLeavesNoCopy) {
 TEST_F(LogMoves, ADirectoryThatFailsEndsTheMoveAndTheOriginalLivesOn) {
   ASSERT_TRUE(broker.append());
   ASSERT_TRUE(broker.move("/b").ok());
-  disk.set_fault([](const MemoryDisk::Operation& each) { return each.name == "write" && each.path.starts_with("/b/"); });
+  disk.set_fault([](const MemoryDisk::Operation& each) {
+    return each.name == "write" && each.path.starts_with("/b/");
+  });
   broker.advance(Duration::seconds(2));
   disk.set_fault(nullptr);
   ASSERT_EQ(broker.failures.size(), 1u);
@@ -315,7 +338,8 @@ TEST(LogMoveLives, ACopyWithoutItsOriginalIsUsed) {
   EXPECT_EQ(broker.names("/b"), kOnlyT0);
 }
 
-// A replica that is created anew while its old directory is away must not find its old log beside the new one when that comes back.
+// A replica that is created anew while its old directory is away must not find its old log beside
+// the new one when that comes back.
 TEST(LogMoveLives, TheLogOfADirectoryThatComesBackIsRemovedIfItWasReplaced) {
   MemoryDisk disk;
   {
@@ -340,7 +364,8 @@ TEST(LogMoveLives, TheLogOfADirectoryThatComesBackIsRemovedIfItWasReplaced) {
 
 // --- Crashes
 
-// A broker dies at one operation of a move, while records are written. Returns the names of the operations before it.
+// A broker dies at one operation of a move, while records are written. Returns the names of the
+// operations before it.
 std::vector<std::string> die_at(size_t operation, Death death) {
   MemoryDisk disk;
   std::optional<DiskDeath> dying;
@@ -349,7 +374,9 @@ std::vector<std::string> die_at(size_t operation, Death death) {
     TwoDisks broker(disk);
     EXPECT_TRUE(broker.start());
     EXPECT_NE(broker.create(), nullptr);
-    for (int i = 0; i < 12; ++i) EXPECT_TRUE(broker.append({.producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = i}));
+    for (int i = 0; i < 12; ++i)
+      EXPECT_TRUE(broker.append(
+          {.producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = i}));
     broker.directories.upkeep().flush_all();
     synced = written = broker.all();
     EXPECT_TRUE(broker.move("/b").ok());
@@ -360,12 +387,16 @@ std::vector<std::string> die_at(size_t operation, Death death) {
       }
       if (dying->has_come()) break;
       // A log is only written up to a point: the operations of a move are to be finite.
-      if (sequence < 20 && broker.append({.producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = sequence}) &&
+      if (sequence < 20 &&
+          broker.append({.producer_id = ProducerId(7),
+                         .producer_epoch = ProducerEpoch(0),
+                         .base_sequence = sequence}) &&
           !dying->has_come()) {
         ++sequence;
         written = broker.all();
       }
-      if (!dying->has_come() && sequence % 4 == 0 && broker.directories.upkeep().flush(broker.find()) && !dying->has_come())
+      if (!dying->has_come() && sequence % 4 == 0 &&
+          broker.directories.upkeep().flush(broker.find()) && !dying->has_come())
         if (broker.log().recovery_point() == broker.log().log_end()) synced = broker.all();
     }
     dying->bury({"/a", "/b"});
@@ -381,7 +412,11 @@ std::vector<std::string> die_at(size_t operation, Death death) {
   const auto& at_least = death == Death::killed ? written : synced;
   const auto left = broker.all();
   EXPECT_GE(left.size(), at_least.size()) << where;
-  EXPECT_TRUE(std::equal(at_least.begin(), at_least.begin() + static_cast<ptrdiff_t>(std::min(at_least.size(), left.size())), left.begin())) << where;
+  EXPECT_TRUE(
+      std::equal(at_least.begin(),
+                 at_least.begin() + static_cast<ptrdiff_t>(std::min(at_least.size(), left.size())),
+                 left.begin()))
+      << where;
   // A move that is not finished goes on.
   EXPECT_TRUE(broker.append({}, 1)) << where;
   const auto wanted = broker.all();
@@ -392,7 +427,8 @@ std::vector<std::string> die_at(size_t operation, Death death) {
   }
   EXPECT_EQ(broker.all(), wanted) << where;
   EXPECT_EQ(broker.names("/a").size() + broker.names("/b").size(), 1u)
-      << where << ": something is left: " << ::testing::PrintToString(broker.names("/a")) << ::testing::PrintToString(broker.names("/b"));
+      << where << ": something is left: " << ::testing::PrintToString(broker.names("/a"))
+      << ::testing::PrintToString(broker.names("/b"));
   return dying->names();
 }
 
@@ -400,7 +436,8 @@ TEST_F(LogMoves, H70NoOperationOfAMoveIsTheWrongOneToDieAt) {
   for (const Death death : {Death::killed, Death::power_lost, Death::power_lost_names_kept}) {
     const std::set<std::string> died_at = testing::die_at_each(death, die_at);
     if (HasFailure()) return;
-    for (const char* name : {"write", "sync", "rename", "sync_directory", "remove"}) EXPECT_TRUE(died_at.contains(name)) << name;
+    for (const char* name : {"write", "sync", "rename", "sync_directory", "remove"})
+      EXPECT_TRUE(died_at.contains(name)) << name;
   }
 }
 

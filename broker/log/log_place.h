@@ -1,5 +1,6 @@
-// Where the files of a log are. The directory is renamed when the log is deleted, or when it takes the place of the log that it was copied from.
-// Readers that hold segments of the log meanwhile find a file that they open later at its new place.
+// Where the files of a log are. The directory is renamed when the log is deleted, or when it takes
+// the place of the log that it was copied from. Readers that hold segments of the log meanwhile
+// find a file that they open later at its new place.
 #pragma once
 
 #include <memory>
@@ -17,10 +18,13 @@ class LogPlace {
  public:
   // Without `open_segments` the number of open files has no bound.
   explicit LogPlace(std::string directory, std::shared_ptr<OpenSegments> open_segments = nullptr)
-      : open_segments_(open_segments ? std::move(open_segments) : std::make_shared<OpenSegments>(SIZE_MAX)), directory_(std::move(directory)) {}
+      : open_segments_(open_segments ? std::move(open_segments)
+                                     : std::make_shared<OpenSegments>(SIZE_MAX)),
+        directory_(std::move(directory)) {}
 
   OpenSegments& open_segments() const { return *open_segments_; }
-  // Called when the log is loaded. Until then a failed read takes only this log offline, not its log directory.
+  // Called when the log is loaded. Until then a failed read takes only this log offline, not its
+  // log directory.
   void report_read_errors_to(DirectoryHealthPtr health) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     health_ = std::move(health);
@@ -40,7 +44,8 @@ class LogPlace {
     directory_ = to;
     return {};
   }
-  // Looks for files in the directory, and does it again if the directory was renamed meanwhile: a file that is not found may be elsewhere.
+  // Looks for files in the directory, and does it again if the directory was renamed meanwhile: a
+  // file that is not found may be elsewhere.
   template <class Look>
   auto look(Look look) const EXCLUDES(mutex_) {
     while (true) {

@@ -17,15 +17,16 @@ void LogScheduler::run_after(Duration delay, Task work) {
 }
 
 void LogScheduler::run_every(Duration initial_delay, Duration interval, Task work) {
-  loop_.call_after(initial_delay, [this, running = running_, interval, work = std::move(work)]() mutable {
-    if (!*running) return;
-    pool_.run([this, interval, work = std::move(work)]() mutable {
-      work();
-      post([this, interval, work = std::move(work)]() mutable {
-        if (interval.us > 0) run_every(interval, interval, std::move(work));
-      });
-    });
-  });
+  loop_.call_after(initial_delay,
+                   [this, running = running_, interval, work = std::move(work)]() mutable {
+                     if (!*running) return;
+                     pool_.run([this, interval, work = std::move(work)]() mutable {
+                       work();
+                       post([this, interval, work = std::move(work)]() mutable {
+                         if (interval.us > 0) run_every(interval, interval, std::move(work));
+                       });
+                     });
+                   });
 }
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// Time and threads for the work on log directories: runs it on the pool, once, after a delay or regularly. LogDirectories owns it.
+// Time and threads for the work on log directories: runs it on the pool, once, after a delay or
+// regularly. LogDirectories owns it.
 #pragma once
 
 #include <memory>
@@ -10,7 +11,8 @@ namespace quokka {
 class LogScheduler {
  public:
   // Both outlive it.
-  LogScheduler(Pool& pool, Loop& loop) : pool_(pool), loop_(loop), running_(std::make_shared<bool>(true)) {}
+  LogScheduler(Pool& pool, Loop& loop)
+      : pool_(pool), loop_(loop), running_(std::make_shared<bool>(true)) {}
   ~LogScheduler() { *running_ = false; }
   LogScheduler(const LogScheduler&) = delete;
   LogScheduler& operator=(const LogScheduler&) = delete;
@@ -26,15 +28,16 @@ class LogScheduler {
   void post(Task task);
 
   // --- Loop.
-  // Runs the work on the pool, first after `initial_delay` and then `interval` after each end, so that slow disks do not pile work up. Without an
-  // interval it runs once, as in Kafka.
+  // Runs the work on the pool, first after `initial_delay` and then `interval` after each end, so
+  // that slow disks do not pile work up. Without an interval it runs once, as in Kafka.
   void run_every(Duration initial_delay, Duration interval, Task work);
   void stop() { *running_ = false; }
 
  private:
   Pool& pool_;
   Loop& loop_;
-  const std::shared_ptr<bool> running_;  // the loop's own; tasks that are left on the loop look at it before they touch anything else
+  const std::shared_ptr<bool> running_;  // the loop's own; tasks that are left on the loop look at
+                                         // it before they touch anything else
 };
 
 }  // namespace quokka

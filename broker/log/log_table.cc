@@ -22,7 +22,8 @@ void await_flush(const PartitionLogPtr& log) {
   while (is_flushing()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
 }
 
-// Fences the log and waits for a flush that is running: it knows the directory by a name that is about to disappear or to become another log's.
+// Fences the log and waits for a flush that is running: it knows the directory by a name that is
+// about to disappear or to become another log's.
 void end_flushes(const PartitionLogPtr& log) {
   {
     MutexLock lock(*log->mutex);
@@ -33,7 +34,8 @@ void end_flushes(const PartitionLogPtr& log) {
 
 // Runs what `begin` returns for each log, and passes the results to `end`. False if anything fails.
 template <class Begin, class End>
-bool run_flushes(Disk& disk, const LogDirectory& directory, const std::vector<PartitionLogPtr>& logs, Begin begin, End end) {
+bool run_flushes(Disk& disk, const LogDirectory& directory,
+                 const std::vector<PartitionLogPtr>& logs, Begin begin, End end) {
   bool all_good = true;
   std::vector<std::pair<PartitionLogPtr, Flush>> begun;
   for (const PartitionLogPtr& each : logs) {
@@ -82,7 +84,8 @@ std::shared_ptr<const std::vector<PartitionLogPtr>> LogTable::all() const {
 std::vector<PartitionLogPtr> LogTable::all_in(const LogDirectory& directory) const {
   const auto logs = all();
   std::vector<PartitionLogPtr> found;
-  std::copy_if(logs->begin(), logs->end(), std::back_inserter(found), [&](const PartitionLogPtr& log) { return is_in(*log, directory); });
+  std::copy_if(logs->begin(), logs->end(), std::back_inserter(found),
+               [&](const PartitionLogPtr& log) { return is_in(*log, directory); });
   return found;
 }
 
@@ -93,7 +96,9 @@ FailedDirectory LogTable::describe_failure(const LogDirectory& directory) const 
 }
 
 LogDirectory& LogTable::directory_of(const DirectoryHealthPtr& health) const {
-  const auto found = std::find_if(directories_.begin(), directories_.end(), [&](const LogDirectory& each) { return each.health() == health; });
+  const auto found =
+      std::find_if(directories_.begin(), directories_.end(),
+                   [&](const LogDirectory& each) { return each.health() == health; });
   QUOKKA_CHECK(found != directories_.end(), "the log is in none of log.dirs");
   return *found;
 }
@@ -118,14 +123,18 @@ std::optional<PartitionMetadata> LogTable::offline_topic(const TopicPartition& p
 
 void LogTable::remove_later(std::vector<std::string> paths, Duration delay) {
   scheduler_.run_after(delay, [&disk = disk_, paths = std::move(paths)] {
-    for (const std::string& path : paths) (void)(path.ends_with("-delete") ? disk.remove_tree(path) : disk.remove(path));
+    for (const std::string& path : paths)
+      (void)(path.ends_with("-delete") ? disk.remove_tree(path) : disk.remove(path));
   });
 }
 
-Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition, const std::optional<PartitionMetadata>& topic, LogConfigPtr config,
+Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
+                                         const std::optional<PartitionMetadata>& topic,
+                                         LogConfigPtr config,
                                          const std::optional<std::string>& wanted) {
   if (!is_valid_topic_name(partition.topic) || partition.partition.value < 0)
-    return Error{ErrorCode::INVALID_TOPIC_EXCEPTION, "no log can have the name '" + partition.str() + "'"};
+    return Error{ErrorCode::INVALID_TOPIC_EXCEPTION,
+                 "no log can have the name '" + partition.str() + "'"};
   if (PartitionLogPtr existing = find(partition)) {
     if (topic) {
       MutexLock lock(*existing->mutex);
@@ -143,7 +152,8 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition, const 
   }
   const auto directory = prepared != nullptr ? prepared : choose(wanted);
   if (!directory) return directory.error();
-  auto log = create_in(**directory, partition.str(), partition, std::move(config), prepared != nullptr);
+  auto log =
+      create_in(**directory, partition.str(), partition, std::move(config), prepared != nullptr);
   if (!log) return log.error();
   if (topic)
     if (auto status = (*log)->set_topic(*topic); !status) return status.error();
@@ -156,7 +166,9 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition, const 
 void LogTable::prepare(const std::vector<NewLog>& logs) {
   std::map<LogDirectory*, std::vector<const NewLog*>> by_directory;
   for (const NewLog& each : logs) {
-    if (!is_valid_topic_name(each.partition.topic) || find(each.partition) || find_future(each.partition) || is_offline(each.partition)) continue;
+    if (!is_valid_topic_name(each.partition.topic) || find(each.partition) ||
+        find_future(each.partition) || is_offline(each.partition))
+      continue;
     const auto directory = choose(std::nullopt);
     if (!directory) return;
     by_directory[*directory].push_back(&each);
@@ -168,10 +180,14 @@ void LogTable::prepare(const std::vector<NewLog>& logs) {
   }
 }
 
-std::vector<const NewLog*> LogTable::make_durable_directories(const std::string& parent, const std::vector<const NewLog*>& logs) {
-  constexpr std::string_view kMetadata = "/partition.metadata", kUnfinished = "/partition.metadata.tmp";
+std::vector<const NewLog*> LogTable::make_durable_directories(
+    const std::string& parent, const std::vector<const NewLog*>& logs) {
+  constexpr std::string_view kMetadata = "/partition.metadata",
+                             kUnfinished = "/partition.metadata.tmp";
   std::vector<const NewLog*> made;
-  const auto path = [&](const NewLog* log, std::string_view file) { return parent + "/" + log->partition.str() + std::string(file); };
+  const auto path = [&](const NewLog* log, std::string_view file) {
+    return parent + "/" + log->partition.str() + std::string(file);
+  };
   const auto write = [&]() -> Status {
     for (const NewLog* each : logs) {
       const Result<bool> is_there = disk_.exists(path(each, ""));
@@ -179,18 +195,25 @@ std::vector<const NewLog*> LogTable::make_durable_directories(const std::string&
       if (*is_there) continue;
       made.push_back(each);
       if (const Status status = disk_.make_directories(path(each, "")); !status) return status;
-      // If a power failure kept only later segments, recovery would take the first of them for the start of the log.
-      const auto segment = disk_.open(path(each, "/" + segment_file_name(Offset(0), ".log")), Disk::Open::create);
+      // If a power failure kept only later segments, recovery would take the first of them for the
+      // start of the log.
+      const auto segment =
+          disk_.open(path(each, "/" + segment_file_name(Offset(0), ".log")), Disk::Open::create);
       if (!segment) return segment.error();
       const auto file = disk_.open(path(each, kUnfinished), Disk::Open::create_empty);
       if (!file) return file.error();
-      if (const Status status = (*file)->write_at(bytes_of(encode_partition_metadata(each->topic)), 0); !status) return status;
+      if (const Status status =
+              (*file)->write_at(bytes_of(encode_partition_metadata(each->topic)), 0);
+          !status)
+        return status;
     }
     return {};
   };
   const auto finish = [&]() -> Status {
     for (const NewLog* each : made)
-      if (const Status status = disk_.rename(path(each, kUnfinished), path(each, kMetadata)); !status) return status;
+      if (const Status status = disk_.rename(path(each, kUnfinished), path(each, kMetadata));
+          !status)
+        return status;
     return {};
   };
   // The names come after the content, so that no crash leaves a file without it.
@@ -209,16 +232,20 @@ LogDirectory* LogTable::take_prepared(const TopicPartition& partition) {
 
 void LogTable::forget_offline(const TopicPartition& partition) {
   MutexLock lock(mutex_);
-  if (const auto found = logs_.find(partition); found != logs_.end() && found->second->health()->offline()) changing_logs().erase(found);
+  if (const auto found = logs_.find(partition);
+      found != logs_.end() && found->second->health()->offline())
+    changing_logs().erase(found);
 }
 
-Status LogTable::refuse_offline(const TopicPartition& partition, const std::optional<PartitionMetadata>& topic) const {
+Status LogTable::refuse_offline(const TopicPartition& partition,
+                                const std::optional<PartitionMetadata>& topic) const {
   MutexLock lock(mutex_);
   const auto offline = guard_on("H28 h") ? offline_logs_.find(partition) : offline_logs_.end();
   if (offline == offline_logs_.end()) return {};
   const std::optional<PartitionMetadata>& stored = offline->second.topic;
   const bool of_another_topic = topic && stored && topic->topic_id != stored->topic_id;
-  return Error{of_another_topic ? ErrorCode::INCONSISTENT_TOPIC_ID : ErrorCode::KAFKA_STORAGE_ERROR, offline->second.reason};
+  return Error{of_another_topic ? ErrorCode::INCONSISTENT_TOPIC_ID : ErrorCode::KAFKA_STORAGE_ERROR,
+               offline->second.reason};
 }
 
 // The most free space; of equals the first in log.dirs.
@@ -244,7 +271,8 @@ Result<LogDirectory*> LogTable::choose(const std::optional<std::string>& wanted)
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, "no log directory is online"};
 }
 
-Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const std::string& name, const TopicPartition& partition,
+Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const std::string& name,
+                                                 const TopicPartition& partition,
                                                  LogConfigPtr config, bool is_prepared) {
   const std::string path = directory.path() + "/" + name;
   const auto failed = [&](const Error& error) {
@@ -257,7 +285,8 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
       return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message + ": move it away"};
     return failed(status.error());
   }
-  if (auto status = is_prepared ? Status() : disk_.sync_directory(directory.path()); !status) return failed(status.error());
+  if (auto status = is_prepared ? Status() : disk_.sync_directory(directory.path()); !status)
+    return failed(status.error());
   if (auto status = forget_in_checkpoints(directory, partition); !status) return status.error();
   Log::Opening opening;
   opening.directory = path;
@@ -277,9 +306,12 @@ Status LogTable::remove(const TopicPartition& partition) {
   return path ? Status() : path.error();
 }
 
-Result<std::string> LogTable::set_aside_stray(const TopicPartition& partition) { return rename_away(partition, DirectoryName::Kind::stray); }
+Result<std::string> LogTable::set_aside_stray(const TopicPartition& partition) {
+  return rename_away(partition, DirectoryName::Kind::stray);
+}
 
-Result<std::string> LogTable::rename_away(const TopicPartition& partition, DirectoryName::Kind kind) {
+Result<std::string> LogTable::rename_away(const TopicPartition& partition,
+                                          DirectoryName::Kind kind) {
   give_up_future(partition);
   PartitionLogPtr log;
   std::optional<OfflineLog> offline;
@@ -306,7 +338,8 @@ Result<std::string> LogTable::rename_away(const TopicPartition& partition, Direc
 Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
   end_flushes(log);
   // It is fenced, so that no other takes its place any more.
-  const std::string path = log->health()->path() + "/" + marked_directory_name(log->partition, draw_unique(), kind);
+  const std::string path =
+      log->health()->path() + "/" + marked_directory_name(log->partition, draw_unique(), kind);
   std::shared_ptr<LogPlace> place;
   int64_t delete_delay_ms = 0;
   {
@@ -323,26 +356,33 @@ Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryNa
 Result<std::string> LogTable::rename_offline(const OfflineLog& log, DirectoryName::Kind kind) {
   std::string paths;
   for (const std::string& path : log.paths) {
-    const std::string after = parent_directory(path) + "/" + marked_directory_name(log.partition, draw_unique(), kind);
+    const std::string after =
+        parent_directory(path) + "/" + marked_directory_name(log.partition, draw_unique(), kind);
     LogPlace place(path);
-    if (const Status status = rename_marked(place, log.partition, after, log.config->file_delete_delay_ms); !status)
+    if (const Status status =
+            rename_marked(place, log.partition, after, log.config->file_delete_delay_ms);
+        !status)
       return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
     paths += (paths.empty() ? "" : ", ") + after;
   }
   return paths;
 }
 
-Status LogTable::rename_marked(LogPlace& place, const TopicPartition& partition, const std::string& after, int64_t delete_delay_ms) {
+Status LogTable::rename_marked(LogPlace& place, const TopicPartition& partition,
+                               const std::string& after, int64_t delete_delay_ms) {
   if (auto status = place.rename(disk_, after); !status) return status;
   if (auto status = disk_.sync_directory(parent_directory(after)); !status) return status;
   if (!after.ends_with("-delete")) return {};
-  log_info("Deleted the log of {}: its directory was renamed to {} and will be removed in {} ms", partition, after, delete_delay_ms);
+  log_info("Deleted the log of {}: its directory was renamed to {} and will be removed in {} ms",
+           partition, after, delete_delay_ms);
   remove_later({after}, Duration::millis(delete_delay_ms));
   return {};
 }
 
 Result<std::string> LogTable::keep_records(const PartitionLogPtr& log, Offset from) {
-  const std::string path = log->health()->path() + "/" + marked_directory_name(log->partition, draw_unique(), DirectoryName::Kind::stray);
+  const std::string path =
+      log->health()->path() + "/" +
+      marked_directory_name(log->partition, draw_unique(), DirectoryName::Kind::stray);
   const Status copied = copy_records(disk_, log, from, path);
   if (copied) return path;
   // The caller tries again, and half a copy each time would fill the disk.
@@ -360,27 +400,34 @@ OffsetCheckpoint LogTable::collect(LogDirectory& directory, Checkpoint which) co
   if (which == Checkpoint::high_watermark && !guard_on("H22")) return offsets;
   // Of future logs too: they keep their entries when they take the place of the original.
   for (const FutureLogPtr& each : futures())
-    if (const auto offset = each->view().checkpointed[static_cast<size_t>(which)]; offset && each->health == directory.health())
+    if (const auto offset = each->view().checkpointed[static_cast<size_t>(which)];
+        offset && each->health == directory.health())
       offsets[each->partition] = *offset;
   const auto logs = all();
   for (const PartitionLogPtr& each : *logs) {
     if (!is_in(*each, directory)) continue;
     MutexLock lock(*each->mutex);
-    if (const auto offset = checkpointed_offset(*each->log, which)) offsets.insert_or_assign(offsets.end(), each->partition, *offset);
+    if (const auto offset = checkpointed_offset(*each->log, which))
+      offsets.insert_or_assign(offsets.end(), each->partition, *offset);
   }
-  // Offsets of an OfflineLog are kept until somebody repairs it. Only its recovery point is not: the whole log has to be recovered then.
+  // Offsets of an OfflineLog are kept until somebody repairs it. Only its recovery point is not:
+  // the whole log has to be recovered then.
   if (which == Checkpoint::recovery_point) return offsets;
   MutexLock lock(mutex_);
   for (const auto& [partition, log] : offline_logs_) {
-    const auto is_here = [&](const std::string& path) { return parent_directory(path) == directory.path(); };
+    const auto is_here = [&](const std::string& path) {
+      return parent_directory(path) == directory.path();
+    };
     const auto stored = directory.checkpoint(which).stored_offset(partition);
-    if (stored && std::any_of(log.paths.begin(), log.paths.end(), is_here)) offsets[partition] = *stored;
+    if (stored && std::any_of(log.paths.begin(), log.paths.end(), is_here))
+      offsets[partition] = *stored;
   }
   return offsets;
 }
 
 Status LogTable::write_checkpoint(LogDirectory& directory, Checkpoint which) {
-  const Status status = directory.checkpoint(which).write([&] { return collect(directory, which); });
+  const Status status =
+      directory.checkpoint(which).write([&] { return collect(directory, which); });
   if (status.ok()) return {};
   directory.on_error(status.error());
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
@@ -388,7 +435,8 @@ Status LogTable::write_checkpoint(LogDirectory& directory, Checkpoint which) {
 
 // What a checkpoint says of an earlier log of that name is not true of a new one.
 Status LogTable::forget_in_checkpoints(LogDirectory& directory, const TopicPartition& partition) {
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark, Checkpoint::log_start, Checkpoint::first_dirty}) {
+  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
+                                 Checkpoint::log_start, Checkpoint::first_dirty}) {
     if (!guard_on("H60 d") || !directory.checkpoint(which).has_entry(partition)) continue;
     if (auto status = write_checkpoint(directory, which); !status) return status;
   }
@@ -400,28 +448,33 @@ bool LogTable::close_all_in(LogDirectory& directory) {
   // A flush that has begun lacks what has changed since, and no other begins beside it.
   for (const PartitionLogPtr& each : logs) await_flush(each);
   bool closed = run_flushes(
-      disk_, directory, logs, [](Log& log) -> Result<std::optional<Flush>> { return log.begin_flush(); },
+      disk_, directory, logs,
+      [](Log& log) -> Result<std::optional<Flush>> { return log.begin_flush(); },
       [](Log& log, Flush flush, const Status& status) {
         log.end_flush(std::move(flush), status);
         return status;
       });
-  closed = run_flushes(
-               disk_, directory, logs, [](Log& log) { return log.begin_close(); },
-               [](Log& log, const Flush&, const Status& status) { return log.end_close(status); }) &&
-           closed;
+  closed =
+      run_flushes(
+          disk_, directory, logs, [](Log& log) { return log.begin_close(); },
+          [](Log& log, const Flush&, const Status& status) { return log.end_close(status); }) &&
+      closed;
   for (const FutureLogPtr& each : futures()) {
     if (each->health != directory.health() || !each->has_log()) continue;
     if (auto status = each->log().close(); !status) closed = false;
     each->update_view();
   }
-  return closed && write_checkpoint(directory, Checkpoint::recovery_point).ok() && write_checkpoint(directory, Checkpoint::high_watermark).ok() &&
+  return closed && write_checkpoint(directory, Checkpoint::recovery_point).ok() &&
+         write_checkpoint(directory, Checkpoint::high_watermark).ok() &&
          write_checkpoint(directory, Checkpoint::log_start).ok();
 }
 
 void LogTable::add(const PartitionLogPtr& log) {
   {
     MutexLock lock(mutex_);
-    if (!offline_logs_.contains(log->partition) && changing_logs().emplace(log->partition, log).second) return;
+    if (!offline_logs_.contains(log->partition) &&
+        changing_logs().emplace(log->partition, log).second)
+      return;
   }
   OfflineLog second{log->partition, {}, "", nullptr, std::nullopt};
   {
@@ -444,7 +497,8 @@ void LogTable::add_offline(OfflineLog log) {
   if (offline.paths.size() < 2) return;
   std::string all;
   for (const std::string& path : offline.paths) all += (all.empty() ? "" : " and ") + path;
-  offline.reason = "it has a log in each of " + all + ": keep the right one, move the other away, and restart the broker";
+  offline.reason = "it has a log in each of " + all +
+                   ": keep the right one, move the other away, and restart the broker";
 }
 
 }  // namespace quokka

@@ -21,14 +21,19 @@ std::vector<FutureLogPtr> LogTable::futures() const {
   return futures;
 }
 
-Result<FutureLogPtr> LogTable::create_future(const PartitionLogPtr& original, LogDirectory& directory) {
+Result<FutureLogPtr> LogTable::create_future(const PartitionLogPtr& original,
+                                             LogDirectory& directory) {
   const TopicPartition& partition = original->partition;
-  const std::string name = marked_directory_name(partition, draw_unique(), DirectoryName::Kind::future);
+  const std::string name =
+      marked_directory_name(partition, draw_unique(), DirectoryName::Kind::future);
   if (name.size() > kDirectoryNameMax)
-    return Error{ErrorCode::INVALID_TOPIC_EXCEPTION, "the topic name of " + partition.str() + " is too long for moves between log directories"};
+    return Error{
+        ErrorCode::INVALID_TOPIC_EXCEPTION,
+        "the topic name of " + partition.str() + " is too long for moves between log directories"};
   const std::string taken = directory.path() + "/" + partition.str();
   if (const auto is_taken = disk_.exists(taken); is_taken && *is_taken)
-    return Error{ErrorCode::KAFKA_STORAGE_ERROR, taken + " exists and is not the log of " + partition.str() + ": move it away"};
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                 taken + " exists and is not the log of " + partition.str() + ": move it away"};
   LogConfigPtr config;
   std::optional<PartitionMetadata> topic;
   {
@@ -76,24 +81,31 @@ void LogTable::forget_future(const FutureLogPtr& future) {
 
 void LogTable::remove_files(FutureLog& future) {
   if (!future.has_log() || future.health->offline()) return;
-  const std::string path = future.health->path() + "/" + marked_directory_name(future.partition, draw_unique(), DirectoryName::Kind::deleted);
+  const std::string path =
+      future.health->path() + "/" +
+      marked_directory_name(future.partition, draw_unique(), DirectoryName::Kind::deleted);
   const Status status = rename_marked(*future.log().place(), future.partition, path, 0);
   if (!status) directory_of(future.health).on_error(status.error());
 }
 
 Status LogTable::remove_replaced(Log& log) {
-  const std::string path = log.health()->path() + "/" + marked_directory_name(log.partition(), draw_unique(), DirectoryName::Kind::deleted);
-  const Status status = rename_marked(*log.place(), log.partition(), path, log.config()->file_delete_delay_ms);
+  const std::string path =
+      log.health()->path() + "/" +
+      marked_directory_name(log.partition(), draw_unique(), DirectoryName::Kind::deleted);
+  const Status status =
+      rename_marked(*log.place(), log.partition(), path, log.config()->file_delete_delay_ms);
   if (!status) directory_of(log.health()).on_error(status.error());
   return status;
 }
 
-Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition, const std::optional<PartitionMetadata>& topic,
+Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
+                                               const std::optional<PartitionMetadata>& topic,
                                                const std::optional<std::string>& wanted) {
   const FutureLogPtr future = find_future(partition);
   if (!future) return PartitionLogPtr();
   stop_work(*future);
-  const bool fits = future->has_log() && !future->health->offline() && (!wanted || *wanted == future->health->path());
+  const bool fits = future->has_log() && !future->health->offline() &&
+                    (!wanted || *wanted == future->health->path());
   if (!fits || (topic && !future->log().set_topic(*topic))) {
     give_up_future(partition);
     return PartitionLogPtr();
@@ -107,21 +119,25 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition, 
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
   }
   if (status = note_offline_directories(log); !status) return status.error();
-  log_warn("The log of {} is gone, and the copy that was to take its place in {} is not complete: it is used as it is, with offsets {} to {}",
-           partition, future->health->path(), log.log_start(), log.log_end());
+  log_warn(
+      "The log of {} is gone, and the copy that was to take its place in {} is not complete: it is "
+      "used as it is, with offsets {} to {}",
+      partition, future->health->path(), log.log_start(), log.log_end());
   forget_future(future);
   auto adopted = std::make_shared<PartitionLog>(future->hand_over());
   MutexLock lock(mutex_);
   return changing_logs().emplace(partition, std::move(adopted)).first->second;
 }
 
-// A log that is created while a directory is offline may have an older one there, which must not come back with the directory.
+// A log that is created while a directory is offline may have an older one there, which must not
+// come back with the directory.
 Status LogTable::note_offline_directories(const Log& log) {
   std::string paths;
   for (const LogDirectory& directory : directories_)
     if (directory.offline()) paths += directory.path() + "/" + log.partition().str() + "\n";
   if (paths.empty()) return {};
-  const Status status = disk_.replace_file(log.directory() + "/" + std::string(kReplacedDirectories), bytes_of(paths));
+  const Status status = disk_.replace_file(
+      log.directory() + "/" + std::string(kReplacedDirectories), bytes_of(paths));
   if (status) return {};
   directory_of(log.health()).on_error(status.error());
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
@@ -136,7 +152,8 @@ void LogTable::remove_replaced_logs() {
     if (!entries) continue;  // whoever loads the directory says so
     for (const DirectoryEntry& entry : *entries) {
       const auto name = parse_directory_name(entry.name);
-      if (name && name->kind == DirectoryName::Kind::partition) paths[name->partition].push_back(directory.path() + "/" + entry.name);
+      if (name && name->kind == DirectoryName::Kind::partition)
+        paths[name->partition].push_back(directory.path() + "/" + entry.name);
     }
   }
   for (const auto& [partition, all] : paths)
@@ -155,7 +172,8 @@ bool LogTable::names_as_replaced(const std::string& path, const std::string& oth
 }
 
 // If anything fails here, the partition has two logs, and is offline until a person removes one.
-void LogTable::remove_replaced_by(const TopicPartition& partition, const std::string& path, const std::vector<std::string>& all) {
+void LogTable::remove_replaced_by(const TopicPartition& partition, const std::string& path,
+                                  const std::vector<std::string>& all) {
   const auto topic_of = [this](const std::string& directory) {
     const auto stored = disk_.read_file(directory + "/partition.metadata");
     if (!stored || !stored->has_value()) return TopicId();
@@ -163,14 +181,22 @@ void LogTable::remove_replaced_by(const TopicPartition& partition, const std::st
     return decoded ? decoded->topic_id : TopicId();
   };
   for (const std::string& replaced : all) {
-    if (replaced == path || !names_as_replaced(path, replaced) || names_as_replaced(replaced, path)) continue;
+    if (replaced == path || !names_as_replaced(path, replaced) || names_as_replaced(replaced, path))
+      continue;
     // The log of a topic that was deleted and created again is kept for a person, as everywhere.
-    const auto kind = topic_of(replaced) == topic_of(path) ? DirectoryName::Kind::deleted : DirectoryName::Kind::stray;
-    const std::string after = parent_directory(replaced) + "/" + marked_directory_name(partition, draw_unique(), kind);
+    const auto kind = topic_of(replaced) == topic_of(path) ? DirectoryName::Kind::deleted
+                                                           : DirectoryName::Kind::stray;
+    const std::string after =
+        parent_directory(replaced) + "/" + marked_directory_name(partition, draw_unique(), kind);
     Status status = disk_.rename(replaced, after);
     if (status) status = disk_.sync_directory(parent_directory(after));
-    if (!status) return log_error("The log in {} was replaced by the one in {} and could not be removed: {}", replaced, path, status.error().message);
-    log_info("Removed the log in {}, whose place the one in {} had taken when the broker ended: it was renamed to {}", replaced, path, after);
+    if (!status)
+      return log_error("The log in {} was replaced by the one in {} and could not be removed: {}",
+                       replaced, path, status.error().message);
+    log_info(
+        "Removed the log in {}, whose place the one in {} had taken when the broker ended: it was "
+        "renamed to {}",
+        replaced, path, after);
   }
 }
 

@@ -47,7 +47,8 @@ Result<Offset> LogUpkeep::flush(const PartitionLogPtr& log) {
   std::optional<Begun> begun = begin_flush(log);
   if (!begun) {
     MutexLock lock(*log->mutex);
-    if (!log->flushes_held && log->health()->offline()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, log->health()->reason()};
+    if (!log->flushes_held && log->health()->offline())
+      return Error{ErrorCode::KAFKA_STORAGE_ERROR, log->health()->reason()};
     return log->log->recovery_point();
   }
   const Status status = begun->flush.run();
@@ -57,7 +58,8 @@ Result<Offset> LogUpkeep::flush(const PartitionLogPtr& log) {
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
 }
 
-void LogUpkeep::flush_logs(const LogDirectory& directory, const std::vector<PartitionLogPtr>& logs) {
+void LogUpkeep::flush_logs(const LogDirectory& directory,
+                           const std::vector<PartitionLogPtr>& logs) {
   std::vector<PartitionLogPtr> without_batches;
   for (const PartitionLogPtr& log : logs) {
     bool has_batches = false;
@@ -99,7 +101,9 @@ void LogUpkeep::release_flushes(const PartitionLogPtr& log) {
     on_flushed = log->on_flushed;
   }
   (void)flush(log);
-  if (on_flushed) on_flushed();  // also if there was nothing to flush: another log may have taken the place of this one
+  if (on_flushed)
+    on_flushed();  // also if there was nothing to flush: another log may have taken the place of
+                   // this one
 }
 
 Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
@@ -114,14 +118,22 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
     {
       MutexLock lock(*log->mutex);
       if (log->log->fully_flushed()) break;
-      if (log->log->fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + log->partition.str() + " is closed for changes"};
+      if (log->log->fenced())
+        return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                     "the log of " + log->partition.str() + " is closed for changes"};
     }
     // The flush of the timer is running, and this thread belongs to the pool and may wait for it.
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
-  if (auto status = logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::recovery_point); !status) return failed(status.error());
+  if (auto status =
+          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::recovery_point);
+      !status)
+    return failed(status.error());
   // A truncation can lower the log start offset, and a stale one would hide records after a crash.
-  if (auto status = logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::log_start); !status) return failed(status.error());
+  if (auto status =
+          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::log_start);
+      !status)
+    return failed(status.error());
   // Records that take the place of those truncated are not compacted.
   if (auto status = checkpoint_first_dirty(log); !status) return failed(status.error());
   return {};
@@ -138,7 +150,8 @@ void LogUpkeep::renew_locks() {
 
 bool LogUpkeep::needs_flush(const PartitionLogPtr& log, bool by_time) const {
   MutexLock lock(*log->mutex);
-  if (by_time && (scheduler_.now() - log->last_flush).to_millis() < log->log->config()->flush_ms) return false;
+  if (by_time && (scheduler_.now() - log->last_flush).to_millis() < log->log->config()->flush_ms)
+    return false;
   return !log->log->fully_flushed();
 }
 
@@ -207,7 +220,8 @@ bool LogUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
     segments = log->log->segments();
     config = log->log->config();
   }
-  // The decision needs the timestamps of old segments. They are read here, without the lock, as far as the decision will look.
+  // The decision needs the timestamps of old segments. They are read here, without the lock, as far
+  // as the decision will look.
   for (const SegmentPtr& segment : *segments) {
     if (!segment->sealed() || !config->cleanup_delete || config->retention_ms < 0) break;
     const auto largest = segment->largest_timestamp();
@@ -229,9 +243,12 @@ void LogUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now
     log_start = log->log->log_start();
   }
   if (removed.segments > 0)
-    log_info("Deleted {} segments of {} with {} bytes because of retention; the log start offset is {} now", removed.segments, log->partition,
-             removed.bytes, log_start);
-  if (!removed.paths.empty()) logs_.remove_later(std::move(removed.paths), Duration::millis(config->file_delete_delay_ms));
+    log_info(
+        "Deleted {} segments of {} with {} bytes because of retention; the log start offset is {} "
+        "now",
+        removed.segments, log->partition, removed.bytes, log_start);
+  if (!removed.paths.empty())
+    logs_.remove_later(std::move(removed.paths), Duration::millis(config->file_delete_delay_ms));
 }
 
 void LogUpkeep::expire_producers() {

@@ -1,7 +1,9 @@
-// The regular work on logs and log directories: flushes, checkpoints, retention, expiry of producers, renewal of locks. LogDirectories owns it and
-// runs it by its timers. A log can also be flushed out of turn.
+// The regular work on logs and log directories: flushes, checkpoints, retention, expiry of
+// producers, renewal of locks. LogDirectories owns it and runs it by its timers. A log can also be
+// flushed out of turn.
 //
-// Whoever finds that a directory has failed only marks it (DirectoryHealth). This class reports it, once.
+// Whoever finds that a directory has failed only marks it (DirectoryHealth). This class reports it,
+// once.
 #pragma once
 
 #include <deque>
@@ -22,28 +24,38 @@ class LogUpkeep {
   enum class RecoveryPoints { with_flush, by_timer };  // when their checkpoint is written
 
   // All references outlive this.
-  LogUpkeep(Disk& disk, LogScheduler& scheduler, std::deque<LogDirectory>& directories, LogTable& logs, RecoveryPoints recovery_points)
-      : disk_(disk), scheduler_(scheduler), directories_(directories), logs_(logs), recovery_points_(recovery_points) {}
+  LogUpkeep(Disk& disk, LogScheduler& scheduler, std::deque<LogDirectory>& directories,
+            LogTable& logs, RecoveryPoints recovery_points)
+      : disk_(disk),
+        scheduler_(scheduler),
+        directories_(directories),
+        logs_(logs),
+        recovery_points_(recovery_points) {}
   LogUpkeep(const LogUpkeep&) = delete;
   LogUpkeep& operator=(const LogUpkeep&) = delete;
 
   // Loop. Whom to tell, on the loop, when a directory goes offline.
-  void set_on_offline(Function<void(const FailedDirectory&)> on_offline) { on_offline_ = std::move(on_offline); }
+  void set_on_offline(Function<void(const FailedDirectory&)> on_offline) {
+    on_offline_ = std::move(on_offline);
+  }
 
   // --- Any thread.
   // Flushes the log on the pool.
   void flush_soon(PartitionLogPtr log);
-  // Reports directories that have failed. Flushes and checkpoints do it too, so this is for those who cannot wait a second.
+  // Reports directories that have failed. Flushes and checkpoints do it too, so this is for those
+  // who cannot wait a second.
   void report_failures();
 
   // --- One log. Pool: these wait for the device and take the lock of the partition themselves.
-  // Flushes the log and returns its recovery point: the log end at the time of the call, or less if another flush was running. KAFKA_STORAGE_ERROR:
-  // its directory is offline now.
+  // Flushes the log and returns its recovery point: the log end at the time of the call, or less if
+  // another flush was running. KAFKA_STORAGE_ERROR: its directory is offline now.
   Result<Offset> flush(const PartitionLogPtr& log);
-  // No flush of the log runs or begins from here on, until the other is called. That flushes it, and tells who waits for it.
+  // No flush of the log runs or begins from here on, until the other is called. That flushes it,
+  // and tells who waits for it.
   void hold_flushes(const PartitionLogPtr& log);
   void release_flushes(const PartitionLogPtr& log);
-  // After truncate_to or truncate_fully_and_start_at and before the next append. Leader epochs and recovery point are durable when this returns.
+  // After truncate_to or truncate_fully_and_start_at and before the next append. Leader epochs and
+  // recovery point are durable when this returns.
   Status finish_truncation(const PartitionLogPtr& log);
   // The first dirty offsets of all logs in the directory of this one are durable when this returns.
   Status checkpoint_first_dirty(const PartitionLogPtr& log);

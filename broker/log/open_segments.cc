@@ -17,7 +17,8 @@ size_t OpenSegments::count() const {
   return files_.size();
 }
 
-Result<std::shared_ptr<File>> OpenSegments::open(Disk& disk, const std::string& path, Disk::Open mode) {
+Result<std::shared_ptr<File>> OpenSegments::open(Disk& disk, const std::string& path,
+                                                 Disk::Open mode) {
   auto file = disk.open(path, mode);
   if (file.code() != kOutOfDescriptors) return file;
   relieve_shortage();

@@ -1,5 +1,5 @@
-// The log of one partition with the lock that protects it. LogTable creates and keeps it; the replica of the partition (broker/replica/partition.h)
-// uses the same lock for its own state.
+// The log of one partition with the lock that protects it. LogTable creates and keeps it; the
+// replica of the partition (broker/replica/partition.h) uses the same lock for its own state.
 #pragma once
 
 #include <functional>
@@ -13,20 +13,24 @@ namespace quokka {
 
 class PartitionLog {
  public:
-  explicit PartitionLog(std::shared_ptr<Log> opened) : partition(opened->partition()), log(std::move(opened)), health_(log->health()) {}
+  explicit PartitionLog(std::shared_ptr<Log> opened)
+      : partition(opened->partition()), log(std::move(opened)), health_(log->health()) {}
 
   const std::shared_ptr<Mutex> mutex = std::make_shared<Mutex>();
   const TopicPartition partition;
-  // A copy in another log directory may take its place, see replace_log(). What has begun with one log ends with it.
+  // A copy in another log directory may take its place, see replace_log(). What has begun with one
+  // log ends with it.
   std::shared_ptr<Log> log GUARDED_BY(*mutex);
-  // Group commit: a flush was requested and has not begun. It will include everything that is appended until then.
+  // Group commit: a flush was requested and has not begun. It will include everything that is
+  // appended until then.
   bool flush_wanted GUARDED_BY(*mutex) = false;
   // No flush begins, and so nothing more counts as synced, while the log is replaced (log_moves.h).
   bool flushes_held GUARDED_BY(*mutex) = false;
   // A cleaner works on the segments; meanwhile the log is not replaced.
   bool being_cleaned GUARDED_BY(*mutex) = false;
   MonoTime last_flush GUARDED_BY(*mutex);
-  // Called after every flush, also after one that failed, on the thread that ran it and without the lock.
+  // Called after every flush, also after one that failed, on the thread that ran it and without the
+  // lock.
   std::function<void()> on_flushed GUARDED_BY(*mutex);
 
   // Any thread. Of the log directory that the log is in.

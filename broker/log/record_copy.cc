@@ -27,7 +27,9 @@ Result<Batches> whole_batches(Bytes bytes, const std::string& path) {
     found.next = Offset(batch->last_offset().value + 1);
     found.bytes += batch->size();
   }
-  if (found.bytes == 0) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "a batch that is to be copied to " + path + " cannot be read"};
+  if (found.bytes == 0)
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                 "a batch that is to be copied to " + path + " cannot be read"};
   return found;
 }
 
@@ -47,7 +49,8 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
     std::optional<ReadPlan> plan;
     {
       MutexLock lock(*log->mutex);
-      auto planned = log->log->plan_read({.offset = at, .end = end, .bytes_max = kChunkBytes, .min_one_message = true});
+      auto planned = log->log->plan_read(
+          {.offset = at, .end = end, .bytes_max = kChunkBytes, .min_one_message = true});
       if (!planned) return planned.error();
       plan = *std::move(planned);
     }
@@ -61,12 +64,14 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
     if (!file || written > kFileBytes) {
       if (file)
         if (const Status synced = file->sync(); !synced) return synced.error();
-      auto opened = disk.open(path + "/" + segment_file_name(batches->base, ".log"), Disk::Open::create_empty);
+      auto opened = disk.open(path + "/" + segment_file_name(batches->base, ".log"),
+                              Disk::Open::create_empty);
       if (!opened) return opened.error();
       file = *std::move(opened);
       written = 0;
     }
-    if (const Status status = file->write_at(Bytes(bytes).first(batches->bytes), written); !status) return status.error();
+    if (const Status status = file->write_at(Bytes(bytes).first(batches->bytes), written); !status)
+      return status.error();
     written += static_cast<int64_t>(batches->bytes);
     at = batches->next;
   }

@@ -27,7 +27,9 @@ std::shared_ptr<File> SegmentFile::current(size_t chances) const {
 Result<std::shared_ptr<File>> SegmentFile::opened(size_t chances) const {
   if (auto file = current(chances)) return file;
   const std::string name = "/" + segment_file_name(base_offset_, ".log");
-  auto file = place_->look([&] { return place_->open_segments().open(disk_, place_->directory() + name, Disk::Open::read_write); });
+  auto file = place_->look([&] {
+    return place_->open_segments().open(disk_, place_->directory() + name, Disk::Open::read_write);
+  });
   // The check follows the open, because the name may have passed to another file in between.
   if (retired()) {
     if (auto pinned = current()) return pinned;
@@ -84,7 +86,9 @@ Status SegmentFile::ensure_open() const {
   return file ? Status() : file.error();
 }
 
-Error SegmentFile::retired_error() const { return {ErrorCode::NOT_LEADER_OR_FOLLOWER, path_ + " was deleted or replaced during a read"}; }
+Error SegmentFile::retired_error() const {
+  return {ErrorCode::NOT_LEADER_OR_FOLLOWER, path_ + " was deleted or replaced during a read"};
+}
 
 Error SegmentFile::on_failed_lookup(const Error& error) const {
   if (retired()) return retired_error();

@@ -29,9 +29,13 @@ struct LoadedLog : LogOnMemory {
     open_segments = std::make_shared<OpenSegments>(files_max);
     open(true, Offset(10), Offset(0), Offset(10));
   }
-  ReadPlan plan(int64_t offset) const { return *log->plan_read({Offset(offset), log->log_end(), 1 << 20, true, true}); }
+  ReadPlan plan(int64_t offset) const {
+    return *log->plan_read({Offset(offset), log->log_end(), 1 << 20, true, true});
+  }
   void fail(const std::string& operation, const std::string& suffix) {
-    disk.set_fault([operation, suffix](const MemoryDisk::Operation& each) { return each.name == operation && each.path.ends_with(suffix); });
+    disk.set_fault([operation, suffix](const MemoryDisk::Operation& each) {
+      return each.name == operation && each.path.ends_with(suffix);
+    });
   }
 };
 
@@ -44,14 +48,16 @@ TEST(ReadErrors, H73AFailedLookupTakesTheDirectoryOffline) {
   const std::map<std::string, std::function<ErrorCode(LoadedLog&)>> readers{
       {"fetch", [](LoadedLog& on) { return on.plan(3).run().code(); }},
       {"timestamp", [](LoadedLog& on) { return on.log->plan_timestamp_search(1).run().code(); }},
-      {"largest timestamp", [](LoadedLog& on) { return on.log->plan_timestamp_search(std::nullopt).run().code(); }}};
+      {"largest timestamp",
+       [](LoadedLog& on) { return on.log->plan_timestamp_search(std::nullopt).run().code(); }}};
   for (const auto& [name, read] : readers) {
     for (const char* operation : {"open", "read"}) {
       for (const char* suffix : {".log", ".index", ".timeindex"}) {
         LoadedLog on;
         on.fail(operation, suffix);
         EXPECT_EQ(read(on), ErrorCode::KAFKA_STORAGE_ERROR) << name << ", " << operation << suffix;
-        EXPECT_NE(on.health->reason().find(suffix), std::string::npos) << name << ", " << operation << suffix;
+        EXPECT_NE(on.health->reason().find(suffix), std::string::npos)
+            << name << ", " << operation << suffix;
       }
     }
   }
@@ -110,11 +116,13 @@ TEST(OpenSegments, AnAppendThatCannotOpenItsSegmentAcknowledgesNothingAndMayBeRe
   AppendRun run;
   BatchToAppend first = testing::to_append(batch_of({}));
   BatchToAppend second = testing::to_append(batch_of({}));
-  ASSERT_TRUE(on.log->add_as_leader(first, LeaderEpoch(0), AppendOrigin::CLIENT, kNow, {}, run).ok());
+  ASSERT_TRUE(
+      on.log->add_as_leader(first, LeaderEpoch(0), AppendOrigin::CLIENT, kNow, {}, run).ok());
   on.disk.set_out_of_descriptors(true);
   EXPECT_EQ(on.log->write(run, kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
   on.disk.set_out_of_descriptors(false);
-  ASSERT_TRUE(on.log->add_as_leader(second, LeaderEpoch(0), AppendOrigin::CLIENT, kNow, {}, run).ok());
+  ASSERT_TRUE(
+      on.log->add_as_leader(second, LeaderEpoch(0), AppendOrigin::CLIENT, kNow, {}, run).ok());
   EXPECT_FALSE(on.log->write(run, kNow).ok());
   EXPECT_EQ(on.log->log_end(), Offset(0)) << "the second batch took the offset of the first";
   EXPECT_TRUE(on.append().ok());
@@ -133,11 +141,15 @@ struct LoadedDirectory {
     settings.log_dirs = {"/a"};
     return settings;
   }
-  Log& log(int partition) { return *(*directories.logs().create({"t", PartitionIndex(partition)}, std::nullopt, config))->log; }
+  Log& log(int partition) {
+    return *(*directories.logs().create({"t", PartitionIndex(partition)}, std::nullopt, config))
+                ->log;
+  }
   bool append(int partition) {
     BatchToAppend batch = testing::to_append(batch_of({}));
     Log& to = log(partition);
-    const bool appended = to.append_as_leader(batch, LeaderEpoch(0), AppendOrigin::CLIENT, kNow).ok();
+    const bool appended =
+        to.append_as_leader(batch, LeaderEpoch(0), AppendOrigin::CLIENT, kNow).ok();
     to.set_high_watermark(to.log_end());
     return appended;
   }
@@ -173,8 +185,10 @@ TEST(OpenSegments, MoreSegmentsAndPartitionsThanDescriptorsAreWrittenRecoveredAn
   std::vector<FileSlice> response;
   for (int partition = 0; partition < kPartitions; ++partition) {
     Log& log = third.log(partition);
-    EXPECT_EQ(testing::read_all(log, Offset(0), log.log_end()).size(), static_cast<size_t>(batches_of(partition)));
-    response.push_back(log.plan_read({Offset(0), log.log_end(), 1 << 20, true, false})->run()->slice);
+    EXPECT_EQ(testing::read_all(log, Offset(0), log.log_end()).size(),
+              static_cast<size_t>(batches_of(partition)));
+    response.push_back(
+        log.plan_read({Offset(0), log.log_end(), 1 << 20, true, false})->run()->slice);
   }
   EXPECT_LE(disk.open_files(), kFilesMax / 2);
   for (const FileSlice& slice : response) EXPECT_EQ(read_all_of(slice), ErrorCode::NONE);

@@ -30,14 +30,21 @@ struct GapLog : LogOnMemory {
     EXPECT_TRUE(log->set_topic(TopicId(Uuid::from_random(1, 2))).ok());
   }
   void copy(int64_t offset) {
-    const auto batch = batch_of({.timestamp = kNow.ms + offset, .leader_epoch = LeaderEpoch(0), .base_offset = Offset(offset)});
+    const auto batch = batch_of({.timestamp = kNow.ms + offset,
+                                 .leader_epoch = LeaderEpoch(0),
+                                 .base_offset = Offset(offset)});
     ASSERT_TRUE(log->append_as_follower(batch, kNow).ok());
   }
   void fill_to(int64_t end) {
     for (int64_t offset = log->log_end().value; offset < end; ++offset) copy(offset);
   }
-  static std::string name(int64_t base, std::string_view suffix) { return segment_file_name(Offset(base), suffix); }
-  void shorten(int64_t base, size_t batches) { write_file(name(base, ".log"), file(name(base, ".log")).substr(0, batches * batch_of({}).size())); }
+  static std::string name(int64_t base, std::string_view suffix) {
+    return segment_file_name(Offset(base), suffix);
+  }
+  void shorten(int64_t base, size_t batches) {
+    write_file(name(base, ".log"),
+               file(name(base, ".log")).substr(0, batches * batch_of({}).size()));
+  }
   void remove_all(std::string_view suffix) {
     for (const std::string& each : names()) {
       if (!each.ends_with(suffix)) continue;
@@ -105,7 +112,8 @@ TEST(SegmentGap, H71ALostTailIsFoundInADirectoryOfKafka) {
   padded.fill_to(10);
   ASSERT_TRUE(padded.flush().ok());
   padded.shorten(4, 2);
-  for (const char* suffix : {".index", ".timeindex"}) padded.write_file(GapLog::name(4, suffix), std::string(240, '\0'));
+  for (const char* suffix : {".index", ".timeindex"})
+    padded.write_file(GapLog::name(4, suffix), std::string(240, '\0'));
   EXPECT_EQ(padded.end_after_crash(4), 6);
 }
 
@@ -140,7 +148,8 @@ TEST(SegmentGap, ATailThatACleanerRemovedIsKeptWhateverTheCheckpointsSay) {
       ASSERT_TRUE(on.flush().ok());
       on.clean_tail();
       on.has_checkpoint = recovery_point >= 0;
-      EXPECT_EQ(on.end_after_crash(std::max(recovery_point, 0)), 10) << compacted << " " << recovery_point;
+      EXPECT_EQ(on.end_after_crash(std::max(recovery_point, 0)), 10)
+          << compacted << " " << recovery_point;
     }
   }
 }
@@ -174,7 +183,8 @@ TEST(SegmentGap, H71AGapThatAFollowerCopiesAtARollSurvivesAKill) {
 TEST(SegmentGap, H71AClockThatWasSetDoesNotHideATornTail) {
   GapLog on;
   on.fill_to(8);
-  on.write_file(GapLog::name(4, ".log"), on.file(GapLog::name(4, ".log")).substr(0, 2 * batch_of({}).size() + 5));
+  on.write_file(GapLog::name(4, ".log"),
+                on.file(GapLog::name(4, ".log")).substr(0, 2 * batch_of({}).size() + 5));
   on.disk.set_wall_clock([] { return int64_t{3'600'000}; });
   on.fill_to(10);
   EXPECT_EQ(on.end_after_crash(0), 6);
@@ -234,7 +244,8 @@ class PowerFailures {
     const int64_t promised = loses_power ? std::min(checkpoint_, truncated_to) : INT64_MAX;
     ASSERT_LE(left.size(), offsets_.size());
     ASSERT_TRUE(std::equal(left.begin(), left.end(), offsets_.begin())) << "the log has a hole";
-    ASSERT_TRUE(left.size() == offsets_.size() || offsets_[left.size()] >= promised) << "synced records are lost";
+    ASSERT_TRUE(left.size() == offsets_.size() || offsets_[left.size()] >= promised)
+        << "synced records are lost";
     offsets_ = left;
   }
 
@@ -256,7 +267,9 @@ TEST(SegmentGap, H71AnInterruptedTruncationLeavesNoHole) {
     GapLog on;
     on.fill_to(18);
     ASSERT_TRUE(on.flush().ok());
-    on.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "remove" && operation.path.ends_with("4.log"); });
+    on.disk.set_fault([](const MemoryDisk::Operation& operation) {
+      return operation.name == "remove" && operation.path.ends_with("4.log");
+    });
     ASSERT_FALSE(on.log->truncate_to(Offset(1), kNow).ok());
     on.disk.set_fault(nullptr);
     SeededRandom random(seed);
@@ -282,7 +295,8 @@ TEST(FailedSync, H72PagesThatWereNeverWrittenDoNotPassTheRecoveryPoint) {
   ASSERT_TRUE(on.flush().ok());
   on.fill_to(3);
   on.disk.set_failed_syncs_drop(true);
-  on.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "sync"; });
+  on.disk.set_fault(
+      [](const MemoryDisk::Operation& operation) { return operation.name == "sync"; });
   ASSERT_FALSE(on.flush().ok());
   on.disk.set_fault(nullptr);
   on.disk.kill();

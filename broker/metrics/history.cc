@@ -43,8 +43,10 @@ boost::json::value rounded(double value) {
   if (value == 0) return 0;
   const double last_digit = std::floor(std::log10(std::abs(value))) - 2;
   const double scale = std::pow(10, std::abs(last_digit));
-  const double near = last_digit < 0 ? std::round(value * scale) / scale : std::round(value / scale) * scale;
-  return near == std::trunc(near) ? boost::json::value(static_cast<int64_t>(near)) : boost::json::value(near);
+  const double near =
+      last_digit < 0 ? std::round(value * scale) / scale : std::round(value / scale) * scale;
+  return near == std::trunc(near) ? boost::json::value(static_cast<int64_t>(near))
+                                  : boost::json::value(near);
 }
 
 }  // namespace
@@ -55,15 +57,19 @@ History::History(Registry& registry)
               &registry.meter("kafka_server_BrokerTopicMetrics", "BytesOutPerSec"),
               &registry.meter("kafka_server_BrokerTopicMetrics", "FailedProduceRequestsPerSec"),
               &registry.meter("kafka_network_RequestMetrics", "ThrottledRequestsPerSec")},
-      produce_(registry.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}})),
+      produce_(
+          registry.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}})),
       // Without the time for which a consumer waits for new records.
-      fetch_(registry.timing("kafka_network_RequestMetrics", "LocalTimeMs", {{"request", "FetchConsumer"}})) {
+      fetch_(registry.timing("kafka_network_RequestMetrics", "LocalTimeMs",
+                             {{"request", "FetchConsumer"}})) {
   static_assert(kColumnNames.size() == kColumns + 1);
 }
 
 void History::sample(MonoTime now, WallTime wall, const MachineUse& use) {
   const double seconds = static_cast<double>(std::max<int64_t>(1, (now - counted_at_).us)) / 1e6;
-  const auto rate_of = [seconds](double difference) { return static_cast<float>(difference / seconds); };
+  const auto rate_of = [seconds](double difference) {
+    return static_cast<float>(difference / seconds);
+  };
   Sample made{wall};
   for (size_t i = 0; i < kRates; ++i) {
     const uint64_t count = meters_[i]->count();
@@ -101,7 +107,8 @@ std::string History::json(WallTime after) const {
     }
   }
   return boost::json::serialize(
-      boost::json::object{{"columns", boost::json::array(kColumnNames.begin(), kColumnNames.end())}, {"samples", std::move(samples)}});
+      boost::json::object{{"columns", boost::json::array(kColumnNames.begin(), kColumnNames.end())},
+                          {"samples", std::move(samples)}});
 }
 
 }  // namespace quokka

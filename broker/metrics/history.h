@@ -1,4 +1,5 @@
-// What a broker did over the last hour, one sample every ten seconds: for the plots of the dashboard.
+// What a broker did over the last hour, one sample every ten seconds: for the plots of the
+// dashboard.
 #pragma once
 
 #include <array>
@@ -32,7 +33,8 @@ class History {
   // Every kInterval, by one caller at a time. The first call only begins to count.
   void sample(MonoTime now, WallTime wall, const MachineUse& use) EXCLUDES(mutex_);
 
-  // Any thread. Samples taken after `after`, oldest first. A value is null if there was nothing to measure.
+  // Any thread. Samples taken after `after`, oldest first. A value is null if there was nothing to
+  // measure.
   //   {"columns": ["at_ms", "records_in", ...], "samples": [[1700000000000, 12.5, ...], ...]}
   std::string json(WallTime after) const EXCLUDES(mutex_);
 

@@ -16,12 +16,15 @@ class HistoryTest : public ::testing::Test {
   }
   WallTime wall_now() const { return {1'700'000'000'000 + now_.us / 1000}; }
 
-  boost::json::array samples(WallTime after = {}) const { return boost::json::parse(history_.json(after)).at("samples").as_array(); }
+  boost::json::array samples(WallTime after = {}) const {
+    return boost::json::parse(history_.json(after)).at("samples").as_array();
+  }
   boost::json::value last(const std::string& column) const {
     const boost::json::value all = boost::json::parse(history_.json({}));
     const auto& columns = all.at("columns").as_array();
     for (size_t i = 0; i < columns.size(); ++i)
-      if (columns[i].as_string() == column) return all.at("samples").as_array().back().as_array().at(i);
+      if (columns[i].as_string() == column)
+        return all.at("samples").as_array().back().as_array().at(i);
     ADD_FAILURE() << "no column " << column;
     return {};
   }
@@ -37,7 +40,9 @@ TEST_F(HistoryTest, HasRatesSinceTheSampleBefore) {
   sample({.process = {.cpu_seconds = 500}});
   EXPECT_TRUE(samples().empty()) << "nobody knows when those records came";
   records.mark(12'345);
-  sample({.process = {.cpu_seconds = 502.5, .resident_bytes = 12'345'678}, .disk_bytes = 2e12, .disk_free_bytes = 1e12});
+  sample({.process = {.cpu_seconds = 502.5, .resident_bytes = 12'345'678},
+          .disk_bytes = 2e12,
+          .disk_free_bytes = 1e12});
   EXPECT_EQ(last("records_in"), 1230) << "three digits";
   EXPECT_EQ(last("cpu_percent"), 25);
   EXPECT_EQ(last("memory_bytes"), 12'300'000);
@@ -53,7 +58,8 @@ TEST_F(HistoryTest, ATimeThatNobodyMeasuredIsNull) {
   sample();
   sample();
   EXPECT_TRUE(last("produce_ms_p99").is_null());
-  registry_.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}}).record(5);
+  registry_.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}})
+      .record(5);
   sample();
   EXPECT_NEAR(last("produce_ms_p99").to_number<double>(), 5, 0.1);
 }

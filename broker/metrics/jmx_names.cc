@@ -9,7 +9,8 @@
 namespace quokka {
 namespace {
 
-constexpr std::string_view kPercentile = "thPercentile", kPercent = "Percent", kPerSecond = "PerSec", kNameLabel = "{name=\"";
+constexpr std::string_view kPercentile = "thPercentile", kPercent = "Percent",
+                           kPerSecond = "PerSec", kNameLabel = "{name=\"";
 
 struct JmxName {
   std::string metric;
@@ -17,17 +18,23 @@ struct JmxName {
   std::string_view type;
 };
 
-// The exporter's option lowercaseOutputName, and its rule for characters that Prometheus does not allow.
+// The exporter's option lowercaseOutputName, and its rule for characters that Prometheus does not
+// allow.
 std::string as_metric_name(std::string_view text) {
   std::string out;
-  for (const char c : text) out += std::isalnum(static_cast<unsigned char>(c)) ? static_cast<char>(std::tolower(static_cast<unsigned char>(c))) : '_';
+  for (const char c : text)
+    out += std::isalnum(static_cast<unsigned char>(c))
+               ? static_cast<char>(std::tolower(static_cast<unsigned char>(c)))
+               : '_';
   return out;
 }
 
-// Quotas of clients: Kafka keeps what is a name here as an attribute, and the kind of quota becomes a label.
+// Quotas of clients: Kafka keeps what is a name here as an attribute, and the kind of quota becomes
+// a label.
 std::string_view quota_kind(std::string_view family) {
   constexpr std::string_view kServer = "kafka_server_";
-  constexpr std::array<std::string_view, 4> kKinds{"Produce", "Fetch", "Request", "ControllerMutation"};
+  constexpr std::array<std::string_view, 4> kKinds{"Produce", "Fetch", "Request",
+                                                   "ControllerMutation"};
   if (!family.starts_with(kServer)) return {};
   family.remove_prefix(kServer.size());
   for (const std::string_view kind : kKinds)
@@ -36,14 +43,19 @@ std::string_view quota_kind(std::string_view family) {
 }
 
 // Empty for attributes that the exporter leaves out.
-std::vector<JmxName> jmx_names(std::string_view family, std::string_view attribute, std::string_view name) {
+std::vector<JmxName> jmx_names(std::string_view family, std::string_view attribute,
+                               std::string_view name) {
   const std::string prefix = std::string(family) + "_";
   // Rules differ in whether "Percent" is set off: both names are in use.
-  const auto with_percent_set_off = [&] { return as_metric_name(prefix + std::string(name.substr(0, name.size() - kPercent.size())) + "_percent"); };
+  const auto with_percent_set_off = [&] {
+    return as_metric_name(prefix + std::string(name.substr(0, name.size() - kPercent.size())) +
+                          "_percent");
+  };
   const bool is_percent = name.ends_with(kPercent);
   if (attribute == "Value") {
     if (const std::string_view kind = quota_kind(family); !kind.empty())
-      return {{as_metric_name("kafka_server_quota_" + std::string(name)), "resource=\"" + std::string(kind) + "\"", "gauge"}};
+      return {{as_metric_name("kafka_server_quota_" + std::string(name)),
+               "resource=\"" + std::string(kind) + "\"", "gauge"}};
     std::vector<JmxName> names{{as_metric_name(prefix + std::string(name)), "", "gauge"}};
     if (is_percent) names.push_back({with_percent_set_off(), "", "gauge"});
     return names;
@@ -51,8 +63,10 @@ std::vector<JmxName> jmx_names(std::string_view family, std::string_view attribu
   if (attribute == "OneMinuteRate" && is_percent) return {{with_percent_set_off(), "", "gauge"}};
   if (attribute == "Count") {
     const size_t per_second = name.find(kPerSecond);
-    if (per_second == std::string_view::npos) return {{as_metric_name(prefix + std::string(name) + "_count"), "", "counter"}};
-    return {{as_metric_name(prefix + std::string(name.substr(0, per_second)) + "_total"), "", "counter"}};
+    if (per_second == std::string_view::npos)
+      return {{as_metric_name(prefix + std::string(name) + "_count"), "", "counter"}};
+    return {{as_metric_name(prefix + std::string(name.substr(0, per_second)) + "_total"), "",
+             "counter"}};
   }
   if (!attribute.ends_with(kPercentile)) return {};
   const std::string digits(attribute.substr(0, attribute.size() - kPercentile.size()));
@@ -85,11 +99,13 @@ void append_run(std::string& out, const Run& run) {
     // What is left is `,labels} value` or `} value`.
     line.remove_prefix(run.head);
     const bool labelled = line.front() == ',';
-    out.append(labelled ? run.before_labels : run.without_labels).append(line.substr(labelled || !run.has_label ? 1 : 0));
+    out.append(labelled ? run.before_labels : run.without_labels)
+        .append(line.substr(labelled || !run.has_label ? 1 : 0));
   }
 }
 
-// Samples of a metric must stand together, and those with the same new name need not do so in what was rendered.
+// Samples of a metric must stand together, and those with the same new name need not do so in what
+// was rendered.
 class Renamer {
  public:
   explicit Renamer(std::string_view rendered) : rendered_(rendered) {
@@ -110,7 +126,8 @@ class Renamer {
   // Returns how many bytes it has dealt with.
   size_t take(size_t at) {
     const std::string_view line = line_at(rendered_, at);
-    // Only the first brace opens the labels. Later ones are part of a value, which a client may have chosen.
+    // Only the first brace opens the labels. Later ones are part of a value, which a client may
+    // have chosen.
     const size_t open = line.starts_with("kafka_") ? line.find('{') : std::string_view::npos;
     if (open == std::string_view::npos || !line.substr(open).starts_with(kNameLabel)) {
       take_other(line);
@@ -120,7 +137,8 @@ class Renamer {
     const std::string_view head = line.substr(0, line.find('"', name) + 1);
     size_t end = at + line.size();
     while (rendered_.substr(end).starts_with(head)) end += line_at(rendered_, end).size();
-    add_run(line.substr(0, open), head.substr(name, head.size() - name - 1), {rendered_.substr(at, end - at), head.size(), {}, {}, false});
+    add_run(line.substr(0, open), head.substr(name, head.size() - name - 1),
+            {rendered_.substr(at, end - at), head.size(), {}, {}, false});
     return end - at;
   }
 
@@ -144,11 +162,17 @@ class Renamer {
 
   void add_run(std::string_view metric, std::string_view name, Run run) {
     const size_t attribute = metric.rfind('_');
-    for (const JmxName& each : jmx_names(metric.substr(0, attribute), metric.substr(attribute + 1), name)) {
+    for (const JmxName& each :
+         jmx_names(metric.substr(0, attribute), metric.substr(attribute + 1), name)) {
       Metric& renamed = metrics_[each.metric];
       if (renamed.runs.empty()) {
-        if (!help_.empty()) renamed.heading.append("# HELP ").append(each.metric).append(1, ' ').append(help_);
-        renamed.heading.append("# TYPE ").append(each.metric).append(1, ' ').append(each.type).append(1, '\n');
+        if (!help_.empty())
+          renamed.heading.append("# HELP ").append(each.metric).append(1, ' ').append(help_);
+        renamed.heading.append("# TYPE ")
+            .append(each.metric)
+            .append(1, ' ')
+            .append(each.type)
+            .append(1, '\n');
       }
       run.has_label = !each.label.empty();
       const std::string opened = each.metric + "{" + each.label;

@@ -9,7 +9,9 @@
 namespace quokka {
 namespace {
 
-bool shows(const std::string& text, const std::string& line) { return ("\n" + text).find("\n" + line + "\n") != std::string::npos; }
+bool shows(const std::string& text, const std::string& line) {
+  return ("\n" + text).find("\n" + line + "\n") != std::string::npos;
+}
 
 TEST(JmxNames, AreThoseOfThePublishedRules) {
   Registry registry;
@@ -20,10 +22,12 @@ TEST(JmxNames, AreThoseOfThePublishedRules) {
   registry.gauge("kafka_network_SocketServer", "NetworkProcessorAvgIdlePercent").set(1);
   registry.meter("kafka_server_BrokerTopicMetrics", "BytesInPerSec", {{"topic", "t"}}).mark(7);
   registry.meter("kafka_server_BrokerTopicMetrics", "BytesInPerSec").mark(8);
-  registry.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}}).record(2);
+  registry.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}})
+      .record(2);
   registry.timing("kafka_controller_ControllerStats", "LeaderElectionRateAndTimeMs").record(0);
   registry.collect([](MetricSink& sink) {
-    sink.sample("kafka_server_KafkaRequestHandlerPool", "OneMinuteRate", label_text("RequestHandlerAvgIdlePercent", {}), 0.5);
+    sink.sample("kafka_server_KafkaRequestHandlerPool", "OneMinuteRate",
+                label_text("RequestHandlerAvgIdlePercent", {}), 0.5);
   });
   const std::string text = in_jmx_names(registry.render());
   for (const char* line : {
@@ -48,40 +52,51 @@ TEST(JmxNames, AreThoseOfThePublishedRules) {
 TEST(JmxNames, SamplesOfAMetricStandTogetherBelowOneHeading) {
   const std::string text = in_jmx_names(
       "# HELP kafka_g_T_Value What it is.\n# TYPE kafka_g_T_Value gauge\n"
-      "kafka_g_T_Value{name=\"a\",topic=\"x\"} 1\nkafka_g_T_Value{name=\"b\"} 2\nkafka_g_T_Value{name=\"a\",topic=\"y\"} 3\n"
+      "kafka_g_T_Value{name=\"a\",topic=\"x\"} 1\nkafka_g_T_Value{name=\"b\"} "
+      "2\nkafka_g_T_Value{name=\"a\",topic=\"y\"} 3\n"
       "# TYPE kafka_h_T_Value gauge\nkafka_h_T_Value{name=\"a\"} 4\n"
-      "# HELP kafka_lag How far.\n# TYPE kafka_lag gauge\nkafka_lag{topic=\"x\"} 5\nkafka_lag{topic=\"y\"} 6\n"
+      "# HELP kafka_lag How far.\n# TYPE kafka_lag gauge\nkafka_lag{topic=\"x\"} "
+      "5\nkafka_lag{topic=\"y\"} 6\n"
       "# TYPE process_open_fds gauge\nprocess_open_fds 9\n");
   EXPECT_EQ(text,
-            "# HELP kafka_g_t_a What it is.\n# TYPE kafka_g_t_a gauge\nkafka_g_t_a{topic=\"x\"} 1\nkafka_g_t_a{topic=\"y\"} 3\n"
+            "# HELP kafka_g_t_a What it is.\n# TYPE kafka_g_t_a gauge\nkafka_g_t_a{topic=\"x\"} "
+            "1\nkafka_g_t_a{topic=\"y\"} 3\n"
             "# HELP kafka_g_t_b What it is.\n# TYPE kafka_g_t_b gauge\nkafka_g_t_b 2\n"
             "# TYPE kafka_h_t_a gauge\nkafka_h_t_a 4\n"
-            "# HELP kafka_lag How far.\n# TYPE kafka_lag gauge\nkafka_lag{topic=\"x\"} 5\nkafka_lag{topic=\"y\"} 6\n"
+            "# HELP kafka_lag How far.\n# TYPE kafka_lag gauge\nkafka_lag{topic=\"x\"} "
+            "5\nkafka_lag{topic=\"y\"} 6\n"
             "# TYPE process_open_fds gauge\nprocess_open_fds 9\n");
 }
 
 #ifndef QUOKKA_SANITIZED
-// 50 ms are the goal for a scrape, and registry_bench measures it. This notices when it is missed by far, on a busy machine too.
+// 50 ms are the goal for a scrape, and registry_bench measures it. This notices when it is missed
+// by far, on a busy machine too.
 TEST(JmxNames, AScrapeOfFortyThousandPartitionsIsCheap) {
   std::vector<std::string> labels;
   for (const char* name : {"Size", "LogStartOffset", "LogEndOffset"})
     for (int i = 0; i < 40000; ++i)
-      labels.push_back(label_text(name, {{"topic", "topic-" + std::to_string(i / 10)}, {"partition", std::to_string(i % 10)}}));
+      labels.push_back(label_text(name, {{"topic", "topic-" + std::to_string(i / 10)},
+                                         {"partition", std::to_string(i % 10)}}));
   Registry registry;
   registry.collect([&](MetricSink& sink) {
     for (const std::string& text : labels) sink.gauge_of_text("kafka_log_Log", text, 123456);
   });
   const std::clock_t begin = std::clock();
   const std::string text = in_jmx_names(registry.render());
-  EXPECT_LT(1000.0 * static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC, 250) << "ms of the processor";
+  EXPECT_LT(1000.0 * static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC, 250)
+      << "ms of the processor";
   EXPECT_GT(text.size(), labels.size() * 40);
 }
 #endif
 
 TEST(JmxNames, ALabelValueIsNotTakenForTheNameLabel) {
   Registry registry;
-  registry.collect([](MetricSink& sink) { sink.sample("kafka_consumergroup", "members", label_text("", {{"consumergroup", "a{name="}}), 1); });
-  EXPECT_TRUE(shows(in_jmx_names(registry.render()), "kafka_consumergroup_members{consumergroup=\"a{name=\"} 1"));
+  registry.collect([](MetricSink& sink) {
+    sink.sample("kafka_consumergroup", "members", label_text("", {{"consumergroup", "a{name="}}),
+                1);
+  });
+  EXPECT_TRUE(shows(in_jmx_names(registry.render()),
+                    "kafka_consumergroup_members{consumergroup=\"a{name=\"} 1"));
 }
 
 }  // namespace

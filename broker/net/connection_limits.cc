@@ -11,7 +11,8 @@ constexpr size_t kRecentAddressesMax = 10000;
 
 }  // namespace
 
-Duration ConnectionLimits::Recent::add(int32_t per_second, const ConnectionSettings& settings, MonoTime now) {
+Duration ConnectionLimits::Recent::add(int32_t per_second, const ConnectionSettings& settings,
+                                       MonoTime now) {
   const double rate = per_second, window = static_cast<double>(settings.rate_window.us) / 1e6;
   count = std::max(0.0, count - rate * static_cast<double>((now - at).us) / 1e6);
   // After the rate was lowered, what came before must not count for longer than the window.
@@ -19,7 +20,9 @@ Duration ConnectionLimits::Recent::add(int32_t per_second, const ConnectionSetti
   at = now;
   const double above = count - rate * window;
   if (above <= 0) return {};
-  return rate > 0 ? std::min(settings.delay_max, Duration::micros(static_cast<int64_t>(above / rate * 1e6))) : settings.delay_max;
+  return rate > 0 ? std::min(settings.delay_max,
+                             Duration::micros(static_cast<int64_t>(above / rate * 1e6)))
+                  : settings.delay_max;
 }
 
 void ConnectionLimits::add_listener(const std::string& name, bool inter_broker) {
@@ -57,13 +60,16 @@ bool ConnectionLimits::is_protected(const std::string& listener) const {
   return found != listeners_.end() && protects(found->second);
 }
 
-// A connection that is refused does not count, so that a client that tries all the time gets in when its rate allows it.
-bool ConnectionLimits::exceeds_ip_rate(const std::string& address, MonoTime now, Admission& refused) {
+// A connection that is refused does not count, so that a client that tries all the time gets in
+// when its rate allows it.
+bool ConnectionLimits::exceeds_ip_rate(const std::string& address, MonoTime now,
+                                       Admission& refused) {
   if (!ip_rate_ && ip_rates_.empty()) return false;
   const auto own = ip_rates_.find(address);
   const int32_t rate = own != ip_rates_.end() ? own->second : ip_rate_.value_or(kNoLimit);
   if (rate == kNoLimit) return false;
-  if (recent_by_ip_.size() >= kRecentAddressesMax && !recent_by_ip_.contains(address)) recent_by_ip_.erase(recent_by_ip_.begin());
+  if (recent_by_ip_.size() >= kRecentAddressesMax && !recent_by_ip_.contains(address))
+    recent_by_ip_.erase(recent_by_ip_.begin());
   Recent& recent = recent_by_ip_[address];
   const Duration wait = recent.add(rate, settings_, now);
   if (wait == Duration()) return false;
@@ -74,12 +80,14 @@ bool ConnectionLimits::exceeds_ip_rate(const std::string& address, MonoTime now,
   return true;
 }
 
-ConnectionLimits::Admission ConnectionLimits::admit(const std::string& listener, const std::string& address, MonoTime now) {
+ConnectionLimits::Admission ConnectionLimits::admit(const std::string& listener,
+                                                    const std::string& address, MonoTime now) {
   Admission admission;
   MutexLock lock(mutex_);
   if (exceeds_ip_rate(address, now, admission)) return admission;
   OfListener& to = listeners_[listener];
-  if (const int32_t rate = bounds_of(listener).new_per_second; rate != kNoLimit) admission.wait = to.recent.add(rate, settings_, now);
+  if (const int32_t rate = bounds_of(listener).new_per_second; rate != kNoLimit)
+    admission.wait = to.recent.add(rate, settings_, now);
   if (const int32_t rate = settings_.all.new_per_second; rate != kNoLimit && !protects(to))
     admission.wait = std::max(admission.wait, recent_.add(rate, settings_, now));
 
@@ -104,7 +112,9 @@ ConnectionLimits::Admission ConnectionLimits::admit(const std::string& listener,
 void ConnectionLimits::leave(const std::string& listener, const std::string& address) {
   MutexLock lock(mutex_);
   --total_;
-  if (const auto found = listeners_.find(listener); found != listeners_.end() && found->second.connections > 0) --found->second.connections;
+  if (const auto found = listeners_.find(listener);
+      found != listeners_.end() && found->second.connections > 0)
+    --found->second.connections;
   const auto at = by_address_.find(address);
   if (--at->second == 0) by_address_.erase(at);
 }
@@ -114,7 +124,8 @@ void ConnectionLimits::set(ConnectionSettings settings) {
   settings_ = std::move(settings);
 }
 
-void ConnectionLimits::set_ip_rate(const std::optional<std::string>& address, std::optional<int32_t> per_second) {
+void ConnectionLimits::set_ip_rate(const std::optional<std::string>& address,
+                                   std::optional<int32_t> per_second) {
   MutexLock lock(mutex_);
   if (!address)
     ip_rate_ = per_second;
@@ -132,9 +143,11 @@ int64_t ConnectionLimits::total() const {
 
 void ConnectionLimits::collect(MetricSink& sink, MonoTime now) {
   MutexLock lock(mutex_);
-  sink.gauge("kafka_server_socket_server_metrics", "connection_count", {}, static_cast<double>(total_));
+  sink.gauge("kafka_server_socket_server_metrics", "connection_count", {},
+             static_cast<double>(total_));
   for (auto& [name, listener] : listeners_)
-    sink.gauge("kafka_server_socket_server_metrics", "connection-accept-rate", {{"listener", name}}, listener.accepted.per_second(now));
+    sink.gauge("kafka_server_socket_server_metrics", "connection-accept-rate", {{"listener", name}},
+               listener.accepted.per_second(now));
 }
 
 }  // namespace quokka

@@ -42,7 +42,8 @@ TEST_F(Limits, ARateIsAnAverageOverTenSeconds) {
   EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(1)), 220, 2) << "ten seconds' worth at once";
   EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(30)), 600, 2);
   now = now + Duration::seconds(60);
-  EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(1)), 220, 2) << "what came long ago does not count";
+  EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(1)), 220, 2)
+      << "what came long ago does not count";
 }
 
 TEST_F(Limits, ALoweredRateDoesNotPunishForLongAgo) {
@@ -55,7 +56,8 @@ TEST_F(Limits, ALoweredRateDoesNotPunishForLongAgo) {
   EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(60)), 120, 5);
   settings.all.new_per_second = 0;
   limits->set(settings);
-  EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(10)), 10, 1) << "Kafka delays by a second at most";
+  EXPECT_NEAR(accepted("CLIENTS", Duration::seconds(10)), 10, 1)
+      << "Kafka delays by a second at most";
 }
 
 TEST_F(Limits, TheBrokersOwnListenerHasOnlyItsOwnLimits) {

@@ -12,7 +12,8 @@ Result<std::string> address_of_host(const std::string& host) {
   if (std::optional<std::string> numeric = canonical_ip_address(host)) return *std::move(numeric);
   const Result<Addresses> found = look_up_host(host);
   if (!found) return found.error();
-  const auto v4 = std::ranges::find_if(*found, [](const std::string& each) { return each.find(':') == std::string::npos; });
+  const auto v4 = std::ranges::find_if(
+      *found, [](const std::string& each) { return each.find(':') == std::string::npos; });
   const std::string& chosen = v4 == found->end() ? found->front() : *v4;
   return canonical_ip_address(chosen).value_or(chosen);
 }
@@ -23,7 +24,8 @@ Status HostAddresses::resolve(const Limits& by_host) {
     if (MutexLock lock(mutex_); addresses_.contains(host)) continue;
     Result<std::string> address = address_of_host(host);
     if (!address) {
-      status = invalid_config("max.connections.per.ip.overrides: the host " + host + " cannot be resolved (" + address.error().message +
+      status = invalid_config("max.connections.per.ip.overrides: the host " + host +
+                              " cannot be resolved (" + address.error().message +
                               "). Correct or remove its entry");
       continue;
     }
@@ -43,7 +45,8 @@ HostAddresses::Limits HostAddresses::by_address(const Limits& by_host) const {
   MutexLock lock(mutex_);
   for (const auto& [host, limit] : by_host) {
     const auto known = addresses_.find(host);
-    const std::optional<std::string> address = known == addresses_.end() ? canonical_ip_address(host) : known->second;
+    const std::optional<std::string> address =
+        known == addresses_.end() ? canonical_ip_address(host) : known->second;
     if (!address) continue;
     int32_t& lowest = limits.try_emplace(*address, limit).first->second;
     lowest = std::min(lowest, limit);

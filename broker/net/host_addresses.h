@@ -10,8 +10,9 @@
 
 namespace quokka {
 
-// The address that Java's InetAddress.getByName returns: the first IPv4 address of the host, or else
-// its first address. It is spelled as Peer::address is. Blocks on DNS unless the host is numeric.
+// The address that Java's InetAddress.getByName returns: the first IPv4 address of the host, or
+// else its first address. It is spelled as Peer::address is. Blocks on DNS unless the host is
+// numeric.
 Result<std::string> address_of_host(const std::string& host);
 
 // Remembers the addresses of the hosts in max.connections.per.ip.overrides, so that threads which

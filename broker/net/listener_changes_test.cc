@@ -10,7 +10,8 @@ namespace {
 
 using namespace test;
 
-ListenerSettings named(const std::string& name, uint16_t port = 0, const std::string& host = "127.0.0.1") {
+ListenerSettings named(const std::string& name, uint16_t port = 0,
+                       const std::string& host = "127.0.0.1") {
   ListenerSettings listener;
   listener.name = name;
   listener.host = host;
@@ -79,7 +80,9 @@ TEST(ListenerChanges, AnAddressThatCannotBeBoundChangesNothing) {
                                   return done ? Status() : done.error();
                                 }()}) {
     ASSERT_FALSE(refused.ok());
-    EXPECT_NE(refused.error().message.find("listener TAKEN cannot listen on 127.0.0.1:" + std::to_string(other.port)), std::string::npos)
+    EXPECT_NE(refused.error().message.find("listener TAKEN cannot listen on 127.0.0.1:" +
+                                           std::to_string(other.port)),
+              std::string::npos)
         << refused.error().message;
   }
   server.server.close_removed_listeners(Duration());
@@ -115,7 +118,8 @@ TEST(ListenerChanges, AnotherNameOrAddressTakesOverThePort) {
   server.server.close_removed_listeners(Duration::seconds(20));
   ASSERT_TRUE(eventually([&] { return RawClient(port, 0, "127.0.0.2").connected; }));
   EXPECT_TRUE(answers(again));
-  EXPECT_TRUE(eventually([&] { return serves(port); })) << "the socket that closes may take the first connection with it";
+  EXPECT_TRUE(eventually([&] { return serves(port); }))
+      << "the socket that closes may take the first connection with it";
   // The port belongs to this server alone again.
   EXPECT_TRUE(eventually([&] {
     TestServer other;
@@ -143,7 +147,8 @@ TEST(ListenerChanges, TheRateOfNewConnectionsIsLimited) {
   const auto begin = std::chrono::steady_clock::now();
   RawClient refused(server.port);
   EXPECT_TRUE(refused.is_closed_by_peer());
-  EXPECT_GT(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(100)) << "not at once, or the client would be here again at once";
+  EXPECT_GT(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(100))
+      << "not at once, or the client would be here again at once";
 }
 
 // Each loop is one thread, which the handler sees.

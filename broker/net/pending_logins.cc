@@ -16,8 +16,9 @@ std::optional<std::string> PendingLogins::close_oldest(const std::string& listen
   std::string address;
   {
     MutexLock lock(mutex_);
-    const auto oldest = std::find_if(waiting_.begin(), waiting_.end(),
-                                     [&](const Waiting& each) { return each.close && (listener.empty() || each.listener == listener); });
+    const auto oldest = std::find_if(waiting_.begin(), waiting_.end(), [&](const Waiting& each) {
+      return each.close && (listener.empty() || each.listener == listener);
+    });
     if (oldest == waiting_.end() || now - oldest->since < time_min_) return std::nullopt;
     close = std::exchange(oldest->close, nullptr);
     address = oldest->address;
@@ -29,11 +30,13 @@ std::optional<std::string> PendingLogins::close_oldest(const std::string& listen
   return address;
 }
 
-std::shared_ptr<void> PendingLogins::add(const std::string& listener, std::string address, MonoTime now, Function<void()> close) {
+std::shared_ptr<void> PendingLogins::add(const std::string& listener, std::string address,
+                                         MonoTime now, Function<void()> close) {
   MutexLock lock(mutex_);
   ++listeners_[listener].waiting;
   waiting_.push_back({listener, std::move(address), now, std::move(close)});
-  return {static_cast<void*>(this), [self = shared_from_this(), place = std::prev(waiting_.end())](void*) { self->leave(place); }};
+  return {static_cast<void*>(this), [self = shared_from_this(), place = std::prev(waiting_.end())](
+                                        void*) { self->leave(place); }};
 }
 
 void PendingLogins::leave(std::list<Waiting>::iterator place) {
@@ -46,9 +49,10 @@ void PendingLogins::leave(std::list<Waiting>::iterator place) {
 void PendingLogins::collect(MetricSink& sink) const {
   MutexLock lock(mutex_);
   for (const auto& [name, listener] : listeners_) {
-    sink.gauge("kafka_server_socket_server_metrics", "unauthenticated-connection-count", {{"listener", name}}, static_cast<double>(listener.waiting));
-    sink.gauge("kafka_server_socket_server_metrics", "unauthenticated-connections-closed", {{"listener", name}},
-               static_cast<double>(listener.closed));
+    sink.gauge("kafka_server_socket_server_metrics", "unauthenticated-connection-count",
+               {{"listener", name}}, static_cast<double>(listener.waiting));
+    sink.gauge("kafka_server_socket_server_metrics", "unauthenticated-connections-closed",
+               {{"listener", name}}, static_cast<double>(listener.closed));
   }
 }
 

@@ -32,14 +32,18 @@ class SecureConnection : public ::testing::Test {
  protected:
   // A server that answers with the principal and the size of the request.
   void listen(bool with_tls, bool with_sasl, const char* names = "DEFAULT") {
-    handler.handle = [](CallPtr call) { call->answer(text_response(call->peer().principal + " " + std::to_string(call->body().size()))); };
+    handler.handle = [](CallPtr call) {
+      call->answer(
+          text_response(call->peer().principal + " " + std::to_string(call->body().size())));
+    };
     ListenerSettings listener;
     listener.host = "127.0.0.1";
     listener.port = 0;
     listener.security_protocol = with_sasl ? "SASL_SSL" : "SSL";
     if (with_tls) {
       listener.tls = tls(TlsContext::Side::server, true);
-      listener.names = std::make_shared<const PrincipalMapping>(PrincipalMapping::parse(names).value());
+      listener.names =
+          std::make_shared<const PrincipalMapping>(PrincipalMapping::parse(names).value());
     }
     if (with_sasl) {
       SaslSettings sasl;
@@ -73,8 +77,9 @@ class SecureConnection : public ::testing::Test {
     request.version = 1;
     request.body.append_owned(std::make_unique<uint8_t[]>(bytes), bytes);
     std::optional<std::string> answer;
-    connection.send(std::move(request),
-                    [&answer](Result<ClientResponse> came) { answer = came ? std::string(text_of(came->body())) : came.error().message; });
+    connection.send(std::move(request), [&answer](Result<ClientResponse> came) {
+      answer = came ? std::string(text_of(came->body())) : came.error().message;
+    });
     loop.run_until([&answer] { return answer.has_value(); }, Duration::seconds(20));
     return answer.value_or("no answer");
   }
@@ -92,16 +97,20 @@ class SecureConnection : public ::testing::Test {
 
 TEST_F(SecureConnection, TheCertificateNamesTheClient) {
   listen(true, false);
-  TcpStreams anonymous(loop.io_context(), loop, NameLookups::shared(), -1, tls(TlsContext::Side::client, false));
+  TcpStreams anonymous(loop.io_context(), loop, NameLookups::shared(), -1,
+                       tls(TlsContext::Side::client, false));
   EXPECT_EQ(ask(anonymous), "User:ANONYMOUS 10");
-  TcpStreams named(loop.io_context(), loop, NameLookups::shared(), -1, tls(TlsContext::Side::client, true));
+  TcpStreams named(loop.io_context(), loop, NameLookups::shared(), -1,
+                   tls(TlsContext::Side::client, true));
   EXPECT_EQ(ask(named), "User:CN=broker,OU=Tests,O=Quokka 10");
-  EXPECT_EQ(ask(named, 3'000'000), "User:CN=broker,OU=Tests,O=Quokka 3000000") << "more than one record";
+  EXPECT_EQ(ask(named, 3'000'000), "User:CN=broker,OU=Tests,O=Quokka 3000000")
+      << "more than one record";
 }
 
 TEST_F(SecureConnection, ACertificateThatNoRuleNamesIsRefused) {
   listen(true, false, "RULE:^CN=somebody$/somebody/");
-  TcpStreams named(loop.io_context(), loop, NameLookups::shared(), -1, tls(TlsContext::Side::client, true));
+  TcpStreams named(loop.io_context(), loop, NameLookups::shared(), -1,
+                   tls(TlsContext::Side::client, true));
   EXPECT_NE(ask(named).find("closed"), std::string::npos);
 }
 
@@ -122,7 +131,8 @@ TEST(Authentication, ClientsHaveALimitedTimeForIt) {
   RawClient client(server.port), silent(port);
   EXPECT_TRUE(silent.is_closed_by_peer()) << "it has not begun the handshake of TLS";
   client.send(request(3, 4, 1, "x"));
-  EXPECT_TRUE(client.receive_frame().has_value()) << "without TLS and SASL there is nothing to wait for";
+  EXPECT_TRUE(client.receive_frame().has_value())
+      << "without TLS and SASL there is nothing to wait for";
 }
 
 TEST(Authentication, SilentConnectionsKeepNobodyOut) {
@@ -144,7 +154,8 @@ TEST(Authentication, SilentConnectionsKeepNobodyOut) {
   const uint16_t port = server.server.set_listeners({plain, secure}).value()[1];
   RawClient first(port), second(port), third(port);
   EXPECT_TRUE(first.is_closed_by_peer()) << "two may be silent";
-  EXPECT_TRUE(eventually([&] { return server.server.connections() == 2; })) << "the third has its place";
+  EXPECT_TRUE(eventually([&] { return server.server.connections() == 2; }))
+      << "the third has its place";
   // With those two and one other the broker has all connections that it may have.
   RawClient client(server.port), last(server.port);
   for (RawClient* each : {&client, &last}) {
@@ -158,11 +169,14 @@ TEST_F(SecureConnection, WithoutTlsOrTrustThereIsNoConnection) {
   listen(true, false);
   TcpStreams plain(loop.io_context(), loop);
   EXPECT_EQ(ask(plain).find("User:"), std::string::npos);
-  TcpStreams trusts_others(loop.io_context(), loop, NameLookups::shared(), -1,
-                           std::make_shared<CurrentTls>(TlsContext::make({}, TlsContext::Side::client).value()));
+  TcpStreams trusts_others(
+      loop.io_context(), loop, NameLookups::shared(), -1,
+      std::make_shared<CurrentTls>(TlsContext::make({}, TlsContext::Side::client).value()));
   EXPECT_NE(ask(trusts_others).find("not trusted"), std::string::npos);
   std::optional<ErrorCode> code;
-  trusts_others.connect("localhost", port, Duration::seconds(20), [&](const Result<std::unique_ptr<Stream>>& stream) { code = stream.code(); });
+  trusts_others.connect(
+      "localhost", port, Duration::seconds(20),
+      [&](const Result<std::unique_ptr<Stream>>& stream) { code = stream.code(); });
   loop.run_until([&] { return code.has_value(); }, Duration::seconds(20));
   EXPECT_EQ(code, ErrorCode::SASL_AUTHENTICATION_FAILED) << "which is not tried again";
 }
@@ -170,17 +184,23 @@ TEST_F(SecureConnection, WithoutTlsOrTrustThereIsNoConnection) {
 TEST_F(SecureConnection, WhoLogsInIsKnown) {
   listen(true, true);
   const Bytes salt = bytes_of("salt");
-  const ScramCredential bob = make_scram_credential(Digest::sha256, {salt.begin(), salt.end()}, derive_key(Digest::sha256, "word", salt, 4096), 4096);
-  credentials.set({znodes::ConfigType::users, "bob", std::nullopt}, {{"SCRAM-SHA-256", encode(bob)}});
-  TcpStreams streams(loop.io_context(), loop, NameLookups::shared(), -1, tls(TlsContext::Side::client, false));
+  const ScramCredential bob =
+      make_scram_credential(Digest::sha256, {salt.begin(), salt.end()},
+                            derive_key(Digest::sha256, "word", salt, 4096), 4096);
+  credentials.set({znodes::ConfigType::users, "bob", std::nullopt},
+                  {{"SCRAM-SHA-256", encode(bob)}});
+  TcpStreams streams(loop.io_context(), loop, NameLookups::shared(), -1,
+                     tls(TlsContext::Side::client, false));
   const auto login = [&](const char* mechanism, const char* user, const char* password) {
     SaslStreams with_login(streams, loop, {mechanism, user, password}, "test");
     return ask(with_login);
   };
   EXPECT_EQ(login("PLAIN", "alice", "secret"), "User:alice 10");
   EXPECT_EQ(login("SCRAM-SHA-256", "bob", "word"), "User:bob 10");
-  EXPECT_NE(login("PLAIN", "alice", "wrong").find("Invalid username or password"), std::string::npos);
-  EXPECT_NE(login("SCRAM-SHA-256", "nobody", "word").find("invalid credentials"), std::string::npos);
+  EXPECT_NE(login("PLAIN", "alice", "wrong").find("Invalid username or password"),
+            std::string::npos);
+  EXPECT_NE(login("SCRAM-SHA-256", "nobody", "word").find("invalid credentials"),
+            std::string::npos);
   EXPECT_NE(login("SCRAM-SHA-512", "bob", "word").find("does not offer"), std::string::npos);
   EXPECT_NE(ask(streams).find("closed"), std::string::npos) << "a request without a login";
 }
@@ -199,9 +219,13 @@ TEST_F(SecureConnection, ASessionThatEndsIsRenewed) {
 }
 
 // Takes one bare message, and answers when the test says so.
-class HeldLogin final : public Authenticator, public Authentication, public std::enable_shared_from_this<HeldLogin> {
+class HeldLogin final : public Authenticator,
+                        public Authentication,
+                        public std::enable_shared_from_this<HeldLogin> {
  public:
-  std::unique_ptr<Authentication> begin() override { return std::make_unique<Shared>(shared_from_this()); }
+  std::unique_ptr<Authentication> begin() override {
+    return std::make_unique<Shared>(shared_from_this());
+  }
   void take(CallPtr& call, Pool&) override {
     if (is_complete_) return;
     held_ = std::move(call);

@@ -24,14 +24,20 @@ class TlsTransport final : public Transport {
     write_wants_read_ = moved.kind == TlsSocket::Moved::Kind::wants_read;
     return result_of(moved);
   }
-  IoResult send_file(int fd, int64_t position, size_t length) override { return result_of(tls_.send_file(fd, position, length)); }
+  IoResult send_file(int fd, int64_t position, size_t length) override {
+    return result_of(tls_.send_file(fd, position, length));
+  }
   bool can_send_file() const override { return tls_.can_send_file(); }
 
   void wait_readable(Task ready) override {
     if (tls_.has_read_ahead()) return loop_.post(std::move(ready));
-    read_wants_write_ ? plain_->wait_writable(std::move(ready)) : plain_->wait_readable(std::move(ready));
+    read_wants_write_ ? plain_->wait_writable(std::move(ready))
+                      : plain_->wait_readable(std::move(ready));
   }
-  void wait_writable(Task ready) override { write_wants_read_ ? plain_->wait_readable(std::move(ready)) : plain_->wait_writable(std::move(ready)); }
+  void wait_writable(Task ready) override {
+    write_wants_read_ ? plain_->wait_readable(std::move(ready))
+                      : plain_->wait_writable(std::move(ready));
+  }
 
   bool peer_has_closed() const override { return plain_->peer_has_closed(); }
   void end_writing() override {
@@ -69,7 +75,8 @@ class TlsTransport final : public Transport {
 
 }  // namespace
 
-std::unique_ptr<Transport> make_tls_transport(EventLoop& loop, int fd, bool is_v6, std::shared_ptr<const TlsContext> context) {
+std::unique_ptr<Transport> make_tls_transport(EventLoop& loop, int fd, bool is_v6,
+                                              std::shared_ptr<const TlsContext> context) {
   return std::make_unique<TlsTransport>(loop, fd, is_v6, std::move(context));
 }
 

@@ -17,6 +17,8 @@ void forget_meters_of_deleted_topics(const ClusterView& view, Traffic& traffic);
 
 // The config znode of a topic is removed without a change notification. This reads the configs of
 // topics that the view lacks again, so that the store and its listener drop those that are gone.
-void forget_configs_of_deleted_topics(const ClusterView& view, const std::vector<PartitionPtr>& replicas, ConfigStore& configs);
+void forget_configs_of_deleted_topics(const ClusterView& view,
+                                      const std::vector<PartitionPtr>& replicas,
+                                      ConfigStore& configs);
 
 }  // namespace quokka

@@ -32,7 +32,8 @@ TEST(DeletedTopics, TheirConfigsAreDroppedWhenTheZnodeIsGone) {
   FakeZookeeper server(loop);
   FakeSession session(server, loop);
   ConfigStore configs(session, loop);
-  for (const std::string topic : {"new", "deleted"}) server.put("/config/topics/" + topic, znodes::encode_config({{"retention.ms", "1"}}));
+  for (const std::string topic : {"new", "deleted"})
+    server.put("/config/topics/" + topic, znodes::encode_config({{"retention.ms", "1"}}));
   configs.load(znodes::ConfigType::topics, [](const Result<ConfigStore::Configs>&) {});
   loop.run_ready();
   server.erase("/config/topics/deleted");

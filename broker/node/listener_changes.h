@@ -1,5 +1,6 @@
-// Lets the listeners and their security follow the settings while the broker runs: opens those that are new, has the advertised addresses written
-// into /brokers/ids/<id>, from where the controller tells all brokers, and closes those that are gone. One change at a time. An address that cannot
+// Lets the listeners and their security follow the settings while the broker runs: opens those that
+// are new, has the advertised addresses written into /brokers/ids/<id>, from where the controller
+// tells all brokers, and closes those that are gone. One change at a time. An address that cannot
 // be had changes nothing.
 #pragma once
 
@@ -24,12 +25,15 @@ class ListenerChanges {
     Pool& pool;
     Loop& loop;
     // Writes what is advertised into the registration of this broker.
-    std::function<void(const std::vector<ListenerEndpoint>& advertised, Function<void(Status)> done)> announce;
+    std::function<void(const std::vector<ListenerEndpoint>& advertised,
+                       Function<void(Status)> done)>
+        announce;
     // Called after each change, with the advertised addresses filled in.
     std::function<void(const Listeners& now)> changed;
   };
 
-  // `open`: the listeners that are open, as the settings have them. Destroyed when neither the loop nor the pool runs.
+  // `open`: the listeners that are open, as the settings have them. Destroyed when neither the loop
+  // nor the pool runs.
   ListenerChanges(Listeners open, Ports ports);
 
   // The settings changed, or are to be tried once more. They have these listeners now.

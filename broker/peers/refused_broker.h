@@ -9,7 +9,8 @@
 
 namespace quokka {
 
-// Once a minute if `error` says that this broker lacks ClusterAction. `user` is the principal by which it logs in, "" if that is not known.
+// Once a minute if `error` says that this broker lacks ClusterAction. `user` is the principal by
+// which it logs in, "" if that is not known.
 void report_refusal(ErrorCode error, BrokerId by, ApiKey request, const std::string& user);
 
 }  // namespace quokka

@@ -14,19 +14,26 @@ constexpr size_t kShownMax = 1000;
 constexpr std::string_view kNobody = "%";  // no name in ZooKeeper's form
 constexpr std::string_view kDefault = znodes::kDefaultEntity;
 
-constexpr std::string_view kKeys[] = {"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"};
+constexpr std::string_view kKeys[] = {"producer_byte_rate", "consumer_byte_rate",
+                                      "request_percentage", "controller_mutation_rate"};
 
 }  // namespace
 
 void ClientQuotas::set(const znodes::ConfigEntity& znode, const znodes::ConfigMap& settings) {
   if (znode.type != znodes::ConfigType::users && znode.type != znodes::ConfigType::clients) return;
-  OwnedName name = znode.type == znodes::ConfigType::users ? OwnedName{znode.entity, znode.client.value_or("")} : OwnedName{"", znode.entity};
+  OwnedName name = znode.type == znodes::ConfigType::users
+                       ? OwnedName{znode.entity, znode.client.value_or("")}
+                       : OwnedName{"", znode.entity};
   const Quotas quotas = quotas_in(settings);
   Limits limits;
   for (size_t kind = 0; kind < kKinds; ++kind)
-    if (const auto found = quotas.find(kKeys[kind]); found != quotas.end() && std::isfinite(found->second))
-      limits[kind] = std::max(0.0, found->second) * (static_cast<QuotaKind>(kind) == QuotaKind::request ? kMicrosPerPercent : 1);
-  const bool limits_any = std::any_of(limits.begin(), limits.end(), [](const std::optional<double>& limit) { return limit.has_value(); });
+    if (const auto found = quotas.find(kKeys[kind]);
+        found != quotas.end() && std::isfinite(found->second))
+      limits[kind] = std::max(0.0, found->second) *
+                     (static_cast<QuotaKind>(kind) == QuotaKind::request ? kMicrosPerPercent : 1);
+  const bool limits_any =
+      std::any_of(limits.begin(), limits.end(),
+                  [](const std::optional<double>& limit) { return limit.has_value(); });
   MutexLock lock(mutex_);
   const auto before = limits_.find(name);
   if (before == limits_.end() ? !limits_any : before->second == limits) return;
@@ -42,26 +49,35 @@ void ClientQuotas::set(const znodes::ConfigEntity& znode, const znodes::ConfigMa
 }
 
 std::string_view ClientQuotas::user_of(const Peer& peer) const {
-  const auto name_in = [](std::string_view principal) { return principal.starts_with("User:") ? principal.substr(5) : principal; };
+  const auto name_in = [](std::string_view principal) {
+    return principal.starts_with("User:") ? principal.substr(5) : principal;
+  };
   const std::string_view user = name_in(peer.principal), former = name_in(peer.former_principal);
   if (former.empty() || !any()) return user;
   MutexLock lock(mutex_);
-  return !entities_by_user_.contains(znodes::sanitize(user)) && entities_by_user_.contains(znodes::sanitize(former)) ? former : user;
+  return !entities_by_user_.contains(znodes::sanitize(user)) &&
+                 entities_by_user_.contains(znodes::sanitize(former))
+             ? former
+             : user;
 }
 
 std::optional<ClientQuotas::Found> ClientQuotas::find_limit(size_t kind, const Name& who) const {
   const Name of_user{who.user, {}}, of_client{{}, who.client};
-  const std::string_view client = who.client.empty() ? kNobody : who.client;  // "" would stand for no client at all
+  const std::string_view client =
+      who.client.empty() ? kNobody : who.client;  // "" would stand for no client at all
   struct Step {
     Name limits;
     const Name& account;
   };
-  const Step steps[] = {{{who.user, client}, who},   {{who.user, kDefault}, who}, {of_user, of_user},        {{kDefault, client}, who},
-                        {{kDefault, kDefault}, who}, {{kDefault, {}}, of_user},   {{{}, client}, of_client}, {{{}, kDefault}, of_client}};
+  const Step steps[] = {{{who.user, client}, who},   {{who.user, kDefault}, who},
+                        {of_user, of_user},          {{kDefault, client}, who},
+                        {{kDefault, kDefault}, who}, {{kDefault, {}}, of_user},
+                        {{{}, client}, of_client},   {{{}, kDefault}, of_client}};
   for (const Step& step : steps) {
     const auto found = limits_.find(step.limits);
     if (found == limits_.end()) continue;
-    if (const std::optional<double>& limit = found->second[kind]) return Found{*limit, step.account};
+    if (const std::optional<double>& limit = found->second[kind])
+      return Found{*limit, step.account};
   }
   return std::nullopt;
 }
@@ -69,14 +85,18 @@ std::optional<ClientQuotas::Found> ClientQuotas::find_limit(size_t kind, const N
 ClientQuotas::Windows ClientQuotas::windows_of(const BrokerConfig& config) {
   Windows windows;
   windows.sample = Duration::seconds(config.quota_window_size_seconds);
-  windows.average = Duration::seconds(int64_t{config.quota_window_size_seconds} * std::max(1, config.quota_window_num - 1));
-  windows.mutations = Duration::seconds(int64_t{config.controller_quota_window_size_seconds} * config.controller_quota_window_num);
+  windows.average = Duration::seconds(int64_t{config.quota_window_size_seconds} *
+                                      std::max(1, config.quota_window_num - 1));
+  windows.mutations = Duration::seconds(int64_t{config.controller_quota_window_size_seconds} *
+                                        config.controller_quota_window_num);
   return windows;
 }
 
-// Time is known only afterwards, and one slow request must not cost minutes. So this throttle is no longer than a sample, as in Kafka.
+// Time is known only afterwards, and one slow request must not cost minutes. So this throttle is no
+// longer than a sample, as in Kafka.
 QuotaAccount::Rules ClientQuotas::rules_of(QuotaKind kind) const {
-  return {kind == QuotaKind::mutation ? windows_.mutations : windows_.average, kind == QuotaKind::request ? windows_.sample : kThrottleMax};
+  return {kind == QuotaKind::mutation ? windows_.mutations : windows_.average,
+          kind == QuotaKind::request ? windows_.sample : kThrottleMax};
 }
 
 ClientQuotas::AccountPtr ClientQuotas::find_account(QuotaKind kind, const Name& who, MonoTime now) {
@@ -84,13 +104,15 @@ ClientQuotas::AccountPtr ClientQuotas::find_account(QuotaKind kind, const Name& 
   {
     MutexLock lock(shard.mutex);
     const auto known = shard.clients.find(who);
-    if (known != shard.clients.end() && known->second.version == version_) return known->second.accounts[static_cast<size_t>(kind)];
+    if (known != shard.clients.end() && known->second.version == version_)
+      return known->second.accounts[static_cast<size_t>(kind)];
   }
   Client client = search_accounts(who, now);
   AccountPtr found = client.accounts[static_cast<size_t>(kind)];
   MutexLock lock(shard.mutex);
   if (shard.clients.size() >= kClientsMax / shards_.size()) shard.clients.clear();
-  shard.clients.insert_or_assign(OwnedName{std::string(who.user), std::string(who.client)}, std::move(client));
+  shard.clients.insert_or_assign(OwnedName{std::string(who.user), std::string(who.client)},
+                                 std::move(client));
   return found;
 }
 
@@ -106,7 +128,11 @@ ClientQuotas::Client ClientQuotas::search_accounts(const Name& who, MonoTime now
     if (at == accounts.end()) {
       if (accounts.size() >= kAccountsMax) make_room(accounts, now);
       const auto account = std::make_shared<QuotaAccount>(rules_of(static_cast<QuotaKind>(kind)));
-      at = accounts.emplace(OwnedName{std::string(found->account.user), std::string(found->account.client)}, account).first;
+      at = accounts
+               .emplace(
+                   OwnedName{std::string(found->account.user), std::string(found->account.client)},
+                   account)
+               .first;
     }
     at->second->set_limit(found->limit);
     client.accounts[kind] = at->second;
@@ -115,19 +141,21 @@ ClientQuotas::Client ClientQuotas::search_accounts(const Name& who, MonoTime now
   return client;
 }
 
-// Some clients use a new client id each time, so accounts are removed here. The new version makes all clients look up their accounts again: nobody
-// goes on charging one that was removed.
+// Some clients use a new client id each time, so accounts are removed here. The new version makes
+// all clients look up their accounts again: nobody goes on charging one that was removed.
 void ClientQuotas::make_room(ByName<AccountPtr>& accounts, MonoTime now) {
   if (now - cleaned_at_ > Duration::seconds(1)) {
     cleaned_at_ = now;
-    std::erase_if(accounts, [&](const auto& each) { return each.second->use(now).per_second == 0; });
+    std::erase_if(accounts,
+                  [&](const auto& each) { return each.second->use(now).per_second == 0; });
   }
   if (accounts.size() >= kAccountsMax)
     for (size_t i = 0; i < kAccountsMax / 10; ++i) accounts.erase(accounts.begin());
   ++version_;
 }
 
-std::vector<std::pair<ClientQuotas::OwnedName, ClientQuotas::AccountPtr>> ClientQuotas::accounts_of(size_t kind, size_t most) const {
+std::vector<std::pair<ClientQuotas::OwnedName, ClientQuotas::AccountPtr>> ClientQuotas::accounts_of(
+    size_t kind, size_t most) const {
   std::vector<std::pair<OwnedName, AccountPtr>> some;
   MutexLock lock(mutex_);
   for (const auto& each : accounts_[kind]) {
@@ -143,14 +171,17 @@ std::vector<ClientQuotas::Throttled> ClientQuotas::throttled(MonoTime now) {
   for (size_t kind = 0; kind < kKinds; ++kind) {
     for (const auto& [name, account] : accounts_of(kind, kAccountsMax)) {
       const QuotaAccount::Use use = account->use(now);
-      if (use.throttled > Duration()) found.push_back({static_cast<QuotaKind>(kind), name.user, name.client, use});
+      if (use.throttled > Duration())
+        found.push_back({static_cast<QuotaKind>(kind), name.user, name.client, use});
     }
   }
   return found;
 }
 
 void ClientQuotas::collect(MetricSink& sink, MonoTime now) {
-  constexpr std::string_view families[] = {"kafka_server_Produce", "kafka_server_Fetch", "kafka_server_Request", "kafka_server_ControllerMutation"};
+  constexpr std::string_view families[] = {"kafka_server_Produce", "kafka_server_Fetch",
+                                           "kafka_server_Request",
+                                           "kafka_server_ControllerMutation"};
   for (size_t kind = 0; kind < kKinds; ++kind) {
     for (const auto& [name, account] : accounts_of(kind, kShownMax)) {
       const Labels labels{{"user", name.user}, {"client_id", name.client}};
@@ -167,7 +198,8 @@ void ClientQuotas::collect(MetricSink& sink, MonoTime now) {
           sink.gauge(families[kind], "tokens", labels, use.left);
           break;
       }
-      sink.gauge(families[kind], "throttle-time", labels, static_cast<double>(use.throttled.to_millis()));
+      sink.gauge(families[kind], "throttle-time", labels,
+                 static_cast<double>(use.throttled.to_millis()));
     }
   }
 }

@@ -1,10 +1,12 @@
-// Limits what single users and clients take: bytes produced, bytes fetched, time of the broker, and partitions created or deleted
-// (producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate). A client that takes more is throttled: it gets its answer,
-// and its connection is muted until what it took within the window fits the quota.
+// Limits what single users and clients take: bytes produced, bytes fetched, time of the broker, and
+// partitions created or deleted (producer_byte_rate, consumer_byte_rate, request_percentage,
+// controller_mutation_rate). A client that takes more is throttled: it gets its answer, and its
+// connection is muted until what it took within the window fits the quota.
 //
-// The quota that counts is the first of these that sets the key, as in Kafka: user and client id, user with the default of its clients, user, default
-// user with the client id, default user with the default of its clients, default user, client id, default client id. Clients of one user share a
-// quota of the user; all other quotas are for each client id of its own.
+// The quota that counts is the first of these that sets the key, as in Kafka: user and client id,
+// user with the default of its clients, user, default user with the client id, default user with
+// the default of its clients, default user, client id, default client id. Clients of one user share
+// a quota of the user; all other quotas are for each client id of its own.
 #pragma once
 
 #include <array>
@@ -35,9 +37,11 @@ enum class QuotaKind : uint8_t { produce, fetch, request, mutation };
 class ClientQuotas {
  public:
   struct Windows {
-    Duration sample = Duration::seconds(1);      // quota.window.size.seconds
-    Duration average = Duration::seconds(10);    // quota.window.num of them, of which the newest is not full yet
-    Duration mutations = Duration::seconds(11);  // all of controller.quota.window.num, as in Kafka's token bucket
+    Duration sample = Duration::seconds(1);  // quota.window.size.seconds
+    Duration average =
+        Duration::seconds(10);  // quota.window.num of them, of which the newest is not full yet
+    Duration mutations =
+        Duration::seconds(11);  // all of controller.quota.window.num, as in Kafka's token bucket
   };
   static Windows windows_of(const BrokerConfig& config);
 
@@ -50,17 +54,21 @@ class ClientQuotas {
   // False if there is no quota at all.
   bool any() const { return any_.load(std::memory_order_relaxed); }
 
-  // The name under which quotas apply to the peer: "User:alice" is alice. It is Peer::former_principal if only that spelling has quotas.
+  // The name under which quotas apply to the peer: "User:alice" is alice. It is
+  // Peer::former_principal if only that spelling has quotas.
   std::string_view user_of(const Peer& peer) const EXCLUDES(mutex_);
 
   using AccountPtr = std::shared_ptr<QuotaAccount>;
-  // What requests of the client are charged to: bytes, microseconds of kind `request`, or partitions. nullptr if it has no such quota. The account is
-  // for one request: a quota that changes may give the client another one. `user`: without "User:".
-  AccountPtr account(QuotaKind kind, std::string_view user, std::string_view client_id, MonoTime now) {
+  // What requests of the client are charged to: bytes, microseconds of kind `request`, or
+  // partitions. nullptr if it has no such quota. The account is for one request: a quota that
+  // changes may give the client another one. `user`: without "User:".
+  AccountPtr account(QuotaKind kind, std::string_view user, std::string_view client_id,
+                     MonoTime now) {
     return any() ? find_account(kind, {user, client_id}, now) : nullptr;
   }
   // Returns the throttle time.
-  Duration charge(QuotaKind kind, std::string_view user, std::string_view client_id, int64_t amount, MonoTime now) {
+  Duration charge(QuotaKind kind, std::string_view user, std::string_view client_id, int64_t amount,
+                  MonoTime now) {
     const AccountPtr charged = account(kind, user, client_id, now);
     return charged ? charged->charge(amount, now) : Duration();
   }
@@ -71,8 +79,8 @@ class ClientQuotas {
     return asked ? asked->left(now) : INT64_MAX;
   }
 
-  // Adds the metrics of each client that has a quota: what it takes, and how much longer it is throttled. User names and client ids are escaped as in
-  // ZooKeeper.
+  // Adds the metrics of each client that has a quota: what it takes, and how much longer it is
+  // throttled. User names and client ids are escaped as in ZooKeeper.
   void collect(MetricSink& sink, MonoTime now) EXCLUDES(mutex_);
   // The clients that are throttled now, with the names that collect() shows.
   struct Throttled {
@@ -94,11 +102,16 @@ class ClientQuotas {
   };
   struct Hash {
     using is_transparent = void;
-    size_t operator()(const Name& name) const { return std::hash<std::string_view>()(name.user) * 31 + std::hash<std::string_view>()(name.client); }
+    size_t operator()(const Name& name) const {
+      return std::hash<std::string_view>()(name.user) * 31 +
+             std::hash<std::string_view>()(name.client);
+    }
   };
   struct Equal {
     using is_transparent = void;
-    bool operator()(const Name& a, const Name& b) const { return a.user == b.user && a.client == b.client; }
+    bool operator()(const Name& a, const Name& b) const {
+      return a.user == b.user && a.client == b.client;
+    }
   };
   template <class Value>
   using ByName = std::unordered_map<OwnedName, Value, Hash, Equal>;
@@ -108,7 +121,8 @@ class ClientQuotas {
     Name account;
   };
 
-  // The accounts of a user with a client id, kept because their search takes longer than most requests should wait.
+  // The accounts of a user with a client id, kept because their search takes longer than most
+  // requests should wait.
   struct Client {
     uint64_t version = 0;  // out of date if it is not version_
     std::array<AccountPtr, kKinds> accounts;
@@ -121,7 +135,8 @@ class ClientQuotas {
   AccountPtr find_account(QuotaKind kind, const Name& who, MonoTime now) EXCLUDES(mutex_);
   Client search_accounts(const Name& who, MonoTime now) EXCLUDES(mutex_);
   std::optional<Found> find_limit(size_t kind, const Name& who) const REQUIRES(mutex_);
-  std::vector<std::pair<OwnedName, AccountPtr>> accounts_of(size_t kind, size_t most) const EXCLUDES(mutex_);
+  std::vector<std::pair<OwnedName, AccountPtr>> accounts_of(size_t kind, size_t most) const
+      EXCLUDES(mutex_);
   void make_room(ByName<AccountPtr>& accounts, MonoTime now) REQUIRES(mutex_);
   QuotaAccount::Rules rules_of(QuotaKind kind) const;
 
@@ -130,7 +145,8 @@ class ClientQuotas {
   std::atomic<uint64_t> version_{1};  // rises when clients may have other accounts than before
   std::array<Shard, 16> shards_;
   mutable Mutex mutex_;
-  std::map<std::string, int32_t> entities_by_user_ GUARDED_BY(mutex_);  // how many entries of limits_ name each user
+  std::map<std::string, int32_t> entities_by_user_
+      GUARDED_BY(mutex_);  // how many entries of limits_ name each user
   ByName<Limits> limits_ GUARDED_BY(mutex_);
   std::array<ByName<AccountPtr>, kKinds> accounts_ GUARDED_BY(mutex_);
   MonoTime cleaned_at_ GUARDED_BY(mutex_){};

@@ -1,4 +1,5 @@
-// What a look-up of quotas costs a request when 10,000 quotas are set: of users, of client ids, and of clients of users.
+// What a look-up of quotas costs a request when 10,000 quotas are set: of users, of client ids, and
+// of clients of users.
 #include <benchmark/benchmark.h>
 
 #include <memory>
@@ -20,12 +21,14 @@ std::string client_name(int i) { return "orders-service-producer-" + std::to_str
 
 std::unique_ptr<ClientQuotas> quotas_with(int64_t set) {
   auto quotas = std::make_unique<ClientQuotas>();
-  const znodes::ConfigMap limits{{"producer_byte_rate", "1000000000000"}, {"request_percentage", "1000000"}};
+  const znodes::ConfigMap limits{{"producer_byte_rate", "1000000000000"},
+                                 {"request_percentage", "1000000"}};
   for (int i = 0; i < kQuotas; ++i) {
     const int64_t kind = set == all_three ? 1 + i % 3 : set;
     if (kind == users) quotas->set(*znode_of({{"user", user_name(i)}}), limits);
     if (kind == client_ids) quotas->set(*znode_of({{"client-id", client_name(i)}}), limits);
-    if (kind == both) quotas->set(*znode_of({{"user", user_name(i)}, {"client-id", client_name(i)}}), limits);
+    if (kind == both)
+      quotas->set(*znode_of({{"user", user_name(i)}, {"client-id", client_name(i)}}), limits);
   }
   return quotas;
 }
@@ -43,7 +46,8 @@ void charge(benchmark::State& state) {
   for (auto _ : state) {
     i = i + 1 == kClients ? 0 : i + 1;
     now = now + Duration::micros(1);
-    benchmark::DoNotOptimize(quotas->charge(QuotaKind::produce, user_names[i], client_names[i], 1000, now));
+    benchmark::DoNotOptimize(
+        quotas->charge(QuotaKind::produce, user_names[i], client_names[i], 1000, now));
   }
 }
 // none, users, client ids, clients of users, a third of each

@@ -11,9 +11,12 @@ namespace {
 class ClientQuotasTest : public testing::Test {
  protected:
   using Part = std::optional<std::string>;
-  void set(QuotaEntity entity, const znodes::ConfigMap& settings) { quotas_.set(*znode_of(entity), settings); }
+  void set(QuotaEntity entity, const znodes::ConfigMap& settings) {
+    quotas_.set(*znode_of(entity), settings);
+  }
   // How long somebody rests who takes eleven seconds' worth of `limit` at once.
-  double limit_of(const std::string& user, const std::string& client, QuotaKind kind = QuotaKind::produce) {
+  double limit_of(const std::string& user, const std::string& client,
+                  QuotaKind kind = QuotaKind::produce) {
     now_ = now_ + Duration::seconds(100000);  // whatever was taken is allowed for by now
     const Duration rest = quotas_.charge(kind, user, client, 1'000'000'000, now_);
     return rest == Duration() ? 0 : std::round(1e9 / (static_cast<double>(rest.us) / 1e6 + 10));
@@ -66,8 +69,10 @@ TEST_F(ClientQuotasTest, TheMostSpecificQuotaCountsInKafkasOrder) {
 
 TEST_F(ClientQuotasTest, TheAverageOverTenSecondsCounts) {
   set({{"user", "u"}}, {{"producer_byte_rate", "1000"}});
-  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 10'000, now_), Duration()) << "a burst is allowed";
-  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "b", 2'000, now_), Duration::seconds(2)) << "clients of a user share its quota";
+  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 10'000, now_), Duration())
+      << "a burst is allowed";
+  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "b", 2'000, now_), Duration::seconds(2))
+      << "clients of a user share its quota";
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "other", "b", 2'000, now_), Duration());
   now_ = now_ + Duration::seconds(2);
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 500, now_), Duration::millis(500));
@@ -103,7 +108,8 @@ TEST_F(ClientQuotasTest, ClientsWithoutIdHaveTheDefaultOfTheUsersClients) {
 
 TEST_F(ClientQuotasTest, NewClientIdsAllTheTimeTakeLittleMemory) {
   set({{"client-id", std::nullopt}}, {{"producer_byte_rate", "0"}});
-  for (int i = 0; i < 20'000; ++i) (void)quotas_.charge(QuotaKind::produce, "u", std::to_string(i), 1, now_);
+  for (int i = 0; i < 20'000; ++i)
+    (void)quotas_.charge(QuotaKind::produce, "u", std::to_string(i), 1, now_);
   struct Counter final : MetricSink {
     void gauge(std::string_view, std::string_view, const Labels&, double) override { ++series; }
     void sample(std::string_view, std::string_view, std::string_view, double) override {}
@@ -125,15 +131,18 @@ TEST_F(ClientQuotasTest, AChangedQuotaCountsWithTheNextRequest) {
   set({{"user", "u"}}, {{"producer_byte_rate", "2000"}});
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 0, now_), Duration());
   set({{"user", "u"}, {"client-id", "a"}}, {{"producer_byte_rate", "100"}});
-  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 1'100, now_), Duration::seconds(1)) << "it has a quota of its own now";
-  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "b", 10'000, now_), Duration::seconds(1)) << "the others share what was taken before";
+  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 1'100, now_), Duration::seconds(1))
+      << "it has a quota of its own now";
+  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "b", 10'000, now_), Duration::seconds(1))
+      << "the others share what was taken before";
 }
 
 TEST_F(ClientQuotasTest, ClientsOfAUserShareItsQuotaHoweverManyOthersCome) {
   set({{"user", std::nullopt}}, {{"producer_byte_rate", "1000"}});
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 1, now_), Duration());
   now_ = now_ + Duration::seconds(10);
-  for (int i = 0; i < 20'000; ++i) (void)quotas_.charge(QuotaKind::produce, "other" + std::to_string(i), "a", 20'000, now_);
+  for (int i = 0; i < 20'000; ++i)
+    (void)quotas_.charge(QuotaKind::produce, "other" + std::to_string(i), "a", 20'000, now_);
   (void)quotas_.charge(QuotaKind::produce, "u", "b", 11'000, now_);
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "u", "a", 0, now_), Duration::seconds(1));
 }
@@ -146,7 +155,9 @@ TEST_F(ClientQuotasTest, TheWindowsAreThoseOfTheSettings) {
                    {"controller.quota.window.num", "20"},
                    {"controller.quota.window.size.seconds", "2"}};
   ClientQuotas quotas(ClientQuotas::windows_of(*make_broker_config(sources)));
-  quotas.set(*znode_of({{"client-id", "c"}}), {{"producer_byte_rate", "1000"}, {"request_percentage", "1"}, {"controller_mutation_rate", "10"}});
+  quotas.set(*znode_of({{"client-id", "c"}}), {{"producer_byte_rate", "1000"},
+                                               {"request_percentage", "1"},
+                                               {"controller_mutation_rate", "10"}});
   EXPECT_EQ(quotas.left(QuotaKind::produce, "u", "c", now_), 12'000);
   EXPECT_EQ(quotas.left(QuotaKind::mutation, "u", "c", now_), 400);
   EXPECT_EQ(quotas.charge(QuotaKind::request, "u", "c", 1'000'000'000, now_), Duration::seconds(3));
@@ -167,8 +178,11 @@ TEST_F(ClientQuotasTest, MutationsAreRefusedOnceTheTokensAreUsedUp) {
 
 TEST_F(ClientQuotasTest, AQuotaOfZeroAndOddValuesHaveALimit) {
   set({{"user", "none"}}, {{"producer_byte_rate", "0"}});
-  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "none", "c", 1, now_), Duration::seconds(10)) << "it asks again after a window";
-  set({{"user", "odd"}}, {{"request_percentage", "NaN"}, {"producer_byte_rate", "many"}, {"consumer_byte_rate", "1000"}});
+  EXPECT_EQ(quotas_.charge(QuotaKind::produce, "none", "c", 1, now_), Duration::seconds(10))
+      << "it asks again after a window";
+  set({{"user", "odd"}}, {{"request_percentage", "NaN"},
+                          {"producer_byte_rate", "many"},
+                          {"consumer_byte_rate", "1000"}});
   EXPECT_EQ(quotas_.charge(QuotaKind::produce, "odd", "c", INT64_MAX, now_), Duration());
   EXPECT_EQ(quotas_.charge(QuotaKind::fetch, "odd", "c", 11'000, now_), Duration::seconds(1));
 }
@@ -182,14 +196,25 @@ TEST(QuotaEntity, StandsInZookeeperAsKafkaWritesIt) {
   EXPECT_EQ(znode_of({{"ip", std::nullopt}})->path(), "ips/<default>");
   EXPECT_EQ(znode_of({{"ip", "10.0.0.1"}})->path(), "ips/10.0.0.1");
   EXPECT_EQ(znode_of({{"ip", "a host"}}).code(), ErrorCode::INVALID_REQUEST);
-  const auto stored = apply_quota_changes({{"user", "u"}}, {{"SCRAM-SHA-256", "x"}}, {{"producer_byte_rate", 1e9}, {"request_percentage", 150.5}});
-  EXPECT_EQ(*stored, (znodes::ConfigMap{{"SCRAM-SHA-256", "x"}, {"producer_byte_rate", "1000000000"}, {"request_percentage", "150.5"}}));
-  EXPECT_EQ(quotas_in(*stored), (Quotas{{"producer_byte_rate", 1e9}, {"request_percentage", 150.5}}));
-  for (const QuotaChange& wrong : {QuotaChange{"producer_byte_rate", 1.5}, {"producer_byte_rate", -1}, {"connection_creation_rate", 5}, {"nope", 1}})
-    EXPECT_EQ(apply_quota_changes({{"user", "u"}}, {}, {wrong}).code(), ErrorCode::INVALID_REQUEST) << wrong.key;
+  const auto stored =
+      apply_quota_changes({{"user", "u"}}, {{"SCRAM-SHA-256", "x"}},
+                          {{"producer_byte_rate", 1e9}, {"request_percentage", 150.5}});
+  EXPECT_EQ(*stored, (znodes::ConfigMap{{"SCRAM-SHA-256", "x"},
+                                        {"producer_byte_rate", "1000000000"},
+                                        {"request_percentage", "150.5"}}));
+  EXPECT_EQ(quotas_in(*stored),
+            (Quotas{{"producer_byte_rate", 1e9}, {"request_percentage", 150.5}}));
+  for (const QuotaChange& wrong : {QuotaChange{"producer_byte_rate", 1.5},
+                                   {"producer_byte_rate", -1},
+                                   {"connection_creation_rate", 5},
+                                   {"nope", 1}})
+    EXPECT_EQ(apply_quota_changes({{"user", "u"}}, {}, {wrong}).code(), ErrorCode::INVALID_REQUEST)
+        << wrong.key;
   const std::vector<QuotaChange> none{{"connection_creation_rate", 0}};
   EXPECT_TRUE(apply_quota_changes({{"ip", "10.0.0.1"}}, {}, none).ok());
-  EXPECT_EQ(apply_quota_changes({{"ip", std::nullopt}}, {}, none).code(), ErrorCode::INVALID_REQUEST) << "nobody could take it back";
+  EXPECT_EQ(apply_quota_changes({{"ip", std::nullopt}}, {}, none).code(),
+            ErrorCode::INVALID_REQUEST)
+      << "nobody could take it back";
 }
 
 }  // namespace

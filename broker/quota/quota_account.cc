@@ -10,7 +10,9 @@ double seconds_of(Duration duration) { return static_cast<double>(duration.us) /
 
 }  // namespace
 
-double QuotaAccount::taken_at(MonoTime now) const { return std::max(0.0, taken_ - limit_ * seconds_of(now - counted_at_)); }
+double QuotaAccount::taken_at(MonoTime now) const {
+  return std::max(0.0, taken_ - limit_ * seconds_of(now - counted_at_));
+}
 
 double QuotaAccount::allowed() const { return limit_ * seconds_of(rules_.window); }
 
@@ -37,9 +39,11 @@ Duration QuotaAccount::charge_if_within(int64_t amount, MonoTime now) {
 
 Duration QuotaAccount::throttle(double above, MonoTime now) {
   if (above <= 0) return {};
-  // At least a microsecond, since no time means that the client is within its quota. With a quota of 0 there is no such time; the client asks again
-  // after a window, so that it soon notices when the quota is lifted.
-  const Duration most = limit_ > 0 ? rules_.throttle_max : std::min(rules_.window, rules_.throttle_max);
+  // At least a microsecond, since no time means that the client is within its quota. With a quota
+  // of 0 there is no such time; the client asks again after a window, so that it soon notices when
+  // the quota is lifted.
+  const Duration most =
+      limit_ > 0 ? rules_.throttle_max : std::min(rules_.window, rules_.throttle_max);
   const double micros = std::clamp(above / limit_ * 1e6, 1.0, static_cast<double>(most.us));
   const Duration time = Duration::micros(static_cast<int64_t>(micros));
   throttled_until_ = now + time;
@@ -54,7 +58,8 @@ int64_t QuotaAccount::left(MonoTime now) const {
 QuotaAccount::Use QuotaAccount::use(MonoTime now) const {
   MutexLock lock(mutex_);
   const double taken = taken_at(now);
-  return {taken / seconds_of(rules_.window), allowed() - taken, std::max(Duration(), throttled_until_ - now), limit_};
+  return {taken / seconds_of(rules_.window), allowed() - taken,
+          std::max(Duration(), throttled_until_ - now), limit_};
 }
 
 }  // namespace quokka

@@ -1,5 +1,6 @@
-// What the clients that share one quota have taken, and for how long they must be throttled. What they take adds up, and time takes off as much as
-// the quota allows. They are throttled while more is left than the quota allows within the window, so short bursts pass.
+// What the clients that share one quota have taken, and for how long they must be throttled. What
+// they take adds up, and time takes off as much as the quota allows. They are throttled while more
+// is left than the quota allows within the window, so short bursts pass.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +24,8 @@ class QuotaAccount {
 
   // Counts `amount` and returns how long the client is to be throttled.
   Duration charge(int64_t amount, MonoTime now) EXCLUDES(mutex_);
-  // Counts `amount` if the client is within its quota now, however far that takes it beyond. Otherwise nothing is counted, and the answer is the time
-  // until it is within the quota again.
+  // Counts `amount` if the client is within its quota now, however far that takes it beyond.
+  // Otherwise nothing is counted, and the answer is the time until it is within the quota again.
   Duration charge_if_within(int64_t amount, MonoTime now) EXCLUDES(mutex_);
 
   // What may be taken at once before the client is throttled. Negative: it has taken too much.

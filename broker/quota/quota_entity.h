@@ -1,4 +1,5 @@
-// Quotas as clients name them and as ZooKeeper holds them: of users, client ids, both together, and ip addresses (KIP-546).
+// Quotas as clients name them and as ZooKeeper holds them: of users, client ids, both together, and
+// ip addresses (KIP-546).
 #pragma once
 
 #include <map>
@@ -12,7 +13,8 @@
 
 namespace quokka {
 
-inline constexpr std::string_view kQuotaUser = "user", kQuotaClientId = "client-id", kQuotaIp = "ip";
+inline constexpr std::string_view kQuotaUser = "user", kQuotaClientId = "client-id",
+                                  kQuotaIp = "ip";
 
 // By type. Without a name it is the default for all that have no quota of their own.
 using QuotaEntity = std::map<std::string, std::optional<std::string>, std::less<>>;
@@ -31,7 +33,9 @@ struct QuotaChange {
   std::string key;
   std::optional<double> value;  // nullopt removes it
 };
-// In order. INVALID_REQUEST for a key that such an entity has not, and a value that the key cannot have.
-Result<znodes::ConfigMap> apply_quota_changes(const QuotaEntity& entity, znodes::ConfigMap settings, const std::vector<QuotaChange>& changes);
+// In order. INVALID_REQUEST for a key that such an entity has not, and a value that the key cannot
+// have.
+Result<znodes::ConfigMap> apply_quota_changes(const QuotaEntity& entity, znodes::ConfigMap settings,
+                                              const std::vector<QuotaChange>& changes);
 
 }  // namespace quokka

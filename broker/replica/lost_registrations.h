@@ -1,5 +1,6 @@
-// The registrations of this broker that ended while it ran, without its doing: others may have taken over the roles that were given in them. Their
-// numbers tell no order: they begin low again when ZooKeeper is restored from a backup. Any thread.
+// The registrations of this broker that ended while it ran, without its doing: others may have
+// taken over the roles that were given in them. Their numbers tell no order: they begin low again
+// when ZooKeeper is restored from a backup. Any thread.
 #pragma once
 
 #include <algorithm>

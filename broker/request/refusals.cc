@@ -12,14 +12,17 @@ void Refusals::note(Refusal refusal) {
   ++at->second.count;
   if (!is_new || noted_.size() <= kKeptMax) return;
   // The new one is the latest, unless the clock went back.
-  const auto oldest = std::min_element(noted_.begin(), noted_.end(), [](const auto& a, const auto& b) { return a.second.last < b.second.last; });
+  const auto oldest =
+      std::min_element(noted_.begin(), noted_.end(),
+                       [](const auto& a, const auto& b) { return a.second.last < b.second.last; });
   noted_.erase(oldest);
 }
 
 std::vector<Refusals::Noted> Refusals::all() const {
   std::vector<Noted> all;
   MutexLock lock(mutex_);
-  for (const auto& [refusal, times] : noted_) all.push_back({refusal, times.first, times.last, times.count});
+  for (const auto& [refusal, times] : noted_)
+    all.push_back({refusal, times.first, times.last, times.count});
   return all;
 }
 

@@ -1,4 +1,5 @@
-// The clients that this broker refused lately, and why, for whoever asks afterwards: `quokka explain --client`.
+// The clients that this broker refused lately, and why, for whoever asks afterwards: `quokka
+// explain --client`.
 #pragma once
 
 #include <cstdint>

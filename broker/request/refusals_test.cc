@@ -37,7 +37,9 @@ TEST(Refusals, TheOldestAreForgotten) {
   const std::vector<Refusals::Noted> all = refusals.all();
   EXPECT_EQ(all.size(), Refusals::kKeptMax);
   const auto knows = [&](const std::string& address) {
-    return std::any_of(all.begin(), all.end(), [&](const Refusals::Noted& each) { return each.refusal.address == address; });
+    return std::any_of(all.begin(), all.end(), [&](const Refusals::Noted& each) {
+      return each.refusal.address == address;
+    });
   };
   EXPECT_TRUE(knows("0")) << "it was refused again";
   EXPECT_FALSE(knows("1"));

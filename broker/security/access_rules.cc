@@ -12,12 +12,15 @@ constexpr uint32_t bit(Operation operation) { return uint32_t{1} << static_cast<
 // Whoever may do more with a resource may also see it.
 uint32_t allowing(Operation operation) {
   uint32_t mask = bit(operation) | bit(Operation::all);
-  if (operation == Operation::describe) mask |= bit(Operation::read) | bit(Operation::write) | bit(Operation::remove) | bit(Operation::alter);
+  if (operation == Operation::describe)
+    mask |= bit(Operation::read) | bit(Operation::write) | bit(Operation::remove) |
+            bit(Operation::alter);
   if (operation == Operation::describe_configs) mask |= bit(Operation::alter_configs);
   return mask;
 }
 
-// The rules that name this operation or All. Only these can deny it, and only these count in allows_somewhere().
+// The rules that name this operation or All. Only these can deny it, and only these count in
+// allows_somewhere().
 uint32_t naming(Operation operation) { return bit(operation) | bit(Operation::all); }
 
 }  // namespace
@@ -32,30 +35,37 @@ void AccessRules::set(const ResourcePattern& resource, const std::vector<AccessR
       of_type.literal.erase(resource.name);
     return;
   }
-  Resource& target = is_prefix ? of_type.prefixes[resource.name].rules : of_type.literal[resource.name];
+  Resource& target =
+      is_prefix ? of_type.prefixes[resource.name].rules : of_type.literal[resource.name];
   target.clear();
   for (const AccessRule& rule : rules) {
     std::vector<ByHost>& hosts = target[rule.principal];
-    auto at = std::find_if(hosts.begin(), hosts.end(), [&](const ByHost& each) { return each.host == rule.host; });
-    if (at == hosts.end()) at = hosts.insert(hosts.end(), ByHost{rule.host, 0, 0, canonical_ip_address(rule.host).value_or(rule.host)});
+    auto at = std::find_if(hosts.begin(), hosts.end(),
+                           [&](const ByHost& each) { return each.host == rule.host; });
+    if (at == hosts.end())
+      at = hosts.insert(hosts.end(), ByHost{rule.host, 0, 0,
+                                            canonical_ip_address(rule.host).value_or(rule.host)});
     (rule.permission == Permission::deny ? at->denied : at->allowed) |= bit(rule.operation);
   }
 }
 
 void AccessRules::seal() {
   for (auto& [type, of_type] : types_) {
-    // In sorted order, every name between a prefix and a name that begins with it begins with that prefix as well. So each prefix only has to know
-    // the next shorter one.
+    // In sorted order, every name between a prefix and a name that begins with it begins with that
+    // prefix as well. So each prefix only has to know the next shorter one.
     const std::pair<const std::string, Prefix>* before = nullptr;
     for (auto& each : of_type.prefixes) {
-      while (before != nullptr && !each.first.starts_with(before->first)) before = before->second.shorter;
+      while (before != nullptr && !each.first.starts_with(before->first))
+        before = before->second.shorter;
       each.second.shorter = before;
       before = &each;
     }
     of_type.grants.clear();
-    const auto note = [&grants = of_type.grants](const Resource& resource, std::string_view name, bool is_prefix) {
+    const auto note = [&grants = of_type.grants](const Resource& resource, std::string_view name,
+                                                 bool is_prefix) {
       for (const auto& [principal, hosts] : resource)
-        if (std::any_of(hosts.begin(), hosts.end(), [](const ByHost& each) { return each.allowed != 0; }))
+        if (std::any_of(hosts.begin(), hosts.end(),
+                        [](const ByHost& each) { return each.allowed != 0; }))
           grants[principal].push_back({&resource, name, is_prefix});
     };
     for (const auto& [name, resource] : of_type.literal) note(resource, name, false);
@@ -70,7 +80,8 @@ const AccessRules::OfType* AccessRules::find(ResourceType type) const {
 
 void AccessRules::add_up(const Resource& resource, const Subject& subject, Sum& sum) {
   sum.any = true;
-  for (const std::string_view principal : {subject.principal, subject.former_principal, kEverybody}) {
+  for (const std::string_view principal :
+       {subject.principal, subject.former_principal, kEverybody}) {
     if (principal.empty()) continue;
     const auto found = resource.find(principal);
     if (found == resource.end()) continue;
@@ -82,11 +93,14 @@ void AccessRules::add_up(const Resource& resource, const Subject& subject, Sum& 
   }
 }
 
-void AccessRules::add_up_literal(const OfType& rules, std::string_view name, const Subject& subject, Sum& sum) {
-  if (const auto found = rules.literal.find(name); found != rules.literal.end()) add_up(found->second, subject, sum);
+void AccessRules::add_up_literal(const OfType& rules, std::string_view name, const Subject& subject,
+                                 Sum& sum) {
+  if (const auto found = rules.literal.find(name); found != rules.literal.end())
+    add_up(found->second, subject, sum);
 }
 
-void AccessRules::add_up_prefixes(const OfType& rules, std::string_view name, const Subject& subject, Sum& sum) {
+void AccessRules::add_up_prefixes(const OfType& rules, std::string_view name,
+                                  const Subject& subject, Sum& sum) {
   const auto above = rules.prefixes.upper_bound(name);
   if (above == rules.prefixes.begin()) return;
   const std::pair<const std::string, Prefix>* at = &*std::prev(above);
@@ -94,7 +108,8 @@ void AccessRules::add_up_prefixes(const OfType& rules, std::string_view name, co
   for (; at != nullptr; at = at->second.shorter) add_up(at->second.rules, subject, sum);
 }
 
-Verdict AccessRules::judge(const Subject& subject, Operation operation, ResourceType type, std::string_view name) const {
+Verdict AccessRules::judge(const Subject& subject, Operation operation, ResourceType type,
+                           std::string_view name) const {
   const OfType* rules = find(type);
   if (rules == nullptr) return Verdict::no_rules;
   Sum sum;
@@ -106,7 +121,8 @@ Verdict AccessRules::judge(const Subject& subject, Operation operation, Resource
   return (sum.allowed & allowing(operation)) != 0 ? Verdict::allowed : Verdict::no_rule;
 }
 
-bool AccessRules::denies_everywhere(const Subject& subject, Operation operation, ResourceType type) const {
+bool AccessRules::denies_everywhere(const Subject& subject, Operation operation,
+                                    ResourceType type) const {
   const OfType* rules = find(type);
   if (rules == nullptr) return false;
   Sum sum;
@@ -114,10 +130,12 @@ bool AccessRules::denies_everywhere(const Subject& subject, Operation operation,
   return (sum.denied & naming(operation)) != 0;
 }
 
-bool AccessRules::allows_somewhere(const Subject& subject, Operation operation, ResourceType type) const {
+bool AccessRules::allows_somewhere(const Subject& subject, Operation operation,
+                                   ResourceType type) const {
   const OfType* rules = find(type);
   if (rules == nullptr || denies_everywhere(subject, operation, type)) return false;
-  for (const std::string_view principal : {subject.principal, subject.former_principal, kEverybody}) {
+  for (const std::string_view principal :
+       {subject.principal, subject.former_principal, kEverybody}) {
     if (principal.empty()) continue;
     const auto granted = rules->grants.find(principal);
     if (granted == rules->grants.end()) continue;
@@ -134,7 +152,8 @@ bool AccessRules::allows_somewhere(const Subject& subject, Operation operation, 
   return false;
 }
 
-const AccessRules::Resource* AccessRules::find(const OfType& rules, const ResourcePattern& resource) {
+const AccessRules::Resource* AccessRules::find(const OfType& rules,
+                                               const ResourcePattern& resource) {
   if (resource.kind == PatternKind::prefixed) {
     const auto found = rules.prefixes.find(resource.name);
     return found == rules.prefixes.end() ? nullptr : &found->second.rules;
@@ -151,13 +170,18 @@ std::vector<AccessRule> AccessRules::of(const ResourcePattern& resource) const {
   for (const auto& [principal, hosts] : *found)
     for (const ByHost& each : hosts)
       for (int operation = 0; operation < 32; ++operation) {
-        if ((each.allowed >> operation & 1) != 0) all.push_back({principal, each.host, static_cast<Operation>(operation), Permission::allow});
-        if ((each.denied >> operation & 1) != 0) all.push_back({principal, each.host, static_cast<Operation>(operation), Permission::deny});
+        if ((each.allowed >> operation & 1) != 0)
+          all.push_back(
+              {principal, each.host, static_cast<Operation>(operation), Permission::allow});
+        if ((each.denied >> operation & 1) != 0)
+          all.push_back(
+              {principal, each.host, static_cast<Operation>(operation), Permission::deny});
       }
   return all;
 }
 
-void AccessRules::for_each(const std::function<void(const ResourcePattern&, const AccessRule&)>& told) const {
+void AccessRules::for_each(
+    const std::function<void(const ResourcePattern&, const AccessRule&)>& told) const {
   const auto tell = [&](const ResourcePattern& resource) {
     for (const AccessRule& rule : of(resource)) told(resource, rule);
   };

@@ -1,8 +1,10 @@
-// The rules of an authorizer (ACLs), and what they allow. They are Kafka's: rules name a principal, a host, an operation and a resource, which may be
-// a pattern. What one rule denies, no other allows. PURE.
+// The rules of an authorizer (ACLs), and what they allow. They are Kafka's: rules name a principal,
+// a host, an operation and a resource, which may be a pattern. What one rule denies, no other
+// allows. PURE.
 //
-// One thread changes an instance until it calls seal(); then any thread may look things up. A look-up hardly depends on the number of rules:
-// resources are found by hash, prefixes by binary search, and the rules of a resource by principal.
+// One thread changes an instance until it calls seal(); then any thread may look things up. A
+// look-up hardly depends on the number of rules: resources are found by hash, prefixes by binary
+// search, and the rules of a resource by principal.
 #pragma once
 
 #include <cstdint>
@@ -38,7 +40,8 @@ class AccessRules {
   // After changes and after copying, before the first look-up.
   void seal();
 
-  Verdict judge(const Subject& subject, Operation operation, ResourceType type, std::string_view name) const;
+  Verdict judge(const Subject& subject, Operation operation, ResourceType type,
+                std::string_view name) const;
   // Whether there is any resource of the type on which the operation is allowed (KIP-679).
   bool allows_somewhere(const Subject& subject, Operation operation, ResourceType type) const;
   // Whether the operation is denied on all resources of the type.
@@ -66,7 +69,8 @@ class AccessRules {
   using Resource = ByName<std::vector<ByHost>>;  // by principal
   struct Prefix {
     Resource rules;
-    const std::pair<const std::string, Prefix>* shorter = nullptr;  // the longest other prefix that this one begins with
+    const std::pair<const std::string, Prefix>* shorter =
+        nullptr;  // the longest other prefix that this one begins with
   };
   using Prefixes = std::map<std::string, Prefix, std::less<>>;
   struct Grant {
@@ -77,7 +81,8 @@ class AccessRules {
   struct OfType {
     ByName<Resource> literal;  // also "*"
     Prefixes prefixes;
-    ByName<std::vector<Grant>> grants;  // by principal: the resources on which it is allowed something
+    ByName<std::vector<Grant>>
+        grants;  // by principal: the resources on which it is allowed something
   };
   struct Sum {
     Mask allowed = 0, denied = 0;
@@ -87,8 +92,10 @@ class AccessRules {
   const OfType* find(ResourceType type) const;
   static const Resource* find(const OfType& rules, const ResourcePattern& resource);
   static void add_up(const Resource& resource, const Subject& subject, Sum& sum);
-  static void add_up_literal(const OfType& rules, std::string_view name, const Subject& subject, Sum& sum);
-  static void add_up_prefixes(const OfType& rules, std::string_view name, const Subject& subject, Sum& sum);
+  static void add_up_literal(const OfType& rules, std::string_view name, const Subject& subject,
+                             Sum& sum);
+  static void add_up_prefixes(const OfType& rules, std::string_view name, const Subject& subject,
+                              Sum& sum);
 
   std::map<ResourceType, OfType> types_;
 };

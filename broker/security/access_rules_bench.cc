@@ -1,4 +1,5 @@
-// What a check of one operation costs among 100,000 rules: of single topics, of prefixes, and half of each.
+// What a check of one operation costs among 100,000 rules: of single topics, of prefixes, and half
+// of each.
 #include <benchmark/benchmark.h>
 
 #include <memory>
@@ -14,15 +15,20 @@ constexpr int kRules = 100'000;
 constexpr int kAsked = 1'000;  // topics that are asked for in turn
 
 std::string team(int i) { return "User:CN=team-" + std::to_string(i % 500) + ",O=example"; }
-std::string topic(int i) { return "team-" + std::to_string(i % 500) + ".orders-" + std::to_string(i); }
+std::string topic(int i) {
+  return "team-" + std::to_string(i % 500) + ".orders-" + std::to_string(i);
+}
 
 std::unique_ptr<Authorizer> authorizer_with(int64_t prefixes_in_ten) {
   std::vector<Authorizer::Change> rules;
   for (int i = 0; i < kRules; ++i) {
-    const PatternKind kind = i % 10 < prefixes_in_ten ? PatternKind::prefixed : PatternKind::literal;
-    rules.push_back({{ResourceType::topic, kind, topic(i)}, {{team(i), "*", Operation::write, Permission::allow}}});
+    const PatternKind kind =
+        i % 10 < prefixes_in_ten ? PatternKind::prefixed : PatternKind::literal;
+    rules.push_back({{ResourceType::topic, kind, topic(i)},
+                     {{team(i), "*", Operation::write, Permission::allow}}});
   }
-  auto authorizer = std::make_unique<Authorizer>(Authorizer::Settings{.enabled = true, .super_users = {"User:broker"}});
+  auto authorizer = std::make_unique<Authorizer>(
+      Authorizer::Settings{.enabled = true, .super_users = {"User:broker"}});
   authorizer->replace_all(rules);
   return authorizer;
 }
@@ -38,7 +44,8 @@ void check(benchmark::State& state) {
   size_t i = 0;
   for (auto _ : state) {
     i = i + 1 == kAsked ? 0 : i + 1;
-    if (!authorizer->allows(clients[i], Operation::write, ResourceType::topic, topics[i], Authorizer::Purpose::access))
+    if (!authorizer->allows(clients[i], Operation::write, ResourceType::topic, topics[i],
+                            Authorizer::Purpose::access))
       state.SkipWithError("a rule was not found");
   }
 }

@@ -1,4 +1,5 @@
-// Checks the tokens by which clients log in with OAUTHBEARER: JSON Web Tokens (RFC 7519) that an identity provider has signed. PURE.
+// Checks the tokens by which clients log in with OAUTHBEARER: JSON Web Tokens (RFC 7519) that an
+// identity provider has signed. PURE.
 #pragma once
 
 #include <string>
@@ -14,8 +15,9 @@ namespace quokka {
 struct TokenRules {
   std::string subject_claim = "sub";
   std::string scope_claim = "scope";
-  std::string issuer;                  // "": any
-  std::vector<std::string> audiences;  // of which the token must name one; none: it must name no audience
+  std::string issuer;  // "": any
+  std::vector<std::string>
+      audiences;  // of which the token must name one; none: it must name no audience
   Duration clock_skew = Duration::seconds(30);
 };
 
@@ -24,7 +26,9 @@ struct AccessToken {
   WallTime expires;
 };
 
-// SASL_AUTHENTICATION_FAILED with the reason, which the owner of the token may read. UNKNOWN_SERVER_ERROR: a key signed it that is not known (yet).
-Result<AccessToken> check_token(std::string_view token, const WebKeys& keys, const TokenRules& rules, WallTime now);
+// SASL_AUTHENTICATION_FAILED with the reason, which the owner of the token may read.
+// UNKNOWN_SERVER_ERROR: a key signed it that is not known (yet).
+Result<AccessToken> check_token(std::string_view token, const WebKeys& keys,
+                                const TokenRules& rules, WallTime now);
 
 }  // namespace quokka

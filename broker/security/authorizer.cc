@@ -42,10 +42,13 @@ std::string_view option_for(ResourceType type) {
   }
 }
 
-// For other requests, ClusterAction is only one of the operations that allow them: a client without it is no broker that lacks something.
+// For other requests, ClusterAction is only one of the operations that allow them: a client without
+// it is no broker that lacks something.
 bool is_sent_by_brokers_only(ApiKey key) {
-  return key == ApiKey::LEADER_AND_ISR || key == ApiKey::STOP_REPLICA || key == ApiKey::UPDATE_METADATA || key == ApiKey::CONTROLLED_SHUTDOWN ||
-         key == ApiKey::ALTER_PARTITION || key == ApiKey::ALLOCATE_PRODUCER_IDS || key == ApiKey::FETCH;
+  return key == ApiKey::LEADER_AND_ISR || key == ApiKey::STOP_REPLICA ||
+         key == ApiKey::UPDATE_METADATA || key == ApiKey::CONTROLLED_SHUTDOWN ||
+         key == ApiKey::ALTER_PARTITION || key == ApiKey::ALLOCATE_PRODUCER_IDS ||
+         key == ApiKey::FETCH;
 }
 
 }  // namespace
@@ -56,7 +59,8 @@ std::shared_ptr<const AccessRules> Authorizer::rules() const {
 }
 
 bool Authorizer::is_super_user(const Client& client) const {
-  return settings_.super_users.contains(client.principal) || settings_.super_users.contains(client.former_principal);
+  return settings_.super_users.contains(client.principal) ||
+         settings_.super_users.contains(client.former_principal);
 }
 
 void Authorizer::publish(AccessRules rules) {
@@ -78,40 +82,59 @@ void Authorizer::replace_all(const std::vector<Change>& all) {
   publish(std::move(next));
 }
 
-void Authorizer::note_denial(const Client& client, Operation operation, ResourceType type, std::string_view name, Verdict verdict) const {
-  const std::string resource = type == ResourceType::cluster ? "the cluster" : std::string(quokka::name(type)) + " " + std::string(name);
+void Authorizer::note_denial(const Client& client, Operation operation, ResourceType type,
+                             std::string_view name, Verdict verdict) const {
+  const std::string resource = type == ResourceType::cluster
+                                   ? "the cluster"
+                                   : std::string(quokka::name(type)) + " " + std::string(name);
   Refusal refusal{client.host, client.principal, client.id, "", ""};
-  refusal.cause = "It was denied the operation " + std::string(quokka::name(operation)) + " on " + resource + ", which it needs for " +
-                  std::string(quokka::name(static_cast<ApiKey>(client.api_key))) + ", because " + std::string(reason(verdict)) + ".";
+  refusal.cause = "It was denied the operation " + std::string(quokka::name(operation)) + " on " +
+                  resource + ", which it needs for " +
+                  std::string(quokka::name(static_cast<ApiKey>(client.api_key))) + ", because " +
+                  std::string(reason(verdict)) + ".";
   const std::string command =
-      acl_command(client.principal, quokka::name(operation), option_for(type), type == ResourceType::cluster ? std::nullopt : std::optional(name));
-  refusal.advice = verdict == Verdict::denied ? "If it may do that, remove the rule that denies it (kafka-acls.sh --list, --remove)."
-                                              : "If it may do that: " + command + ".";
+      acl_command(client.principal, quokka::name(operation), option_for(type),
+                  type == ResourceType::cluster ? std::nullopt : std::optional(name));
+  refusal.advice =
+      verdict == Verdict::denied
+          ? "If it may do that, remove the rule that denies it (kafka-acls.sh --list, --remove)."
+          : "If it may do that: " + command + ".";
   refusals_->note(std::move(refusal));
 }
 
-bool Authorizer::allows(const Client& client, Operation operation, ResourceType type, std::string_view name, Purpose purpose) const {
+bool Authorizer::allows(const Client& client, Operation operation, ResourceType type,
+                        std::string_view name, Purpose purpose) const {
   const bool is_super = is_super_user(client);
   const Verdict verdict =
-      is_super ? Verdict::allowed : rules()->judge({client.principal, client.host, client.former_principal}, operation, type, name);
-  const bool allowed = verdict == Verdict::allowed || (verdict == Verdict::no_rules && settings_.allows_without_rules);
-  if (!allowed && purpose == Purpose::access && refusals_ != nullptr) note_denial(client, operation, type, name, verdict);
+      is_super ? Verdict::allowed
+               : rules()->judge({client.principal, client.host, client.former_principal}, operation,
+                                type, name);
+  const bool allowed = verdict == Verdict::allowed ||
+                       (verdict == Verdict::no_rules && settings_.allows_without_rules);
+  if (!allowed && purpose == Purpose::access && refusals_ != nullptr)
+    note_denial(client, operation, type, name, verdict);
   const LogLevel level = allowed ? LogLevel::debug : LogLevel::info;
   if (purpose == Purpose::access && audits(level))
-    log_audit(level, fmt::format("Principal = {} is {} operation = {} from host = {} on resource = {}:LITERAL:{} for request = {}, because {}",
-                                 client.principal, allowed ? "Allowed" : "Denied", quokka::name(operation), client.host, quokka::name(type), name,
-                                 quokka::name(static_cast<ApiKey>(client.api_key)), is_super ? "it is a super user" : reason(verdict)));
-  if (!allowed && operation == Operation::cluster_action && is_sent_by_brokers_only(static_cast<ApiKey>(client.api_key)))
-    log_warn_every_for(
-        client.principal, Duration::seconds(60),
-        "Refused {} from {}: {} lacks the operation ClusterAction on the cluster. If that is a broker, the cluster does not work until "
-        "{} is in super.users of all brokers, or this has been run: {}",
-        quokka::name(static_cast<ApiKey>(client.api_key)), client.host, client.principal, client.principal,
-        acl_command(client.principal, "ClusterAction", "--cluster", std::nullopt));
+    log_audit(level, fmt::format("Principal = {} is {} operation = {} from host = {} on resource = "
+                                 "{}:LITERAL:{} for request = {}, because {}",
+                                 client.principal, allowed ? "Allowed" : "Denied",
+                                 quokka::name(operation), client.host, quokka::name(type), name,
+                                 quokka::name(static_cast<ApiKey>(client.api_key)),
+                                 is_super ? "it is a super user" : reason(verdict)));
+  if (!allowed && operation == Operation::cluster_action &&
+      is_sent_by_brokers_only(static_cast<ApiKey>(client.api_key)))
+    log_warn_every_for(client.principal, Duration::seconds(60),
+                       "Refused {} from {}: {} lacks the operation ClusterAction on the cluster. "
+                       "If that is a broker, the cluster does not work until "
+                       "{} is in super.users of all brokers, or this has been run: {}",
+                       quokka::name(static_cast<ApiKey>(client.api_key)), client.host,
+                       client.principal, client.principal,
+                       acl_command(client.principal, "ClusterAction", "--cluster", std::nullopt));
   return allowed;
 }
 
-bool Authorizer::allows_somewhere(const Client& client, Operation operation, ResourceType type) const {
+bool Authorizer::allows_somewhere(const Client& client, Operation operation,
+                                  ResourceType type) const {
   if (is_super_user(client)) return true;
   const std::shared_ptr<const AccessRules> now = rules();
   const Subject subject{client.principal, client.host, client.former_principal};
@@ -123,7 +146,9 @@ int32_t Access::operations(int32_t operations, ResourceType type, std::string_vi
   if (authorizer_ == nullptr) return operations;
   int32_t allowed = 0;
   for (int32_t number = 0; number < 31; ++number)
-    if ((operations >> number & 1) != 0 && authorizer_->allows(client_, static_cast<Operation>(number), type, name, Authorizer::Purpose::listing))
+    if ((operations >> number & 1) != 0 &&
+        authorizer_->allows(client_, static_cast<Operation>(number), type, name,
+                            Authorizer::Purpose::listing))
       allowed |= 1 << number;
   return allowed;
 }

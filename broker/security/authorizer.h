@@ -1,5 +1,6 @@
-// Decides whether clients may do what they ask for, by the rules that RuleStore follows in ZooKeeper, the super users, and
-// allow.everyone.if.no.acl.found. Handlers ask it by Access, which allows everything unless the configuration has an authorizer.
+// Decides whether clients may do what they ask for, by the rules that RuleStore follows in
+// ZooKeeper, the super users, and allow.everyone.if.no.acl.found. Handlers ask it by Access, which
+// allows everything unless the configuration has an authorizer.
 //
 // Each denial makes a line in kafka-authorizer.log. The node owns it.
 #pragma once
@@ -27,7 +28,8 @@ class Authorizer {
     std::set<std::string, std::less<>> super_users;  // super.users: "User:admin"
     bool allows_without_rules = false;               // allow.everyone.if.no.acl.found
   };
-  // Why it is asked. A listing leaves out what the client may not see, so that a denial is no event.
+  // Why it is asked. A listing leaves out what the client may not see, so that a denial is no
+  // event.
   enum class Purpose : uint8_t { access, listing };
   struct Client {
     std::string principal, host;
@@ -38,16 +40,19 @@ class Authorizer {
 
   Authorizer() = default;
   // `refusals` records each denial. It outlives this object, and may be nullptr.
-  explicit Authorizer(Settings settings, Refusals* refusals = nullptr) : settings_(std::move(settings)), refusals_(refusals) {}
+  explicit Authorizer(Settings settings, Refusals* refusals = nullptr)
+      : settings_(std::move(settings)), refusals_(refusals) {}
 
   // --- Any thread.
   bool enabled() const { return settings_.enabled; }
-  bool allows(const Client& client, Operation operation, ResourceType type, std::string_view name, Purpose purpose) const;
+  bool allows(const Client& client, Operation operation, ResourceType type, std::string_view name,
+              Purpose purpose) const;
   // Whether there is any resource of the type for the operation.
   bool allows_somewhere(const Client& client, Operation operation, ResourceType type) const;
   std::shared_ptr<const AccessRules> rules() const EXCLUDES(mutex_);
 
-  // --- One thread at a time; takes as long as there are rules. Each resource gets these rules instead of those it had.
+  // --- One thread at a time; takes as long as there are rules. Each resource gets these rules
+  // instead of those it had.
   using Change = std::pair<ResourcePattern, std::vector<AccessRule>>;
   void change(const std::vector<Change>& changes) EXCLUDES(mutex_);
   void replace_all(const std::vector<Change>& all) EXCLUDES(mutex_);
@@ -55,34 +60,42 @@ class Authorizer {
  private:
   bool is_super_user(const Client& client) const;
   void publish(AccessRules rules) EXCLUDES(mutex_);
-  void note_denial(const Client& client, Operation operation, ResourceType type, std::string_view name, Verdict verdict) const;
+  void note_denial(const Client& client, Operation operation, ResourceType type,
+                   std::string_view name, Verdict verdict) const;
 
   const Settings settings_{};
   Refusals* const refusals_ = nullptr;
   mutable Mutex mutex_;
-  std::shared_ptr<const AccessRules> rules_ GUARDED_BY(mutex_) = std::make_shared<const AccessRules>();
+  std::shared_ptr<const AccessRules> rules_ GUARDED_BY(mutex_) =
+      std::make_shared<const AccessRules>();
 };
 
 // What the client of one call may do. May be copied and used on any thread.
 class Access {
  public:
   // On the connection's own loop.
-  Access(const Authorizer& authorizer, Call& call) : authorizer_(authorizer.enabled() ? &authorizer : nullptr) {
+  Access(const Authorizer& authorizer, Call& call)
+      : authorizer_(authorizer.enabled() ? &authorizer : nullptr) {
     if (authorizer_ == nullptr) return;
     const Peer& peer = call.peer();
-    client_ = {peer.principal, peer.address, call.api_key(), std::string(call.client_id()), peer.former_principal};
+    client_ = {peer.principal, peer.address, call.api_key(), std::string(call.client_id()),
+               peer.former_principal};
   }
 
   bool allows(Operation operation, ResourceType type, std::string_view name) const {
-    return authorizer_ == nullptr || authorizer_->allows(client_, operation, type, name, Authorizer::Purpose::access);
+    return authorizer_ == nullptr ||
+           authorizer_->allows(client_, operation, type, name, Authorizer::Purpose::access);
   }
-  bool allows_on_cluster(Operation operation) const { return allows(operation, ResourceType::cluster, kClusterResource); }
+  bool allows_on_cluster(Operation operation) const {
+    return allows(operation, ResourceType::cluster, kClusterResource);
+  }
   bool allows_somewhere(Operation operation, ResourceType type) const {
     return authorizer_ == nullptr || authorizer_->allows_somewhere(client_, operation, type);
   }
   // Whether a list that nobody is refused shows the resource.
   bool shows(ResourceType type, std::string_view name) const {
-    return authorizer_ == nullptr || authorizer_->allows(client_, Operation::describe, type, name, Authorizer::Purpose::listing);
+    return authorizer_ == nullptr || authorizer_->allows(client_, Operation::describe, type, name,
+                                                         Authorizer::Purpose::listing);
   }
   // Those of `operations` that are allowed: bit n is the operation with number n (KIP-430).
   int32_t operations(int32_t operations, ResourceType type, std::string_view name) const;

@@ -11,17 +11,21 @@ namespace quokka::test {
 namespace {
 
 TEST(Authorizer, SaysWhatABrokerLacks) {
-  const Authorizer authorizer({.enabled = true, .super_users = {"User:admin"}, .allows_without_rules = false});
+  const Authorizer authorizer(
+      {.enabled = true, .super_users = {"User:admin"}, .allows_without_rules = false});
   LogCapture log(LogLevel::info);
   const auto asks = [&](const char* user, ApiKey api) {
-    return authorizer.allows({user, "10.0.0.7", static_cast<int16_t>(api)}, Operation::cluster_action, ResourceType::cluster, kClusterResource,
+    return authorizer.allows({user, "10.0.0.7", static_cast<int16_t>(api)},
+                             Operation::cluster_action, ResourceType::cluster, kClusterResource,
                              Authorizer::Purpose::access);
   };
   EXPECT_TRUE(asks("User:admin", ApiKey::LEADER_AND_ISR));
   EXPECT_FALSE(asks("User:reader", ApiKey::OFFSET_FOR_LEADER_EPOCH));
   EXPECT_FALSE(log.contains("ClusterAction on the cluster")) << "consumers need it not";
   EXPECT_FALSE(asks("User:broker", ApiKey::LEADER_AND_ISR));
-  EXPECT_TRUE(log.contains("Refused LeaderAndIsr from 10.0.0.7: User:broker lacks the operation ClusterAction on the cluster"));
+  EXPECT_TRUE(
+      log.contains("Refused LeaderAndIsr from 10.0.0.7: User:broker lacks the operation "
+                   "ClusterAction on the cluster"));
   EXPECT_TRUE(log.contains("User:broker is in super.users"));
   log.drain();
   EXPECT_FALSE(asks("User:broker", ApiKey::UPDATE_METADATA));
@@ -31,10 +35,12 @@ TEST(Authorizer, SaysWhatABrokerLacks) {
 TEST(Authorizer, KeepsWhyAClientWasDenied) {
   ManualLoop clock;
   Refusals refusals(clock);
-  Authorizer authorizer({.enabled = true, .super_users = {}, .allows_without_rules = false}, &refusals);
+  Authorizer authorizer({.enabled = true, .super_users = {}, .allows_without_rules = false},
+                        &refusals);
   const auto asks = [&](Authorizer::Purpose purpose) {
-    return authorizer.allows({"User:alice", "10.0.0.7", static_cast<int16_t>(ApiKey::FETCH), "reports"}, Operation::read, ResourceType::topic,
-                             "orders", purpose);
+    return authorizer.allows(
+        {"User:alice", "10.0.0.7", static_cast<int16_t>(ApiKey::FETCH), "reports"}, Operation::read,
+        ResourceType::topic, "orders", purpose);
   };
   EXPECT_FALSE(asks(Authorizer::Purpose::listing));
   EXPECT_TRUE(refusals.all().empty()) << "a list leaves it out, which is no refusal";
@@ -42,9 +48,14 @@ TEST(Authorizer, KeepsWhyAClientWasDenied) {
   ASSERT_EQ(refusals.all().size(), 1u);
   const Refusal refusal = refusals.all()[0].refusal;
   EXPECT_EQ(refusal.client_id, "reports");
-  EXPECT_EQ(refusal.cause, "It was denied the operation Read on Topic orders, which it needs for Fetch, because the resource has no rules.");
-  EXPECT_EQ(refusal.advice, "If it may do that: kafka-acls.sh --add --allow-principal 'User:alice' --operation Read --topic 'orders'.");
-  authorizer.change({{{ResourceType::topic, PatternKind::literal, "orders"}, {{"User:alice", "*", Operation::read, Permission::deny}}}});
+  EXPECT_EQ(refusal.cause,
+            "It was denied the operation Read on Topic orders, which it needs for Fetch, because "
+            "the resource has no rules.");
+  EXPECT_EQ(refusal.advice,
+            "If it may do that: kafka-acls.sh --add --allow-principal 'User:alice' --operation "
+            "Read --topic 'orders'.");
+  authorizer.change({{{ResourceType::topic, PatternKind::literal, "orders"},
+                      {{"User:alice", "*", Operation::read, Permission::deny}}}});
   EXPECT_FALSE(asks(Authorizer::Purpose::access));
   EXPECT_EQ(refusals.all().size(), 2u);
 }

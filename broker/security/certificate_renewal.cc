@@ -19,14 +19,18 @@ CertificateRenewal::Times CertificateRenewal::times_of(const TlsSettings& settin
   Times times;
   std::error_code ignored;
   for (const std::string& path : {settings.keystore_location, settings.truststore_location})
-    times.push_back(path.empty() ? std::filesystem::file_time_type() : std::filesystem::last_write_time(path, ignored));
+    times.push_back(path.empty() ? std::filesystem::file_time_type()
+                                 : std::filesystem::last_write_time(path, ignored));
   return times;
 }
 
-void CertificateRenewal::watch(std::string owner, TlsSettings settings, TlsContext::Side side, std::shared_ptr<CurrentTls> tls) {
+void CertificateRenewal::watch(std::string owner, TlsSettings settings, TlsContext::Side side,
+                               std::shared_ptr<CurrentTls> tls) {
   Times written = times_of(settings);
   MutexLock lock(mutex_);
-  std::erase_if(all_, [&](const Watched& each) { return each.owner == owner; });  // a listener that was closed and opened again
+  std::erase_if(all_, [&](const Watched& each) {
+    return each.owner == owner;
+  });  // a listener that was closed and opened again
   all_.push_back({std::move(owner), std::move(settings), side, std::move(tls), std::move(written)});
 }
 
@@ -56,7 +60,8 @@ void CertificateRenewal::look_at_files(WallTime now) {
 
 std::string CertificateRenewal::problem_of(const std::string& owner) const {
   MutexLock lock(mutex_);
-  const auto watched = std::find_if(all_.begin(), all_.end(), [&](const Watched& each) { return each.owner == owner; });
+  const auto watched = std::find_if(all_.begin(), all_.end(),
+                                    [&](const Watched& each) { return each.owner == owner; });
   return watched == all_.end() ? std::string() : watched->problem;
 }
 
@@ -66,14 +71,18 @@ void CertificateRenewal::look(WallTime now) {
   std::shared_ptr<TokenLogin> token_login;
   {
     MutexLock lock(mutex_);
-    std::erase_if(token_keys_, [](const std::shared_ptr<TokenKeys>& each) { return each.use_count() == 1; });
+    std::erase_if(token_keys_,
+                  [](const std::shared_ptr<TokenKeys>& each) { return each.use_count() == 1; });
     token_keys = token_keys_;
     token_login = token_login_;
   }
   if (token_login)
     if (const Status renewed = token_login->renew(now); !renewed)
-      log_error_every(Duration::seconds(60), "This broker gets no new token to log in to other brokers: {}", renewed.error().message);
-  for (const std::shared_ptr<TokenKeys>& each : token_keys) each->look(now);  // may wait for the network
+      log_error_every(Duration::seconds(60),
+                      "This broker gets no new token to log in to other brokers: {}",
+                      renewed.error().message);
+  for (const std::shared_ptr<TokenKeys>& each : token_keys)
+    each->look(now);  // may wait for the network
 }
 
 void CertificateRenewal::collect(MetricSink& sink, WallTime now) {
@@ -81,23 +90,29 @@ void CertificateRenewal::collect(MetricSink& sink, WallTime now) {
   for (const Watched& each : all_) {
     const WallTime expires = each.tls->get()->expires();
     if (expires.ms == INT64_MAX) continue;  // it has no certificate
-    sink.gauge("kafka_server_Certificates", "seconds-to-expiry", {{"of", each.owner}}, static_cast<double>((expires.ms - now.ms) / 1000));
+    sink.gauge("kafka_server_Certificates", "seconds-to-expiry", {{"of", each.owner}},
+               static_cast<double>((expires.ms - now.ms) / 1000));
   }
 }
 
 void CertificateRenewal::renew(Watched& watched) {
-  Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(watched.settings, watched.side);
+  Result<std::shared_ptr<const TlsContext>> context =
+      TlsContext::make(watched.settings, watched.side);
   watched.problem = context ? std::string() : context.error().message;
   if (!context)
-    return log_error("The certificates of {} changed and cannot be used, so the old ones stay: {}", watched.owner, context.error().message);
+    return log_error("The certificates of {} changed and cannot be used, so the old ones stay: {}",
+                     watched.owner, context.error().message);
   const std::shared_ptr<const TlsContext> old = watched.tls->get();
   const std::set<std::string>& before = old->host_names();
   const std::set<std::string>& after = (*context)->host_names();
   std::vector<std::string> missing;
-  std::set_difference(before.begin(), before.end(), after.begin(), after.end(), std::back_inserter(missing));
+  std::set_difference(before.begin(), before.end(), after.begin(), after.end(),
+                      std::back_inserter(missing));
   if (!missing.empty() && watched.side == TlsContext::Side::server)
-    log_warn("The new certificate of {} is not valid for {}, as the old one was. Clients that connect by that name refuse it", watched.owner,
-             joined(missing, ", "));
+    log_warn(
+        "The new certificate of {} is not valid for {}, as the old one was. Clients that connect "
+        "by that name refuse it",
+        watched.owner, joined(missing, ", "));
   watched.tls->set(*std::move(context));
   watched.warn_at = {};
   log_info("The certificates of {} changed: new connections use them", watched.owner);
@@ -109,11 +124,12 @@ void CertificateRenewal::warn_of_expiry(Watched& watched, WallTime now) {
   watched.warn_at = WallTime{now.ms + kDayMs};
   if (left_ms <= 0)
     log_error("The certificate of {} has expired: {}. Replace {}", watched.owner,
-              watched.side == TlsContext::Side::server ? "clients refuse to connect" : "servers refuse the connection",
+              watched.side == TlsContext::Side::server ? "clients refuse to connect"
+                                                       : "servers refuse the connection",
               watched.settings.keystore_location);
   else
-    log_warn("The certificate of {} expires in {} days. Replace {}; no restart is needed", watched.owner, left_ms / kDayMs,
-             watched.settings.keystore_location);
+    log_warn("The certificate of {} expires in {} days. Replace {}; no restart is needed",
+             watched.owner, left_ms / kDayMs, watched.settings.keystore_location);
 }
 
 }  // namespace quokka

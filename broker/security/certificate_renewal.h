@@ -1,5 +1,6 @@
-// Replaces the certificates of listeners, and of connections to other brokers, when their files change, and warns before one expires. New connections
-// use the new certificate, others keep theirs. A file that cannot be used changes nothing.
+// Replaces the certificates of listeners, and of connections to other brokers, when their files
+// change, and warns before one expires. New connections use the new certificate, others keep
+// theirs. A file that cannot be used changes nothing.
 //
 // The broker owns it. Any thread; look() waits for files, so it is called on the pool.
 #pragma once
@@ -23,7 +24,8 @@ class CertificateRenewal {
   static constexpr Duration kInterval = Duration::seconds(10);  // between two looks
 
   // `owner` is for log lines: "listener SSL".
-  void watch(std::string owner, TlsSettings settings, TlsContext::Side side, std::shared_ptr<CurrentTls> tls) EXCLUDES(mutex_);
+  void watch(std::string owner, TlsSettings settings, TlsContext::Side side,
+             std::shared_ptr<CurrentTls> tls) EXCLUDES(mutex_);
   // The keys of identity providers change as well. They are looked at once before this returns.
   void watch(std::shared_ptr<TokenKeys> keys, WallTime now) EXCLUDES(mutex_);
   // look() also renews the token by which this broker logs in to others.
@@ -54,7 +56,8 @@ class CertificateRenewal {
   mutable Mutex mutex_;
   std::vector<Watched> all_ GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<TokenKeys>> token_keys_ GUARDED_BY(mutex_);
-  std::shared_ptr<TokenLogin> token_login_ GUARDED_BY(mutex_);  // nullptr without OAUTHBEARER between brokers
+  std::shared_ptr<TokenLogin> token_login_
+      GUARDED_BY(mutex_);  // nullptr without OAUTHBEARER between brokers
 };
 
 }  // namespace quokka

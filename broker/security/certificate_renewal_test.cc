@@ -13,7 +13,9 @@ namespace quokka::test {
 namespace {
 
 struct Seen final : MetricSink {
-  void gauge(std::string_view, std::string_view, const Labels& labels, double value) override { values[labels.begin()->second] = value; }
+  void gauge(std::string_view, std::string_view, const Labels& labels, double value) override {
+    values[labels.begin()->second] = value;
+  }
   void sample(std::string_view, std::string_view, std::string_view, double) override {}
   std::map<std::string, double> values;
 };
@@ -26,7 +28,8 @@ class Renewal : public ::testing::Test {
     directory = name;
     settings.keystore_location = directory / "broker.pem";
     std::filesystem::copy("protocol/security/testdata/broker.pem", settings.keystore_location);
-    tls = std::make_shared<CurrentTls>(TlsContext::make(settings, TlsContext::Side::server).value());
+    tls =
+        std::make_shared<CurrentTls>(TlsContext::make(settings, TlsContext::Side::server).value());
     renewal.watch("listener SSL", settings, TlsContext::Side::server, tls);
   }
   void TearDown() override { std::filesystem::remove_all(directory); }
@@ -59,11 +62,13 @@ TEST_F(Renewal, AChangedFileCountsUnlessItIsBroken) {
 
 TEST_F(Renewal, ALostHostNameIsWarnedOf) {
   LogCapture log;
-  std::filesystem::copy("protocol/security/testdata/other-name.pem", settings.keystore_location, std::filesystem::copy_options::overwrite_existing);
+  std::filesystem::copy("protocol/security/testdata/other-name.pem", settings.keystore_location,
+                        std::filesystem::copy_options::overwrite_existing);
   touch();
   renewal.look({});
   EXPECT_TRUE(log.contains("listener SSL is not valid for localhost, as the old one was"));
-  EXPECT_EQ(tls->get()->host_names(), (std::set<std::string>{"127.0.0.1", "broker-2.example.com"})) << "the new certificate is in use";
+  EXPECT_EQ(tls->get()->host_names(), (std::set<std::string>{"127.0.0.1", "broker-2.example.com"}))
+      << "the new certificate is in use";
 }
 
 TEST_F(Renewal, TheMetricCountsDown) {

@@ -5,7 +5,9 @@
 namespace quokka {
 
 void Credentials::set(const znodes::ConfigEntity& entity, const znodes::ConfigMap& settings) {
-  if (entity.type != znodes::ConfigType::users || entity.client || entity.entity == znodes::kDefaultEntity) return;
+  if (entity.type != znodes::ConfigType::users || entity.client ||
+      entity.entity == znodes::kDefaultEntity)
+    return;
   const std::optional<std::string> user = znodes::desanitize(entity.entity);
   if (!user) return;
   OfUser credentials;
@@ -24,7 +26,8 @@ void Credentials::set(const znodes::ConfigEntity& entity, const znodes::ConfigMa
     users_[*user] = std::move(credentials);
 }
 
-std::optional<ScramCredential> Credentials::find(std::string_view mechanism, std::string_view user) const {
+std::optional<ScramCredential> Credentials::find(std::string_view mechanism,
+                                                 std::string_view user) const {
   MutexLock lock(mutex_);
   const auto credentials = users_.find(user);
   if (credentials == users_.end()) return std::nullopt;

@@ -1,5 +1,6 @@
-// The SCRAM credentials of users, as /config/users/<name> in ZooKeeper has them: kafka-configs.sh and AlterUserScramCredentials write them, and every
-// broker follows them. With them are the delegation tokens, which log in by SCRAM too. Any thread. The node owns it.
+// The SCRAM credentials of users, as /config/users/<name> in ZooKeeper has them: kafka-configs.sh
+// and AlterUserScramCredentials write them, and every broker follows them. With them are the
+// delegation tokens, which log in by SCRAM too. Any thread. The node owns it.
 #pragma once
 
 #include <map>
@@ -16,10 +17,12 @@ namespace quokka {
 
 class Credentials {
  public:
-  // All settings of an entity in ZooKeeper, whenever they change. What is no credential of a user is ignored.
+  // All settings of an entity in ZooKeeper, whenever they change. What is no credential of a user
+  // is ignored.
   void set(const znodes::ConfigEntity& entity, const znodes::ConfigMap& settings) EXCLUDES(mutex_);
 
-  std::optional<ScramCredential> find(std::string_view mechanism, std::string_view user) const EXCLUDES(mutex_);
+  std::optional<ScramCredential> find(std::string_view mechanism, std::string_view user) const
+      EXCLUDES(mutex_);
 
   DelegationTokens& tokens() { return tokens_; }
   const DelegationTokens& tokens() const { return tokens_; }

@@ -20,10 +20,13 @@ Status check_identity_stays(const ListenerSecurity& open, const ListenerSecurity
   const std::shared_ptr<const TlsContext> before = open.tls->get(), after = next.tls->get();
   const std::string owner = owner_of(open.listener.listener);
   if (!next.config.allows_dn_changes && !boost::iequals(before->subject(), after->subject()))
-    return invalid_config(owner + ": the distinguished name of the new certificate is not " + before->subject() +
-                          ", and ssl.allow.dn.changes is false");
-  if (!next.config.allows_san_changes && !std::ranges::includes(after->host_names(), before->host_names()))
-    return invalid_config(owner + ": the new certificate lacks a subject alternative name of the current one, and ssl.allow.san.changes is false");
+    return invalid_config(owner + ": the distinguished name of the new certificate is not " +
+                          before->subject() + ", and ssl.allow.dn.changes is false");
+  if (!next.config.allows_san_changes &&
+      !std::ranges::includes(after->host_names(), before->host_names()))
+    return invalid_config(owner +
+                          ": the new certificate lacks a subject alternative name of the current "
+                          "one, and ssl.allow.san.changes is false");
   return {};
 }
 
@@ -31,11 +34,14 @@ Status check_identity_stays(const ListenerSecurity& open, const ListenerSecurity
 
 CurrentSecurity::CurrentSecurity(const ConfigSources& sources, Listeners listeners)
     : first_(std::move(listeners)), peers_(security_of_peers(sources, first_).value()) {
-  if (peers_.tls) certificates_.watch(kPeers, *peers_.config.tls, TlsContext::Side::client, peers_.tls);
+  if (peers_.tls)
+    certificates_.watch(kPeers, *peers_.config.tls, TlsContext::Side::client, peers_.tls);
   certificates_.watch(peers_.tokens);
 }
 
-Result<SecurityByListener> CurrentSecurity::of(const Listeners& listeners, const ConfigSources& sources, const Credentials& credentials) const {
+Result<SecurityByListener> CurrentSecurity::of(const Listeners& listeners,
+                                               const ConfigSources& sources,
+                                               const Credentials& credentials) const {
   SecurityByListener all;
   for (const ListenerEndpoint& each : listeners.bound) {
     if (const auto open = listeners_.find(each.listener); open != listeners_.end()) {
@@ -52,7 +58,8 @@ Result<SecurityByListener> CurrentSecurity::of(const Listeners& listeners, const
 void CurrentSecurity::open(SecurityByListener listeners, WallTime now) {
   for (const auto& [name, each] : listeners) {
     if (listeners_.contains(name)) continue;
-    if (each.tls) certificates_.watch(owner_of(name), *each.config.tls, TlsContext::Side::server, each.tls);
+    if (each.tls)
+      certificates_.watch(owner_of(name), *each.config.tls, TlsContext::Side::server, each.tls);
     if (each.token_keys) certificates_.watch(each.token_keys, now);
   }
   listeners_ = std::move(listeners);
@@ -71,21 +78,26 @@ Status CurrentSecurity::try_out(const ConfigSources& wanted, WallTime now) {
   if (!next) return next.error();
   certificates_.look_at_files(now);
   for (const auto& [name, each] : listeners_)
-    if (const std::string problem = certificates_.problem_of(owner_of(name)); !problem.empty() && !next->listeners.contains(name))
+    if (const std::string problem = certificates_.problem_of(owner_of(name));
+        !problem.empty() && !next->listeners.contains(name))
       return invalid_config(owner_of(name) + ": " + problem);
   return {};
 }
 
 void CurrentSecurity::follow(const ConfigSources& wanted, WallTime now) {
   Result<Next> next = next_of(wanted);
-  if (!next) return log_error("Certificates and logins stay as they are, because the new settings cannot be used: {}", next.error().message);
+  if (!next)
+    return log_error(
+        "Certificates and logins stay as they are, because the new settings cannot be used: {}",
+        next.error().message);
   for (auto& [name, changed] : next->listeners) {
     use(listeners_.at(name), std::move(changed), now);
     log_info("Listener {} uses its new certificates and logins for new connections", name);
   }
   if (next->peers) use(*std::move(next->peers), now);
   if (next->admin) {
-    use(kAdmin, TlsContext::Side::server, next->admin->tls_settings, *next->admin->tls, admin_->tls);
+    use(kAdmin, TlsContext::Side::server, next->admin->tls_settings, *next->admin->tls,
+        admin_->tls);
     admin_->tls_settings = std::move(next->admin->tls_settings);
   }
 }
@@ -94,18 +106,22 @@ Result<CurrentSecurity::Next> CurrentSecurity::next_of(const ConfigSources& sour
   static const Credentials none;  // listeners keep those that they have
   Next next;
   for (const auto& [name, open] : listeners_) {
-    if (const auto config = listener_security_config(sources, open.listener); config && *config == open.config) continue;
+    if (const auto config = listener_security_config(sources, open.listener);
+        config && *config == open.config)
+      continue;
     Result<ListenerSecurity> made = security_of(sources, open.listener, none);
     if (!made) return made.error();
     if (const Status kept = check_identity_stays(open, *made); !kept) return kept.error();
     next.listeners.emplace(name, *std::move(made));
   }
-  if (const auto config = peer_security_config(sources, first_); !config || *config != peers_.config) {
+  if (const auto config = peer_security_config(sources, first_);
+      !config || *config != peers_.config) {
     Result<PeerSecurity> made = security_of_peers(sources, first_);
     if (!made) return made.error();
     next.peers = *std::move(made);
   }
-  if (const auto tls = broker_wide_tls_settings(sources); admin_ && (!tls || *tls != admin_->tls_settings)) {
+  if (const auto tls = broker_wide_tls_settings(sources);
+      admin_ && (!tls || *tls != admin_->tls_settings)) {
     Result<AdminSecurity> made = security_of_admin(sources);
     if (!made) return made.error();
     next.admin = *std::move(made);
@@ -114,26 +130,32 @@ Result<CurrentSecurity::Next> CurrentSecurity::next_of(const ConfigSources& sour
   return next;
 }
 
-// Other brokers are taken to have the certificates and truststores that this one has had. As Kafka, this refuses what would part them, so authorities
-// are exchanged in steps: first all brokers trust the new one, then they get certificates from it.
+// Other brokers are taken to have the certificates and truststores that this one has had. As Kafka,
+// this refuses what would part them, so authorities are exchanged in steps: first all brokers trust
+// the new one, then they get certificates from it.
 Status CurrentSecurity::check_brokers_connect(const Next& next) const {
   const auto open = listeners_.find(first_.inter_broker);
   if (open == listeners_.end() || !open->second.tls || !peers_.tls) return {};
-  const std::shared_ptr<const TlsContext> shown = open->second.tls->get(), trusting = peers_.tls->get();
-  if (!trusting->trusts(*shown)) return {};  // this broker rejects even its own certificate, so nothing follows for others
+  const std::shared_ptr<const TlsContext> shown = open->second.tls->get(),
+                                          trusting = peers_.tls->get();
+  if (!trusting->trusts(*shown))
+    return {};  // this broker rejects even its own certificate, so nothing follows for others
   const auto changed = next.listeners.find(first_.inter_broker);
   if (changed != next.listeners.end() && !trusting->trusts(*changed->second.tls->get()))
     return invalid_config(owner_of(first_.inter_broker) +
-                          ": other brokers could not connect, because their truststores do not trust the new certificate. Add its authority to "
+                          ": other brokers could not connect, because their truststores do not "
+                          "trust the new certificate. Add its authority to "
                           "ssl.truststore.location of all brokers first");
   if (next.peers && !next.peers->tls->get()->trusts(*shown))
     return invalid_config(std::string(kPeers) +
-                          ": they would fail, because the new truststore does not trust the certificates that brokers have now. Keep their authority "
+                          ": they would fail, because the new truststore does not trust the "
+                          "certificates that brokers have now. Keep their authority "
                           "in it until all have new certificates");
   return {};
 }
 
-void CurrentSecurity::use(const std::string& owner, TlsContext::Side side, const TlsSettings& settings, const CurrentTls& next,
+void CurrentSecurity::use(const std::string& owner, TlsContext::Side side,
+                          const TlsSettings& settings, const CurrentTls& next,
                           std::shared_ptr<CurrentTls> current) {
   current->set(next.get());
   certificates_.watch(owner, settings, side, std::move(current));
@@ -144,7 +166,10 @@ void CurrentSecurity::use(PeerSecurity next, WallTime now) {
   if (peers_.login) {
     // The next change of settings tries again.
     if (const Status first = next.tokens ? next.tokens->renew(now) : Status(); !first)
-      return log_error("This broker logs in to others as before, because there is no token for the new login: {}", first.error().message);
+      return log_error(
+          "This broker logs in to others as before, because there is no token for the new login: "
+          "{}",
+          first.error().message);
     peers_.login->set(next.login->get());
     peers_.tokens = std::move(next.tokens);
     certificates_.watch(peers_.tokens);
@@ -153,7 +178,9 @@ void CurrentSecurity::use(PeerSecurity next, WallTime now) {
 }
 
 void CurrentSecurity::use(ListenerSecurity& open, ListenerSecurity next, WallTime now) {
-  if (open.tls) use(owner_of(open.listener.listener), TlsContext::Side::server, *next.config.tls, *next.tls, open.tls);
+  if (open.tls)
+    use(owner_of(open.listener.listener), TlsContext::Side::server, *next.config.tls, *next.tls,
+        open.tls);
   if (open.sasl) {
     if (next.token_keys) {
       if (open.token_keys) next.token_keys->begin_with(*open.token_keys);

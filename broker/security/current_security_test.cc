@@ -20,7 +20,8 @@ std::string self_signed(const std::string& name) {
   X509_gmtime_adj(X509_getm_notBefore(certificate), 0);
   X509_gmtime_adj(X509_getm_notAfter(certificate), 3600);
   X509_set_pubkey(certificate, key);
-  X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC, reinterpret_cast<const uint8_t*>(name.c_str()), -1, -1, 0);
+  X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
+                             reinterpret_cast<const uint8_t*>(name.c_str()), -1, -1, 0);
   X509_set_issuer_name(certificate, X509_get_subject_name(certificate));
   X509_sign(certificate, key, EVP_sha256());
   BIO* text = BIO_new(BIO_s_mem());
@@ -67,14 +68,18 @@ class SecurityChanges : public ::testing::Test {
     std::filesystem::last_write_time(directory + "/" + file, written);
   }
   static std::string users(const std::string& password, const std::string& others) {
-    return "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"broker\" password=\"" + password + "\" " + others + ";";
+    return "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"broker\" "
+           "password=\"" +
+           password + "\" " + others + ";";
   }
   ConfigSources with(const std::string& key, const std::string& value) const {
     ConfigSources changed = sources;
     changed.broker[key] = value;
     return changed;
   }
-  std::shared_ptr<const TlsContext> shown_by(const std::string& listener) const { return opened.at(listener).tls->get(); }
+  std::shared_ptr<const TlsContext> shown_by(const std::string& listener) const {
+    return opened.at(listener).tls->get();
+  }
   // "" if the settings can be followed.
   std::string refusal(const ConfigSources& wanted) {
     const Status possible = security->try_out(wanted, {});
@@ -108,7 +113,9 @@ TEST_F(SecurityChanges, ANewKeyStoreCountsForItsListener) {
 TEST_F(SecurityChanges, AStoreThatCannotBeUsedChangesNothing) {
   const auto before = shown_by("CLIENTS");
   const ConfigSources wanted = with(kClientsStore, directory + "/authority.pem");
-  EXPECT_EQ(refusal(wanted), "listener CLIENTS: ssl.keystore.location: there is no private key with its certificate in it");
+  EXPECT_EQ(refusal(wanted),
+            "listener CLIENTS: ssl.keystore.location: there is no private key with its certificate "
+            "in it");
   security->follow(wanted, {});
   EXPECT_EQ(shown_by("CLIENTS"), before);
 }
@@ -121,21 +128,26 @@ TEST_F(SecurityChanges, AStoreThatChangedInPlaceCountsAtOnce) {
   const auto newer = shown_by("CLIENTS");
   EXPECT_NE(newer, before);
   write("other.pem", "half a file");
-  for (int i = 0; i < 2; ++i) EXPECT_NE(refusal(with(kClientsStore, directory + "/other.pem")).find("other.pem"), std::string::npos);
+  for (int i = 0; i < 2; ++i)
+    EXPECT_NE(refusal(with(kClientsStore, directory + "/other.pem")).find("other.pem"),
+              std::string::npos);
   EXPECT_EQ(shown_by("CLIENTS"), newer);
   EXPECT_EQ(refusal(with(kClientsStore, directory + "/broker.pem")), "") << "the way out";
 }
 
 TEST_F(SecurityChanges, BrokersAreNotParted) {
   const std::string of_brokers = "listener.name.sasl_ssl.";
-  EXPECT_NE(refusal(with(of_brokers + "ssl.keystore.location", directory + "/other.pem")).find("do not trust the new certificate"),
+  EXPECT_NE(refusal(with(of_brokers + "ssl.keystore.location", directory + "/other.pem"))
+                .find("do not trust the new certificate"),
             std::string::npos);
-  EXPECT_NE(refusal(with(of_brokers + "ssl.truststore.location", directory + "/other.pem")).find("certificates that brokers have now"),
+  EXPECT_NE(refusal(with(of_brokers + "ssl.truststore.location", directory + "/other.pem"))
+                .find("certificates that brokers have now"),
             std::string::npos);
   // In steps it goes.
   ConfigSources both = sources;
   std::ifstream authority(directory + "/authority.pem");
-  write("both.pem", std::string(std::istreambuf_iterator<char>(authority), {}) + self_signed("third"));
+  write("both.pem",
+        std::string(std::istreambuf_iterator<char>(authority), {}) + self_signed("third"));
   std::filesystem::copy(directory + "/both.pem", directory + "/third.pem");
   both.broker[of_brokers + "ssl.truststore.location"] = directory + "/both.pem";
   EXPECT_EQ(refusal(both), "");
@@ -147,7 +159,8 @@ TEST_F(SecurityChanges, BrokersAreNotParted) {
 TEST_F(SecurityChanges, UsersOfAllListenersCountAsWell) {
   ConfigSources changed = sources;
   changed.fixed.erase(kUsers);
-  changed.fixed["listener.name.*.plain.sasl.jaas.config"] = users("secret", "user_bob=\"wonderland\"");
+  changed.fixed["listener.name.*.plain.sasl.jaas.config"] =
+      users("secret", "user_bob=\"wonderland\"");
   security->follow(changed, {});
   EXPECT_TRUE(logs_in("bob", "wonderland"));
 }

@@ -12,7 +12,8 @@ constexpr WallTime kExpiry{1'700'000'000'000}, kBefore{kExpiry.ms - 1}, kAfter{k
 class DelegationTokenLogin : public ::testing::Test {
  protected:
   void SetUp() override {
-    DelegationTokens::Token token{{"id", "User:alice", "User:bob", {}, 1, kExpiry.ms + 100, kExpiry.ms}, {1, 2, 3}};
+    DelegationTokens::Token token{
+        {"id", "User:alice", "User:bob", {}, 1, kExpiry.ms + 100, kExpiry.ms}, {1, 2, 3}};
     credentials.tokens().set(std::make_shared<const DelegationTokens::Token>(std::move(token)));
   }
   // The exchange if it was completed, or why it was not.
@@ -43,7 +44,8 @@ TEST_F(DelegationTokenLogin, TheClientIsTheOwnerAsLongAsTheTokenLives) {
     EXPECT_EQ((*exchange)->principal(), "User:alice");
     EXPECT_TRUE((*exchange)->has_delegation_token());
     EXPECT_EQ((*exchange)->expires()->ms, kExpiry.ms);
-    EXPECT_EQ(log_in({mechanism, "id", "AQID", true}, kAfter).error().message, "Authentication failed: the delegation token has expired");
+    EXPECT_EQ(log_in({mechanism, "id", "AQID", true}, kAfter).error().message,
+              "Authentication failed: the delegation token has expired");
   }
 }
 
@@ -57,9 +59,12 @@ TEST_F(DelegationTokenLogin, NobodyLearnsWhichTokensThereAre) {
 
 TEST_F(DelegationTokenLogin, ATokenIsNoUserAndAUserNoToken) {
   EXPECT_FALSE(log_in({"SCRAM-SHA-256", "id", "AQID", false}, kBefore));
-  credentials.set({znodes::ConfigType::users, "carol", std::nullopt},
-                  {{"SCRAM-SHA-256",
-                    encode(make_scram_credential(Digest::sha256, {1}, derive_key(Digest::sha256, "secret", std::vector<uint8_t>{1}, 4096), 4096))}});
+  credentials.set(
+      {znodes::ConfigType::users, "carol", std::nullopt},
+      {{"SCRAM-SHA-256",
+        encode(make_scram_credential(
+            Digest::sha256, {1},
+            derive_key(Digest::sha256, "secret", std::vector<uint8_t>{1}, 4096), 4096))}});
   const auto exchange = log_in({"SCRAM-SHA-256", "carol", "secret", false}, kBefore);
   ASSERT_TRUE(exchange) << exchange.error().message;
   EXPECT_FALSE((*exchange)->has_delegation_token());

@@ -19,26 +19,37 @@ constexpr int kTokenAttemptsMax = 10;
 
 // `span` may be as long as a number can be: then there is no end.
 int64_t later(int64_t time_ms, int64_t span_ms) {
-  return span_ms > std::numeric_limits<int64_t>::max() - time_ms ? std::numeric_limits<int64_t>::max() : time_ms + span_ms;
+  return span_ms > std::numeric_limits<int64_t>::max() - time_ms
+             ? std::numeric_limits<int64_t>::max()
+             : time_ms + span_ms;
 }
 
 // Only the owner and the renewers of a token may change when it expires.
-Status check_extension(const DelegationTokens::Token& token, const std::string& client, WallTime now, bool may_have_expired) {
+Status check_extension(const DelegationTokens::Token& token, const std::string& client,
+                       WallTime now, bool may_have_expired) {
   const std::vector<std::string>& renewers = token.details.renewers;
-  if (client != token.details.owner && std::find(renewers.begin(), renewers.end(), client) == renewers.end())
-    return Error{ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH, client + " is neither the owner nor a renewer of the delegation token"};
-  if (!may_have_expired && token.has_expired(now)) return Error{ErrorCode::DELEGATION_TOKEN_EXPIRED, "the delegation token has expired"};
+  if (client != token.details.owner &&
+      std::find(renewers.begin(), renewers.end(), client) == renewers.end())
+    return Error{ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH,
+                 client + " is neither the owner nor a renewer of the delegation token"};
+  if (!may_have_expired && token.has_expired(now))
+    return Error{ErrorCode::DELEGATION_TOKEN_EXPIRED, "the delegation token has expired"};
   return {};
 }
 
 // Another broker changed the token first, or it is unknown whether the write succeeded.
 bool must_look_again(ZkOutcome outcome) {
-  return outcome == ZkOutcome::bad_version || outcome == ZkOutcome::no_node || outcome == ZkOutcome::connection_loss;
+  return outcome == ZkOutcome::bad_version || outcome == ZkOutcome::no_node ||
+         outcome == ZkOutcome::connection_loss;
 }
 
-Notification token_notification(const std::string& id) { return {std::string(znodes::kDelegationTokenChanges) + "/token_change_", id}; }
+Notification token_notification(const std::string& id) {
+  return {std::string(znodes::kDelegationTokenChanges) + "/token_change_", id};
+}
 
-Error not_found() { return {ErrorCode::DELEGATION_TOKEN_NOT_FOUND, "there is no such delegation token"}; }
+Error not_found() {
+  return {ErrorCode::DELEGATION_TOKEN_NOT_FOUND, "there is no such delegation token"};
+}
 
 }  // namespace
 
@@ -62,7 +73,8 @@ DelegationTokenStore::DelegationTokenStore(Settings settings, const Ports& ports
       loop_(ports.loop),
       random_(ports.random),
       tokens_(ports.tokens),
-      changes_(ports.session, ports.loop, std::string(znodes::kDelegationTokenChanges), "token_change_") {
+      changes_(ports.session, ports.loop, std::string(znodes::kDelegationTokenChanges),
+               "token_change_") {
   session_.add_listener(*this);
 }
 
@@ -70,7 +82,8 @@ DelegationTokenStore::~DelegationTokenStore() { session_.remove_listener(*this);
 
 template <class F>
 auto DelegationTokenStore::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_, f = std::move(f)](auto&&... arguments) mutable {
+  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_,
+          f = std::move(f)](auto&&... arguments) mutable {
     const auto current = weak.lock();
     if (current && *current == round) f(std::forward<decltype(arguments)>(arguments)...);
   };
@@ -80,7 +93,9 @@ void DelegationTokenStore::start(Function<void(Status)> done) {
   if (!enabled()) return done({});
   started_ = true;
   on_started_ = std::move(done);
-  changes_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(changes, std::move(then)); }, [this] { load(); });
+  changes_.start([this](std::vector<ChangeNotifications::Change> changes,
+                        Task then) { on_changes(changes, std::move(then)); },
+                 [this] { load(); });
   load();
 }
 
@@ -92,22 +107,27 @@ void DelegationTokenStore::on_session(SessionEvent event) {
 
 void DelegationTokenStore::load() {
   const std::string path(znodes::kDelegationTokens);
-  session_.get_children(path, Watch::no, guarded([this, path](ZkOutcome outcome, const std::vector<std::string>& ids, const ZnodeStat&) {
-                          if (outcome == ZkOutcome::session_expired) return;
-                          if (outcome == ZkOutcome::no_node) {
-                            tokens_.keep_only({});
-                            return ensure_path(session_, path, guarded([this](const Status& status) { on_loaded(status); }));
-                          }
-                          if (outcome != ZkOutcome::ok) return on_loaded(zookeeper_error("list", path, outcome));
-                          // Tokens that this broker creates from now on are added after this call, which does not remove them.
-                          tokens_.keep_only(ids);
-                          const auto left = std::make_shared<size_t>(ids.size() + 1);
-                          const auto finish_one = [this, left] {
-                            if (--*left == 0) on_loaded({});
-                          };
-                          for (const std::string& id : ids) read(id, finish_one);
-                          finish_one();
-                        }));
+  session_.get_children(
+      path, Watch::no,
+      guarded(
+          [this, path](ZkOutcome outcome, const std::vector<std::string>& ids, const ZnodeStat&) {
+            if (outcome == ZkOutcome::session_expired) return;
+            if (outcome == ZkOutcome::no_node) {
+              tokens_.keep_only({});
+              return ensure_path(session_, path,
+                                 guarded([this](const Status& status) { on_loaded(status); }));
+            }
+            if (outcome != ZkOutcome::ok) return on_loaded(zookeeper_error("list", path, outcome));
+            // Tokens that this broker creates from now on are added after this call, which does not
+            // remove them.
+            tokens_.keep_only(ids);
+            const auto left = std::make_shared<size_t>(ids.size() + 1);
+            const auto finish_one = [this, left] {
+              if (--*left == 0) on_loaded({});
+            };
+            for (const std::string& id : ids) read(id, finish_one);
+            finish_one();
+          }));
 }
 
 void DelegationTokenStore::on_loaded(const Status& status) {
@@ -117,7 +137,8 @@ void DelegationTokenStore::on_loaded(const Status& status) {
   changes_.reload_later();
 }
 
-void DelegationTokenStore::on_changes(const std::vector<ChangeNotifications::Change>& changes, Task done) {
+void DelegationTokenStore::on_changes(const std::vector<ChangeNotifications::Change>& changes,
+                                      Task done) {
   std::set<std::string> ids;
   for (const ChangeNotifications::Change& each : changes) {
     if (znodes::delegation_token_path(each.data).empty())
@@ -135,23 +156,30 @@ void DelegationTokenStore::on_changes(const std::vector<ChangeNotifications::Cha
 
 void DelegationTokenStore::read(const std::string& id, Task done) {
   const std::string path = znodes::delegation_token_path(id);
-  session_.get(path, Watch::no, guarded([this, id, path, done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
-                 if (outcome == ZkOutcome::session_expired) return;
-                 if (outcome == ZkOutcome::no_node) {
-                   tokens_.remove(id);
-                 } else if (const Result<TokenPtr> token = outcome == ZkOutcome::ok ? take(id, data) : zookeeper_error("read", path, outcome);
-                            !token) {
-                   tokens_.remove(id);
-                   if (outcome != ZkOutcome::ok) changes_.reload_later();
-                   log_error("Nobody can log in with delegation token {}: {}", id, token.error().message);
-                 }
-                 done();
-               }));
+  session_.get(
+      path, Watch::no,
+      guarded([this, id, path, done = std::move(done)](ZkOutcome outcome, const ZnodeData& data,
+                                                       const ZnodeStat&) mutable {
+        if (outcome == ZkOutcome::session_expired) return;
+        if (outcome == ZkOutcome::no_node) {
+          tokens_.remove(id);
+        } else if (const Result<TokenPtr> token = outcome == ZkOutcome::ok
+                                                      ? take(id, data)
+                                                      : zookeeper_error("read", path, outcome);
+                   !token) {
+          tokens_.remove(id);
+          if (outcome != ZkOutcome::ok) changes_.reload_later();
+          log_error("Nobody can log in with delegation token {}: {}", id, token.error().message);
+        }
+        done();
+      }));
 }
 
 // Parses the znode of a token and replaces what this broker knew about it.
-Result<DelegationTokenStore::TokenPtr> DelegationTokenStore::take(const std::string& id, const ZnodeData& data) {
-  Result<znodes::DelegationToken> details = znodes::parse_delegation_token(znodes::delegation_token_path(id), data.value_or(""));
+Result<DelegationTokenStore::TokenPtr> DelegationTokenStore::take(const std::string& id,
+                                                                  const ZnodeData& data) {
+  Result<znodes::DelegationToken> details =
+      znodes::parse_delegation_token(znodes::delegation_token_path(id), data.value_or(""));
   if (!details) return details.error();
   details->token_id = id;
   TokenPtr token = with_hmac(*std::move(details));
@@ -159,17 +187,24 @@ Result<DelegationTokenStore::TokenPtr> DelegationTokenStore::take(const std::str
   return token;
 }
 
-DelegationTokenStore::TokenPtr DelegationTokenStore::with_hmac(znodes::DelegationToken details) const {
-  std::vector<uint8_t> hmac = hmac_of(Digest::sha512, bytes_of(settings_.secret), bytes_of(details.token_id));
-  return std::make_shared<const DelegationTokens::Token>(DelegationTokens::Token{std::move(details), std::move(hmac)});
+DelegationTokenStore::TokenPtr DelegationTokenStore::with_hmac(
+    znodes::DelegationToken details) const {
+  std::vector<uint8_t> hmac =
+      hmac_of(Digest::sha512, bytes_of(settings_.secret), bytes_of(details.token_id));
+  return std::make_shared<const DelegationTokens::Token>(
+      DelegationTokens::Token{std::move(details), std::move(hmac)});
 }
 
 void DelegationTokenStore::create(Wish wish, Function<void(Result<TokenPtr>)> done) {
   if (tokens_.size() >= settings_.tokens_max)
-    return done(Error{ErrorCode::POLICY_VIOLATION, "there are " + std::to_string(settings_.tokens_max) +
-                                                       " tokens, and no more can be made. Let some expire with kafka-delegation-tokens.sh"});
+    return done(Error{
+        ErrorCode::POLICY_VIOLATION,
+        "there are " + std::to_string(settings_.tokens_max) +
+            " tokens, and no more can be made. Let some expire with kafka-delegation-tokens.sh"});
   const int64_t now = loop_.wall_now().ms;
-  const int64_t lifetime_ms = wish.lifetime_ms <= 0 ? settings_.lifetime_ms_max : std::min(wish.lifetime_ms, settings_.lifetime_ms_max);
+  const int64_t lifetime_ms = wish.lifetime_ms <= 0
+                                  ? settings_.lifetime_ms_max
+                                  : std::min(wish.lifetime_ms, settings_.lifetime_ms_max);
   znodes::DelegationToken details;
   details.token_id = Uuid::from_random(random_.next(), random_.next()).str();
   details.owner = std::move(wish.owner);
@@ -177,7 +212,8 @@ void DelegationTokenStore::create(Wish wish, Function<void(Result<TokenPtr>)> do
   details.renewers = std::move(wish.renewers);
   details.issue_timestamp_ms = now;
   details.max_timestamp_ms = later(now, lifetime_ms);
-  details.expiry_timestamp_ms = std::min(details.max_timestamp_ms, later(now, settings_.renewal_ms));
+  details.expiry_timestamp_ms =
+      std::min(details.max_timestamp_ms, later(now, settings_.renewal_ms));
   create(std::make_shared<Creation>(Creation{with_hmac(std::move(details)), std::move(done)}));
 }
 
@@ -186,28 +222,36 @@ void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
   const std::string path = znodes::delegation_token_path(details.token_id);
   ++creation->attempts;
   const Notification notification = token_notification(details.token_id);
-  write_and_notify(session_, {ZkOp::create(path, encode(details))}, notification, [this, creation, path](const MultiResult& result) {
-    const ZkOutcome outcome = result.outcome;
-    if (outcome == ZkOutcome::connection_loss && creation->attempts < kTokenAttemptsMax) return create(creation);
-    // The id is new: what is there was written by the attempt whose answer was lost.
-    const bool is_there = outcome == ZkOutcome::ok || (outcome == ZkOutcome::node_exists && creation->attempts > 1);
-    if (!is_there) return creation->done(zookeeper_error("create", path, outcome));
-    const znodes::DelegationToken& created = creation->token->details;
-    tokens_.set(creation->token);
-    log_info("Created delegation token {} of {}, requested by {}", created.token_id, created.owner, created.requester);
-    creation->done(creation->token);
-  });
+  write_and_notify(
+      session_, {ZkOp::create(path, encode(details))}, notification,
+      [this, creation, path](const MultiResult& result) {
+        const ZkOutcome outcome = result.outcome;
+        if (outcome == ZkOutcome::connection_loss && creation->attempts < kTokenAttemptsMax)
+          return create(creation);
+        // The id is new: what is there was written by the attempt whose answer was lost.
+        const bool is_there = outcome == ZkOutcome::ok ||
+                              (outcome == ZkOutcome::node_exists && creation->attempts > 1);
+        if (!is_there) return creation->done(zookeeper_error("create", path, outcome));
+        const znodes::DelegationToken& created = creation->token->details;
+        tokens_.set(creation->token);
+        log_info("Created delegation token {} of {}, requested by {}", created.token_id,
+                 created.owner, created.requester);
+        creation->done(creation->token);
+      });
 }
 
 void DelegationTokenStore::renew(const Extension& extension, ExpiryDone done) {
   const TokenPtr known = tokens_.find_by_hmac(extension.hmac);
   if (!known) return done(not_found());
   const WallTime now = loop_.wall_now();
-  const int64_t expiry_ms = later(now.ms, extension.period_ms < 0 ? settings_.renewal_ms : extension.period_ms);
+  const int64_t expiry_ms =
+      later(now.ms, extension.period_ms < 0 ? settings_.renewal_ms : extension.period_ms);
   change(
       known->details.token_id,
-      [client = extension.client, now, expiry_ms](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
-        if (const Status status = check_extension(token, client, now, false); !status) return status.error();
+      [client = extension.client, now,
+       expiry_ms](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
+        if (const Status status = check_extension(token, client, now, false); !status)
+          return status.error();
         return std::optional(std::min(expiry_ms, token.details.max_timestamp_ms));
       },
       std::move(done));
@@ -219,8 +263,10 @@ void DelegationTokenStore::expire(const Extension& extension, ExpiryDone done) {
   const WallTime now = loop_.wall_now();
   change(
       known->details.token_id,
-      [client = extension.client, period_ms = extension.period_ms, now](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
-        if (const Status status = check_extension(token, client, now, period_ms < 0); !status) return status.error();
+      [client = extension.client, period_ms = extension.period_ms,
+       now](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
+        if (const Status status = check_extension(token, client, now, period_ms < 0); !status)
+          return status.error();
         if (period_ms < 0) return std::optional<int64_t>();
         return std::optional(std::min(later(now.ms, period_ms), token.details.max_timestamp_ms));
       },
@@ -229,7 +275,8 @@ void DelegationTokenStore::expire(const Extension& extension, ExpiryDone done) {
 
 void DelegationTokenStore::check_expiry(bool is_controller) {
   if (!enabled() || !is_controller) return expiry_checked_at_.reset();
-  if (expiry_checked_at_ && loop_.now() - *expiry_checked_at_ < settings_.expiry_check_interval) return;
+  if (expiry_checked_at_ && loop_.now() - *expiry_checked_at_ < settings_.expiry_check_interval)
+    return;
   expiry_checked_at_ = loop_.now();
   const WallTime now = loop_.wall_now();
   for (const TokenPtr& each : tokens_.all()) {
@@ -238,12 +285,15 @@ void DelegationTokenStore::check_expiry(bool is_controller) {
     change(
         each->details.token_id,
         [now](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
-          return token.has_expired(now) ? std::nullopt : std::optional(token.details.expiry_timestamp_ms);
+          return token.has_expired(now) ? std::nullopt
+                                        : std::optional(token.details.expiry_timestamp_ms);
         },
         [id = each->details.token_id](const Result<int64_t>& changed) {
           if (!changed && changed.code() != ErrorCode::DELEGATION_TOKEN_NOT_FOUND)
-            log_warn("Failed to remove expired delegation token {}: {}. Retrying after delegation.token.expiry.check.interval.ms", id,
-                     changed.error().message);
+            log_warn(
+                "Failed to remove expired delegation token {}: {}. Retrying after "
+                "delegation.token.expiry.check.interval.ms",
+                id, changed.error().message);
         });
   }
 }
@@ -260,46 +310,57 @@ void DelegationTokenStore::change(std::string id, Decision decide, ExpiryDone do
 // Reads the token first: other brokers change it as well.
 void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
   if (++wanted->attempts > kTokenAttemptsMax)
-    return wanted->done(Error{ErrorCode::UNKNOWN_SERVER_ERROR, "Failed to update " + wanted->path + ": others change it all the time"});
-  session_.get(wanted->path, Watch::no, [this, wanted](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-    if (outcome == ZkOutcome::no_node) {
-      tokens_.remove(wanted->id);
-      if (!wanted->may_be_removed) return wanted->done(not_found());
-      return wanted->done(loop_.wall_now().ms);
-    }
-    const Result<TokenPtr> token = outcome == ZkOutcome::ok ? take(wanted->id, data) : zookeeper_error("read", wanted->path, outcome);
-    if (!token) return wanted->done(token.error());
-    const Result<std::optional<int64_t>> expiry_ms = wanted->decide(**token);
-    if (!expiry_ms) return wanted->done(expiry_ms.error());
-    if (!*expiry_ms) return remove(wanted, stat.version);
-    if (**expiry_ms == (*token)->details.expiry_timestamp_ms) return wanted->done(**expiry_ms);
-    znodes::DelegationToken changed = (*token)->details;
-    changed.expiry_timestamp_ms = **expiry_ms;
-    write(wanted, with_hmac(std::move(changed)), stat.version);
-  });
+    return wanted->done(
+        Error{ErrorCode::UNKNOWN_SERVER_ERROR,
+              "Failed to update " + wanted->path + ": others change it all the time"});
+  session_.get(wanted->path, Watch::no,
+               [this, wanted](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
+                 if (outcome == ZkOutcome::no_node) {
+                   tokens_.remove(wanted->id);
+                   if (!wanted->may_be_removed) return wanted->done(not_found());
+                   return wanted->done(loop_.wall_now().ms);
+                 }
+                 const Result<TokenPtr> token =
+                     outcome == ZkOutcome::ok ? take(wanted->id, data)
+                                              : zookeeper_error("read", wanted->path, outcome);
+                 if (!token) return wanted->done(token.error());
+                 const Result<std::optional<int64_t>> expiry_ms = wanted->decide(**token);
+                 if (!expiry_ms) return wanted->done(expiry_ms.error());
+                 if (!*expiry_ms) return remove(wanted, stat.version);
+                 if (**expiry_ms == (*token)->details.expiry_timestamp_ms)
+                   return wanted->done(**expiry_ms);
+                 znodes::DelegationToken changed = (*token)->details;
+                 changed.expiry_timestamp_ms = **expiry_ms;
+                 write(wanted, with_hmac(std::move(changed)), stat.version);
+               });
 }
 
-void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const TokenPtr& token, int32_t version) {
+void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const TokenPtr& token,
+                                 int32_t version) {
   const ZkOp op = ZkOp::set(wanted->path, encode(token->details), version);
-  write_and_notify(session_, {op}, token_notification(wanted->id), [this, wanted, token](const MultiResult& result) {
-    const ZkOutcome outcome = result.outcome;
-    if (must_look_again(outcome)) return change(wanted);
-    if (outcome != ZkOutcome::ok) return wanted->done(zookeeper_error("write", wanted->path, outcome));
-    tokens_.set(token);
-    wanted->done(token->details.expiry_timestamp_ms);
-  });
+  write_and_notify(session_, {op}, token_notification(wanted->id),
+                   [this, wanted, token](const MultiResult& result) {
+                     const ZkOutcome outcome = result.outcome;
+                     if (must_look_again(outcome)) return change(wanted);
+                     if (outcome != ZkOutcome::ok)
+                       return wanted->done(zookeeper_error("write", wanted->path, outcome));
+                     tokens_.set(token);
+                     wanted->done(token->details.expiry_timestamp_ms);
+                   });
 }
 
 void DelegationTokenStore::remove(const std::shared_ptr<Change>& wanted, int32_t version) {
-  write_and_notify(session_, {ZkOp::remove(wanted->path, version)}, token_notification(wanted->id), [this, wanted](const MultiResult& result) {
-    const ZkOutcome outcome = result.outcome;
-    wanted->may_be_removed |= outcome == ZkOutcome::connection_loss;
-    if (must_look_again(outcome)) return change(wanted);
-    if (outcome != ZkOutcome::ok) return wanted->done(zookeeper_error("remove", wanted->path, outcome));
-    tokens_.remove(wanted->id);
-    log_info("Removed delegation token {}, which has expired", wanted->id);
-    wanted->done(loop_.wall_now().ms);
-  });
+  write_and_notify(session_, {ZkOp::remove(wanted->path, version)}, token_notification(wanted->id),
+                   [this, wanted](const MultiResult& result) {
+                     const ZkOutcome outcome = result.outcome;
+                     wanted->may_be_removed |= outcome == ZkOutcome::connection_loss;
+                     if (must_look_again(outcome)) return change(wanted);
+                     if (outcome != ZkOutcome::ok)
+                       return wanted->done(zookeeper_error("remove", wanted->path, outcome));
+                     tokens_.remove(wanted->id);
+                     log_info("Removed delegation token {}, which has expired", wanted->id);
+                     wanted->done(loop_.wall_now().ms);
+                   });
 }
 
 DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& config) {
@@ -307,7 +368,8 @@ DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& con
   settings.secret = config.delegation_token_secret_key;
   settings.lifetime_ms_max = config.delegation_token_max_lifetime_ms;
   settings.renewal_ms = config.delegation_token_expiry_time_ms;
-  settings.expiry_check_interval = Duration::millis(config.delegation_token_expiry_check_interval_ms);
+  settings.expiry_check_interval =
+      Duration::millis(config.delegation_token_expiry_check_interval_ms);
   return settings;
 }
 

@@ -1,5 +1,6 @@
-// Makes, renews and removes delegation tokens in ZooKeeper (/delegation_token/tokens), and follows those that other brokers make, so that all brokers
-// of a mixed cluster have the same. Every change makes a notification that all brokers watch. Any broker serves any token; the controller removes
+// Makes, renews and removes delegation tokens in ZooKeeper (/delegation_token/tokens), and follows
+// those that other brokers make, so that all brokers of a mixed cluster have the same. Every change
+// makes a notification that all brokers watch. Any broker serves any token; the controller removes
 // those that have expired.
 //
 // The node owns it, and uses it on the session's loop.
@@ -22,11 +23,13 @@ namespace quokka {
 class DelegationTokenStore final : public ZookeeperListener {
  public:
   struct Settings {
-    std::string secret;  // delegation.token.secret.key, the key of all HMACs; "": the cluster has no tokens
+    std::string
+        secret;  // delegation.token.secret.key, the key of all HMACs; "": the cluster has no tokens
     int64_t lifetime_ms_max = 0;
     int64_t renewal_ms = 0;  // how long a token lives until it is renewed
     Duration expiry_check_interval;
-    size_t tokens_max = 100'000;  // a broker of Kafka cannot start when it would have to list more than 4 MiB of names
+    size_t tokens_max = 100'000;  // a broker of Kafka cannot start when it would have to list more
+                                  // than 4 MiB of names
   };
   struct Ports {
     ZookeeperSession& session;
@@ -57,11 +60,13 @@ class DelegationTokenStore final : public ZookeeperListener {
   };
   void create(Wish wish, Function<void(Result<TokenPtr>)> done);
 
-  // Both answer when the token expires now. They are for its owner and renewers: DELEGATION_TOKEN_OWNER_MISMATCH for others.
+  // Both answer when the token expires now. They are for its owner and renewers:
+  // DELEGATION_TOKEN_OWNER_MISMATCH for others.
   struct Extension {
     std::vector<uint8_t> hmac;
     std::string client;
-    int64_t period_ms = 0;  // from now; negative: the default for a renewal, the end of the token for an expiry
+    int64_t period_ms =
+        0;  // from now; negative: the default for a renewal, the end of the token for an expiry
   };
   using ExpiryDone = Function<void(Result<int64_t> expiry_timestamp_ms)>;
   void renew(const Extension& extension, ExpiryDone done);
@@ -101,8 +106,8 @@ class DelegationTokenStore final : public ZookeeperListener {
   DelegationTokens& tokens_;
   ChangeNotifications changes_;
   bool started_ = false;
-  Function<void(Status)> on_started_;                                // until the first load is done
-  std::optional<MonoTime> expiry_checked_at_;                        // while this broker is the controller
+  Function<void(Status)> on_started_;          // until the first load is done
+  std::optional<MonoTime> expiry_checked_at_;  // while this broker is the controller
   std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
 };
 

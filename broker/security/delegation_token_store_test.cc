@@ -27,27 +27,34 @@ struct TokenBroker {
       : loop(on),
         random(seed),
         zk(server, loop),
-        store({"master-secret", 7 * kHour, kHour, Duration::seconds(60), tokens_max}, {zk, loop, random, tokens}) {
+        store({"master-secret", 7 * kHour, kHour, Duration::seconds(60), tokens_max},
+              {zk, loop, random, tokens}) {
     loop.run_ready();
     store.start([this](const Status& status) { started = status.ok(); });
     loop.run_ready();
   }
   Result<DelegationTokens::TokenPtr> create(int64_t lifetime_ms = 0) {
     std::optional<Result<DelegationTokens::TokenPtr>> made;
-    store.create({kOwner, kRequester, {kRenewer}, lifetime_ms}, [&](Result<DelegationTokens::TokenPtr> token) { made = std::move(token); });
+    store.create({kOwner, kRequester, {kRenewer}, lifetime_ms},
+                 [&](Result<DelegationTokens::TokenPtr> token) { made = std::move(token); });
     loop.run_ready();
     return made.value();
   }
-  using Extend = void (DelegationTokenStore::*)(const DelegationTokenStore::Extension&, DelegationTokenStore::ExpiryDone);
+  using Extend = void (DelegationTokenStore::*)(const DelegationTokenStore::Extension&,
+                                                DelegationTokenStore::ExpiryDone);
   // How many milliseconds from now the token expires.
-  Result<int64_t> extend(Extend how, const DelegationTokens::Token& token, const std::string& client, int64_t period_ms) {
+  Result<int64_t> extend(Extend how, const DelegationTokens::Token& token,
+                         const std::string& client, int64_t period_ms) {
     std::optional<Result<int64_t>> expiry_ms;
-    (store.*how)({token.hmac, client, period_ms}, [&](Result<int64_t> now) { expiry_ms = std::move(now); });
+    (store.*how)({token.hmac, client, period_ms},
+                 [&](Result<int64_t> now) { expiry_ms = std::move(now); });
     loop.run_ready();
     if (!expiry_ms.value()) return expiry_ms->error();
     return **expiry_ms - loop.wall_now().ms;
   }
-  bool knows(const DelegationTokens::Token& token) const { return tokens.find_by_hmac(token.hmac) != nullptr; }
+  bool knows(const DelegationTokens::Token& token) const {
+    return tokens.find_by_hmac(token.hmac) != nullptr;
+  }
 
   ManualLoop& loop;
   Numbers random;
@@ -57,25 +64,31 @@ struct TokenBroker {
   bool started = false;
 };
 
-constexpr TokenBroker::Extend kRenew = &DelegationTokenStore::renew, kExpire = &DelegationTokenStore::expire;
+constexpr TokenBroker::Extend kRenew = &DelegationTokenStore::renew,
+                              kExpire = &DelegationTokenStore::expire;
 
 class DelegationTokenStoreTest : public ::testing::Test {
  protected:
-  std::string path_of(const DelegationTokens::Token& token) const { return "/delegation_token/tokens/" + token.details.token_id; }
+  std::string path_of(const DelegationTokens::Token& token) const {
+    return "/delegation_token/tokens/" + token.details.token_id;
+  }
 
   ManualLoop loop;
   FakeZookeeper server{loop};
 };
 
 TEST_F(DelegationTokenStoreTest, ReadsWhatKafkaWrote) {
-  server.put("/delegation_token/tokens/_JBCqoB6TCy6amM_DNWgEw",
-             R"({"issueTimestamp":1798044207824,"renewers":["User%3Abob"],"tokenRequester":"User%3Aalice","tokenId":"_JBCqoB6TCy6amM_DNWgEw",)"
-             R"("owner":"User%3Aalice","expiryTimestamp":1798130607824,"maxTimestamp":1798649007824,"version":3})");
+  server.put(
+      "/delegation_token/tokens/_JBCqoB6TCy6amM_DNWgEw",
+      R"({"issueTimestamp":1798044207824,"renewers":["User%3Abob"],"tokenRequester":"User%3Aalice","tokenId":"_JBCqoB6TCy6amM_DNWgEw",)"
+      R"("owner":"User%3Aalice","expiryTimestamp":1798130607824,"maxTimestamp":1798649007824,"version":3})");
   const TokenBroker broker(server, loop, 1);
   ASSERT_TRUE(broker.started);
   ASSERT_EQ(broker.tokens.all().size(), 1u);
   // What Kafka told its client.
-  EXPECT_EQ(to_base64(broker.tokens.all()[0]->hmac), "eNJ549yGOBeGHy3RXiWQMz5OhvP4DuzpEiWHt/qeJdyc3GGY0PYsEmjvczHtf0sxT0mL1twmnbsLtbK9nlIqYA==");
+  EXPECT_EQ(
+      to_base64(broker.tokens.all()[0]->hmac),
+      "eNJ549yGOBeGHy3RXiWQMz5OhvP4DuzpEiWHt/qeJdyc3GGY0PYsEmjvczHtf0sxT0mL1twmnbsLtbK9nlIqYA==");
 }
 
 TEST_F(DelegationTokenStoreTest, ATokenReachesTheOtherBrokersAndGoesFromThem) {
@@ -87,18 +100,21 @@ TEST_F(DelegationTokenStoreTest, ATokenReachesTheOtherBrokersAndGoesFromThem) {
   EXPECT_EQ((*token)->details.expiry_timestamp_ms, loop.wall_now().ms + kHour);
   EXPECT_EQ((*token)->details.max_timestamp_ms, loop.wall_now().ms + 7 * kHour);
   EXPECT_TRUE(server.has(path_of(**token)));
-  EXPECT_EQ(server.data("/delegation_token/token_changes/token_change_0000000000"), (*token)->details.token_id);
+  EXPECT_EQ(server.data("/delegation_token/token_changes/token_change_0000000000"),
+            (*token)->details.token_id);
   EXPECT_TRUE(other.knows(**token));
   EXPECT_TRUE(other.extend(kExpire, **token, kRenewer, -1));
   EXPECT_FALSE(server.has(path_of(**token)));
   EXPECT_FALSE(one.knows(**token));
   EXPECT_FALSE(other.knows(**token));
-  EXPECT_EQ(one.extend(kExpire, **token, kRenewer, -1).code(), ErrorCode::DELEGATION_TOKEN_NOT_FOUND);
+  EXPECT_EQ(one.extend(kExpire, **token, kRenewer, -1).code(),
+            ErrorCode::DELEGATION_TOKEN_NOT_FOUND);
 }
 
 TEST_F(DelegationTokenStoreTest, ATokenLivesNoLongerThanItMay) {
   TokenBroker broker(server, loop, 1);
-  EXPECT_EQ((*broker.create(30 * kMinute))->details.expiry_timestamp_ms, loop.wall_now().ms + 30 * kMinute);
+  EXPECT_EQ((*broker.create(30 * kMinute))->details.expiry_timestamp_ms,
+            loop.wall_now().ms + 30 * kMinute);
   EXPECT_EQ((*broker.create(INT64_MAX))->details.max_timestamp_ms, loop.wall_now().ms + 7 * kHour);
   const auto token = *broker.create();
   EXPECT_EQ(broker.extend(kRenew, *token, kOwner, 2 * kHour).value(), 2 * kHour);
@@ -114,8 +130,11 @@ TEST_F(DelegationTokenStoreTest, ATokenLivesNoLongerThanItMay) {
 TEST_F(DelegationTokenStoreTest, OnlyItsOwnerAndRenewersMayChangeIt) {
   TokenBroker broker(server, loop, 1);
   const auto token = *broker.create();
-  EXPECT_EQ(broker.extend(kRenew, *token, kRequester, -1).code(), ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH) << "she requested it for alice";
-  EXPECT_EQ(broker.extend(kExpire, *token, "User:dave", -1).code(), ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH);
+  EXPECT_EQ(broker.extend(kRenew, *token, kRequester, -1).code(),
+            ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH)
+      << "she requested it for alice";
+  EXPECT_EQ(broker.extend(kExpire, *token, "User:dave", -1).code(),
+            ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH);
   EXPECT_TRUE(broker.knows(*token));
 }
 
@@ -137,7 +156,8 @@ TEST_F(DelegationTokenStoreTest, TheOthersLearnOfWritesWhoseAnswersWereLost) {
     EXPECT_TRUE(other.knows(**token));
     one.zk.lose_writes(1, performed);
     EXPECT_EQ(one.extend(kRenew, **token, kOwner, 2 * kHour).value(), 2 * kHour);
-    EXPECT_EQ(other.tokens.find_by_hmac((*token)->hmac)->details.expiry_timestamp_ms, loop.wall_now().ms + 2 * kHour);
+    EXPECT_EQ(other.tokens.find_by_hmac((*token)->hmac)->details.expiry_timestamp_ms,
+              loop.wall_now().ms + 2 * kHour);
     one.zk.lose_writes(1, performed);
     EXPECT_TRUE(one.extend(kExpire, **token, kOwner, -1));
     EXPECT_FALSE(other.knows(**token));
@@ -150,7 +170,8 @@ TEST_F(DelegationTokenStoreTest, AChangeWhoseNotificationCannotBeWrittenFails) {
   const DelegationTokens::TokenPtr token = broker.create().value();
   const std::string changes(znodes::kDelegationTokenChanges);
   server.erase(changes);
-  broker.zk.create(changes, std::nullopt, CreateMode::ephemeral, [](ZkOutcome, const std::string&) {});  // it cannot have children
+  broker.zk.create(changes, std::nullopt, CreateMode::ephemeral,
+                   [](ZkOutcome, const std::string&) {});  // it cannot have children
   EXPECT_FALSE(broker.create());
   EXPECT_FALSE(broker.extend(kRenew, *token, kOwner, 2 * kHour));
   EXPECT_FALSE(broker.extend(kExpire, *token, kOwner, -1));
@@ -188,7 +209,8 @@ TEST_F(DelegationTokenStoreTest, AfterAnExpiredSessionAllIsReadAgain) {
   other.zk.disconnect();
   ASSERT_TRUE(one.extend(kExpire, *old, kOwner, -1));
   const auto young = *one.create();
-  for (const std::string& child : server.children("/delegation_token/token_changes")) server.erase("/delegation_token/token_changes/" + child);
+  for (const std::string& child : server.children("/delegation_token/token_changes"))
+    server.erase("/delegation_token/token_changes/" + child);
   server.expire(other.zk.session_id());
   other.zk.reconnect();
   loop.run_ready();
@@ -204,7 +226,8 @@ TEST_F(DelegationTokenStoreTest, TheStartOutlivesAnExpiredSession) {
   Numbers random(1);
   loop.run_ready();
   DelegationTokens tokens;
-  DelegationTokenStore store({"master-secret", kHour, kHour, Duration::seconds(1)}, {zk, loop, random, tokens});
+  DelegationTokenStore store({"master-secret", kHour, kHour, Duration::seconds(1)},
+                             {zk, loop, random, tokens});
   std::optional<Status> started;
   zk.hold();
   store.start([&](Status status) { started = std::move(status); });
@@ -215,7 +238,8 @@ TEST_F(DelegationTokenStoreTest, TheStartOutlivesAnExpiredSession) {
   loop.advance(Duration::seconds(1));
   ASSERT_TRUE(started.has_value());
   EXPECT_TRUE(started->ok()) << started->error().message;
-  EXPECT_TRUE(log.contains("Nobody can log in with delegation token a")) << "one that cannot be read stops nobody";
+  EXPECT_TRUE(log.contains("Nobody can log in with delegation token a"))
+      << "one that cannot be read stops nobody";
 }
 
 TEST(DelegationTokenSettings, TheFormerNameOfTheSecretCounts) {
@@ -232,13 +256,16 @@ TEST(DelegationTokens, EachMechanismHasItsCredential) {
   DelegationTokens tokens;
   znodes::DelegationToken details;
   details.token_id = "id";
-  tokens.set(std::make_shared<const DelegationTokens::Token>(DelegationTokens::Token{details, {1, 2, 3}}));
+  tokens.set(
+      std::make_shared<const DelegationTokens::Token>(DelegationTokens::Token{details, {1, 2, 3}}));
   for (const char* mechanism : {"SCRAM-SHA-256", "SCRAM-SHA-512"}) {
     const auto login = tokens.login(mechanism, "id");
     ASSERT_TRUE(login);
     const Digest digest = *scram_digest(mechanism);
-    EXPECT_EQ(login->credential,
-              make_scram_credential(digest, login->credential.salt, derive_key(digest, "AQID", login->credential.salt, 4096), 4096));
+    EXPECT_EQ(
+        login->credential,
+        make_scram_credential(digest, login->credential.salt,
+                              derive_key(digest, "AQID", login->credential.salt, 4096), 4096));
     EXPECT_EQ(tokens.login(mechanism, "id")->credential, login->credential) << "it is made once";
   }
   EXPECT_FALSE(tokens.login("SCRAM-SHA-256", "other"));

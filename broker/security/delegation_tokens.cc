@@ -21,7 +21,9 @@ void DelegationTokens::remove(std::string_view id) {
 void DelegationTokens::keep_only(std::vector<std::string> ids) {
   std::sort(ids.begin(), ids.end());
   MutexLock lock(mutex_);
-  std::erase_if(tokens_, [&](const auto& known) { return !std::binary_search(ids.begin(), ids.end(), known.first); });
+  std::erase_if(tokens_, [&](const auto& known) {
+    return !std::binary_search(ids.begin(), ids.end(), known.first);
+  });
 }
 
 size_t DelegationTokens::size() const {
@@ -39,11 +41,13 @@ std::vector<DelegationTokens::TokenPtr> DelegationTokens::all() const {
 
 DelegationTokens::TokenPtr DelegationTokens::find_by_hmac(Bytes hmac) const {
   for (TokenPtr& token : all())
-    if (token->hmac.size() == hmac.size() && are_equal_secrets(token->hmac, hmac)) return std::move(token);
+    if (token->hmac.size() == hmac.size() && are_equal_secrets(token->hmac, hmac))
+      return std::move(token);
   return nullptr;
 }
 
-std::optional<DelegationTokens::Login> DelegationTokens::login(std::string_view mechanism, std::string_view id) const {
+std::optional<DelegationTokens::Login> DelegationTokens::login(std::string_view mechanism,
+                                                               std::string_view id) const {
   TokenPtr token;
   {
     MutexLock lock(mutex_);
@@ -55,10 +59,12 @@ std::optional<DelegationTokens::Login> DelegationTokens::login(std::string_view 
   }
   const Digest digest = *scram_digest(mechanism);
   const std::vector<uint8_t> salt = random_bytes(24);
-  ScramCredential credential =
-      make_scram_credential(digest, salt, derive_key(digest, to_base64(token->hmac), salt, kScramIterationsMin), kScramIterationsMin);
+  ScramCredential credential = make_scram_credential(
+      digest, salt, derive_key(digest, to_base64(token->hmac), salt, kScramIterationsMin),
+      kScramIterationsMin);
   MutexLock lock(mutex_);
-  if (const auto known = tokens_.find(id); known != tokens_.end()) known->second.credentials.emplace(mechanism, credential);
+  if (const auto known = tokens_.find(id); known != tokens_.end())
+    known->second.credentials.emplace(mechanism, credential);
   return Login{std::move(token), std::move(credential)};
 }
 

@@ -1,4 +1,5 @@
-// The users and logins that Java's brokers are given by KAFKA_OPTS=-Djava.security.auth.login.config=<JAAS file>, in its section KafkaServer, or
+// The users and logins that Java's brokers are given by
+// KAFKA_OPTS=-Djava.security.auth.login.config=<JAAS file>, in its section KafkaServer, or
 // <listener>.KafkaServer for one listener.
 #pragma once
 
@@ -6,8 +7,9 @@
 
 namespace quokka {
 
-// Adds them to `sources.fixed` as listener.name.<listener>.<mechanism>.sasl.jaas.config, where that key is not set, with an asterisk for all
-// listeners. Also those of mechanisms that are not enabled: that may change while the broker runs. `java_properties` are the -D options in
+// Adds them to `sources.fixed` as listener.name.<listener>.<mechanism>.sasl.jaas.config, where that
+// key is not set, with an asterisk for all listeners. Also those of mechanisms that are not
+// enabled: that may change while the broker runs. `java_properties` are the -D options in
 // KAFKA_OPTS. INVALID_CONFIG names the file, and never a password.
 Status add_jaas_logins(const Properties& java_properties, ConfigSources& sources);
 

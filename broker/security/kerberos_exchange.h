@@ -1,4 +1,5 @@
-// The broker's side of SASL's mechanism GSSAPI (RFC 4752): clients that log in with a ticket of Kerberos.
+// The broker's side of SASL's mechanism GSSAPI (RFC 4752): clients that log in with a ticket of
+// Kerberos.
 #pragma once
 
 #include <memory>
@@ -17,13 +18,16 @@ struct KerberosService {
   std::shared_ptr<const GssCredential> credential;
   KerberosNames names;
 
-  // `login` is that of the broker itself, whose key tab also proves it to clients. INVALID_CONFIG names what cannot be used.
-  static Result<std::shared_ptr<const KerberosService>> make(const KerberosLogin& login, const std::vector<std::string>& name_rules);
+  // `login` is that of the broker itself, whose key tab also proves it to clients. INVALID_CONFIG
+  // names what cannot be used.
+  static Result<std::shared_ptr<const KerberosService>> make(
+      const KerberosLogin& login, const std::vector<std::string>& name_rules);
 };
 
 class KerberosExchange final : public SaslExchange {
  public:
-  explicit KerberosExchange(std::shared_ptr<const KerberosService> service) : service_(std::move(service)), context_(service_->credential) {}
+  explicit KerberosExchange(std::shared_ptr<const KerberosService> service)
+      : service_(std::move(service)), context_(service_->credential) {}
 
   Result<Step> next(std::string_view message, WallTime now) override;
   std::string principal() const override { return "User:" + user_; }

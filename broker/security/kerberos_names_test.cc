@@ -10,7 +10,8 @@ namespace {
 // The name, or "refused", or "unreadable" for the rules.
 std::string local_name(std::string_view rules, const std::string& principal) {
   const std::vector<std::string_view> each = between_commas(rules);
-  const Result<KerberosNames> names = KerberosNames::parse({each.begin(), each.end()}, "EXAMPLE.COM");
+  const Result<KerberosNames> names =
+      KerberosNames::parse({each.begin(), each.end()}, "EXAMPLE.COM");
   if (!names) return "unreadable";
   const Result<std::string> name = names->short_name(principal);
   return name ? *name : "refused";
@@ -33,7 +34,8 @@ TEST(KerberosNames, TheFirstRuleThatFitsCounts) {
   EXPECT_EQ(local_name(kPartner, "bob@THIRD.COM"), "refused");
   EXPECT_EQ(local_name("RULE:[2:$1](kafka)s/^.*$/broker/,DEFAULT", "kafka/b1@OTHER.COM"), "broker");
   EXPECT_EQ(local_name("RULE:[2:$1;$2](^.*;admin$)s/;admin$//", "bob/admin@EXAMPLE.COM"), "bob");
-  EXPECT_EQ(local_name("RULE:[1:$1](ali)", "alice@EXAMPLE.COM"), "refused") << "the pattern has to fit the whole name";
+  EXPECT_EQ(local_name("RULE:[1:$1](ali)", "alice@EXAMPLE.COM"), "refused")
+      << "the pattern has to fit the whole name";
   EXPECT_EQ(local_name("RULE:[3:$1]", "alice@EXAMPLE.COM"), "refused");
 }
 
@@ -52,18 +54,22 @@ TEST(KerberosNames, RulesReplaceAndChangeCase) {
 TEST(KerberosNames, ANameThatIsNotSimpleIsRefusedAtOnce) {
   EXPECT_EQ(local_name("RULE:[1:$1@$0],DEFAULT", "alice@EXAMPLE.COM"), "refused");
   EXPECT_EQ(local_name("RULE:[2:$1/$2],DEFAULT", "alice/x@EXAMPLE.COM"), "refused");
-  EXPECT_EQ(local_name("RULE:[1:$1]s/.*//,DEFAULT", "alice@EXAMPLE.COM"), "refused") << "Kafka has a user without a name";
+  EXPECT_EQ(local_name("RULE:[1:$1]s/.*//,DEFAULT", "alice@EXAMPLE.COM"), "refused")
+      << "Kafka has a user without a name";
 }
 
 TEST(KerberosNames, RulesThatCannotBeReadAreNamed) {
-  for (const char* wrong : {"RULE:[1:$1", "RULE:[:$1]", "rule:[1:$1]", "DEFAULT DEFAULT", "DEFAULT/L", "RULE:[1:$1]x", "RULE:[1:$1]s/a/b",
-                            "RULE:[1:$1](", "RULE:[1:$1](a()", "RULE:[1:$1]s/[/b/"})
+  for (const char* wrong :
+       {"RULE:[1:$1", "RULE:[:$1]", "rule:[1:$1]", "DEFAULT DEFAULT", "DEFAULT/L", "RULE:[1:$1]x",
+        "RULE:[1:$1]s/a/b", "RULE:[1:$1](", "RULE:[1:$1](a()", "RULE:[1:$1]s/[/b/"})
     EXPECT_EQ(local_name(wrong, "a@b"), "unreadable") << wrong;
   // Kafka finds these when a client logs in.
-  for (const char* wrong : {"RULE:[1:$2]", "RULE:[1:$]", "RULE:[1:$1]s/b/$3/"}) EXPECT_EQ(local_name(wrong, "a@b"), "unreadable") << wrong;
+  for (const char* wrong : {"RULE:[1:$2]", "RULE:[1:$]", "RULE:[1:$1]s/b/$3/"})
+    EXPECT_EQ(local_name(wrong, "a@b"), "unreadable") << wrong;
   const Result<KerberosNames> names = KerberosNames::parse({"DEFAULT", "RULE:[x]"}, "");
   ASSERT_FALSE(names);
-  EXPECT_NE(names.error().message.find("'RULE:[x]' cannot be read"), std::string::npos) << names.error().message;
+  EXPECT_NE(names.error().message.find("'RULE:[x]' cannot be read"), std::string::npos)
+      << names.error().message;
 }
 
 }  // namespace

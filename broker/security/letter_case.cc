@@ -22,7 +22,8 @@ void append_code_point(std::string& text, wint_t code) {
   constexpr unsigned kLeads[] = {0x00, 0xC0, 0xE0, 0xF0};
   const unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
   text += static_cast<char>(kLeads[more] | code >> (6 * more));
-  for (unsigned left = more; left > 0; --left) text += static_cast<char>(0x80 | (code >> (6 * (left - 1)) & 0x3F));
+  for (unsigned left = more; left > 0; --left)
+    text += static_cast<char>(0x80 | (code >> (6 * (left - 1)) & 0x3F));
 }
 
 // Maps each code point by itself. `name` is valid UTF-8.
@@ -32,9 +33,11 @@ std::string with_simple_case(std::string_view name, LetterCase wanted, locale_t 
     const auto lead = static_cast<unsigned char>(name[0]);
     const size_t length = lead < 0x80 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
     wint_t code = length == 1 ? lead : lead & (0xFFu >> (length + 1));
-    for (const char byte : name.substr(1, length - 1)) code = code << 6 | (static_cast<unsigned char>(byte) & 0x3Fu);
+    for (const char byte : name.substr(1, length - 1))
+      code = code << 6 | (static_cast<unsigned char>(byte) & 0x3Fu);
     name.remove_prefix(std::min(length, name.size()));
-    append_code_point(text, wanted == LetterCase::lower ? towlower_l(code, unicode) : towupper_l(code, unicode));
+    append_code_point(
+        text, wanted == LetterCase::lower ? towlower_l(code, unicode) : towupper_l(code, unicode));
   }
   return text;
 }
@@ -56,10 +59,13 @@ std::string with_java_case(const std::string& name, LetterCase wanted) {
   static const locale_t unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   static const JavaPattern any_text = JavaPattern::compile("(?s).*").value();
   if (unicode == nullptr || !any_text.fits(name)) return with_ascii_case(name, wanted);
-  // Java's mappings that depend on the context or change the length: sharp s, dotted I, final sigma.
-  if (wanted == LetterCase::upper) return with_simple_case(with_replaced(name, "\\x{df}", "SS"), wanted, unicode);
+  // Java's mappings that depend on the context or change the length: sharp s, dotted I, final
+  // sigma.
+  if (wanted == LetterCase::upper)
+    return with_simple_case(with_replaced(name, "\\x{df}", "SS"), wanted, unicode);
   const std::string dotted = with_replaced(name, "\\x{130}", "i\u0307");
-  return with_simple_case(with_replaced(dotted, "(?<=\\p{L})\\x{3a3}(?!\\p{L})", "\u03c2"), wanted, unicode);
+  return with_simple_case(with_replaced(dotted, "(?<=\\p{L})\\x{3a3}(?!\\p{L})", "\u03c2"), wanted,
+                          unicode);
 }
 
 }  // namespace quokka

@@ -7,8 +7,10 @@ namespace quokka {
 namespace {
 
 Error unreadable(std::string_view rule, const std::string& why = "") {
-  return invalid_config("ssl.principal.mapping.rules: '" + std::string(rule) + "' cannot be read" + why +
-                        ". Rules are DEFAULT or RULE:pattern/replacement/, at the end with L or U for lower or upper case, and stand "
+  return invalid_config("ssl.principal.mapping.rules: '" + std::string(rule) + "' cannot be read" +
+                        why +
+                        ". Rules are DEFAULT or RULE:pattern/replacement/, at the end with L or U "
+                        "for lower or upper case, and stand "
                         "between commas");
 }
 
@@ -43,8 +45,10 @@ Result<PrincipalMapping> PrincipalMapping::parse(std::string_view rules) {
       if (!replacement) return unreadable(shown);
       const Result<JavaPattern> compiled = JavaPattern::compile(*pattern);
       if (!compiled) return unreadable(shown, ": in its pattern, " + compiled.error().message);
-      const auto change = compiled->replacement(*replacement, JavaPattern::MissingGroup::is_plain_text);
-      if (!change) return unreadable(shown, ": its replacement names a group that the pattern lacks");
+      const auto change =
+          compiled->replacement(*replacement, JavaPattern::MissingGroup::is_plain_text);
+      if (!change)
+        return unreadable(shown, ": its replacement names a group that the pattern lacks");
       rule.change = {*compiled, *change};
       if (left.starts_with('L') || left.starts_with('U')) {
         rule.letters = left[0] == 'L' ? LetterCase::lower : LetterCase::upper;
@@ -60,7 +64,8 @@ Result<PrincipalMapping> PrincipalMapping::parse(std::string_view rules) {
   return mapping;
 }
 
-std::optional<std::string> PrincipalMapping::name_of(const std::string& distinguished_name, CaseMapping with_case) const {
+std::optional<std::string> PrincipalMapping::name_of(const std::string& distinguished_name,
+                                                     CaseMapping with_case) const {
   for (const Rule& rule : rules_) {
     if (!rule.change) return distinguished_name;
     // A later rule must not name whom this one might have named.
@@ -68,7 +73,8 @@ std::optional<std::string> PrincipalMapping::name_of(const std::string& distingu
     if (!fits) return std::nullopt;
     if (!*fits) continue;
     // As Kafka: a pattern that also fits a part of the name is replaced in each such part.
-    Result<std::string> name = rule.change->pattern.replace(distinguished_name, rule.change->replacement, true);
+    Result<std::string> name =
+        rule.change->pattern.replace(distinguished_name, rule.change->replacement, true);
     if (!name) return std::nullopt;
     return with_case(*name, rule.letters);
   }

@@ -19,14 +19,18 @@ struct RuleFilter {
 
   bool fits(const ResourcePattern& resource) const {
     if (type != ResourceType::any && type != resource.type) return false;
-    if (kind != PatternKind::any && kind != PatternKind::match && kind != resource.kind) return false;
+    if (kind != PatternKind::any && kind != PatternKind::match && kind != resource.kind)
+      return false;
     if (!name) return true;
     if (kind != PatternKind::match) return *name == resource.name;
-    return resource.kind == PatternKind::prefixed ? name->starts_with(resource.name) : *name == resource.name || resource.name == kWildcard;
+    return resource.kind == PatternKind::prefixed
+               ? name->starts_with(resource.name)
+               : *name == resource.name || resource.name == kWildcard;
   }
   bool fits(const AccessRule& rule) const {
     return (!principal || *principal == rule.principal) && (!host || *host == rule.host) &&
-           (operation == Operation::any || operation == rule.operation) && (permission == Permission::any || permission == rule.permission);
+           (operation == Operation::any || operation == rule.operation) &&
+           (permission == Permission::any || permission == rule.permission);
   }
 };
 

@@ -11,14 +11,17 @@
 namespace quokka {
 namespace {
 
-// A broker has one write of a resource in flight, so each conflict means that another broker has succeeded.
+// A broker has one write of a resource in flight, so each conflict means that another broker has
+// succeeded.
 constexpr int kAttemptsMax = 200;
 
 znodes::PatternType pattern_of(PatternKind kind) {
-  return kind == PatternKind::prefixed ? znodes::PatternType::prefixed : znodes::PatternType::literal;
+  return kind == PatternKind::prefixed ? znodes::PatternType::prefixed
+                                       : znodes::PatternType::literal;
 }
 
-// The rules in a znode. One that is not known refuses them all: leaving out a denial would allow too much.
+// The rules in a znode. One that is not known refuses them all: leaving out a denial would allow
+// too much.
 Result<std::vector<AccessRule>> rules_in(const std::string& path, const ZnodeData& data) {
   const Result<std::vector<znodes::AclEntry>> entries = znodes::parse_acls(path, data.value_or(""));
   if (!entries) return entries.error();
@@ -31,10 +34,14 @@ Result<std::vector<AccessRule>> rules_in(const std::string& path, const ZnodeDat
   return rules;
 }
 
-// Stands for rules that cannot be read: nobody may do anything with the resource until they are repaired.
-std::vector<AccessRule> nothing_allowed() { return {{std::string(kEverybody), std::string(kWildcard), Operation::all, Permission::deny}}; }
+// Stands for rules that cannot be read: nobody may do anything with the resource until they are
+// repaired.
+std::vector<AccessRule> nothing_allowed() {
+  return {{std::string(kEverybody), std::string(kWildcard), Operation::all, Permission::deny}};
+}
 
-// A change of the Authorizer copies all ACLs, and many notifications bring nothing new: a broker also receives those of its own writes.
+// A change of the Authorizer copies all ACLs, and many notifications bring nothing new: a broker
+// also receives those of its own writes.
 bool changes_anything(const AccessRules& current, const std::vector<Authorizer::Change>& changes) {
   return std::ranges::any_of(changes, [&](const Authorizer::Change& change) {
     std::vector<AccessRule> before = current.of(change.first), after = change.second;
@@ -49,17 +56,21 @@ Notification acl_notification(const ResourcePattern& resource) {
   change.pattern = pattern_of(resource.kind);
   change.name = resource.name;
   change.type = in_capitals(name(resource.type));
-  const std::string parent(resource.kind == PatternKind::prefixed ? znodes::kExtendedAclChanges : znodes::kAclChanges);
+  const std::string parent(resource.kind == PatternKind::prefixed ? znodes::kExtendedAclChanges
+                                                                  : znodes::kAclChanges);
   return {parent + "/acl_changes_", encode(change)};
 }
 
 // `version`: nullopt if there is no znode.
-std::vector<ZkOp> acl_write(const std::string& path, const std::vector<AccessRule>& rules, std::optional<int32_t> version) {
-  if (rules.empty()) return version ? std::vector{ZkOp::remove(path, *version)} : std::vector<ZkOp>();
+std::vector<ZkOp> acl_write(const std::string& path, const std::vector<AccessRule>& rules,
+                            std::optional<int32_t> version) {
+  if (rules.empty())
+    return version ? std::vector{ZkOp::remove(path, *version)} : std::vector<ZkOp>();
   std::vector<znodes::AclEntry> entries;
   for (const AccessRule& rule : rules) entries.push_back(entry_of(rule));
   std::string data = znodes::encode_acls(entries);
-  return {version ? ZkOp::set(path, std::move(data), *version) : ZkOp::create(path, std::move(data))};
+  return {version ? ZkOp::set(path, std::move(data), *version)
+                  : ZkOp::create(path, std::move(data))};
 }
 
 }  // namespace
@@ -92,7 +103,8 @@ RuleStore::~RuleStore() { session_.remove_listener(*this); }
 
 template <class F>
 auto RuleStore::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_, f = std::move(f)](auto&&... arguments) mutable {
+  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_,
+          f = std::move(f)](auto&&... arguments) mutable {
     const auto current = weak.lock();
     if (current && *current == round) f(std::forward<decltype(arguments)>(arguments)...);
   };
@@ -101,10 +113,14 @@ auto RuleStore::guarded(F f) {
 void RuleStore::start(Function<void(Status)> done) {
   started_ = true;
   literal_changes_.start(
-      [this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(PatternKind::literal, changes, std::move(then)); },
+      [this](std::vector<ChangeNotifications::Change> changes, Task then) {
+        on_changes(PatternKind::literal, changes, std::move(then));
+      },
       [this] { load(); });
   prefixed_changes_.start(
-      [this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(PatternKind::prefixed, changes, std::move(then)); },
+      [this](std::vector<ChangeNotifications::Change> changes, Task then) {
+        on_changes(PatternKind::prefixed, changes, std::move(then));
+      },
       [this] { load(); });
   on_started_ = std::move(done);
   load();
@@ -124,35 +140,39 @@ void RuleStore::load() {
     for (const std::string_view type : znodes::kAclResourceTypes) load_type(loading, kind, type);
 }
 
-void RuleStore::load_type(const std::shared_ptr<Loading>& loading, PatternKind kind, std::string_view type) {
+void RuleStore::load_type(const std::shared_ptr<Loading>& loading, PatternKind kind,
+                          std::string_view type) {
   const std::string path = znodes::acl_type_path(pattern_of(kind), type);
-  session_.get_children(path, Watch::no,
-                        guarded([this, loading, kind, type, path](ZkOutcome outcome, const std::vector<std::string>& names, const ZnodeStat&) {
-                          if (outcome == ZkOutcome::no_node)
-                            return ensure_path(session_, path, guarded([this, loading](const Status& status) {
-                                                 if (!status) loading->outcome = status;
-                                                 finish_part(loading);
-                                               }));
-                          if (outcome == ZkOutcome::session_expired) loading->is_cut_off = true;
-                          if (outcome != ZkOutcome::ok) loading->outcome = zookeeper_error("list", path, outcome);
-                          for (const std::string& each : names) {
-                            ++loading->parts_left;
-                            const ResourcePattern resource{*parse_resource_type(type), kind, each};
-                            read(resource, [this, loading](std::optional<Authorizer::Change> rules) {
-                              if (rules)
-                                loading->rules.push_back(*std::move(rules));
-                              else
-                                loading->is_cut_off = true;
-                              finish_part(loading);
-                            });
-                          }
-                          finish_part(loading);
-                        }));
+  session_.get_children(
+      path, Watch::no,
+      guarded([this, loading, kind, type, path](
+                  ZkOutcome outcome, const std::vector<std::string>& names, const ZnodeStat&) {
+        if (outcome == ZkOutcome::no_node)
+          return ensure_path(session_, path, guarded([this, loading](const Status& status) {
+                               if (!status) loading->outcome = status;
+                               finish_part(loading);
+                             }));
+        if (outcome == ZkOutcome::session_expired) loading->is_cut_off = true;
+        if (outcome != ZkOutcome::ok) loading->outcome = zookeeper_error("list", path, outcome);
+        for (const std::string& each : names) {
+          ++loading->parts_left;
+          const ResourcePattern resource{*parse_resource_type(type), kind, each};
+          read(resource, [this, loading](std::optional<Authorizer::Change> rules) {
+            if (rules)
+              loading->rules.push_back(*std::move(rules));
+            else
+              loading->is_cut_off = true;
+            finish_part(loading);
+          });
+        }
+        finish_part(loading);
+      }));
 }
 
 void RuleStore::finish_part(const std::shared_ptr<Loading>& loading) {
   if (--loading->parts_left > 0 || loading->is_cut_off) return;
-  if (loading_.lock() != loading) return;  // a later load has replaced it, and gets the changes since
+  if (loading_.lock() != loading)
+    return;  // a later load has replaced it, and gets the changes since
   if (!loading->outcome) return on_loaded(loading->outcome);
   apply(std::move(loading->rules), true, [this] { on_loaded({}); });
 }
@@ -164,33 +184,46 @@ void RuleStore::on_loaded(const Status& status) {
   literal_changes_.reload_later();
 }
 
-void RuleStore::read(const ResourcePattern& resource, Function<void(std::optional<Authorizer::Change>)> done) {
+void RuleStore::read(const ResourcePattern& resource,
+                     Function<void(std::optional<Authorizer::Change>)> done) {
   const std::string path = znode_of(resource);
   session_.get(path, Watch::no,
-               guarded([this, resource, path, done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
+               guarded([this, resource, path, done = std::move(done)](
+                           ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
                  if (outcome == ZkOutcome::session_expired) return done(std::nullopt);
                  if (outcome == ZkOutcome::no_node) return done(Authorizer::Change(resource, {}));
                  if (outcome != ZkOutcome::ok) literal_changes_.reload_later();
-                 Result<std::vector<AccessRule>> rules = outcome == ZkOutcome::ok ? rules_in(path, data) : zookeeper_error("read", path, outcome);
-                 if (!rules) log_error("Everything is denied on {} {}: {}", name(resource.type), resource.name, rules.error().message);
+                 Result<std::vector<AccessRule>> rules =
+                     outcome == ZkOutcome::ok ? rules_in(path, data)
+                                              : zookeeper_error("read", path, outcome);
+                 if (!rules)
+                   log_error("Everything is denied on {} {}: {}", name(resource.type),
+                             resource.name, rules.error().message);
                  done(Authorizer::Change(resource, rules ? *std::move(rules) : nothing_allowed()));
                }));
 }
 
-void RuleStore::on_changes(PatternKind kind, const std::vector<ChangeNotifications::Change>& changes, Task done) {
+void RuleStore::on_changes(PatternKind kind,
+                           const std::vector<ChangeNotifications::Change>& changes, Task done) {
   auto left = std::make_shared<std::pair<size_t, Task>>(1, std::move(done));
   const auto finish_one = [left] {
     if (--left->first == 0) left->second();
   };
   for (const ChangeNotifications::Change& each : changes) {
-    const Result<znodes::AclChange> change = znodes::parse_acl_change(pattern_of(kind), each.path, each.data);
-    const std::optional<ResourceType> type = change ? parse_resource_type(change->type) : std::nullopt;
+    const Result<znodes::AclChange> change =
+        znodes::parse_acl_change(pattern_of(kind), each.path, each.data);
+    const std::optional<ResourceType> type =
+        change ? parse_resource_type(change->type) : std::nullopt;
     if (!type) {
-      log_warn("Ignoring change notification {}: {}", each.path,
-               change ? "the resource type " + change->type + " is not known" : change.error().message);
+      log_warn(
+          "Ignoring change notification {}: {}", each.path,
+          change ? "the resource type " + change->type + " is not known" : change.error().message);
       continue;
     }
-    const ResourcePattern resource{*type, change->pattern == znodes::PatternType::prefixed ? PatternKind::prefixed : PatternKind::literal,
+    const ResourcePattern resource{*type,
+                                   change->pattern == znodes::PatternType::prefixed
+                                       ? PatternKind::prefixed
+                                       : PatternKind::literal,
                                    change->name};
     if (znode_of(resource).empty()) continue;
     ++left->first;
@@ -204,7 +237,8 @@ void RuleStore::on_changes(PatternKind kind, const std::vector<ChangeNotificatio
 
 void RuleStore::change(ResourcePattern resource, Edit edit, Function<void(Status)> done) {
   if (znode_of(resource).empty())
-    return done(invalid_request("The resource name '" + resource.name + "' cannot be kept in ZooKeeper: it has a slash"));
+    return done(invalid_request("The resource name '" + resource.name +
+                                "' cannot be kept in ZooKeeper: it has a slash"));
   const auto [queue, is_idle] = queued_.try_emplace(resource);
   queue->second.push_back({std::move(edit), std::move(done)});
   if (is_idle) write_queued(resource);
@@ -216,7 +250,8 @@ void RuleStore::write_queued(const ResourcePattern& resource) {
     queued_.erase(queue);
     return;
   }
-  attempt(std::make_shared<Editing>(Editing{resource, znode_of(resource), std::exchange(queue->second, {})}));
+  attempt(std::make_shared<Editing>(
+      Editing{resource, znode_of(resource), std::exchange(queue->second, {})}));
 }
 
 void RuleStore::fail(const std::shared_ptr<Editing>& editing, const Error& error) {
@@ -226,41 +261,58 @@ void RuleStore::fail(const std::shared_ptr<Editing>& editing, const Error& error
 
 void RuleStore::attempt(std::shared_ptr<Editing> editing) {
   if (++editing->attempts > kAttemptsMax)
-    return fail(editing, {ErrorCode::UNKNOWN_SERVER_ERROR, "Failed to update ACLs for " + editing->path + ": others change them all the time"});
-  session_.get(editing->path, Watch::no, [this, editing](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-    if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) return fail(editing, zookeeper_error("read", editing->path, outcome));
-    const bool exists = outcome == ZkOutcome::ok;
-    Result<std::vector<AccessRule>> now = exists ? rules_in(editing->path, data) : std::vector<AccessRule>();
-    if (!now) return fail(editing, now.error());
-    std::vector<AccessRule> before = *now, rules = *std::move(now);
-    for (QueuedEdit& each : editing->edits) rules = each.edit(std::move(rules));
-    std::sort(before.begin(), before.end());
-    std::sort(rules.begin(), rules.end());
-    rules.erase(std::unique(rules.begin(), rules.end()), rules.end());
-    // The znode may have been written without a notification, so the brokers are notified even if nothing changes.
-    std::vector<ZkOp> ops = exists && rules == before ? std::vector{ZkOp::check(editing->path, stat.version)}
-                                                      : acl_write(editing->path, rules, exists ? std::optional(stat.version) : std::nullopt);
-    write(editing, std::move(ops), std::move(rules));
-  });
+    return fail(editing,
+                {ErrorCode::UNKNOWN_SERVER_ERROR, "Failed to update ACLs for " + editing->path +
+                                                      ": others change them all the time"});
+  session_.get(editing->path, Watch::no,
+               [this, editing](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
+                 if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node)
+                   return fail(editing, zookeeper_error("read", editing->path, outcome));
+                 const bool exists = outcome == ZkOutcome::ok;
+                 Result<std::vector<AccessRule>> now =
+                     exists ? rules_in(editing->path, data) : std::vector<AccessRule>();
+                 if (!now) return fail(editing, now.error());
+                 std::vector<AccessRule> before = *now, rules = *std::move(now);
+                 for (QueuedEdit& each : editing->edits) rules = each.edit(std::move(rules));
+                 std::sort(before.begin(), before.end());
+                 std::sort(rules.begin(), rules.end());
+                 rules.erase(std::unique(rules.begin(), rules.end()), rules.end());
+                 // The znode may have been written without a notification, so the brokers are
+                 // notified even if nothing changes.
+                 std::vector<ZkOp> ops =
+                     exists && rules == before
+                         ? std::vector{ZkOp::check(editing->path, stat.version)}
+                         : acl_write(editing->path, rules,
+                                     exists ? std::optional(stat.version) : std::nullopt);
+                 write(editing, std::move(ops), std::move(rules));
+               });
 }
 
-void RuleStore::write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops, std::vector<AccessRule> rules) {
+void RuleStore::write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops,
+                      std::vector<AccessRule> rules) {
   auto written = [this, editing, rules = std::move(rules)](const MultiResult& result) mutable {
     const ZkOutcome outcome = result.outcome;
-    // After a lost connection nobody knows whether the rules were written. Another attempt reads the znode again.
-    if (outcome == ZkOutcome::bad_version || outcome == ZkOutcome::node_exists || outcome == ZkOutcome::connection_loss) return attempt(editing);
+    // After a lost connection nobody knows whether the rules were written. Another attempt reads
+    // the znode again.
+    if (outcome == ZkOutcome::bad_version || outcome == ZkOutcome::node_exists ||
+        outcome == ZkOutcome::connection_loss)
+      return attempt(editing);
     // Either the znode has been removed, or its parent is missing.
     if (outcome == ZkOutcome::no_node) {
       return ensure_path(session_, editing->path.substr(0, editing->path.rfind('/')),
-                         [this, editing](const Status& status) { status ? attempt(editing) : fail(editing, status.error()); });
+                         [this, editing](const Status& status) {
+                           status ? attempt(editing) : fail(editing, status.error());
+                         });
     }
-    if (outcome != ZkOutcome::ok) return fail(editing, zookeeper_error("write", editing->path, outcome));
+    if (outcome != ZkOutcome::ok)
+      return fail(editing, zookeeper_error("write", editing->path, outcome));
     apply({{editing->resource, std::move(rules)}}, false, [editing] {
       for (QueuedEdit& each : editing->edits) each.done({});
     });
     write_queued(editing->resource);
   };
-  write_and_notify(session_, std::move(ops), acl_notification(editing->resource), std::move(written));
+  write_and_notify(session_, std::move(ops), acl_notification(editing->resource),
+                   std::move(written));
 }
 
 void RuleStore::apply(std::vector<Authorizer::Change> changes, bool replaces_all, Task done) {
@@ -269,8 +321,10 @@ void RuleStore::apply(std::vector<Authorizer::Change> changes, bool replaces_all
     pending_.replaces_all = true;
   } else {
     // A load under way may have read the resource before the change.
-    if (const auto loading = loading_.lock()) loading->rules.insert(loading->rules.end(), changes.begin(), changes.end());
-    pending_.changes.insert(pending_.changes.end(), std::make_move_iterator(changes.begin()), std::make_move_iterator(changes.end()));
+    if (const auto loading = loading_.lock())
+      loading->rules.insert(loading->rules.end(), changes.begin(), changes.end());
+    pending_.changes.insert(pending_.changes.end(), std::make_move_iterator(changes.begin()),
+                            std::make_move_iterator(changes.end()));
   }
   pending_.done.push_back(std::move(done));
   apply_pending();

@@ -1,8 +1,10 @@
-// Follows the rules of the authorizer in ZooKeeper (/kafka-acl, /kafka-acl-extended), and changes them as Kafka and its tools do, so that all brokers
-// of a mixed cluster have the same. Every change makes a notification that all brokers watch.
+// Follows the rules of the authorizer in ZooKeeper (/kafka-acl, /kafka-acl-extended), and changes
+// them as Kafka and its tools do, so that all brokers of a mixed cluster have the same. Every
+// change makes a notification that all brokers watch.
 //
-// The node owns it, and uses it on the session's loop. Rules are put into the Authorizer on the pool, since that takes as long as there are rules:
-// changes that come meanwhile go together the next time.
+// The node owns it, and uses it on the session's loop. Rules are put into the Authorizer on the
+// pool, since that takes as long as there are rules: changes that come meanwhile go together the
+// next time.
 #pragma once
 
 #include <map>
@@ -28,8 +30,9 @@ class RuleStore final : public ZookeeperListener {
   // Reads all rules, and follows their changes. `done` comes when the Authorizer has them.
   void start(Function<void(Status)> done);
 
-  // Makes new rules of those that the resource has. It is called again if somebody else wrote in between. `done` comes when this broker's Authorizer
-  // has the result. Edits of a resource that arrive during a write of it are combined into the next write.
+  // Makes new rules of those that the resource has. It is called again if somebody else wrote in
+  // between. `done` comes when this broker's Authorizer has the result. Edits of a resource that
+  // arrive during a write of it are combined into the next write.
   using Edit = Function<std::vector<AccessRule>(std::vector<AccessRule> now)>;
   void change(ResourcePattern resource, Edit edit, Function<void(Status)> done);
 
@@ -44,12 +47,15 @@ class RuleStore final : public ZookeeperListener {
   void on_loaded(const Status& status);
   void load_type(const std::shared_ptr<Loading>& loading, PatternKind kind, std::string_view type);
   void finish_part(const std::shared_ptr<Loading>& loading);
-  void on_changes(PatternKind kind, const std::vector<ChangeNotifications::Change>& changes, Task done);
+  void on_changes(PatternKind kind, const std::vector<ChangeNotifications::Change>& changes,
+                  Task done);
   // nullopt: the session has expired, and the next one loads all rules again.
-  void read(const ResourcePattern& resource, Function<void(std::optional<Authorizer::Change>)> done);
+  void read(const ResourcePattern& resource,
+            Function<void(std::optional<Authorizer::Change>)> done);
   void write_queued(const ResourcePattern& resource);
   void attempt(std::shared_ptr<Editing> editing);
-  void write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops, std::vector<AccessRule> rules);
+  void write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops,
+             std::vector<AccessRule> rules);
   void fail(const std::shared_ptr<Editing>& editing, const Error& error);
   void apply(std::vector<Authorizer::Change> changes, bool replaces_all, Task done);
   void apply_pending();

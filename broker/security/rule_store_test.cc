@@ -20,13 +20,15 @@ struct LoopPool final : public Pool {
 
 // One broker with its session, rules and authorizer.
 struct Broker {
-  Broker(FakeZookeeper& server, ManualLoop& loop) : zk(server, loop), pool(loop), store(zk, loop, pool, authorizer) {
+  Broker(FakeZookeeper& server, ManualLoop& loop)
+      : zk(server, loop), pool(loop), store(zk, loop, pool, authorizer) {
     loop.run_ready();
     store.start([this](const Status& status) { started = status.ok(); });
     loop.run_ready();
   }
   bool allows(Operation operation, ResourceType type, std::string_view name) const {
-    return authorizer.rules()->judge({"User:alice", "10.0.0.1"}, operation, type, name) == Verdict::allowed;
+    return authorizer.rules()->judge({"User:alice", "10.0.0.1"}, operation, type, name) ==
+           Verdict::allowed;
   }
 
   FakeSession zk;
@@ -60,10 +62,12 @@ class RuleStoreTest : public ::testing::Test {
 };
 
 TEST_F(RuleStoreTest, ReadsWhatKafkaWrote) {
-  server.put("/kafka-acl/Topic/orders",
-             R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})");
-  server.put("/kafka-acl-extended/prefixed/TransactionalId/or",
-             R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"10.0.0.1"}]})");
+  server.put(
+      "/kafka-acl/Topic/orders",
+      R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})");
+  server.put(
+      "/kafka-acl-extended/prefixed/TransactionalId/or",
+      R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"10.0.0.1"}]})");
   Broker broker(server, loop);
   ASSERT_TRUE(broker.started);
   EXPECT_TRUE(broker.allows(Operation::read, ResourceType::topic, "orders"));
@@ -75,8 +79,9 @@ TEST_F(RuleStoreTest, AChangeReachesTheOtherBrokers) {
   Broker one(server, loop), other(server, loop);
   ASSERT_TRUE(add(one, kOrders, kRead));
   ASSERT_TRUE(add(one, kPrefix, {"User:alice", "*", Operation::write, Permission::allow}));
-  EXPECT_EQ(server.data("/kafka-acl/Topic/orders"),
-            R"({"acls":[{"principal":"User:alice","permissionType":"Allow","host":"*","operation":"Read"}],"version":1})");
+  EXPECT_EQ(
+      server.data("/kafka-acl/Topic/orders"),
+      R"({"acls":[{"principal":"User:alice","permissionType":"Allow","host":"*","operation":"Read"}],"version":1})");
   EXPECT_EQ(server.data("/kafka-acl-changes/acl_changes_0000000000"), "TOPIC:orders");
   EXPECT_EQ(server.children("/kafka-acl-extended-changes").size(), 1u);
   for (const Broker* broker : {&one, &other}) {
@@ -90,7 +95,8 @@ TEST_F(RuleStoreTest, TheLastRuleTakesTheZnodeWithIt) {
   ASSERT_TRUE(add(broker, kOrders, kRead));
   std::optional<Status> done;
   broker.store.change(
-      kOrders, [](const std::vector<AccessRule>&) { return std::vector<AccessRule>(); }, [&done](Status status) { done = std::move(status); });
+      kOrders, [](const std::vector<AccessRule>&) { return std::vector<AccessRule>(); },
+      [&done](Status status) { done = std::move(status); });
   loop.run_ready();
   EXPECT_TRUE(done && done->ok());
   EXPECT_FALSE(server.has("/kafka-acl/Topic/orders"));
@@ -135,18 +141,22 @@ TEST_F(RuleStoreTest, ManyChangesOfOneResourceAllSucceed) {
       now.push_back({"User:" + std::to_string(i), "*", Operation::read, Permission::allow});
       return now;
     };
-    (i % 2 == 0 ? one : other).store.change(kOrders, add_user, [&](const Status& status) { succeeded += status.ok() ? 1u : 0u; });
+    (i % 2 == 0 ? one : other).store.change(kOrders, add_user, [&](const Status& status) {
+      succeeded += status.ok() ? 1u : 0u;
+    });
   }
   loop.run_ready();
   EXPECT_EQ(succeeded, kChanges);
-  for (const Broker* broker : {&one, &other}) EXPECT_EQ(broker->authorizer.rules()->of(kOrders).size(), kChanges);
+  for (const Broker* broker : {&one, &other})
+    EXPECT_EQ(broker->authorizer.rules()->of(kOrders).size(), kChanges);
 }
 
 TEST_F(RuleStoreTest, AChangeWhoseNotificationCannotBeWrittenFails) {
   LogCapture log;
   Broker broker(server, loop);
   server.erase("/kafka-acl-changes");
-  broker.zk.create("/kafka-acl-changes", std::nullopt, CreateMode::ephemeral, [](ZkOutcome, const std::string&) {});  // it cannot have children
+  broker.zk.create("/kafka-acl-changes", std::nullopt, CreateMode::ephemeral,
+                   [](ZkOutcome, const std::string&) {});  // it cannot have children
   EXPECT_FALSE(add(broker, kOrders, kRead).ok());
   EXPECT_FALSE(server.has("/kafka-acl/Topic/orders"));
   EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"));
@@ -164,8 +174,12 @@ TEST_F(RuleStoreTest, AnAclThatWasStoredWithoutANotificationReachesTheOthersWhen
 
 TEST_F(RuleStoreTest, RulesThatCannotBeReadAllowNothing) {
   LogCapture log;
-  server.put("/kafka-acl/Topic/*", R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"*"}]})");
-  server.put("/kafka-acl/Topic/orders", R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Forbid","operation":"All","host":"*"}]})");
+  server.put(
+      "/kafka-acl/Topic/*",
+      R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"*"}]})");
+  server.put(
+      "/kafka-acl/Topic/orders",
+      R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Forbid","operation":"All","host":"*"}]})");
   Broker broker(server, loop);
   EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"));
   EXPECT_TRUE(broker.allows(Operation::read, ResourceType::topic, "other"));
@@ -174,10 +188,12 @@ TEST_F(RuleStoreTest, RulesThatCannotBeReadAllowNothing) {
 
 TEST_F(RuleStoreTest, AfterAnExpiredSessionAllIsReadAgain) {
   Broker broker(server, loop);
-  server.put("/kafka-acl/Topic/orders",
-             R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})");
+  server.put(
+      "/kafka-acl/Topic/orders",
+      R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})");
   loop.run_ready();
-  EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders")) << "nobody has notified of it";
+  EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"))
+      << "nobody has notified of it";
   server.expire(broker.zk.session_id());
   loop.run_ready();
   loop.advance(Duration::seconds(1));
@@ -204,12 +220,16 @@ TEST_F(RuleStoreTest, TheStartOutlivesAnExpiredSession) {
 
 TEST_F(RuleStoreTest, ASlashCannotBeStored) {
   Broker broker(server, loop);
-  EXPECT_EQ(add(broker, {ResourceType::group, PatternKind::literal, "a/b"}, kRead).code(), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(add(broker, {ResourceType::group, PatternKind::literal, "a/b"}, kRead).code(),
+            ErrorCode::INVALID_REQUEST);
 }
 
 TEST(AccessNames, ThereAndBack) {
-  for (int i = 2; i < 8; ++i) EXPECT_EQ(parse_resource_type(name(static_cast<ResourceType>(i))), static_cast<ResourceType>(i));
-  for (int i = 2; i < 15; ++i) EXPECT_EQ(parse_operation(name(static_cast<Operation>(i))), static_cast<Operation>(i));
+  for (int i = 2; i < 8; ++i)
+    EXPECT_EQ(parse_resource_type(name(static_cast<ResourceType>(i))),
+              static_cast<ResourceType>(i));
+  for (int i = 2; i < 15; ++i)
+    EXPECT_EQ(parse_operation(name(static_cast<Operation>(i))), static_cast<Operation>(i));
   EXPECT_EQ(parse_resource_type("TRANSACTIONAL_ID"), ResourceType::transactional_id);
   EXPECT_FALSE(parse_operation("Any"));
 }
@@ -217,7 +237,8 @@ TEST(AccessNames, ThereAndBack) {
 TEST(Authorizer, SuperUsers) {
   EXPECT_EQ(parse_super_users(" User:admin ; User:CN=broker,O=Example;")->size(), 2u);
   EXPECT_EQ(parse_super_users("admin").code(), ErrorCode::INVALID_CONFIG);
-  EXPECT_EQ(parse_super_users("User:broker,User:admin").code(), ErrorCode::INVALID_CONFIG) << "one user, by Kafka's rules";
+  EXPECT_EQ(parse_super_users("User:broker,User:admin").code(), ErrorCode::INVALID_CONFIG)
+      << "one user, by Kafka's rules";
 }
 
 }  // namespace

@@ -44,26 +44,32 @@ Response answer_to(int16_t version, std::string_view message, Duration session) 
 
 void SaslAuthentication::take(CallPtr& call, Pool& pool) {
   const auto key = static_cast<ApiKey>(call->api_key());
-  if (has_failed_) return std::exchange(call, nullptr)->close("the client sends requests although its authentication has failed");
+  if (has_failed_)
+    return std::exchange(call, nullptr)
+        ->close("the client sends requests although its authentication has failed");
   if (key == ApiKey::SASL_HANDSHAKE) return on_handshake(std::move(call));
   if (key == ApiKey::SASL_AUTHENTICATE && exchange_) return on_message(std::move(call), pool);
   if (!is_complete()) {
     if (key != ApiKey::API_VERSIONS)
       std::exchange(call, nullptr)
-          ->close("the client sends " + std::string(name(key)) + " before it has authenticated; it needs security.protocol=SASL_...");
+          ->close("the client sends " + std::string(name(key)) +
+                  " before it has authenticated; it needs security.protocol=SASL_...");
     return;
   }
   if (session_ends_ > MonoTime() && call->loop().now() >= session_ends_)
-    std::exchange(call, nullptr)->close("the session of the client has ended, and it did not authenticate again");
+    std::exchange(call, nullptr)
+        ->close("the session of the client has ended, and it did not authenticate again");
 }
 
 void SaslAuthentication::on_handshake(CallPtr call) {
   Arena arena(kArenaMax);
-  const Result<SaslHandshakeRequest> request = decode<SaslHandshakeRequest>(call->body(), call->version(), arena);
+  const Result<SaslHandshakeRequest> request =
+      decode<SaslHandshakeRequest>(call->body(), call->version(), arena);
   if (!request) return call->close(request.error().message);
   const std::string mechanism(request->mechanism);
   const std::shared_ptr<const SaslSettings> settings = server_->settings();
-  const std::vector<std::string_view> names(settings->mechanisms.begin(), settings->mechanisms.end());
+  const std::vector<std::string_view> names(settings->mechanisms.begin(),
+                                            settings->mechanisms.end());
   SaslHandshakeResponse response;
   response.mechanisms = names;
   exchange_ = server_->begin_exchange(mechanism);
@@ -73,7 +79,8 @@ void SaslAuthentication::on_handshake(CallPtr call) {
     return refuse(std::move(call), std::move(answer), "Unsupported SASL mechanism " + mechanism);
   }
   if (is_complete() && mechanism != mechanism_)
-    return std::exchange(call, nullptr)->close("the client authenticates again with " + mechanism + " instead of " + mechanism_);
+    return std::exchange(call, nullptr)
+        ->close("the client authenticates again with " + mechanism + " instead of " + mechanism_);
   mechanism_ = mechanism;
   comes_bare_ = call->version() == 0;
   call->answer(encoded(response, call->version()));
@@ -84,34 +91,41 @@ void SaslAuthentication::on_message(CallPtr call, Pool& pool) {
   Arena arena(kArenaMax);
   std::string_view message = text_of(call->body());
   if (version != kBareMessage) {
-    const Result<SaslAuthenticateRequest> request = decode<SaslAuthenticateRequest>(call->body(), version, arena);
+    const Result<SaslAuthenticateRequest> request =
+        decode<SaslAuthenticateRequest>(call->body(), version, arena);
     if (!request) return call->close(request.error().message);
     message = text_of(request->auth_bytes);
   }
   const WallTime now = call->loop().wall_now();
   if (!exchange_->waits()) return on_step(std::move(call), exchange_->next(message, now));
-  // The message lies in the call, and the next request of the client comes when this one is answered.
-  pool.run([exchange = exchange_, message, now, weak = std::weak_ptr(self_), waiting = std::move(call)]() mutable {
+  // The message lies in the call, and the next request of the client comes when this one is
+  // answered.
+  pool.run([exchange = exchange_, message, now, weak = std::weak_ptr(self_),
+            waiting = std::move(call)]() mutable {
     Result<SaslExchange::Step> step = exchange->next(message, now);
     Loop& loop = waiting->loop();
     loop.post([weak, taken = std::move(waiting), step = std::move(step)]() mutable {
-      if (const std::shared_ptr<SaslAuthentication> self = weak.lock()) self->on_step(std::move(taken), std::move(step));
+      if (const std::shared_ptr<SaslAuthentication> self = weak.lock())
+        self->on_step(std::move(taken), std::move(step));
     });
   });
 }
 
 void SaslAuthentication::on_step(CallPtr call, Result<SaslExchange::Step> step) {
   const int16_t version = call->version();
-  if (step && !step->is_complete) return call->answer(answer_to(version, step->answer.value_or(""), {}));
+  if (step && !step->is_complete)
+    return call->answer(answer_to(version, step->answer.value_or(""), {}));
   std::string why = step ? "" : step.error().message;
   if (step && is_complete() && exchange_->principal() != principal_)
-    why = "Cannot change principals during re-authentication from " + principal_ + " to " + exchange_->principal();
+    why = "Cannot change principals during re-authentication from " + principal_ + " to " +
+          exchange_->principal();
   if (why.empty()) {
     const Duration session = complete(*call);
     if (version == kBareMessage && !step->answer) return call->answer_nothing();
     return call->answer(answer_to(version, step->answer.value_or(""), session));
   }
-  const std::string reason = exchange_->reason(), logged = reason.empty() ? why : mechanism_ + ": " + reason;
+  const std::string reason = exchange_->reason(),
+                    logged = reason.empty() ? why : mechanism_ + ": " + reason;
   // A client that sends bare messages understands no error: its connection closes.
   if (version == kBareMessage) return refuse(std::move(call), bare(""), logged);
   SaslAuthenticateResponse response;
@@ -126,18 +140,22 @@ Duration SaslAuthentication::complete(Call& call) {
   Duration session = longest == settings->sessions_max.end() ? Duration() : longest->second;
   const std::optional<WallTime> expires = exchange_->expires();
   if (expires) {
-    // A token may have expired within the tolerated clock difference. 0 would mean a session without an end.
-    const Duration left = Duration::millis(std::max<int64_t>(1, expires->ms - call.loop().wall_now().ms));
+    // A token may have expired within the tolerated clock difference. 0 would mean a session
+    // without an end.
+    const Duration left =
+        Duration::millis(std::max<int64_t>(1, expires->ms - call.loop().wall_now().ms));
     session = session > Duration() ? std::min(session, left) : left;
   }
   principal_ = exchange_->principal();
   call.peer().has_delegation_token = exchange_->has_delegation_token();
   call.peer().principal = principal_;
-  call.peer().former_principal = exchange_->former_principal() == principal_ ? "" : exchange_->former_principal();
+  call.peer().former_principal =
+      exchange_->former_principal() == principal_ ? "" : exchange_->former_principal();
   exchange_.reset();
   // Also for clients that cannot authenticate again: they connect again.
   session_ends_ = session > Duration() ? call.loop().now() + session : MonoTime();
-  // As in Kafka, a token that is valid only thanks to the clock skew authenticates, but no request is served with it.
+  // As in Kafka, a token that is valid only thanks to the clock skew authenticates, but no request
+  // is served with it.
   if (expires && *expires <= call.loop().wall_now()) session_ends_ = call.loop().now();
   return session;
 }
@@ -146,12 +164,15 @@ void SaslAuthentication::refuse(CallPtr call, Response response, const std::stri
   has_failed_ = true;
   exchange_.reset();
   const Peer& peer = call->peer();
-  log_warn_every_for(peer.address, kLogInterval, "Failed authentication with {} on listener {} ({})", peer.address, peer.listener, why);
+  log_warn_every_for(peer.address, kLogInterval,
+                     "Failed authentication with {} on listener {} ({})", peer.address,
+                     peer.listener, why);
   Loop& loop = call->loop();
-  loop.call_after(server_->settings()->failure_delay, [refused = std::move(call), answer = std::move(response), why]() mutable {
-    if (refused->version() == kBareMessage) return refused->close(why);
-    refused->answer_and_close(std::move(answer), why);
-  });
+  loop.call_after(server_->settings()->failure_delay,
+                  [refused = std::move(call), answer = std::move(response), why]() mutable {
+                    if (refused->version() == kBareMessage) return refused->close(why);
+                    refused->answer_and_close(std::move(answer), why);
+                  });
 }
 
 }  // namespace quokka

@@ -2,10 +2,12 @@
 //
 //   ApiVersions             may come first, and is answered by its handler
 //   SaslHandshake           names the mechanism
-//   SaslAuthenticate ...    carry the messages of the mechanism; after SaslHandshake version 0 the messages come bare
+//   SaslAuthenticate ...    carry the messages of the mechanism; after SaslHandshake version 0 the
+//   messages come bare
 //
-// Afterwards all other requests go to their handlers. The client may authenticate again at any time, with the same mechanism and as the same user,
-// and has to when its session ends (connections.max.reauth.ms, KIP-368).
+// Afterwards all other requests go to their handlers. The client may authenticate again at any
+// time, with the same mechanism and as the same user, and has to when its session ends
+// (connections.max.reauth.ms, KIP-368).
 #pragma once
 
 #include <memory>
@@ -18,12 +20,15 @@ namespace quokka {
 
 class SaslAuthentication final : public Authentication {
  public:
-  explicit SaslAuthentication(std::shared_ptr<const SaslServer> server) : server_(std::move(server)) {}
+  explicit SaslAuthentication(std::shared_ptr<const SaslServer> server)
+      : server_(std::move(server)) {}
 
   void take(CallPtr& call, Pool& pool) override;
   bool is_complete() const override { return !principal_.empty(); }
   bool expects_bare_message() const override { return exchange_ != nullptr && comes_bare_; }
-  size_t frame_bytes_max() const override { return static_cast<size_t>(server_->settings()->receive_bytes_max); }
+  size_t frame_bytes_max() const override {
+    return static_cast<size_t>(server_->settings()->receive_bytes_max);
+  }
 
  private:
   void on_handshake(CallPtr call);
@@ -31,7 +36,8 @@ class SaslAuthentication final : public Authentication {
   void on_step(CallPtr call, Result<SaslExchange::Step> step);
   // Returns how long the session lasts; 0 is no limit.
   Duration complete(Call& call);
-  // Answers late, so that passwords cannot be tried quickly, and closes the connection. `why` is for the log.
+  // Answers late, so that passwords cannot be tried quickly, and closes the connection. `why` is
+  // for the log.
   void refuse(CallPtr call, Response response, const std::string& why);
 
   const std::shared_ptr<const SaslServer> server_;

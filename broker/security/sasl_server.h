@@ -1,4 +1,5 @@
-// The server's side of SASL for one listener: which mechanisms it offers, and the exchanges of messages by which clients prove who they are.
+// The server's side of SASL for one listener: which mechanisms it offers, and the exchanges of
+// messages by which clients prove who they are.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +28,14 @@ struct KerberosService;
 class SaslExchange {
  public:
   struct Step {
-    std::optional<std::string> answer;  // nullopt: the client expects none, if it sends bare messages
+    std::optional<std::string>
+        answer;  // nullopt: the client expects none, if it sends bare messages
     bool is_complete = false;
   };
 
   virtual ~SaslExchange() = default;
-  // SASL_AUTHENTICATION_FAILED: the client is not who it says. The sentence goes to the client, and does not tell which users there are.
+  // SASL_AUTHENTICATION_FAILED: the client is not who it says. The sentence goes to the client, and
+  // does not tell which users there are.
   virtual Result<Step> next(std::string_view message, WallTime now) = 0;
   // "User:alice", once it is complete.
   virtual std::string principal() const = 0;
@@ -48,21 +51,24 @@ class SaslExchange {
 };
 
 struct SaslSettings {
-  std::vector<std::string> mechanisms;                          // sasl.enabled.mechanisms that have what they need
+  std::vector<std::string> mechanisms;  // sasl.enabled.mechanisms that have what they need
   std::map<std::string, std::string, std::less<>> plain_users;  // of PLAIN: passwords by user
   std::shared_ptr<TokenKeys> token_keys;                        // of OAUTHBEARER
   TokenRules token_rules;                                       // the same
   std::shared_ptr<const KerberosService> kerberos;              // of GSSAPI
-  std::map<std::string, Duration, std::less<>> sessions_max;    // connections.max.reauth.ms by mechanism; 0 is no limit
-  int32_t receive_bytes_max = 524288;                           // sasl.server.max.receive.size
-  Duration failure_delay = Duration::millis(100);               // connection.failed.authentication.delay.ms
+  std::map<std::string, Duration, std::less<>>
+      sessions_max;                    // connections.max.reauth.ms by mechanism; 0 is no limit
+  int32_t receive_bytes_max = 524288;  // sasl.server.max.receive.size
+  Duration failure_delay = Duration::millis(100);  // connection.failed.authentication.delay.ms
 };
 
-// Any thread. Each login uses the settings that are current when it begins, also that of a client which authenticates again.
+// Any thread. Each login uses the settings that are current when it begins, also that of a client
+// which authenticates again.
 class SaslServer final : public Authenticator, public std::enable_shared_from_this<SaslServer> {
  public:
   SaslServer(SaslSettings settings, const Credentials& credentials)
-      : settings_(std::make_shared<const SaslSettings>(std::move(settings))), credentials_(credentials) {}
+      : settings_(std::make_shared<const SaslSettings>(std::move(settings))),
+        credentials_(credentials) {}
 
   std::shared_ptr<const SaslSettings> settings() const { return settings_.get(); }
   void change(std::shared_ptr<const SaslSettings> settings) { settings_.set(std::move(settings)); }

@@ -1,4 +1,5 @@
-// Logins with tokens, from the keys of the identity provider to the exchange with the client, and what the log says of logins that fail.
+// Logins with tokens, from the keys of the identity provider to the exchange with the client, and
+// what the log says of logins that fail.
 #include "broker/security/sasl_server.h"
 
 #include <gtest/gtest.h>
@@ -21,13 +22,19 @@ class TokenLogin : public ::testing::Test {
     ASSERT_NE(mkdtemp(name.data()), nullptr);
     directory = name;
     publish(first.key_set());
-    keys = TokenKeys::open({.url = "file://" + directory + "/keys.json", .tls = nullptr, .interval = Duration::seconds(3600)}).value();
+    keys = TokenKeys::open({.url = "file://" + directory + "/keys.json",
+                            .tls = nullptr,
+                            .interval = Duration::seconds(3600)})
+               .value();
   }
   void TearDown() override { std::filesystem::remove_all(directory); }
-  void publish(const std::string& key_set) const { std::ofstream(directory + "/keys.json") << key_set; }
+  void publish(const std::string& key_set) const {
+    std::ofstream(directory + "/keys.json") << key_set;
+  }
 
   // The user, or why there is none.
-  std::string login(const std::string& token, const std::string& header = "n,,", WallTime now = kLoginTime) const {
+  std::string login(const std::string& token, const std::string& header = "n,,",
+                    WallTime now = kLoginTime) const {
     SaslSettings settings;
     settings.mechanisms = {std::string(kOauthBearer)};
     settings.token_keys = keys;
@@ -55,9 +62,11 @@ class TokenLogin : public ::testing::Test {
 TEST_F(TokenLogin, NamesTheUser) {
   EXPECT_EQ(login(first.sign(claims)), "User:alice,bob");
   EXPECT_EQ(login(first.sign(claims), "n,a=alice=2Cbob,"), "User:alice,bob");
-  EXPECT_NE(login(first.sign(claims), "n,a=carol,").find("different from the user of the token"), std::string::npos);
+  EXPECT_NE(login(first.sign(claims), "n,a=carol,").find("different from the user of the token"),
+            std::string::npos);
   EXPECT_EQ(login(first.sign(claims), "n,a==2D,"), "Invalid OAUTHBEARER client first message");
-  EXPECT_EQ(login(first.sign(claims), "n,,", {kLoginTime.ms + 200'000}), "Authentication failed: the token has expired");
+  EXPECT_EQ(login(first.sign(claims), "n,,", {kLoginTime.ms + 200'000}),
+            "Authentication failed: the token has expired");
   EXPECT_EQ(login("nonsense"), "Authentication failed: this is no signed JSON Web Token");
 }
 
@@ -65,7 +74,8 @@ TEST_F(TokenLogin, ANewKeyIsReadAfterATokenThatNeedsIt) {
   keys->look(kLoginTime);
   publish(second.key_set());
   keys->look(kLoginTime);
-  EXPECT_NE(login(second.sign(claims)).find("a key that is not in the key set"), std::string::npos) << "it is not time yet";
+  EXPECT_NE(login(second.sign(claims)).find("a key that is not in the key set"), std::string::npos)
+      << "it is not time yet";
   keys->look(kLoginTime);
   EXPECT_EQ(login(second.sign(claims)), "User:alice,bob");
   publish("half a file");
@@ -73,7 +83,8 @@ TEST_F(TokenLogin, ANewKeyIsReadAfterATokenThatNeedsIt) {
   EXPECT_EQ(login(second.sign(claims)), "User:alice,bob") << "the old keys stay";
 }
 
-// What the log says of a first message that is refused. The client's answer must not tell which users there are.
+// What the log says of a first message that is refused. The client's answer must not tell which
+// users there are.
 std::string reason_of_refusal(std::string_view mechanism, std::string_view message) {
   SaslSettings settings;
   settings.mechanisms = {"PLAIN", "SCRAM-SHA-256"};
@@ -88,9 +99,12 @@ std::string reason_of_refusal(std::string_view mechanism, std::string_view messa
 }
 
 TEST(FailedLogin, TheLogNamesTheUser) {
-  EXPECT_EQ(reason_of_refusal("PLAIN", std::string_view("\0alice\0wrong", 12)), "wrong password of user 'alice'");
-  EXPECT_EQ(reason_of_refusal("PLAIN", std::string_view("\0bob\0secret", 11)), "there is no user 'bob'");
-  EXPECT_EQ(reason_of_refusal("SCRAM-SHA-256", "n,,n=bob,r=nonce"), "user 'bob' does not exist or has no password for this mechanism");
+  EXPECT_EQ(reason_of_refusal("PLAIN", std::string_view("\0alice\0wrong", 12)),
+            "wrong password of user 'alice'");
+  EXPECT_EQ(reason_of_refusal("PLAIN", std::string_view("\0bob\0secret", 11)),
+            "there is no user 'bob'");
+  EXPECT_EQ(reason_of_refusal("SCRAM-SHA-256", "n,,n=bob,r=nonce"),
+            "user 'bob' does not exist or has no password for this mechanism");
   const std::string long_name(100'000, 'x');
   EXPECT_LT(reason_of_refusal("SCRAM-SHA-256", "n,,n=" + long_name + ",r=nonce").size(), 300u);
 }

@@ -1,7 +1,9 @@
-// Any text as what administrators, clients and identity providers hand to the security of a broker. Nothing crashes; what was read is written and
-// read alike; and nobody logs in without the password or a token that the identity provider has signed.
+// Any text as what administrators, clients and identity providers hand to the security of a broker.
+// Nothing crashes; what was read is written and read alike; and nobody logs in without the password
+// or a token that the identity provider has signed.
 //
-// The first byte picks the parser. The second says whether the rest is the text, or changes to a valid one.
+// The first byte picks the parser. The second says whether the rest is the text, or changes to a
+// valid one.
 #include <unistd.h>
 
 #include <cstdlib>
@@ -47,11 +49,17 @@ class Logins {
     SaslSettings settings;
     settings.mechanisms = {"PLAIN", "SCRAM-SHA-256", std::string(kOauthBearer)};
     settings.plain_users = {{"alice", "wonderland"}};
-    settings.token_keys = TokenKeys::open({.url = std::string("file://") + name, .tls = nullptr, .interval = Duration::seconds(3600)}).value();
+    settings.token_keys = TokenKeys::open({.url = std::string("file://") + name,
+                                           .tls = nullptr,
+                                           .interval = Duration::seconds(3600)})
+                              .value();
     ::unlink(name);
     const std::vector<uint8_t> salt(8, 'x');
-    credential = make_scram_credential(Digest::sha256, salt, derive_key(Digest::sha256, "wonderland", salt, 1), kScramIterationsMin);
-    credentials.set({znodes::ConfigType::users, "alice", std::nullopt}, {{"SCRAM-SHA-256", encode(credential)}});
+    credential = make_scram_credential(Digest::sha256, salt,
+                                       derive_key(Digest::sha256, "wonderland", salt, 1),
+                                       kScramIterationsMin);
+    credentials.set({znodes::ConfigType::users, "alice", std::nullopt},
+                    {{"SCRAM-SHA-256", encode(credential)}});
     server.emplace(std::move(settings), credentials);
   }
 
@@ -78,36 +86,49 @@ const Logins& logins() {
 }
 
 void read_plain(const std::string& text) {
-  if (logins().log_in("PLAIN", text, {})) QUOKKA_CHECK(text.ends_with(kPlainLogin), "a wrong password logs in");
+  if (logins().log_in("PLAIN", text, {}))
+    QUOKKA_CHECK(text.ends_with(kPlainLogin), "a wrong password logs in");
 }
-// The messages stand on two lines. The server's part of the nonce is not known, so that no proof can be right.
+// The messages stand on two lines. The server's part of the nonce is not known, so that no proof
+// can be right.
 void read_scram(const std::string& text) {
   const size_t end = std::min(text.find('\n'), text.size());
-  QUOKKA_CHECK(!logins().log_in("SCRAM-SHA-256", text.substr(0, end), text.substr(std::min(end + 1, text.size()))), "a wrong proof logs in");
+  QUOKKA_CHECK(!logins().log_in("SCRAM-SHA-256", text.substr(0, end),
+                                text.substr(std::min(end + 1, text.size()))),
+               "a wrong proof logs in");
 }
 void read_bearer(const std::string& text) {
   const std::string& token = logins().token;
   if (logins().log_in(kOauthBearer, text, "\x01"))
-    QUOKKA_CHECK(text.find(token.substr(0, token.rfind('.'))) != std::string::npos, "a token that is not signed logs in");
+    QUOKKA_CHECK(text.find(token.substr(0, token.rfind('.'))) != std::string::npos,
+                 "a token that is not signed logs in");
 }
 void read_claims(const std::string& text) {
   const std::string token = logins().issuer.sign(text);
   const Result<AccessToken> read =
-      check_token(token, *logins().server->settings()->token_keys->get(), {.issuer = "us", .audiences = {"kafka"}}, kNow);
-  if (read) QUOKKA_CHECK(!read->subject.empty() && read->expires.ms > kNow.ms - 30'000, "a token without user or time is taken");
+      check_token(token, *logins().server->settings()->token_keys->get(),
+                  {.issuer = "us", .audiences = {"kafka"}}, kNow);
+  if (read)
+    QUOKKA_CHECK(!read->subject.empty() && read->expires.ms > kNow.ms - 30'000,
+                 "a token without user or time is taken");
 }
 void read_header(const std::string& text) {
-  (void)check_token(logins().issuer.sign(text, kClaims), *logins().server->settings()->token_keys->get(), {}, kNow);
+  (void)check_token(logins().issuer.sign(text, kClaims),
+                    *logins().server->settings()->token_keys->get(), {}, kNow);
 }
 void read_key_set(const std::string& text) {
   const auto keys = WebKeys::parse(text);
   const std::string& token = logins().token;
   const size_t end = token.rfind('.');
-  if (keys) (void)(*keys)->check("RS256", "", token.substr(0, end), *from_base64_url(token.substr(end + 1)));
+  if (keys)
+    (void)(*keys)->check("RS256", "", token.substr(0, end),
+                         *from_base64_url(token.substr(end + 1)));
 }
 void read_credential(const std::string& text) {
   const Result<ScramCredential> read = parse_scram_credential(text);
-  if (read) QUOKKA_CHECK(parse_scram_credential(encode(*read)).value() == *read, "a credential is written otherwise than it was read");
+  if (read)
+    QUOKKA_CHECK(parse_scram_credential(encode(*read)).value() == *read,
+                 "a credential is written otherwise than it was read");
 }
 void read_jaas(const std::string& text) { (void)parse_jaas(text); }
 // PKCS12 is OpenSSL's alone, and a number in it says for how long its password is hashed.
@@ -126,12 +147,18 @@ void read_kerberos_rule(const std::string& text) {
 }
 void read_rules(const std::string& text) {
   const auto read = znodes::parse_acls("/kafka-acl/Topic/t", text);
-  if (read) QUOKKA_CHECK(znodes::parse_acls("/kafka-acl/Topic/t", znodes::encode_acls(*read)).value() == *read, "rules are written otherwise");
+  if (read)
+    QUOKKA_CHECK(
+        znodes::parse_acls("/kafka-acl/Topic/t", znodes::encode_acls(*read)).value() == *read,
+        "rules are written otherwise");
 }
 void read_rule_change(const std::string& text) {
-  for (const znodes::PatternType pattern : {znodes::PatternType::literal, znodes::PatternType::prefixed}) {
+  for (const znodes::PatternType pattern :
+       {znodes::PatternType::literal, znodes::PatternType::prefixed}) {
     const auto read = znodes::parse_acl_change(pattern, "/kafka-acl-changes/acl_changes_1", text);
-    if (read) QUOKKA_CHECK(znodes::parse_acl_change(read->pattern, "", encode(*read)).value() == *read, "a change of rules is written otherwise");
+    if (read)
+      QUOKKA_CHECK(znodes::parse_acl_change(read->pattern, "", encode(*read)).value() == *read,
+                   "a change of rules is written otherwise");
   }
 }
 
@@ -152,15 +179,19 @@ const std::vector<Parser>& parsers() {
       {read_header, std::string(kHeader)},
       {read_key_set, logins().issuer.key_set()},
       {read_credential, encode(logins().credential)},
-      {read_jaas, R"(org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password='a "b" \n' user_alice=c; // end)"},
+      {read_jaas,
+       R"(org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password='a "b" \n' user_alice=c; // end)"},
       {read_keys, file("broker.pem")},
       {read_keys, file("broker.jks")},
       {read_keys, file("trust.jks")},
       {read_mapping, R"(RULE:^CN=(.*?),OU=[a-z]+$/$1\/x/L, RULE:^(A|B){2,3}(?=x)$/$0/U,DEFAULT)"},
       {read_kerberos_rule, R"(RULE:[2:$1;$2@$0](^.*;admin@.*$)s/(a)|;admin@.*$/$1\$/g/L)"},
-      {read_rules, znodes::encode_acls({{"User:alice", "Allow", "Read", "*"}, {"User:*", "Deny", "DescribeConfigs", "10.0.0.1"}})},
-      {read_rule_change, encode(znodes::AclChange{znodes::PatternType::prefixed, "TOPIC", "orders"})},
-      {read_rule_change, encode(znodes::AclChange{znodes::PatternType::literal, "TRANSACTIONAL_ID", "a:b"})},
+      {read_rules, znodes::encode_acls({{"User:alice", "Allow", "Read", "*"},
+                                        {"User:*", "Deny", "DescribeConfigs", "10.0.0.1"}})},
+      {read_rule_change,
+       encode(znodes::AclChange{znodes::PatternType::prefixed, "TOPIC", "orders"})},
+      {read_rule_change,
+       encode(znodes::AclChange{znodes::PatternType::literal, "TRANSACTIONAL_ID", "a:b"})},
   };
   return all;
 }
@@ -168,7 +199,8 @@ const std::vector<Parser>& parsers() {
 // Each change names a place, and what happens there.
 std::string changed(std::string text, Choices& choices) {
   while (!choices.over()) {
-    const size_t place = (choices.below(256) << 8 | choices.below(256)) % (text.size() + 1), length = choices.below(32);
+    const size_t place = (choices.below(256) << 8 | choices.below(256)) % (text.size() + 1),
+                 length = choices.below(32);
     switch (choices.below(5)) {
       case 0:
         text.erase(place, length);
@@ -197,6 +229,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
   if (size < 2) return 0;
   const Parser& parser = parsers()[bytes[0] % parsers().size()];
   Choices choices(bytes + 2, size - 2);
-  parser.read(bytes[1] % 4 == 0 ? std::string(bytes + 2, bytes + size) : changed(parser.valid, choices));
+  parser.read(bytes[1] % 4 == 0 ? std::string(bytes + 2, bytes + size)
+                                : changed(parser.valid, choices));
   return 0;
 }

@@ -19,8 +19,10 @@ Status read_plain_users(const MechanismConfig& mechanism, SaslSettings& settings
   return {};
 }
 
-// Tokens are always validated against a JWKS. Kafka's default handler accepts unsigned ones instead.
-Status read_token_settings(const MechanismConfig& mechanism, const JwtConfig& jwt, SaslSettings& settings) {
+// Tokens are always validated against a JWKS. Kafka's default handler accepts unsigned ones
+// instead.
+Status read_token_settings(const MechanismConfig& mechanism, const JwtConfig& jwt,
+                           SaslSettings& settings) {
   if (jwt.jwks_url.empty())
     return invalid_config(
         "sasl.oauthbearer.jwks.endpoint.url is missing, which OAUTHBEARER needs: the keys of the "
@@ -43,7 +45,8 @@ Status read_token_settings(const MechanismConfig& mechanism, const JwtConfig& jw
 }
 
 // Loads the broker's service credential, and the rules that map clients to short names.
-Status read_kerberos_settings(const MechanismConfig& mechanism, const SaslConfig& sasl, SaslSettings& settings) {
+Status read_kerberos_settings(const MechanismConfig& mechanism, const SaslConfig& sasl,
+                              SaslSettings& settings) {
   const std::string& key = mechanism.jaas_key;
   if (!mechanism.jaas)
     return invalid_config(key +
@@ -58,7 +61,8 @@ Status read_kerberos_settings(const MechanismConfig& mechanism, const SaslConfig
   return {};
 }
 
-Result<std::shared_ptr<SaslServer>> sasl_of(const SaslConfig& sasl, const Credentials& credentials) {
+Result<std::shared_ptr<SaslServer>> sasl_of(const SaslConfig& sasl,
+                                            const Credentials& credentials) {
   SaslSettings settings;
   for (const MechanismConfig& mechanism : sasl.mechanisms) {
     Status read;
@@ -81,7 +85,9 @@ Status read_peer_login(const PeerSaslConfig& sasl, PeerSecurity& security) {
   LoginSource source;
   if (mechanism.name == kOauthBearer) {
     auto tokens = TokenLogin::open({sasl.token_url, jaas, sasl.encodes_token_request_header});
-    if (!tokens) return invalid_config("sasl.mechanism.inter.broker.protocol=" + mechanism.name + ": " + tokens.error().message);
+    if (!tokens)
+      return invalid_config("sasl.mechanism.inter.broker.protocol=" + mechanism.name + ": " +
+                            tokens.error().message);
     security.tokens = *std::move(tokens);
     source = [renewed = security.tokens] { return renewed->login(); };
   } else {
@@ -93,12 +99,14 @@ Status read_peer_login(const PeerSaslConfig& sasl, PeerSecurity& security) {
     if (!login) return invalid_config(mechanism.jaas_key + ": " + login.error().message);
     source = [fixed = std::make_shared<const SaslLogin>(*std::move(login))] { return fixed; };
   }
-  security.login = std::make_shared<Current<LoginSource>>(std::make_shared<const LoginSource>(std::move(source)));
+  security.login = std::make_shared<Current<LoginSource>>(
+      std::make_shared<const LoginSource>(std::move(source)));
   return {};
 }
 
 // `owner` begins the error message.
-Result<std::shared_ptr<CurrentTls>> tls_of(const std::string& owner, const TlsSettings& settings, TlsContext::Side side) {
+Result<std::shared_ptr<CurrentTls>> tls_of(const std::string& owner, const TlsSettings& settings,
+                                           TlsContext::Side side) {
   Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(settings, side);
   if (!context) return invalid_config(owner + ": " + context.error().message);
   return std::make_shared<CurrentTls>(*std::move(context));
@@ -106,20 +114,23 @@ Result<std::shared_ptr<CurrentTls>> tls_of(const std::string& owner, const TlsSe
 
 }  // namespace
 
-Result<ListenerSecurity> security_of(const ConfigSources& sources, const ListenerEndpoint& listener, const Credentials& credentials) {
+Result<ListenerSecurity> security_of(const ConfigSources& sources, const ListenerEndpoint& listener,
+                                     const Credentials& credentials) {
   Result<ListenerSecurityConfig> config = listener_security_config(sources, listener);
   if (!config) return config.error();
   ListenerSecurity security;
   security.listener = listener;
   security.config = *std::move(config);
   if (security.config.tls) {
-    auto tls = tls_of("listener " + listener.listener, *security.config.tls, TlsContext::Side::server);
+    auto tls =
+        tls_of("listener " + listener.listener, *security.config.tls, TlsContext::Side::server);
     if (!tls) return tls.error();
     security.tls = *std::move(tls);
     auto names = PrincipalMapping::parse(security.config.principal_mapping_rules);
     if (!names) return names.error();
     // With SASL the principal is the authenticated user, whatever certificate the client presents.
-    if (!security.config.sasl) security.names = std::make_shared<const PrincipalMapping>(*std::move(names));
+    if (!security.config.sasl)
+      security.names = std::make_shared<const PrincipalMapping>(*std::move(names));
   }
   if (security.config.sasl) {
     Result<std::shared_ptr<SaslServer>> sasl = sasl_of(*security.config.sasl, credentials);
@@ -136,12 +147,14 @@ Result<PeerSecurity> security_of_peers(const ConfigSources& sources, const Liste
   PeerSecurity security;
   security.config = *std::move(config);
   if (security.config.tls) {
-    auto tls = tls_of("connections to other brokers", *security.config.tls, TlsContext::Side::client);
+    auto tls =
+        tls_of("connections to other brokers", *security.config.tls, TlsContext::Side::client);
     if (!tls) return tls.error();
     security.tls = *std::move(tls);
   }
   if (security.config.sasl)
-    if (const Status read = read_peer_login(*security.config.sasl, security); !read) return read.error();
+    if (const Status read = read_peer_login(*security.config.sasl, security); !read)
+      return read.error();
   return security;
 }
 
@@ -169,7 +182,8 @@ Status check_security(const ConfigSources& sources, const BrokerConfig& config) 
   const Credentials none;
   for (const ListenerEndpoint& each : config.listeners.bound)
     if (const auto security = security_of(sources, each, none); !security) return security.error();
-  if (const auto security = security_of_peers(sources, config.listeners); !security) return security.error();
+  if (const auto security = security_of_peers(sources, config.listeners); !security)
+    return security.error();
   if (config.quokka_admin_tls)
     if (const auto security = security_of_admin(sources); !security) return security.error();
   return {};

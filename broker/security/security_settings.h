@@ -42,7 +42,8 @@ struct AdminSecurity {
 };
 
 // INVALID_CONFIG names the key, and never a password. `credentials` must outlive the listener.
-Result<ListenerSecurity> security_of(const ConfigSources& sources, const ListenerEndpoint& listener, const Credentials& credentials);
+Result<ListenerSecurity> security_of(const ConfigSources& sources, const ListenerEndpoint& listener,
+                                     const Credentials& credentials);
 Result<PeerSecurity> security_of_peers(const ConfigSources& sources, const Listeners& listeners);
 Result<AdminSecurity> security_of_admin(const ConfigSources& sources);
 // Tries all of the above that `config` needs, and keeps nothing.

@@ -9,13 +9,16 @@ namespace quokka {
 
 bool is_stored_encrypted(std::string_view setting) {
   const auto keys = broker_keys();
-  return std::any_of(keys.begin(), keys.end(),
-                     [&](const ConfigKey& key) { return key.sensitive() && key.update != UpdateMode::read_only && setting.ends_with(key.name); });
+  return std::any_of(keys.begin(), keys.end(), [&](const ConfigKey& key) {
+    return key.sensitive() && key.update != UpdateMode::read_only && setting.ends_with(key.name);
+  });
 }
 
-StoredPasswords::StoredPasswords(const BrokerConfig& config) : old_secret_(config.password_encoder_old_secret) {
+StoredPasswords::StoredPasswords(const BrokerConfig& config)
+    : old_secret_(config.password_encoder_old_secret) {
   encoding_.secret = config.password_encoder_secret;
-  encoding_.key_factory = config.password_encoder_keyfactory_algorithm.value_or(encoding_.key_factory);
+  encoding_.key_factory =
+      config.password_encoder_keyfactory_algorithm.value_or(encoding_.key_factory);
   encoding_.cipher = config.password_encoder_cipher_algorithm;
   encoding_.key_bits = config.password_encoder_key_length;
   encoding_.iterations = config.password_encoder_iterations;
@@ -31,7 +34,8 @@ OpenedSettings StoredPasswords::open(const Properties& stored) const {
     }
     Result<std::string> password = decode_password(encoding_.secret, value);
     if (!password && !old_secret_.empty()) {
-      if (Result<std::string> former = decode_password(old_secret_, value); former) password = std::move(former);
+      if (Result<std::string> former = decode_password(old_secret_, value); former)
+        password = std::move(former);
     }
     if (password)
       value = *std::move(password);
@@ -41,7 +45,8 @@ OpenedSettings StoredPasswords::open(const Properties& stored) const {
   return opened;
 }
 
-Result<Properties> StoredPasswords::seal(Properties wanted, const OpenedSettings& opened, const Properties& stored) const {
+Result<Properties> StoredPasswords::seal(Properties wanted, const OpenedSettings& opened,
+                                         const Properties& stored) const {
   for (auto& [name, value] : wanted) {
     if (!is_stored_encrypted(name)) continue;
     const auto before = opened.settings.find(name);

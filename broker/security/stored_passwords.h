@@ -1,4 +1,5 @@
-// The passwords among the settings of a broker: encrypted in /config/brokers/<id>, in plain text in this process.
+// The passwords among the settings of a broker: encrypted in /config/brokers/<id>, in plain text in
+// this process.
 #pragma once
 
 #include <map>
@@ -11,12 +12,13 @@
 
 namespace quokka {
 
-// Whether a stored value is encrypted, by Kafka's rule: listener.name.<listener>.ssl.key.password, for example.
+// Whether a stored value is encrypted, by Kafka's rule: listener.name.<listener>.ssl.key.password,
+// for example.
 bool is_stored_encrypted(std::string_view setting);
 
 // Settings as a broker uses them.
 struct OpenedSettings {
-  Properties settings;                            // passwords that cannot be decoded are as they are stored
+  Properties settings;  // passwords that cannot be decoded are as they are stored
   std::map<std::string, std::string> unreadable;  // their names, each with the reason
 };
 
@@ -29,11 +31,13 @@ class StoredPasswords {
   // With either secret.
   OpenedSettings open(const Properties& stored) const;
 
-  // The opposite, for settings of which some have changed since `opened`; what has not stays as it is in `stored`. INVALID_CONFIG without a secret.
-  Result<Properties> seal(Properties wanted, const OpenedSettings& opened, const Properties& stored) const;
+  // The opposite, for settings of which some have changed since `opened`; what has not stays as it
+  // is in `stored`. INVALID_CONFIG without a secret.
+  Result<Properties> seal(Properties wanted, const OpenedSettings& opened,
+                          const Properties& stored) const;
 
-  // After password.encoder.secret has changed: the settings with passwords encoded anew that only password.encoder.old.secret decodes. nullopt if
-  // there are none.
+  // After password.encoder.secret has changed: the settings with passwords encoded anew that only
+  // password.encoder.old.secret decodes. nullopt if there are none.
   std::optional<Properties> renewed(const Properties& stored) const;
 
  private:

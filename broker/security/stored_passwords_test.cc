@@ -5,7 +5,8 @@
 namespace quokka {
 namespace {
 
-constexpr const char *kKey = "listener.name.clients.ssl.key.password", *kJaas = "listener.name.clients.plain.sasl.jaas.config";
+constexpr const char *kKey = "listener.name.clients.ssl.key.password",
+                     *kJaas = "listener.name.clients.plain.sasl.jaas.config";
 
 StoredPasswords passwords_with(const std::string& secret, const std::string& old_secret = "") {
   ConfigSources sources;
@@ -31,7 +32,8 @@ TEST(StoredPasswords, OnlyPasswordsAreEncrypted) {
 TEST(StoredPasswords, WhatDoesNotChangeStaysAsItIsStored) {
   const StoredPasswords passwords = passwords_with("s");
   const Properties stored = *passwords.seal({{kKey, "k"}, {kJaas, "j"}}, {}, {});
-  const Properties changed = *passwords.seal({{kKey, "k"}, {kJaas, "other"}}, passwords.open(stored), stored);
+  const Properties changed =
+      *passwords.seal({{kKey, "k"}, {kJaas, "other"}}, passwords.open(stored), stored);
   EXPECT_EQ(changed.at(kKey), stored.at(kKey));
   EXPECT_NE(changed.at(kJaas), stored.at(kJaas));
   EXPECT_EQ(passwords.open(changed).settings.at(kJaas), "other");
@@ -52,12 +54,14 @@ TEST(StoredPasswords, WithoutTheSecretNothingIsReadOrChangedButWhatIsThereStays)
 }
 
 TEST(StoredPasswords, AfterAChangeOfTheSecretTheOldOneOpensThem) {
-  const Properties stored = *passwords_with("old").seal({{kKey, "k"}, {"log.cleaner.threads", "2"}}, {}, {});
+  const Properties stored =
+      *passwords_with("old").seal({{kKey, "k"}, {"log.cleaner.threads", "2"}}, {}, {});
   const StoredPasswords passwords = passwords_with("new", "old");
   EXPECT_EQ(passwords.open(stored).settings.at(kKey), "k") << "before it is encoded anew";
   const std::optional<Properties> renewed = passwords.renewed(stored);
   ASSERT_TRUE(renewed);
-  EXPECT_EQ(passwords_with("new").open(*renewed).settings, (Properties{{kKey, "k"}, {"log.cleaner.threads", "2"}}));
+  EXPECT_EQ(passwords_with("new").open(*renewed).settings,
+            (Properties{{kKey, "k"}, {"log.cleaner.threads", "2"}}));
   EXPECT_EQ(passwords.renewed(*renewed), std::nullopt) << "nothing is left to do at the next start";
   EXPECT_EQ(passwords_with("new", "neither").renewed(stored), std::nullopt);
   EXPECT_EQ(passwords_with("new").renewed(stored), std::nullopt);

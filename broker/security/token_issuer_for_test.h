@@ -22,17 +22,20 @@ class TokenIssuer {
   TokenIssuer& operator=(const TokenIssuer&) = delete;
 
   std::string key_set() const {
-    return R"({"keys":[{"kty":"RSA","use":"sig","kid":")" + id_ + R"(","n":")" + number(OSSL_PKEY_PARAM_RSA_N) + R"(","e":")" +
-           number(OSSL_PKEY_PARAM_RSA_E) + R"("}]})";
+    return R"({"keys":[{"kty":"RSA","use":"sig","kid":")" + id_ + R"(","n":")" +
+           number(OSSL_PKEY_PARAM_RSA_N) + R"(","e":")" + number(OSSL_PKEY_PARAM_RSA_E) + R"("}]})";
   }
-  std::string sign(std::string_view claims) const { return sign(R"({"alg":"RS256","kid":")" + id_ + R"("})", claims); }
+  std::string sign(std::string_view claims) const {
+    return sign(R"({"alg":"RS256","kid":")" + id_ + R"("})", claims);
+  }
   std::string sign(std::string_view header, std::string_view claims) const {
     const std::string text = url_base64(bytes_of(header)) + "." + url_base64(bytes_of(claims));
     EVP_MD_CTX* context = EVP_MD_CTX_new();
     EVP_DigestSignInit_ex(context, nullptr, "SHA256", nullptr, nullptr, key_, nullptr);
     std::vector<uint8_t> signature(256);
     size_t size = signature.size();
-    EVP_DigestSign(context, signature.data(), &size, reinterpret_cast<const uint8_t*>(text.data()), text.size());
+    EVP_DigestSign(context, signature.data(), &size, reinterpret_cast<const uint8_t*>(text.data()),
+                   text.size());
     EVP_MD_CTX_free(context);
     return text + "." + url_base64(signature);
   }

@@ -61,8 +61,9 @@ void TokenKeys::look(WallTime now) {
   if (now < due_ && !is_missed_.exchange(false)) return;
   Result<std::shared_ptr<const WebKeys>> next = read();
   if (!next) {
-    log_error_every(Duration::seconds(60), "The keys of the identity provider cannot be read, so {}: {}",
-                    get() ? "the old ones stay" : "nobody can log in with a token", next.error().message);
+    log_error_every(
+        Duration::seconds(60), "The keys of the identity provider cannot be read, so {}: {}",
+        get() ? "the old ones stay" : "nobody can log in with a token", next.error().message);
     return;  // the next look tries again
   }
   due_ = WallTime{now.ms + source_.interval.to_millis()};

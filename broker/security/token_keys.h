@@ -1,4 +1,5 @@
-// Keeps the keys of an identity provider up to date: sasl.oauthbearer.jwks.endpoint.url, a file or a web address.
+// Keeps the keys of an identity provider up to date: sasl.oauthbearer.jwks.endpoint.url, a file or
+// a web address.
 #pragma once
 
 #include <atomic>
@@ -20,17 +21,20 @@ class TokenKeys {
     std::shared_ptr<const TlsContext> tls;  // for https
     Duration interval = Duration::seconds(3600);
   };
-  // INVALID_CONFIG for an address that is none, and for a file that cannot be used. A web address is first asked by look(), since the broker must be
-  // able to start while the identity provider does not run.
+  // INVALID_CONFIG for an address that is none, and for a file that cannot be used. A web address
+  // is first asked by look(), since the broker must be able to start while the identity provider
+  // does not run.
   static Result<std::shared_ptr<TokenKeys>> open(Source source);
 
   // nullptr before the first keys.
   std::shared_ptr<const WebKeys> get() const EXCLUDES(mutex_);
   // Begins with the keys that `other` has read from the same address.
   void begin_with(const TokenKeys& other) EXCLUDES(mutex_);
-  // Somebody has shown a token with a key that is not known. Providers change their keys, so the next look() reads them anew.
+  // Somebody has shown a token with a key that is not known. Providers change their keys, so the
+  // next look() reads them anew.
   void miss() { is_missed_ = true; }
-  // Reads the keys anew if it is time; keeps those that it has if it cannot. Waits for files and for the network. One thread at a time.
+  // Reads the keys anew if it is time; keeps those that it has if it cannot. Waits for files and
+  // for the network. One thread at a time.
   void look(WallTime now) EXCLUDES(mutex_);
 
  private:

@@ -50,7 +50,8 @@ Number number_in(const boost::json::object& object, std::string_view name) {
 
 KeyPtr make_key(const char* type, OSSL_PARAM_BLD* parts) {
   const Owned<OSSL_PARAM, OSSL_PARAM_free> params(OSSL_PARAM_BLD_to_param(parts));
-  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(
+      EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
   EVP_PKEY* made = nullptr;
   if (!params || !context || EVP_PKEY_fromdata_init(context.get()) != 1 ||
       EVP_PKEY_fromdata(context.get(), &made, EVP_PKEY_PUBLIC_KEY, params.get()) != 1)
@@ -69,16 +70,19 @@ KeyPtr rsa_key(const boost::json::object& from) {
 
 KeyPtr curve_key(const boost::json::object& from) {
   const std::string curve = text_in(from, "crv");
-  const auto algorithm = std::find_if(std::begin(kAlgorithms), std::end(kAlgorithms), [&](const Algorithm& each) { return each.curve == curve; });
+  const auto algorithm = std::find_if(std::begin(kAlgorithms), std::end(kAlgorithms),
+                                      [&](const Algorithm& each) { return each.curve == curve; });
   const auto x = from_base64_url(text_in(from, "x")), y = from_base64_url(text_in(from, "y"));
-  if (curve.empty() || algorithm == std::end(kAlgorithms) || !x || !y || x->size() != algorithm->half_bytes || y->size() != algorithm->half_bytes)
+  if (curve.empty() || algorithm == std::end(kAlgorithms) || !x || !y ||
+      x->size() != algorithm->half_bytes || y->size() != algorithm->half_bytes)
     return nullptr;
   std::vector<uint8_t> point{4};  // both coordinates follow
   point.insert(point.end(), x->begin(), x->end());
   point.insert(point.end(), y->begin(), y->end());
   const Builder parts(OSSL_PARAM_BLD_new());
   OSSL_PARAM_BLD_push_utf8_string(parts.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0);
-  OSSL_PARAM_BLD_push_octet_string(parts.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+  OSSL_PARAM_BLD_push_octet_string(parts.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(),
+                                   point.size());
   return make_key("EC", parts.get());
 }
 
@@ -87,24 +91,32 @@ std::vector<uint8_t> der_of(Bytes signature, size_t half_bytes) {
   if (signature.size() != 2 * half_bytes) return {};
   const Owned<ECDSA_SIG, ECDSA_SIG_free> pair(ECDSA_SIG_new());
   const int half = static_cast<int>(half_bytes);
-  ECDSA_SIG_set0(pair.get(), BN_bin2bn(signature.data(), half, nullptr), BN_bin2bn(signature.data() + half, half, nullptr));
+  ECDSA_SIG_set0(pair.get(), BN_bin2bn(signature.data(), half, nullptr),
+                 BN_bin2bn(signature.data() + half, half, nullptr));
   std::vector<uint8_t> der(static_cast<size_t>(i2d_ECDSA_SIG(pair.get(), nullptr)));
   uint8_t* end = der.data();
   i2d_ECDSA_SIG(pair.get(), &end);
   return der;
 }
 
-bool is_signed_by(EVP_PKEY* key, const Algorithm& algorithm, std::string_view text, Bytes signature) {
-  const std::vector<uint8_t> der = algorithm.kind == Algorithm::Kind::ec ? der_of(signature, algorithm.half_bytes) : std::vector<uint8_t>();
+bool is_signed_by(EVP_PKEY* key, const Algorithm& algorithm, std::string_view text,
+                  Bytes signature) {
+  const std::vector<uint8_t> der = algorithm.kind == Algorithm::Kind::ec
+                                       ? der_of(signature, algorithm.half_bytes)
+                                       : std::vector<uint8_t>();
   if (algorithm.kind == Algorithm::Kind::ec) signature = der;
   const Owned<EVP_MD_CTX, EVP_MD_CTX_free> context(EVP_MD_CTX_new());
   EVP_PKEY_CTX* options = nullptr;
-  if (EVP_DigestVerifyInit_ex(context.get(), &options, algorithm.digest, nullptr, nullptr, key, nullptr) != 1) return false;
+  if (EVP_DigestVerifyInit_ex(context.get(), &options, algorithm.digest, nullptr, nullptr, key,
+                              nullptr) != 1)
+    return false;
   if (algorithm.kind == Algorithm::Kind::rsa_pss &&
-      (EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) != 1 || EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) != 1))
+      (EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) != 1 ||
+       EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) != 1))
     return false;
   const Bytes message = bytes_of(text);
-  return EVP_DigestVerify(context.get(), signature.data(), signature.size(), message.data(), message.size()) == 1;
+  return EVP_DigestVerify(context.get(), signature.data(), signature.size(), message.data(),
+                          message.size()) == 1;
 }
 
 }  // namespace
@@ -116,7 +128,8 @@ struct WebKeys::Key {
 
   bool fits(const Algorithm& wanted) const {
     if (!algorithm.empty() && algorithm != wanted.name) return false;
-    return is_rsa ? wanted.kind != Algorithm::Kind::ec : wanted.kind == Algorithm::Kind::ec && wanted.curve == curve;
+    return is_rsa ? wanted.kind != Algorithm::Kind::ec
+                  : wanted.kind == Algorithm::Kind::ec && wanted.curve == curve;
   }
 };
 
@@ -124,15 +137,18 @@ WebKeys::~WebKeys() = default;
 
 Result<std::shared_ptr<const WebKeys>> WebKeys::parse(std::string_view json) {
   boost::system::error_code problem;
-  const boost::json::value document = boost::json::parse(boost::json::string_view(json.data(), json.size()), problem);
+  const boost::json::value document =
+      boost::json::parse(boost::json::string_view(json.data(), json.size()), problem);
   const boost::json::object* set = problem ? nullptr : document.if_object();
   const boost::json::value* list = set == nullptr ? nullptr : set->if_contains("keys");
-  if (list == nullptr || list->if_array() == nullptr) return invalid_config("this is no key set: it needs the form {\"keys\": [...]}");
+  if (list == nullptr || list->if_array() == nullptr)
+    return invalid_config("this is no key set: it needs the form {\"keys\": [...]}");
   const std::shared_ptr<WebKeys> keys(new WebKeys);
   for (const boost::json::value& each : *list->if_array()) {
     const boost::json::object* object = each.if_object();
     if (object == nullptr || keys->keys_.size() == kKeysMax) continue;
-    if (const std::string purpose = text_in(*object, "use"); !purpose.empty() && purpose != "sig") continue;
+    if (const std::string purpose = text_in(*object, "use"); !purpose.empty() && purpose != "sig")
+      continue;
     const std::string type = text_in(*object, "kty");
     auto key = std::make_unique<Key>();
     key->id = text_in(*object, "kid");
@@ -143,12 +159,17 @@ Result<std::shared_ptr<const WebKeys>> WebKeys::parse(std::string_view json) {
     if (type == "EC") key->key = curve_key(*object);
     if (key->key) keys->keys_.push_back(std::move(key));
   }
-  if (keys->keys_.empty()) return invalid_config("the key set has no usable key: RSA of 2,048 bits or more, or EC with P-256, P-384 or P-521");
+  if (keys->keys_.empty())
+    return invalid_config(
+        "the key set has no usable key: RSA of 2,048 bits or more, or EC with P-256, P-384 or "
+        "P-521");
   return std::shared_ptr<const WebKeys>(keys);
 }
 
-WebKeys::Verdict WebKeys::check(std::string_view algorithm, std::string_view id, std::string_view text, Bytes signature) const {
-  const auto wanted = std::find_if(std::begin(kAlgorithms), std::end(kAlgorithms), [&](const Algorithm& each) { return each.name == algorithm; });
+WebKeys::Verdict WebKeys::check(std::string_view algorithm, std::string_view id,
+                                std::string_view text, Bytes signature) const {
+  const auto wanted = std::find_if(std::begin(kAlgorithms), std::end(kAlgorithms),
+                                   [&](const Algorithm& each) { return each.name == algorithm; });
   if (wanted == std::end(kAlgorithms)) return Verdict::unknown_algorithm;
   bool is_known = false;
   for (const auto& key : keys_) {
@@ -160,7 +181,8 @@ WebKeys::Verdict WebKeys::check(std::string_view algorithm, std::string_view id,
 }
 
 std::string text_in(const boost::json::object& from, std::string_view name) {
-  const boost::json::value* found = from.if_contains(boost::json::string_view(name.data(), name.size()));
+  const boost::json::value* found =
+      from.if_contains(boost::json::string_view(name.data(), name.size()));
   const boost::json::string* text = found == nullptr ? nullptr : found->if_string();
   return text == nullptr ? std::string() : std::string(text->data(), text->size());
 }

@@ -1,5 +1,5 @@
-// The public keys of an identity provider, as it publishes them (JSON Web Key Set, RFC 7517), and the check of what it signed (RFC 7518): RS256,
-// PS256 and ES256, and those with 384 and 512. PURE.
+// The public keys of an identity provider, as it publishes them (JSON Web Key Set, RFC 7517), and
+// the check of what it signed (RFC 7518): RS256, PS256 and ES256, and those with 384 and 512. PURE.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,8 @@ namespace quokka {
 // Immutable. Any thread.
 class WebKeys {
  public:
-  // Keys of other kinds and purposes are left out. INVALID_CONFIG if the text is no key set or none is left.
+  // Keys of other kinds and purposes are left out. INVALID_CONFIG if the text is no key set or none
+  // is left.
   static Result<std::shared_ptr<const WebKeys>> parse(std::string_view json);
   ~WebKeys();
   WebKeys(const WebKeys&) = delete;
@@ -29,7 +30,8 @@ class WebKeys {
 
   enum class Verdict { valid, invalid, unknown_key, unknown_algorithm };
   // `id`: the one that the signer names; "" if it names none, and then every key is tried.
-  Verdict check(std::string_view algorithm, std::string_view id, std::string_view text, Bytes signature) const;
+  Verdict check(std::string_view algorithm, std::string_view id, std::string_view text,
+                Bytes signature) const;
 
  private:
   WebKeys() = default;

@@ -11,15 +11,18 @@ constexpr size_t kQuotedNameBytesMax = 1000;
 bool is_taken_literally(std::string_view word) {
   // Apache Kafka's tool trims all bytes up to the blank, as Java does.
   const auto is_trimmed = [](char each) { return static_cast<unsigned char>(each) <= ' '; };
-  return !word.empty() && word.size() <= kQuotedNameBytesMax && word != "*" && !is_trimmed(word.front()) && !is_trimmed(word.back()) &&
+  return !word.empty() && word.size() <= kQuotedNameBytesMax && word != "*" &&
+         !is_trimmed(word.front()) && !is_trimmed(word.back()) &&
          word.find('\0') == std::string_view::npos;
 }
 
 }  // namespace
 
-std::string acl_command(std::string_view principal, std::string_view operation, std::string_view resource_option,
+std::string acl_command(std::string_view principal, std::string_view operation,
+                        std::string_view resource_option,
                         std::optional<std::string_view> resource) {
-  if (principal == "User:*" || !is_taken_literally(principal) || (resource && !is_taken_literally(*resource)))
+  if (principal == "User:*" || !is_taken_literally(principal) ||
+      (resource && !is_taken_literally(*resource)))
     return "(no command is shown, because it could grant access under another name)";
   std::string command = "kafka-acls.sh --add --allow-principal " + shell_quoted(principal);
   command.append(" --operation ").append(operation).append(" ").append(resource_option);

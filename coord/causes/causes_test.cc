@@ -11,11 +11,16 @@ namespace {
 constexpr BrokerId kOne{1}, kTwo{2}, kThree{3};
 const TopicPartition kOrders{"orders", PartitionIndex(3)};
 
-bool tells(const std::string& text, const std::string& words) { return text.find(words) != std::string::npos; }
+bool tells(const std::string& text, const std::string& words) {
+  return text.find(words) != std::string::npos;
+}
 
-UnderReplicated facts_of(const MissingReplica& replica) { return {kOrders, kOne, 2, 1, false, WallTime{7}, {replica}}; }
+UnderReplicated facts_of(const MissingReplica& replica) {
+  return {kOrders, kOne, 2, 1, false, WallTime{7}, {replica}};
+}
 
-PartitionView partition(int32_t index, BrokerId leader, std::vector<BrokerId> isr, std::vector<BrokerId> replicas) {
+PartitionView partition(int32_t index, BrokerId leader, std::vector<BrokerId> isr,
+                        std::vector<BrokerId> replicas) {
   PartitionView made;
   made.index = PartitionIndex(index);
   made.leader = leader;
@@ -25,7 +30,8 @@ PartitionView partition(int32_t index, BrokerId leader, std::vector<BrokerId> is
 }
 
 // A view with these live brokers and one topic, "orders".
-ClusterViewPtr view_of(const std::vector<BrokerId>& live, const std::vector<PartitionView>& partitions) {
+ClusterViewPtr view_of(const std::vector<BrokerId>& live,
+                       const std::vector<PartitionView>& partitions) {
   ClusterUpdate update;
   update.controller = kOne;
   for (const BrokerId id : live) update.brokers.push_back({id, {}, {}});
@@ -41,11 +47,14 @@ TEST(PartitionCauses, TellWhyAReplicaIsNotInSync) {
   EXPECT_EQ(gone.since, WallTime{7});
   EXPECT_TRUE(tells(gone.cause, "Broker 3 is not registered in ZooKeeper")) << gone.cause;
   EXPECT_EQ(gone.advice, "Start broker 3.");
-  EXPECT_TRUE(tells(explain(facts_of({kThree, true, true})).cause, "log directory with the replica on broker 3 has failed"));
+  EXPECT_TRUE(tells(explain(facts_of({kThree, true, true})).cause,
+                    "log directory with the replica on broker 3 has failed"));
   const Problem silent = explain(facts_of({kThree, true, false, Duration::seconds(31), 5}));
-  EXPECT_TRUE(tells(silent.cause, "has not fetched from the leader, broker 1, for 31 s")) << silent.cause;
+  EXPECT_TRUE(tells(silent.cause, "has not fetched from the leader, broker 1, for 31 s"))
+      << silent.cause;
   const Problem slow = explain(facts_of({kThree, true, false, Duration::seconds(1), 5000}));
-  EXPECT_TRUE(tells(slow.cause, "fetches but is 5000 records behind the leader, broker 1")) << slow.cause;
+  EXPECT_TRUE(tells(slow.cause, "fetches but is 5000 records behind the leader, broker 1"))
+      << slow.cause;
   EXPECT_TRUE(tells(explain(facts_of({kThree})).cause, "Why is known to the leader, broker 1"));
 }
 
@@ -57,7 +66,8 @@ TEST(PartitionCauses, ProducersThatAreRefusedAreAnError) {
   const Problem refused = explain(facts);
   EXPECT_EQ(refused.kind, "under-min-isr");
   EXPECT_EQ(refused.severity, Severity::error);
-  EXPECT_TRUE(tells(refused.cause, "in-sync replicas is 1, and min.insync.replicas is 2. Broker 3")) << refused.cause;
+  EXPECT_TRUE(tells(refused.cause, "in-sync replicas is 1, and min.insync.replicas is 2. Broker 3"))
+      << refused.cause;
 }
 
 TEST(PartitionCauses, AReassignmentThatGoesOnIsNoTrouble) {
@@ -73,10 +83,12 @@ TEST(PartitionCauses, AnOfflinePartitionNeedsItsInSyncReplicas) {
   const ClusterViewPtr view = view_of({kOne, kThree}, {led_by_nobody});
   const Problem problem = explain_offline(kOrders, led_by_nobody, *view, std::nullopt);
   EXPECT_EQ(problem.severity, Severity::error);
-  EXPECT_TRUE(tells(problem.cause, "in-sync replicas are on broker 2, not registered")) << problem.cause;
+  EXPECT_TRUE(tells(problem.cause, "in-sync replicas are on broker 2, not registered"))
+      << problem.cause;
   EXPECT_TRUE(tells(problem.cause, "broker 3 were not in sync")) << problem.cause;
   EXPECT_TRUE(tells(problem.advice, "Start broker 2.")) << problem.advice;
-  EXPECT_TRUE(tells(problem.advice, "--election-type unclean --topic orders --partition 3")) << problem.advice;
+  EXPECT_TRUE(tells(problem.advice, "--election-type unclean --topic orders --partition 3"))
+      << problem.advice;
 }
 
 TEST(PartitionCauses, ATopicDeletionNamesTheBrokersThatItWaitsFor) {
@@ -87,18 +99,22 @@ TEST(PartitionCauses, ATopicDeletionNamesTheBrokersThatItWaitsFor) {
 }
 
 TEST(StopSafety, NamesWhatWouldBeMissed) {
-  const ClusterViewPtr view = view_of(
-      {kOne, kTwo, kThree}, {partition(0, kOne, {kOne, kTwo, kThree}, {kOne, kTwo, kThree}), partition(1, kTwo, {kTwo, kOne}, {kOne, kTwo, kThree}),
-                             partition(2, kOne, {kOne}, {kOne}), partition(3, kTwo, {kTwo, kThree}, {kTwo, kThree})});
+  const ClusterViewPtr view =
+      view_of({kOne, kTwo, kThree}, {partition(0, kOne, {kOne, kTwo, kThree}, {kOne, kTwo, kThree}),
+                                     partition(1, kTwo, {kTwo, kOne}, {kOne, kTwo, kThree}),
+                                     partition(2, kOne, {kOne}, {kOne}),
+                                     partition(3, kTwo, {kTwo, kThree}, {kTwo, kThree})});
   const auto two = [](const std::string&) { return 2; };
-  const std::vector<EndangeredPartition> expected{{{"orders", PartitionIndex(1)}, 1, 2, false}, {{"orders", PartitionIndex(2)}, 0, 1, true}};
+  const std::vector<EndangeredPartition> expected{{{"orders", PartitionIndex(1)}, 1, 2, false},
+                                                  {{"orders", PartitionIndex(2)}, 0, 1, true}};
   EXPECT_EQ(endangered_by_stop(*view, kOne, two), expected);
   const std::vector<EndangeredPartition> with_fewer{{{"orders", PartitionIndex(2)}, 0, 1, true}};
   EXPECT_EQ(endangered_by_stop(*view, kOne, [](const std::string&) { return 1; }), with_fewer);
 }
 
 TEST(StopSafety, ABrokerThatIsGoneDoesNotHelp) {
-  const ClusterViewPtr view = view_of({kOne}, {partition(0, kOne, {kOne, kTwo}, {kOne, kTwo, kThree})});
+  const ClusterViewPtr view =
+      view_of({kOne}, {partition(0, kOne, {kOne, kTwo}, {kOne, kTwo, kThree})});
   EXPECT_EQ(endangered_by_stop(*view, kOne, [](const std::string&) { return 1; }).size(), 1u);
 }
 
@@ -112,13 +128,17 @@ TEST(Questions, AreQueriesOfAUrl) {
   group.group = "a&b=c d";
   EXPECT_EQ(parse_question(query_of(group)).value(), group);
   EXPECT_TRUE(parse_question("").value().is_about_everything());
-  for (const char* wrong : {"partition=3", "topic", "topic=", "topic=t&partition=-1", "topic=t&partition=x", "broker=1", "topic=%g"})
+  for (const char* wrong : {"partition=3", "topic", "topic=", "topic=t&partition=-1",
+                            "topic=t&partition=x", "broker=1", "topic=%g"})
     EXPECT_EQ(parse_question(wrong).code(), ErrorCode::INVALID_REQUEST) << wrong;
 }
 
 TEST(Problems, AreInOrderAndToldOnce) {
-  const auto problem = [](const char* kind, Severity severity, const char* cause) { return Problem{kind, severity, "s", std::nullopt, cause, ""}; };
-  Problems problems{problem("a", Severity::notice, ""), problem("b", Severity::error, "first"), problem("b", Severity::error, "second"),
+  const auto problem = [](const char* kind, Severity severity, const char* cause) {
+    return Problem{kind, severity, "s", std::nullopt, cause, ""};
+  };
+  Problems problems{problem("a", Severity::notice, ""), problem("b", Severity::error, "first"),
+                    problem("b", Severity::error, "second"),
                     problem("b", Severity::error, "first")};
   put_in_order(problems);
   ASSERT_EQ(problems.size(), 3u);
@@ -127,15 +147,20 @@ TEST(Problems, AreInOrderAndToldOnce) {
 }
 
 TEST(Problems, AreReadable) {
-  const Problem problem{"clock", Severity::warning, "group a\nb", WallTime{0}, "It is late.", "Wait."};
+  const Problem problem{"clock",     Severity::warning, "group a\nb",
+                        WallTime{0}, "It is late.",     "Wait."};
   EXPECT_EQ(text_of({problem}, WallTime{300'000}),
-            "WARNING group a\\x0ab (clock) since 1970-01-01T00:00:00Z, 5 min\n  It is late.\n  What to do: Wait.\n");
+            "WARNING group a\\x0ab (clock) since 1970-01-01T00:00:00Z, 5 min\n  It is late.\n  "
+            "What to do: Wait.\n");
   Problems alike;
   for (int i = 0; i < 12; ++i)
-    alike.push_back({"behind", Severity::warning, "t-" + std::to_string(i), WallTime{i == 5 ? 0 : 200'000}, "Broker 2 is down.", "Start it."});
-  alike.push_back({"behind", Severity::warning, "u-0", std::nullopt, "Broker 3 is down.", "Start it."});
+    alike.push_back({"behind", Severity::warning, "t-" + std::to_string(i),
+                     WallTime{i == 5 ? 0 : 200'000}, "Broker 2 is down.", "Start it."});
+  alike.push_back(
+      {"behind", Severity::warning, "u-0", std::nullopt, "Broker 3 is down.", "Start it."});
   EXPECT_EQ(text_of(alike, WallTime{300'000}),
-            "WARNING t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 2 others (behind) since 1970-01-01T00:00:00Z, 5 min\n"
+            "WARNING t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 2 others (behind) since "
+            "1970-01-01T00:00:00Z, 5 min\n"
             "  Broker 2 is down.\n  What to do: Start it.\n"
             "WARNING u-0 (behind)\n  Broker 3 is down.\n  What to do: Start it.\n");
   EXPECT_EQ(brokers_text({kOne, kTwo, kThree}), "brokers 1, 2 and 3");

@@ -1,5 +1,5 @@
-// Why records are still there or cannot be read yet: retention does not delete them, the log cleaner does not compact them, or a transaction is open.
-// PURE.
+// Why records are still there or cannot be read yet: retention does not delete them, the log
+// cleaner does not compact them, or a transaction is open. PURE.
 #pragma once
 
 #include <cstdint>

@@ -11,7 +11,9 @@ constexpr WallTime kNow{1'700'000'000'000};
 constexpr int64_t kHour = 3'600'000;
 const TopicPartition kLogged{"orders", PartitionIndex(3)};
 
-bool says(const std::string& text, const std::string& words) { return text.find(words) != std::string::npos; }
+bool says(const std::string& text, const std::string& words) {
+  return text.find(words) != std::string::npos;
+}
 
 RetentionFacts retention() {
   RetentionFacts facts;
@@ -29,13 +31,15 @@ TEST(RetentionCauses, TimestampsInTheFutureAreToldUnasked) {
   const std::optional<Problem> problem = explain(facts, kNow, false);
   ASSERT_TRUE(problem);
   EXPECT_EQ(problem->kind, "retention-held-by-timestamp");
-  EXPECT_TRUE(says(problem->cause, "2023-11-14T23:13:20Z, which is in the future")) << problem->cause;
+  EXPECT_TRUE(says(problem->cause, "2023-11-14T23:13:20Z, which is in the future"))
+      << problem->cause;
 }
 
 TEST(RetentionCauses, SayWhenOrWhyNot) {
   const auto cause = [](const RetentionFacts& facts) { return explain(facts, kNow, true)->cause; };
   RetentionFacts facts = retention();
-  EXPECT_TRUE(says(cause(facts), "is older than 2 h (retention.ms): at 2023-11-14T23:13:20Z")) << cause(facts);
+  EXPECT_TRUE(says(cause(facts), "is older than 2 h (retention.ms): at 2023-11-14T23:13:20Z"))
+      << cause(facts);
   facts.is_active = true;
   EXPECT_TRUE(says(cause(facts), "the active segment")) << cause(facts);
   facts.newest_record = WallTime{kNow.ms - 3 * kHour};
@@ -74,10 +78,13 @@ TEST(TransactionCauses, NameTheTransactionalIdOrTheHangingProducer) {
   const Problem hanging = explain(facts, kNow);
   EXPECT_EQ(hanging.kind, "transaction-hanging");
   EXPECT_EQ(hanging.severity, Severity::error);
-  EXPECT_TRUE(says(hanging.advice, "abort --topic orders --partition 3 --start-offset 70")) << hanging.advice;
+  EXPECT_TRUE(says(hanging.advice, "abort --topic orders --partition 3 --start-offset 70"))
+      << hanging.advice;
   facts.all_have_answered = false;
-  EXPECT_EQ(explain(facts, kNow).severity, Severity::notice) << "nobody knows whether it is hanging";
-  facts.coordinated = OpenTransaction::Coordinated{"payments", "Ongoing", WallTime{kNow.ms - kHour}, Duration::seconds(7200)};
+  EXPECT_EQ(explain(facts, kNow).severity, Severity::notice)
+      << "nobody knows whether it is hanging";
+  facts.coordinated = OpenTransaction::Coordinated{"payments", "Ongoing", WallTime{kNow.ms - kHour},
+                                                   Duration::seconds(7200)};
   const Problem open = explain(facts, kNow);
   EXPECT_EQ(open.severity, Severity::notice);
   EXPECT_TRUE(says(open.cause, "transactional id payments (producer id 5)")) << open.cause;
@@ -86,16 +93,22 @@ TEST(TransactionCauses, NameTheTransactionalIdOrTheHangingProducer) {
 }
 
 TEST(ClientCauses, SayWhatAClientTakesAndWhatItMayNot) {
-  const ThrottledClient throttled{"alice", "reports", "producer_byte_rate", "bytes a second", 2000.4, 1000, Duration::millis(300)};
+  const ThrottledClient throttled{"alice", "reports", "producer_byte_rate", "bytes a second",
+                                  2000.4,  1000,      Duration::millis(300)};
   const Problem slow = explain(throttled);
   EXPECT_EQ(slow.subject, "client reports of user alice");
-  EXPECT_TRUE(says(slow.cause, "taken 2000 bytes a second on average, and its quota producer_byte_rate allows 1000")) << slow.cause;
+  EXPECT_TRUE(
+      says(slow.cause,
+           "taken 2000 bytes a second on average, and its quota producer_byte_rate allows 1000"))
+      << slow.cause;
   EXPECT_TRUE(is_meant("alice", throttled) && is_meant("reports", throttled));
   EXPECT_FALSE(is_meant("bob", throttled));
-  const RefusedClient refused{"10.0.0.7", "User:alice", "reports", "It was denied.", "Allow it.", kNow, kNow, 3};
+  const RefusedClient refused{"10.0.0.7",  "User:alice", "reports", "It was denied.",
+                              "Allow it.", kNow,         kNow,      3};
   EXPECT_EQ(explain(refused).subject, "client reports of User:alice at 10.0.0.7");
   EXPECT_TRUE(says(explain(refused).cause, "It happened 3 times")) << explain(refused).cause;
-  for (const char* name : {"10.0.0.7", "User:alice", "alice", "reports"}) EXPECT_TRUE(is_meant(name, refused)) << name;
+  for (const char* name : {"10.0.0.7", "User:alice", "alice", "reports"})
+    EXPECT_TRUE(is_meant(name, refused)) << name;
   EXPECT_FALSE(is_meant("", refused));
 }
 

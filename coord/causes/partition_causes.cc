@@ -5,10 +5,13 @@
 namespace quokka {
 namespace {
 
-bool contains(const std::vector<BrokerId>& ids, BrokerId id) { return std::ranges::find(ids, id) != ids.end(); }
+bool contains(const std::vector<BrokerId>& ids, BrokerId id) {
+  return std::ranges::find(ids, id) != ids.end();
+}
 
 std::string capitalized(std::string text) {
-  if (!text.empty() && text.front() >= 'a' && text.front() <= 'z') text.front() = static_cast<char>(text.front() - 'a' + 'A');
+  if (!text.empty() && text.front() >= 'a' && text.front() <= 'z')
+    text.front() = static_cast<char>(text.front() - 'a' + 'A');
   return text;
 }
 
@@ -17,22 +20,34 @@ struct Explanation {
 };
 
 Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool is_reassigning) {
-  const std::string who = "broker " + std::to_string(replica.broker.value), whom = "broker " + std::to_string(leader.value);
+  const std::string who = "broker " + std::to_string(replica.broker.value),
+                    whom = "broker " + std::to_string(leader.value);
   if (!replica.is_registered)
-    return {capitalized(who) + " is not registered in ZooKeeper: it was stopped, has crashed, or cannot reach ZooKeeper.", "Start " + who + "."};
+    return {capitalized(who) +
+                " is not registered in ZooKeeper: it was stopped, has crashed, or cannot reach "
+                "ZooKeeper.",
+            "Start " + who + "."};
   if (replica.has_failed_disk)
-    return {"The log directory with the replica on " + who + " has failed.", "Replace the disk of " + who + ", then restart that broker."};
+    return {"The log directory with the replica on " + who + " has failed.",
+            "Replace the disk of " + who + ", then restart that broker."};
   if (!replica.silence)
-    return {capitalized(who) + " is registered but not in sync. Why is known to the leader, " + whom + ", which does not tell.",
+    return {capitalized(who) + " is registered but not in sync. Why is known to the leader, " +
+                whom + ", which does not tell.",
             "Look into the logs of " + who + " and " + whom + "."};
   if (*replica.silence >= kSilentAfter)
-    return {capitalized(who) + " is registered but has not fetched from the leader, " + whom + ", for " + duration_text(*replica.silence) + ".",
+    return {capitalized(who) + " is registered but has not fetched from the leader, " + whom +
+                ", for " + duration_text(*replica.silence) + ".",
             "Look into the log of " + who + ", and check the network between it and " + whom + "."};
-  const std::string behind =
-      replica.records_behind ? std::to_string(*replica.records_behind) + " records behind the leader, " + whom : "not in sync yet";
-  if (is_reassigning) return {capitalized(who) + " is copying the partition and is " + behind + ".", "Wait until the reassignment is complete."};
+  const std::string behind = replica.records_behind ? std::to_string(*replica.records_behind) +
+                                                          " records behind the leader, " + whom
+                                                    : "not in sync yet";
+  if (is_reassigning)
+    return {capitalized(who) + " is copying the partition and is " + behind + ".",
+            "Wait until the reassignment is complete."};
   return {capitalized(who) + " fetches but is " + behind + ".",
-          "Wait until " + who + " has caught up. If it does not, look for a slow disk, a full network or a replication throttle."};
+          "Wait until " + who +
+              " has caught up. If it does not, look for a slow disk, a full network or a "
+              "replication throttle."};
 }
 
 }  // namespace
@@ -42,14 +57,17 @@ Problem explain(const UnderReplicated& facts) {
   problem.kind = "under-replicated";
   problem.subject = facts.partition.str();
   problem.since = facts.since;
-  const auto copies = [](const MissingReplica& each) { return each.is_registered && each.silence && *each.silence < kSilentAfter; };
+  const auto copies = [](const MissingReplica& each) {
+    return each.is_registered && each.silence && *each.silence < kSilentAfter;
+  };
   const bool is_being_copied = facts.is_reassigning && std::ranges::all_of(facts.missing, copies);
   problem.severity = is_being_copied ? Severity::notice : Severity::warning;
   if (static_cast<int64_t>(facts.in_sync) < facts.min_insync_replicas) {
     problem.kind = "under-min-isr";
     problem.severity = Severity::error;
-    problem.cause = "Producers with acks=all are refused: the number of in-sync replicas is " + std::to_string(facts.in_sync) +
-                    ", and min.insync.replicas is " + std::to_string(facts.min_insync_replicas) + ".";
+    problem.cause = "Producers with acks=all are refused: the number of in-sync replicas is " +
+                    std::to_string(facts.in_sync) + ", and min.insync.replicas is " +
+                    std::to_string(facts.min_insync_replicas) + ".";
   }
   for (const MissingReplica& replica : facts.missing) {
     const Explanation found = explain_replica(replica, facts.leader, facts.is_reassigning);
@@ -59,41 +77,58 @@ Problem explain(const UnderReplicated& facts) {
   return problem;
 }
 
-std::vector<MissingReplica> missing_replicas(const ClusterView& view, const PartitionView& partition) {
+std::vector<MissingReplica> missing_replicas(const ClusterView& view,
+                                             const PartitionView& partition) {
   std::vector<MissingReplica> missing;
   for (const BrokerId id : partition.replicas) {
     if (contains(partition.isr, id)) continue;
     const bool is_registered = view.is_live(id);
-    missing.push_back({id, is_registered, is_registered && contains(partition.offline_replicas, id)});
+    missing.push_back(
+        {id, is_registered, is_registered && contains(partition.offline_replicas, id)});
   }
   return missing;
 }
 
-Problem explain_offline(const TopicPartition& name, const PartitionView& partition, const ClusterView& view, std::optional<WallTime> since) {
+Problem explain_offline(const TopicPartition& name, const PartitionView& partition,
+                        const ClusterView& view, std::optional<WallTime> since) {
   std::vector<BrokerId> gone, failed, behind;
   for (const BrokerId id : partition.replicas) {
     const bool is_in_sync = contains(partition.isr, id);
     if (is_in_sync && !view.is_live(id)) gone.push_back(id);
-    if (is_in_sync && view.is_live(id) && contains(partition.offline_replicas, id)) failed.push_back(id);
-    if (!is_in_sync && view.is_live(id) && !contains(partition.offline_replicas, id)) behind.push_back(id);
+    if (is_in_sync && view.is_live(id) && contains(partition.offline_replicas, id))
+      failed.push_back(id);
+    if (!is_in_sync && view.is_live(id) && !contains(partition.offline_replicas, id))
+      behind.push_back(id);
   }
-  Problem problem{"offline", Severity::error, name.str(), since, "Nobody can read or write the partition: it has no leader.", ""};
+  Problem problem{"offline",
+                  Severity::error,
+                  name.str(),
+                  since,
+                  "Nobody can read or write the partition: it has no leader.",
+                  ""};
   if (!gone.empty()) {
-    problem.cause += " Its in-sync replicas are on " + brokers_text(gone) + ", not registered in ZooKeeper.";
+    problem.cause +=
+        " Its in-sync replicas are on " + brokers_text(gone) + ", not registered in ZooKeeper.";
     problem.advice = "Start " + brokers_text(gone) + ".";
   }
   if (!failed.empty()) {
-    problem.cause += " The log directory with the in-sync replica has failed on " + brokers_text(failed) + ".";
-    problem.advice += (problem.advice.empty() ? "" : " ") + ("Repair the disk of " + brokers_text(failed) + ", then restart.");
+    problem.cause +=
+        " The log directory with the in-sync replica has failed on " + brokers_text(failed) + ".";
+    problem.advice += (problem.advice.empty() ? "" : " ") +
+                      ("Repair the disk of " + brokers_text(failed) + ", then restart.");
   }
   if (gone.empty() && failed.empty()) {
     problem.cause += " The controller has not elected one yet.";
-    problem.advice = "If this lasts, look into the log of the controller, broker " + std::to_string(view.controller().value) + ".";
+    problem.advice = "If this lasts, look into the log of the controller, broker " +
+                     std::to_string(view.controller().value) + ".";
   }
   if (!behind.empty() && !(gone.empty() && failed.empty())) {
     problem.cause += " The replicas on " + brokers_text(behind) + " were not in sync.";
-    problem.advice += " If the in-sync replicas are lost for good, kafka-leader-election.sh --election-type unclean --topic " + name.topic +
-                      " --partition " + std::to_string(name.partition.value) + " elects one that was not in sync, and records are lost.";
+    problem.advice +=
+        " If the in-sync replicas are lost for good, kafka-leader-election.sh --election-type "
+        "unclean --topic " +
+        name.topic + " --partition " + std::to_string(name.partition.value) +
+        " elects one that was not in sync, and records are lost.";
   }
   return problem;
 }
@@ -105,17 +140,22 @@ Problem explain(const PendingDeletion& facts) {
     if (!contains(facts.unregistered, id)) registered.push_back(id);
   if (!facts.unregistered.empty()) {
     problem.cause = "The deletion waits for " + brokers_text(facts.unregistered) +
-                    ", not registered in ZooKeeper: the replicas there have to be deleted before the name is free.";
+                    ", not registered in ZooKeeper: the replicas there have to be deleted before "
+                    "the name is free.";
     problem.advice = "Start " + brokers_text(facts.unregistered) + ".";
   }
   if (!registered.empty()) {
-    problem.cause +=
-        (problem.cause.empty() ? "" : " ") + ("The log directory with a replica of the topic has failed on " + brokers_text(registered) + ".");
-    problem.advice += (problem.advice.empty() ? "" : " ") + ("Repair the disk of " + brokers_text(registered) + ", then restart.");
+    problem.cause += (problem.cause.empty() ? "" : " ") +
+                     ("The log directory with a replica of the topic has failed on " +
+                      brokers_text(registered) + ".");
+    problem.advice += (problem.advice.empty() ? "" : " ") +
+                      ("Repair the disk of " + brokers_text(registered) + ", then restart.");
   }
   if (problem.cause.empty()) {
     problem.severity = Severity::notice;
-    problem.cause = "The controller is deleting the topic: its brokers have not confirmed yet that their replicas are gone.";
+    problem.cause =
+        "The controller is deleting the topic: its brokers have not confirmed yet that their "
+        "replicas are gone.";
   }
   return problem;
 }

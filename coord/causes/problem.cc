@@ -25,10 +25,13 @@ std::string_view name(Severity severity) {
 
 void put_in_order(Problems& problems) {
   std::set<std::tuple<std::string, std::string, std::string>> seen;
-  std::erase_if(problems, [&seen](const Problem& each) { return !seen.emplace(each.kind, each.subject, each.cause).second; });
+  std::erase_if(problems, [&seen](const Problem& each) {
+    return !seen.emplace(each.kind, each.subject, each.cause).second;
+  });
   // What users made comes before internal topics.
   std::ranges::stable_sort(problems, {}, [](const Problem& each) {
-    return std::tuple(each.severity, std::string_view(each.kind), each.subject.starts_with("__"), std::string_view(each.subject));
+    return std::tuple(each.severity, std::string_view(each.kind), each.subject.starts_with("__"),
+                      std::string_view(each.subject));
   });
 }
 
@@ -41,8 +44,12 @@ Result<Question> parse_question(std::string_view query) {
     if (part.empty()) continue;
     const size_t equals = part.find('=');
     const std::string_view key = part.substr(0, equals);
-    const std::optional<std::string> value = equals == std::string_view::npos ? std::nullopt : znodes::desanitize(part.substr(equals + 1));
-    if (!value || value->empty()) return invalid_request("'" + std::string(part) + "' has no value: write topic=orders, for example");
+    const std::optional<std::string> value = equals == std::string_view::npos
+                                                 ? std::nullopt
+                                                 : znodes::desanitize(part.substr(equals + 1));
+    if (!value || value->empty())
+      return invalid_request("'" + std::string(part) +
+                             "' has no value: write topic=orders, for example");
     if (key == "topic") {
       question.topic = value;
     } else if (key == "group") {
@@ -51,13 +58,17 @@ Result<Question> parse_question(std::string_view query) {
       question.client = value;
     } else if (key == "partition") {
       const std::optional<int32_t> number = number_in<int32_t>(*value);
-      if (!number || *number < 0) return invalid_request("'" + *value + "' is no number of a partition");
+      if (!number || *number < 0)
+        return invalid_request("'" + *value + "' is no number of a partition");
       question.partition = PartitionIndex(*number);
     } else {
-      return invalid_request("Nothing can be asked about '" + std::string(key) + "': ask about topic, partition, group or client");
+      return invalid_request("Nothing can be asked about '" + std::string(key) +
+                             "': ask about topic, partition, group or client");
     }
   }
-  if (question.partition && !question.topic) return invalid_request("A partition is asked about together with its topic: topic=orders&partition=3");
+  if (question.partition && !question.topic)
+    return invalid_request(
+        "A partition is asked about together with its topic: topic=orders&partition=3");
   return question;
 }
 

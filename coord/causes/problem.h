@@ -1,5 +1,5 @@
-// What is wrong with a cluster, since when, why, and what to do about it. The functions of this folder find it out from facts that others have
-// gathered. PURE.
+// What is wrong with a cluster, since when, why, and what to do about it. The functions of this
+// folder find it out from facts that others have gathered. PURE.
 #pragma once
 
 #include <cstdint>
@@ -45,10 +45,13 @@ struct Question {
   std::optional<std::string> client;  // a client id, a user or an address
 
   bool is_about_everything() const { return !topic && !group && !client; }
-  bool includes(const TopicPartition& asked) const { return topic == asked.topic && (!partition || partition == asked.partition); }
+  bool includes(const TopicPartition& asked) const {
+    return topic == asked.topic && (!partition || partition == asked.partition);
+  }
   bool operator==(const Question&) const = default;
 };
-// As the query of a URL, "topic=orders&partition=3", with names encoded. INVALID_REQUEST names what cannot be asked.
+// As the query of a URL, "topic=orders&partition=3", with names encoded. INVALID_REQUEST names what
+// cannot be asked.
 Result<Question> parse_question(std::string_view query);
 std::string query_of(const Question& question);
 

@@ -5,7 +5,9 @@
 namespace quokka {
 namespace {
 
-std::string_view shortened(std::string_view text) { return text.substr(0, static_cast<size_t>(kTextBytesMax)); }
+std::string_view shortened(std::string_view text) {
+  return text.substr(0, static_cast<size_t>(kTextBytesMax));
+}
 
 }  // namespace
 

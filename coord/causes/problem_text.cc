@@ -27,7 +27,8 @@ std::string text_of(const Problems& problems, WallTime now) {
   };
   std::vector<Told> all;
   for (const Problem& each : problems) {
-    const auto [place, is_new] = places.try_emplace({each.severity, each.kind, each.cause, each.advice}, all.size());
+    const auto [place, is_new] =
+        places.try_emplace({each.severity, each.kind, each.cause, each.advice}, all.size());
     if (is_new) all.push_back({&each, {}, each.since});
     Told& told = all[place->second];
     told.subjects.push_back(escape_controls(each.subject));
@@ -36,9 +37,11 @@ std::string text_of(const Problems& problems, WallTime now) {
   std::string text;
   for (const Told& each : all) {
     const Problem& problem = *each.first;
-    text += std::string(kTitles[static_cast<size_t>(problem.severity)]) + " " + list_text(each.subjects, kSubjectsShown) + " (" +
-            escape_controls(problem.kind) + ")";
-    if (each.since) text += " since " + time_text(*each.since) + ", " + duration_text(Duration::millis(now.ms - each.since->ms));
+    text += std::string(kTitles[static_cast<size_t>(problem.severity)]) + " " +
+            list_text(each.subjects, kSubjectsShown) + " (" + escape_controls(problem.kind) + ")";
+    if (each.since)
+      text += " since " + time_text(*each.since) + ", " +
+              duration_text(Duration::millis(now.ms - each.since->ms));
     text += "\n  " + escape_controls(problem.cause) + "\n";
     if (!problem.advice.empty()) text += "  What to do: " + escape_controls(problem.advice) + "\n";
   }

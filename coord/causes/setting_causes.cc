@@ -12,8 +12,10 @@ namespace {
 
 constexpr size_t kInternalReplicas = 3;
 
-// `problem` with the names of the topics for which `is_risky` returns true. nullopt if there is none.
-std::optional<Problem> about_topics(const std::vector<TopicSafety>& topics, const std::function<bool(const TopicSafety&)>& is_risky,
+// `problem` with the names of the topics for which `is_risky` returns true. nullopt if there is
+// none.
+std::optional<Problem> about_topics(const std::vector<TopicSafety>& topics,
+                                    const std::function<bool(const TopicSafety&)>& is_risky,
                                     Problem problem) {
   std::vector<std::string> names;
   for (const TopicSafety& each : topics)
@@ -25,10 +27,12 @@ std::optional<Problem> about_topics(const std::vector<TopicSafety>& topics, cons
 }
 
 // Brokers that have this value, by value.
-std::map<std::string, std::vector<BrokerId>> by_value(const BrokerSettings& brokers, const std::string& key) {
+std::map<std::string, std::vector<BrokerId>> by_value(const BrokerSettings& brokers,
+                                                      const std::string& key) {
   std::map<std::string, std::vector<BrokerId>> values;
   for (const auto& [id, settings] : brokers)
-    if (const auto found = settings.find(key); found != settings.end()) values[found->second].push_back(id);
+    if (const auto found = settings.find(key); found != settings.end())
+      values[found->second].push_back(id);
   return values;
 }
 
@@ -37,9 +41,12 @@ void add_differences(const BrokerSettings& brokers, const std::string& key, Prob
   if (values.size() < 2) return;
   std::vector<std::string> told;
   for (const auto& [value, ids] : values) told.push_back(value + " on " + brokers_text(ids));
-  problems.push_back({"settings-differ", Severity::warning, key, std::nullopt,
-                      "The brokers have different values, so that clients are served differently by each: " + list_text(told) + ".",
-                      "Write one value for " + key + " into the server.properties of all brokers, and restart them one by one."});
+  problems.push_back(
+      {"settings-differ", Severity::warning, key, std::nullopt,
+       "The brokers have different values, so that clients are served differently by each: " +
+           list_text(told) + ".",
+       "Write one value for " + key +
+           " into the server.properties of all brokers, and restart them one by one."});
 }
 
 }  // namespace
@@ -47,13 +54,15 @@ void add_differences(const BrokerSettings& brokers, const std::string& key, Prob
 Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers) {
   Problems problems;
   const auto add = [&](Problem problem, const std::function<bool(const TopicSafety&)>& is_risky) {
-    if (auto found = about_topics(topics, is_risky, std::move(problem))) problems.push_back(*std::move(found));
+    if (auto found = about_topics(topics, is_risky, std::move(problem)))
+      problems.push_back(*std::move(found));
   };
   add({"unclean-elections",
        Severity::warning,
        "",
        {},
-       "unclean.leader.election.enable is true: after failures a replica may lead that lacks records, and these are lost.",
+       "unclean.leader.election.enable is true: after failures a replica may lead that lacks "
+       "records, and these are lost.",
        "Set it to false, unless lost records do not matter."},
       [](const TopicSafety& each) { return each.has_unclean_elections; });
   if (brokers < 2) return problems;
@@ -61,21 +70,27 @@ Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers)
        Severity::warning,
        "",
        {},
-       "Partitions have one replica only: nobody can use them while its broker is stopped, and the records are lost with its disk.",
+       "Partitions have one replica only: nobody can use them while its broker is stopped, and the "
+       "records are lost with its disk.",
        "Add replicas with kafka-reassign-partitions.sh."},
       [](const TopicSafety& each) { return each.replicas == 1; });
   add({"min-isr-too-high",
        Severity::warning,
        "",
        {},
-       "min.insync.replicas is not below the number of replicas: producers with acks=all are refused as soon as one broker stops.",
-       "Add replicas to the partitions that have the fewest, or set min.insync.replicas to one less than there are replicas."},
-      [](const TopicSafety& each) { return each.replicas > 1 && each.min_insync_replicas >= static_cast<int64_t>(each.replicas); });
+       "min.insync.replicas is not below the number of replicas: producers with acks=all are "
+       "refused as soon as one broker stops.",
+       "Add replicas to the partitions that have the fewest, or set min.insync.replicas to one "
+       "less than there are replicas."},
+      [](const TopicSafety& each) {
+        return each.replicas > 1 && each.min_insync_replicas >= static_cast<int64_t>(each.replicas);
+      });
   add({"min-isr-of-one",
        Severity::notice,
        "",
        {},
-       "min.insync.replicas is 1: while other replicas are missing, records are acknowledged that only the leader has.",
+       "min.insync.replicas is 1: while other replicas are missing, records are acknowledged that "
+       "only the leader has.",
        "Set min.insync.replicas=2 if acknowledged records must outlive the loss of a disk."},
       [](const TopicSafety& each) { return each.replicas > 2 && each.min_insync_replicas <= 1; });
   const size_t wanted = std::min(brokers, kInternalReplicas);
@@ -83,10 +98,12 @@ Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers)
        Severity::warning,
        "",
        {},
-       "Internal topics have fewer replicas than " + std::to_string(wanted) + ": groups or transactions stop when a broker does.",
+       "Internal topics have fewer replicas than " + std::to_string(wanted) +
+           ": groups or transactions stop when a broker does.",
        "Add replicas with kafka-reassign-partitions.sh."},
       [wanted](const TopicSafety& each) {
-        return (each.topic == kGroupMetadataTopic || each.topic == kTransactionStateTopic) && each.replicas < wanted;
+        return (each.topic == kGroupMetadataTopic || each.topic == kTransactionStateTopic) &&
+               each.replicas < wanted;
       });
   return problems;
 }
@@ -95,39 +112,52 @@ Problems risks_of_settings(const BrokerSettings& brokers, bool has_offsets_topic
   Problems problems;
   for (const auto& [value, ids] : by_value(brokers, "log.dirs")) {
     const std::vector<std::string_view> directories = between_commas(value);
-    if (std::ranges::none_of(directories, [](std::string_view each) { return each.starts_with("/tmp/"); })) continue;
-    problems.push_back({"log-dirs-temporary", Severity::warning, brokers_text(ids), std::nullopt,
-                        "log.dirs is " + value + ": the operating system may delete what is in /tmp, above all at a restart.",
-                        "Move the log directory to a disk of its own."});
+    if (std::ranges::none_of(directories,
+                             [](std::string_view each) { return each.starts_with("/tmp/"); }))
+      continue;
+    problems.push_back(
+        {"log-dirs-temporary", Severity::warning, brokers_text(ids), std::nullopt,
+         "log.dirs is " + value +
+             ": the operating system may delete what is in /tmp, above all at a restart.",
+         "Move the log directory to a disk of its own."});
   }
   for (const auto& [value, ids] : by_value(brokers, "offsets.topic.replication.factor")) {
-    if (has_offsets_topic || number_in<int64_t>(value).value_or(0) <= static_cast<int64_t>(brokers.size())) continue;
-    problems.push_back({"groups-cannot-start", Severity::error, brokers_text(ids), std::nullopt,
-                        "Consumer groups cannot start: offsets.topic.replication.factor is " + value + ", and there are " +
-                            std::to_string(brokers.size()) + " brokers.",
-                        "Start more brokers, or lower the setting in server.properties and restart."});
+    if (has_offsets_topic ||
+        number_in<int64_t>(value).value_or(0) <= static_cast<int64_t>(brokers.size()))
+      continue;
+    problems.push_back(
+        {"groups-cannot-start", Severity::error, brokers_text(ids), std::nullopt,
+         "Consumer groups cannot start: offsets.topic.replication.factor is " + value +
+             ", and there are " + std::to_string(brokers.size()) + " brokers.",
+         "Start more brokers, or lower the setting in server.properties and restart."});
   }
-  for (const char* key : {"authorizer.class.name", "default.replication.factor", "message.max.bytes", "min.insync.replicas", "num.partitions"})
+  for (const char* key : {"authorizer.class.name", "default.replication.factor",
+                          "message.max.bytes", "min.insync.replicas", "num.partitions"})
     add_differences(brokers, key, problems);
   return problems;
 }
 
 std::optional<Problem> risk_of_descriptors(BrokerId broker, int64_t open, int64_t allowed) {
   constexpr double kFullFrom = 0.8;
-  if (allowed <= 0 || static_cast<double>(open) < kFullFrom * static_cast<double>(allowed)) return std::nullopt;
+  if (allowed <= 0 || static_cast<double>(open) < kFullFrom * static_cast<double>(allowed))
+    return std::nullopt;
   return Problem{"file-limit",
                  Severity::warning,
                  brokers_text({broker}),
                  std::nullopt,
-                 "The broker has " + std::to_string(open) + " files and connections open, and may open " + std::to_string(allowed) +
+                 "The broker has " + std::to_string(open) +
+                     " files and connections open, and may open " + std::to_string(allowed) +
                      ". At the limit it refuses clients and new partitions.",
-                 "Raise the limit of open files (ulimit -n, LimitNOFILE= of systemd, --ulimit nofile= of a container) and restart the broker."};
+                 "Raise the limit of open files (ulimit -n, LimitNOFILE= of systemd, --ulimit "
+                 "nofile= of a container) and restart the broker."};
 }
 
 bool has_open_http_port(const std::map<std::string, std::string>& settings) {
-  const auto authorizer = settings.find("authorizer.class.name"), port = settings.find("quokka.admin.port");
+  const auto authorizer = settings.find("authorizer.class.name"),
+             port = settings.find("quokka.admin.port");
   const bool has_port = port == settings.end() || port->second != "-1";
-  return authorizer != settings.end() && !authorizer->second.empty() && has_port && !settings.contains("quokka.admin.password");
+  return authorizer != settings.end() && !authorizer->second.empty() && has_port &&
+         !settings.contains("quokka.admin.password");
 }
 
 Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers) {
@@ -135,15 +165,23 @@ Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers) {
           Severity::warning,
           brokers_text(brokers),
           std::nullopt,
-          "The HTTP port has no password although an authorizer is configured. ACLs do not apply there: everyone who can connect to it sees the "
+          "The HTTP port has no password although an authorizer is configured. ACLs do not apply "
+          "there: everyone who can connect to it sees the "
           "names of all topics, groups and users.",
-          "Set quokka.admin.password in server.properties, or turn the port off with quokka.admin.port=-1, and restart the broker."};
+          "Set quokka.admin.password in server.properties, or turn the port off with "
+          "quokka.admin.port=-1, and restart the broker."};
 }
 
 const std::vector<std::string>& settings_with_risks() {
-  static const std::vector<std::string> keys{
-      "authorizer.class.name", "quokka.admin.password", "quokka.admin.port", "default.replication.factor",      "log.dirs",
-      "message.max.bytes",     "min.insync.replicas",   "num.partitions",    "offsets.topic.replication.factor"};
+  static const std::vector<std::string> keys{"authorizer.class.name",
+                                             "quokka.admin.password",
+                                             "quokka.admin.port",
+                                             "default.replication.factor",
+                                             "log.dirs",
+                                             "message.max.bytes",
+                                             "min.insync.replicas",
+                                             "num.partitions",
+                                             "offsets.topic.replication.factor"};
   return keys;
 }
 

@@ -8,26 +8,37 @@ namespace quokka {
 namespace {
 
 bool has(const Problems& problems, const std::string& kind, const std::string& name) {
-  return std::ranges::any_of(problems, [&](const Problem& each) { return each.kind == kind && each.cause.find(name) != std::string::npos; });
+  return std::ranges::any_of(problems, [&](const Problem& each) {
+    return each.kind == kind && each.cause.find(name) != std::string::npos;
+  });
 }
 
 TEST(SettingCauses, NameTopicsAtRisk) {
-  const std::vector<TopicSafety> topics{
-      {"alone", 1, 1, false}, {"brittle", 3, 3, false}, {"loose", 3, 1, true}, {"good", 3, 2, false}, {"__consumer_offsets", 1, 1, false}};
+  const std::vector<TopicSafety> topics{{"alone", 1, 1, false},
+                                        {"brittle", 3, 3, false},
+                                        {"loose", 3, 1, true},
+                                        {"good", 3, 2, false},
+                                        {"__consumer_offsets", 1, 1, false}};
   const Problems found = risks_of_topics(topics, 3);
   EXPECT_TRUE(has(found, "one-replica", "alone and __consumer_offsets"));
   EXPECT_TRUE(has(found, "min-isr-too-high", "Topics: brittle."));
   EXPECT_TRUE(has(found, "min-isr-of-one", "Topics: loose."));
   EXPECT_TRUE(has(found, "unclean-elections", "Topics: loose."));
   EXPECT_TRUE(has(found, "internal-replicas", "Topics: __consumer_offsets."));
-  for (const Problem& each : found) EXPECT_EQ(each.cause.find("good"), std::string::npos) << each.kind;
+  for (const Problem& each : found)
+    EXPECT_EQ(each.cause.find("good"), std::string::npos) << each.kind;
   EXPECT_EQ(risks_of_topics(topics, 1).size(), 1u) << "one broker cannot replicate";
 }
 
 TEST(SettingCauses, CompareBrokers) {
-  const BrokerSettings brokers{
-      {BrokerId(1), {{"message.max.bytes", "1000"}, {"log.dirs", "/data,/tmp/kafka"}, {"offsets.topic.replication.factor", "3"}}},
-      {BrokerId(2), {{"message.max.bytes", "2000"}, {"log.dirs", "/data"}, {"offsets.topic.replication.factor", "3"}}}};
+  const BrokerSettings brokers{{BrokerId(1),
+                                {{"message.max.bytes", "1000"},
+                                 {"log.dirs", "/data,/tmp/kafka"},
+                                 {"offsets.topic.replication.factor", "3"}}},
+                               {BrokerId(2),
+                                {{"message.max.bytes", "2000"},
+                                 {"log.dirs", "/data"},
+                                 {"offsets.topic.replication.factor", "3"}}}};
   const Problems found = risks_of_settings(brokers, false);
   EXPECT_TRUE(has(found, "settings-differ", "1000 on broker 1 and 2000 on broker 2"));
   EXPECT_TRUE(has(found, "log-dirs-temporary", "/tmp/kafka"));
@@ -40,7 +51,8 @@ TEST(SettingCauses, WarnBeforeDescriptorsRunOut) {
   const auto risk = risk_of_descriptors(BrokerId(2), 800, 1000);
   ASSERT_TRUE(risk);
   EXPECT_EQ(risk->subject, "broker 2");
-  EXPECT_NE(risk->cause.find("has 800 files and connections open, and may open 1000"), std::string::npos);
+  EXPECT_NE(risk->cause.find("has 800 files and connections open, and may open 1000"),
+            std::string::npos);
 }
 
 TEST(SettingCauses, AnHttpPortIsOpenWithAnAuthorizerAndNoPassword) {

@@ -4,8 +4,9 @@
 
 namespace quokka {
 
-std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, BrokerId broker,
-                                                    const std::function<int32_t(const std::string& topic)>& min_insync_replicas) {
+std::vector<EndangeredPartition> endangered_by_stop(
+    const ClusterView& view, BrokerId broker,
+    const std::function<int32_t(const std::string& topic)>& min_insync_replicas) {
   std::vector<EndangeredPartition> endangered;
   view.for_each_topic([&](const TopicView& topic) {
     std::optional<int32_t> wanted;  // asked once, and only if the broker has a replica
@@ -17,7 +18,8 @@ std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, Bro
       // Leaders do not ask for more replicas than there are.
       const auto replicas = static_cast<int32_t>(partition.replicas.size());
       const int32_t needed = std::min(*wanted, std::max(1, replicas));
-      if (static_cast<int64_t>(left) < needed) endangered.push_back({{topic.name, partition.index}, left, needed, replicas <= needed});
+      if (static_cast<int64_t>(left) < needed)
+        endangered.push_back({{topic.name, partition.index}, left, needed, replicas <= needed});
     }
   });
   std::ranges::sort(endangered, {}, &EndangeredPartition::name);

@@ -19,8 +19,10 @@ struct EndangeredPartition {
   bool operator==(const EndangeredPartition&) const = default;
 };
 
-// Partitions that would lose their last in-sync replica or fall below min.insync.replicas, ascending by name. `min_insync_replicas` of a topic.
-std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, BrokerId broker,
-                                                    const std::function<int32_t(const std::string& topic)>& min_insync_replicas);
+// Partitions that would lose their last in-sync replica or fall below min.insync.replicas,
+// ascending by name. `min_insync_replicas` of a topic.
+std::vector<EndangeredPartition> endangered_by_stop(
+    const ClusterView& view, BrokerId broker,
+    const std::function<int32_t(const std::string& topic)>& min_insync_replicas);
 
 }  // namespace quokka

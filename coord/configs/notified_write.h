@@ -17,6 +17,7 @@ struct Notification {
 // Performs `ops`, which may be empty, and creates the notification, or does neither. A missing
 // parent of the notification is created. no_node, node_exists and bad_version always refer to one
 // of `ops`. `done` runs on the session's loop.
-void write_and_notify(ZookeeperSession& session, std::vector<ZkOp> ops, Notification notification, ZookeeperSession::MultiDone done);
+void write_and_notify(ZookeeperSession& session, std::vector<ZkOp> ops, Notification notification,
+                      ZookeeperSession::MultiDone done);
 
 }  // namespace quokka

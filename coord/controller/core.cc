@@ -8,9 +8,11 @@
 namespace quokka {
 
 Effects ControllerCore::handle(const ControllerEvent& event) {
-  const bool continues = std::holds_alternative<UncleanElectionsAllowed>(event) || std::holds_alternative<WritesFinished>(event);
+  const bool continues = std::holds_alternative<UncleanElectionsAllowed>(event) ||
+                         std::holds_alternative<WritesFinished>(event);
   if (!continues) {
-    QUOKKA_CHECK(marked_.empty() && proposals_.empty() && removing_.empty() && elections_.empty() && reassignments_.is_at_rest() && repairs_.empty(),
+    QUOKKA_CHECK(marked_.empty() && proposals_.empty() && removing_.empty() && elections_.empty() &&
+                     reassignments_.is_at_rest() && repairs_.empty(),
                  "the event before has not ended");
     unclean_.clear();
   }
@@ -20,8 +22,10 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
 Effects ControllerCore::on(const ControllerElected& event) {
   epoch_ = event.controller_epoch;
   for (const LiveBroker& broker : event.brokers) {
-    // If a state that has the broker in sync was written before it registered, the broker failed and started again while there was no controller. If
-    // it led on in the same epoch, its log could lack an unsynced end that its followers have, and no comparison of epochs would find the difference.
+    // If a state that has the broker in sync was written before it registered, the broker failed
+    // and started again while there was no controller. If it led on in the same epoch, its log
+    // could lack an unsynced end that its followers have, and no comparison of epochs would find
+    // the difference.
     const auto since = event.in_sync_since.find(broker.view.id);
     if (guard_on("H32 c") && since != event.in_sync_since.end() && broker.epoch > since->second) {
       restarted_.push_back(broker);
@@ -123,15 +127,21 @@ Effects ControllerCore::on(const ControlledShutdownRequested& event) {
   };
   const LiveBroker* known = picture_.broker(event.broker);
   // As Kafka: if the request carries a broker epoch, there is no broker to compare it with.
-  if (known == nullptr) return refuse(event.broker_epoch.value < 0 ? ErrorCode::BROKER_NOT_AVAILABLE : ErrorCode::UNKNOWN_SERVER_ERROR);
-  if (event.broker_epoch.value >= 0 && event.broker_epoch < known->epoch) return refuse(ErrorCode::STALE_BROKER_EPOCH);
+  if (known == nullptr)
+    return refuse(event.broker_epoch.value < 0 ? ErrorCode::BROKER_NOT_AVAILABLE
+                                               : ErrorCode::UNKNOWN_SERVER_ERROR);
+  if (event.broker_epoch.value >= 0 && event.broker_epoch < known->epoch)
+    return refuse(ErrorCode::STALE_BROKER_EPOCH);
   picture_.mark_shutting_down(event.broker);
   shutdown_ = event.broker;
   for (const TopicPartition& tp : picture_.partitions_on({event.broker})) {
     const PartitionPicture* partition = picture_.partition(tp);
-    if (picture_.is_deleting(tp.topic) || !partition->state || partition->assignment.replicas.size() < 2) continue;
+    if (picture_.is_deleting(tp.topic) || !partition->state ||
+        partition->assignment.replicas.size() < 2)
+      continue;
     mark(tp);
-    if (partition->state->leader != event.broker) outbox_.stop_replica(event.broker, tp, partition->state->leader_epoch, false);
+    if (partition->state->leader != event.broker)
+      outbox_.stop_replica(event.broker, tp, partition->state->leader_epoch, false);
   }
   return next();
 }
@@ -189,11 +199,13 @@ Effects ControllerCore::on(const TopicChanged& event) {
     add_topic(*topic);
     return next();
   }
-  if (picture_.is_deleting(name)) return next();  // partitions that are added to a deleted topic never come into being
+  if (picture_.is_deleting(name))
+    return next();  // partitions that are added to a deleted topic never come into being
   repair_topic(*topic);
   for (const auto& [index, assignment] : topic->partitions) {
     const TopicPartition tp{name, index};
-    if (picture_.partition(tp) != nullptr) continue;  // only a reassignment changes the replicas of a known partition
+    if (picture_.partition(tp) != nullptr)
+      continue;  // only a reassignment changes the replicas of a known partition
     picture_.put_assignment(tp, assignment);
     mark(tp);
   }
@@ -203,24 +215,30 @@ Effects ControllerCore::on(const TopicChanged& event) {
 void ControllerCore::add_topic(const TopicAssignment& topic) {
   if (picture_.topic(topic.name) != nullptr) return;
   TopicAssignment added = topic;
-  // Tools older than Kafka 2.8 write znodes without a topic id. Somebody may also have copied another topic's znode, with its id.
-  const auto is_free = [&](const TopicId& id) { return !id.is_zero() && picture_.topic_name(id) == nullptr; };
+  // Tools older than Kafka 2.8 write znodes without a topic id. Somebody may also have copied
+  // another topic's znode, with its id.
+  const auto is_free = [&](const TopicId& id) {
+    return !id.is_zero() && picture_.topic_name(id) == nullptr;
+  };
   if (!is_free(topic.id) && is_free(topic.new_id)) {
-    added.id = guard_on("H28 g") && topic.was_led && is_free(topic.known_id) ? topic.known_id : topic.new_id;
+    added.id = guard_on("H28 g") && topic.was_led && is_free(topic.known_id) ? topic.known_id
+                                                                             : topic.new_id;
     repairs_[topic.name] = {added.id, {}};
   }
   picture_.put_topic(added);
   for (const auto& [index, assignment] : topic.partitions) mark({topic.name, index});
 }
 
-// Writes back what a tool has dropped from the znode of a known topic: tools older than Kafka 2.8 drop the topic id, those older than 2.4 also the
-// replicas that are being added and removed.
+// Writes back what a tool has dropped from the znode of a known topic: tools older than Kafka 2.8
+// drop the topic id, those older than 2.4 also the replicas that are being added and removed.
 void ControllerCore::repair_topic(const TopicAssignment& read) {
   const TopicPicture& known = *picture_.topic(read.name);
   TopicRepair repair{known.id, {}};
   for (const auto& [index, assignment] : read.partitions) {
     auto partition = known.partitions.find(index);
-    if (partition == known.partitions.end() || is_reassigned(assignment) || !is_reassigned(partition->second.assignment)) continue;
+    if (partition == known.partitions.end() || is_reassigned(assignment) ||
+        !is_reassigned(partition->second.assignment))
+      continue;
     repair.moving[index] = partition->second.assignment;
   }
   if (read.id != known.id || !repair.moving.empty()) repairs_[read.name] = std::move(repair);
@@ -268,7 +286,8 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
     mark(tp);
     // A broker that failed in the meantime may have lost committed records, as after any failure.
     if (!state || !guard_on("A20 c")) continue;
-    if (auto without = without_replicas(*state, *failed)) propose(effects, {tp, Cause::marked, *std::move(without)});
+    if (auto without = without_replicas(*state, *failed))
+      propose(effects, {tp, Cause::marked, *std::move(without)});
   }
   if (effects.has_writes()) return effects;
   return next();
@@ -284,7 +303,8 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
   }
   Effects effects;
   for (const AlterIsr& asked : request.partitions) {
-    AlterIsrAnswer::Partition answer{asked.topic, asked.topic_id, asked.partition, ErrorCode::NONE, {}};
+    AlterIsrAnswer::Partition answer{
+        asked.topic, asked.topic_id, asked.partition, ErrorCode::NONE, {}};
     if (!asked.topic_id.is_zero()) {
       const std::string* name = picture_.topic_name(asked.topic_id);
       answer.topic = name == nullptr ? std::string() : *name;
@@ -292,16 +312,20 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
     }
     const TopicPartition tp{answer.topic, asked.partition};
     const PartitionPicture* partition = picture_.partition(tp);
-    if (answer.error == ErrorCode::NONE && (partition == nullptr || !partition->state)) answer.error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-    if (answer.error == ErrorCode::NONE && picture_.is_unreadable(tp)) answer.error = ErrorCode::UNKNOWN_SERVER_ERROR;
-    if (answer.error == ErrorCode::NONE) answer.error = check_isr_proposal(request, asked, *partition, picture_);
+    if (answer.error == ErrorCode::NONE && (partition == nullptr || !partition->state))
+      answer.error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+    if (answer.error == ErrorCode::NONE && picture_.is_unreadable(tp))
+      answer.error = ErrorCode::UNKNOWN_SERVER_ERROR;
+    if (answer.error == ErrorCode::NONE)
+      answer.error = check_isr_proposal(request, asked, *partition, picture_);
     if (answer.error == ErrorCode::NONE) {
       answer.state = *partition->state;
       if (asked.isr != answer.state.isr || asked.recovering != answer.state.recovering) {
         LeaderAndIsr state = *partition->state;
         state.isr = asked.isr;
         state.recovering = asked.recovering;
-        propose(effects, {tp, Cause::alter_partition, std::move(state), false, alter_answer_->partitions.size()});
+        propose(effects, {tp, Cause::alter_partition, std::move(state), false,
+                          alter_answer_->partitions.size()});
       }
     }
     alter_answer_->partitions.push_back(std::move(answer));
@@ -375,7 +399,8 @@ ControllerCounts ControllerCore::counts() const {
       if (deleting) continue;
       tp.partition = index;
       if (!picture_.is_present(partition.state->leader, tp)) ++counts.offline_partitions;
-      if (!has_preferred_leader(partition.assignment, *partition.state)) ++counts.preferred_replica_imbalance;
+      if (!has_preferred_leader(partition.assignment, *partition.state))
+        ++counts.preferred_replica_imbalance;
     }
   }
   counts.unclean_leader_elections = unclean_leader_elections_;

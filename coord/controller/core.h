@@ -1,16 +1,20 @@
-// The controller's decisions: who leads each partition, who is in sync, which replicas are removed. It performs nothing: every event (events.h)
-// returns Effects, which the runner performs to their end before it hands in the next event (effects.h). One core lives from an election to the
+// The controller's decisions: who leads each partition, who is in sync, which replicas are removed.
+// It performs nothing: every event (events.h) returns Effects, which the runner performs to their
+// end before it hands in the next event (effects.h). One core lives from an election to the
 // resignation; a write that is refused because of /controller_epoch ends it.
 //
-// Events mark the partitions that they concern, and each marked partition is then decided as it stands now, whatever happened to it. So an event that
-// was missed, merged with another or repeated does no harm.
+// Events mark the partitions that they concern, and each marked partition is then decided as it
+// stands now, whatever happened to it. So an event that was missed, merged with another or repeated
+// does no harm.
 //
-// What the core knows is in Picture, what it tells brokers in Outbox. Parts with a state and rules of their own:
+// What the core knows is in Picture, what it tells brokers in Outbox. Parts with a state and rules
+// of their own:
 //
-//   LogInquiries          leaders that are chosen by the logs of the replicas, after a power cut or with an old state in ZooKeeper
-//   TopicDeletions        replicas of deleted topics that are not gone yet
-//   OngoingReassignments  partitions that move to other replicas, and RemovedReplicas, which they leave behind
-//   RequestedElections    elections that clients, tools or the leader imbalance ask for
+//   LogInquiries          leaders that are chosen by the logs of the replicas, after a power cut or
+//   with an old state in ZooKeeper TopicDeletions        replicas of deleted topics that are not
+//   gone yet OngoingReassignments  partitions that move to other replicas, and RemovedReplicas,
+//   which they leave behind RequestedElections    elections that clients, tools or the leader
+//   imbalance ask for
 //
 // One thread at a time.
 #pragma once
@@ -36,9 +40,10 @@ namespace quokka {
 
 struct ControllerConfig {
   BrokerId id;
-  bool auto_leader_rebalance = true;                             // auto.leader.rebalance.enable
-  int leader_imbalance_percent = 10;                             // leader.imbalance.per.broker.percentage
-  Duration leader_imbalance_check = Duration::seconds(300);      // leader.imbalance.check.interval.seconds
+  bool auto_leader_rebalance = true;  // auto.leader.rebalance.enable
+  int leader_imbalance_percent = 10;  // leader.imbalance.per.broker.percentage
+  Duration leader_imbalance_check =
+      Duration::seconds(300);  // leader.imbalance.check.interval.seconds
   Duration leader_imbalance_first_check = Duration::seconds(5);  // after the election
   bool delete_topics = true;                                     // delete.topic.enable
 };
@@ -47,8 +52,8 @@ struct ControllerConfig {
 struct ControllerCounts {
   size_t active_brokers = 0;
   size_t topics = 0;
-  size_t partitions = 0;                   // that have had a leader
-  size_t offline_partitions = 0;           // of these: whose leader is gone, and nobody could be elected
+  size_t partitions = 0;          // that have had a leader
+  size_t offline_partitions = 0;  // of these: whose leader is gone, and nobody could be elected
   size_t preferred_replica_imbalance = 0;  // of these: led by another one than the first replica
   size_t topics_to_delete = 0;
   size_t topics_ineligible_to_delete = 0;  // waiting for a broker that is not there
@@ -69,16 +74,21 @@ class ControllerCore {
   const std::map<TopicPartition, LogInquiry>& inquiries() const { return inquiries_.all(); }
   // The event LogInquiryHalfOver is due after half of the waiting time.
   bool has_inquiries_to_end() const { return inquiries_.has_any_to_end(); }
-  // Why a deletion does not go on: brokers that are offline and have replicas of the topic. Empty if it goes on, or if there is none.
-  std::set<BrokerId> deletion_waits_for(const std::string& topic) const { return deletions_.waits_for(topic); }
+  // Why a deletion does not go on: brokers that are offline and have replicas of the topic. Empty
+  // if it goes on, or if there is none.
+  std::set<BrokerId> deletion_waits_for(const std::string& topic) const {
+    return deletions_.waits_for(topic);
+  }
   // Partitions that are being reassigned, of those named or of all.
-  std::map<TopicPartition, Assignment> reassignments(const std::optional<std::vector<TopicPartition>>& partitions) const {
+  std::map<TopicPartition, Assignment> reassignments(
+      const std::optional<std::vector<TopicPartition>>& partitions) const {
     return reassignments_.find(partitions);
   }
   ControllerCounts counts() const;
 
  private:
-  // Why the controller proposes a state. This decides what it does once the state was written or refused.
+  // Why the controller proposes a state. This decides what it does once the state was written or
+  // refused.
   enum class Cause { marked, election, alter_partition, reassignment };
   struct Proposal {
     TopicPartition tp;
@@ -115,13 +125,16 @@ class ControllerCore {
   // What is to be done next for the event that is being handled.
   Effects next();
   void mark(const TopicPartition& tp) { marked_.insert(tp); }
-  // Proposes the new states of the marked partitions, or asks whether unclean elections are allowed.
+  // Proposes the new states of the marked partitions, or asks whether unclean elections are
+  // allowed.
   void propose_marked(Effects& effects);
   void propose_elections(Effects& effects);
   void propose_reassignments(Effects& effects);
   void propose(Effects& effects, Proposal proposal);
-  // The new state of a partition; nullopt if nothing changes, or if effects.ask_unclean must be answered first.
-  std::optional<LeaderAndIsr> decide(const TopicPartition& tp, const PartitionPicture& partition, Effects& effects) const;
+  // The new state of a partition; nullopt if nothing changes, or if effects.ask_unclean must be
+  // answered first.
+  std::optional<LeaderAndIsr> decide(const TopicPartition& tp, const PartitionPicture& partition,
+                                     Effects& effects) const;
   bool has_restarted(BrokerId id) const;
   std::optional<LeaderAndIsr> decide_by_logs(const TopicPartition& tp, Effects& effects) const;
   // nullopt: it is asked, and everything is decided once more.
@@ -158,13 +171,16 @@ class ControllerCore {
 
   // Of the event that is being handled; empty when it has ended.
   std::set<TopicPartition> marked_;
-  std::set<BrokerId> announce_to_;              // get LeaderAndIsr of all their partitions when these are decided
-  std::vector<LiveBroker> restarted_;           // start when their failure has been dealt with
-  std::map<std::string, bool> unclean_;         // by topic: whether unclean elections are allowed. Asked in every event, since settings change
+  std::set<BrokerId>
+      announce_to_;  // get LeaderAndIsr of all their partitions when these are decided
+  std::vector<LiveBroker> restarted_;    // start when their failure has been dealt with
+  std::map<std::string, bool> unclean_;  // by topic: whether unclean elections are allowed. Asked
+                                         // in every event, since settings change
   std::map<std::string, TopicRepair> repairs_;  // written before anything else
   std::vector<Proposal> proposals_;             // being written
   std::vector<std::string> removing_;           // topics whose znodes are being removed
-  std::vector<std::string> void_deletions_;     // requests for the deletion of topics that do not exist
+  std::vector<std::string>
+      void_deletions_;  // requests for the deletion of topics that do not exist
   bool remove_preferred_election_ = false;
   std::optional<AlterIsrAnswer> alter_answer_;
   std::optional<BrokerId> shutdown_;  // the broker that asked for a controlled shutdown

@@ -1,4 +1,5 @@
-// The steps from an event to its end, which all events share: marked partitions are decided, the new states are written, brokers are told.
+// The steps from an event to its end, which all events share: marked partitions are decided, the
+// new states are written, brokers are told.
 #include <algorithm>
 #include <utility>
 
@@ -12,7 +13,8 @@ Effects ControllerCore::next() {
   Effects effects;
   effects.topic_repairs = std::exchange(repairs_, {});
   if (!effects.topic_repairs.empty()) return effects;
-  effects.alter_answer = std::exchange(alter_answer_, std::nullopt);  // the sets that it accepts are written
+  effects.alter_answer =
+      std::exchange(alter_answer_, std::nullopt);  // the sets that it accepts are written
   while (true) {
     propose_marked(effects);
     if (!effects.ends_event()) break;
@@ -55,7 +57,8 @@ void ControllerCore::propose_marked(Effects& effects) {
     }
     inquiries_.begin_after_failure(tp);
     std::optional<LeaderAndIsr> state = decide(tp, *partition, decided);
-    if (!state && partition->state && partition->state->partition_epoch.value < 0 && !picture_.is_deleting(tp.topic)) {
+    if (!state && partition->state && partition->state->partition_epoch.value < 0 &&
+        !picture_.is_deleting(tp.topic)) {
       state = partition->state;  // its znode is gone, and is created again
       state->leader_epoch = state->leader_epoch.next();
     }
@@ -74,10 +77,13 @@ void ControllerCore::propose_marked(Effects& effects) {
   for (Proposal& proposal : proposals) propose(effects, std::move(proposal));
 }
 
-std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp, const PartitionPicture& partition, Effects& effects) const {
+std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
+                                                   const PartitionPicture& partition,
+                                                   Effects& effects) const {
   const Replicas& replicas = partition.assignment.replicas;
   const Replicas online = picture_.online(tp, partition);
-  if (!partition.state) return picture_.is_deleting(tp.topic) ? std::nullopt : elect_new(replicas, online);
+  if (!partition.state)
+    return picture_.is_deleting(tp.topic) ? std::nullopt : elect_new(replicas, online);
   const LeaderAndIsr& state = *partition.state;
 
   if (picture_.is_deleting(tp.topic)) {
@@ -88,9 +94,11 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp, con
     none.isr = {state.isr.empty() ? state.leader : state.isr.back()};
     return none;
   }
-  if (const LogInquiry* inquiry = inquiries_.find(tp); inquiry != nullptr && (inquiry->is_older || !only_unclean(state, replicas, online)))
+  if (const LogInquiry* inquiry = inquiries_.find(tp);
+      inquiry != nullptr && (inquiry->is_older || !only_unclean(state, replicas, online)))
     return decide_by_logs(tp, effects);
-  // The only replica has failed and is back: nobody else can have records, so it leads on, and no outage is written that would end at once.
+  // The only replica has failed and is back: nobody else can have records, so it leads on, and no
+  // outage is written that would end at once.
   if (replicas.size() == 1 && state.isr == replicas && has_restarted(replicas.front())) {
     LeaderAndIsr again = state;
     again.leader = replicas.front();
@@ -115,15 +123,18 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp, con
   }
   if (elected) return elected;
   Replicas gone = difference(state.isr, present);
-  if (state.leader.value >= 0 && !contains(present, state.leader) && !contains(gone, state.leader)) gone.push_back(state.leader);
+  if (state.leader.value >= 0 && !contains(present, state.leader) && !contains(gone, state.leader))
+    gone.push_back(state.leader);
   return without_replicas(state, gone);
 }
 
 bool ControllerCore::has_restarted(BrokerId id) const {
-  return std::any_of(restarted_.begin(), restarted_.end(), [id](const LiveBroker& broker) { return broker.view.id == id; });
+  return std::any_of(restarted_.begin(), restarted_.end(),
+                     [id](const LiveBroker& broker) { return broker.view.id == id; });
 }
 
-std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition& tp, Effects& effects) const {
+std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition& tp,
+                                                           Effects& effects) const {
   const LogInquiries::Progress progress = inquiries_.progress(tp);
   bool may_elect = progress == LogInquiries::Progress::complete;
   if (progress == LogInquiries::Progress::needs_unclean) {
@@ -134,7 +145,8 @@ std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition&
   return inquiries_.decide(tp, may_elect);
 }
 
-std::optional<bool> ControllerCore::unclean_allowed(const std::string& topic, Effects& effects) const {
+std::optional<bool> ControllerCore::unclean_allowed(const std::string& topic,
+                                                    Effects& effects) const {
   const auto answer = unclean_.find(topic);
   if (answer != unclean_.end()) return answer->second;
   effects.ask_unclean.insert(topic);
@@ -150,23 +162,28 @@ Effects ControllerCore::on(const UncleanElectionsAllowed& event) {
 
 void ControllerCore::propose(Effects& effects, Proposal proposal) {
   const PartitionPicture& before = *picture_.partition(proposal.tp);
-  const bool ends_outage =
-      before.state && before.state->leader.value < 0 && proposal.state.leader.value >= 0 && before.assignment.replicas.size() > 1;
-  if (guard_on("H21 k") && ends_outage && proposal.state.leader_epoch.value < INT32_MAX - kEpochsSkippedAfterOutage)
+  const bool ends_outage = before.state && before.state->leader.value < 0 &&
+                           proposal.state.leader.value >= 0 &&
+                           before.assignment.replicas.size() > 1;
+  if (guard_on("H21 k") && ends_outage &&
+      proposal.state.leader_epoch.value < INT32_MAX - kEpochsSkippedAfterOutage)
     proposal.state.leader_epoch.value += kEpochsSkippedAfterOutage;
   proposal.state.controller_epoch = epoch_;
-  effects.state_writes.push_back({proposal.tp, proposal.state, picture_.topic(proposal.tp.topic)->created});
+  effects.state_writes.push_back(
+      {proposal.tp, proposal.state, picture_.topic(proposal.tp.topic)->created});
   proposals_.push_back(std::move(proposal));
 }
 
 void ControllerCore::propose_elections(Effects& effects) {
   for (RequestedElections::Elected& elected : elections_.next())
-    propose(effects, {elected.tp, Cause::election, std::move(elected.state), false, std::nullopt, elected.type});
+    propose(effects, {elected.tp, Cause::election, std::move(elected.state), false, std::nullopt,
+                      elected.type});
 }
 
 void ControllerCore::propose_reassignments(Effects& effects) {
   OngoingReassignments::Writes writes = reassignments_.next_writes();
-  for (auto& [tp, state] : writes.states) propose(effects, {tp, Cause::reassignment, std::move(state)});
+  for (auto& [tp, state] : writes.states)
+    propose(effects, {tp, Cause::reassignment, std::move(state)});
   effects.assignment_writes = std::move(writes.assignments);
   for (const TopicPartition& tp : writes.without_leader) mark(tp);
 }
@@ -188,7 +205,8 @@ void ControllerCore::remove_finished(Effects& effects) {
   removing_ = deletions_.finished();
   for (const std::string& topic : removing_) {
     TopicRemoval removal{topic, {}};
-    for (const auto& [index, partition] : picture_.topic(topic)->partitions) removal.partitions.push_back(index);
+    for (const auto& [index, partition] : picture_.topic(topic)->partitions)
+      removal.partitions.push_back(index);
     effects.topic_removals.push_back(std::move(removal));
   }
   effects.deletion_request_removals = std::exchange(void_deletions_, {});
@@ -201,7 +219,8 @@ void ControllerCore::answer_shutdown(Effects& effects) {
   ShutdownAnswer answer;
   for (const TopicPartition& tp : picture_.partitions_on({*shutdown_})) {
     const PartitionPicture* partition = picture_.partition(tp);
-    if (partition->state && partition->state->leader == *shutdown_ && partition->assignment.replicas.size() > 1 && !picture_.is_deleting(tp.topic))
+    if (partition->state && partition->state->leader == *shutdown_ &&
+        partition->assignment.replicas.size() > 1 && !picture_.is_deleting(tp.topic))
       answer.remaining.push_back(tp);
   }
   effects.shutdown_answer = std::move(answer);
@@ -236,26 +255,34 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   state.partition_epoch = state.partition_epoch.next();  // -1 for a new znode: its version is 0
   const PartitionPicture* partition = picture_.partition(proposal.tp);
   const BrokerId leader_before = partition->state ? partition->state->leader : kNoLeader;
-  if (proposal.cause == Cause::alter_partition) alter_answer_->partitions[*proposal.answer].state = state;
+  if (proposal.cause == Cause::alter_partition)
+    alter_answer_->partitions[*proposal.answer].state = state;
   const bool is_election = state.leader.value >= 0 && state.leader != leader_before;
-  if (is_election && state.recovering && partition->state && !contains(partition->state->isr, state.leader)) ++unclean_leader_elections_;
+  if (is_election && state.recovering && partition->state &&
+      !contains(partition->state->isr, state.leader))
+    ++unclean_leader_elections_;
   picture_.put_state(proposal.tp, std::move(state));
   if (guard_on("H39")) outbox_.metadata(proposal.tp);
-  if (picture_.is_deleting(proposal.tp.topic)) return mark(proposal.tp);  // its replicas may be removed now
+  if (picture_.is_deleting(proposal.tp.topic))
+    return mark(proposal.tp);  // its replicas may be removed now
   if (proposal.cause == Cause::reassignment) return reassignments_.on_state_written(proposal.tp);
   if (proposal.cause == Cause::election) elections_.on_written(proposal.tp, proposal.state.leader);
   // The leader that proposed an in-sync set needs no LeaderAndIsr.
   if (proposal.cause != Cause::alter_partition)
-    outbox_.tell_replicas(proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
-  if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp)) reassignments_.resume_after_inquiry(proposal.tp);
+    outbox_.tell_replicas(
+        proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
+  if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))
+    reassignments_.resume_after_inquiry(proposal.tp);
   reassignments_.resume_if_complete(proposal.tp);
 }
 
-// The znode had another version than expected. The controller decides again on what is there now; an in-sync set is the leader's to propose again.
+// The znode had another version than expected. The controller decides again on what is there now;
+// an in-sync set is the leader's to propose again.
 void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutcome& outcome) {
   std::optional<LeaderAndIsr> current = outcome.current;
   if (guard_on("A20 b") && !current && !outcome.topic_gone) {
-    // Somebody removed the znode. What it said still holds: a first election would take any live replica for one that has all records.
+    // Somebody removed the znode. What it said still holds: a first election would take any live
+    // replica for one that has all records.
     current = picture_.partition(proposal.tp)->state;
     if (current) current->partition_epoch = PartitionEpoch();
     if (current && proposal.cause == Cause::alter_partition) mark(proposal.tp);
@@ -274,20 +301,26 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
     case Cause::reassignment:
       break;  // its step is proposed again
     case Cause::alter_partition:
-      // After INVALID_UPDATE_VERSION a leader waits for a newer state. If there is none, because the write was lost with its connection, the leader
-      // must get an error that it retries.
-      alter_answer_->partitions[*proposal.answer].error = outcome.current && outcome.current->partition_epoch == proposal.state.partition_epoch
-                                                              ? ErrorCode::REQUEST_TIMED_OUT
-                                                              : ErrorCode::INVALID_UPDATE_VERSION;
+      // After INVALID_UPDATE_VERSION a leader waits for a newer state. If there is none, because
+      // the write was lost with its connection, the leader must get an error that it retries.
+      alter_answer_->partitions[*proposal.answer].error =
+          outcome.current && outcome.current->partition_epoch == proposal.state.partition_epoch
+              ? ErrorCode::REQUEST_TIMED_OUT
+              : ErrorCode::INVALID_UPDATE_VERSION;
       break;
   }
 }
 
 void ControllerCore::on_state_unreadable(const Proposal& proposal) {
   const PartitionPicture& partition = *picture_.partition(proposal.tp);
-  picture_.put_unreadable(proposal.tp, partition.state ? difference(partition.state->isr, picture_.present(proposal.tp, partition)) : Replicas());
-  if (proposal.cause == Cause::alter_partition) alter_answer_->partitions[*proposal.answer].error = ErrorCode::UNKNOWN_SERVER_ERROR;
-  if (proposal.cause == Cause::election) elections_.repeat(proposal.tp, proposal.election);  // which answers the request with an error
+  picture_.put_unreadable(
+      proposal.tp, partition.state
+                       ? difference(partition.state->isr, picture_.present(proposal.tp, partition))
+                       : Replicas());
+  if (proposal.cause == Cause::alter_partition)
+    alter_answer_->partitions[*proposal.answer].error = ErrorCode::UNKNOWN_SERVER_ERROR;
+  if (proposal.cause == Cause::election)
+    elections_.repeat(proposal.tp, proposal.election);  // which answers the request with an error
 }
 
 }  // namespace quokka

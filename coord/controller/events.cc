@@ -11,7 +11,9 @@ constexpr size_t kListedMax = 10;
 void print(std::ostream& out, const std::string& name) { out << name; }
 void print(std::ostream& out, BrokerId id) { out << id; }
 void print(std::ostream& out, const TopicPartition& tp) { out << tp; }
-void print(std::ostream& out, const LiveBroker& broker) { out << broker.view.id << "@" << broker.epoch; }
+void print(std::ostream& out, const LiveBroker& broker) {
+  out << broker.view.id << "@" << broker.epoch;
+}
 void print(std::ostream& out, const TopicAssignment& topic) { out << topic.name; }
 void print(std::ostream& out, const ReassignRequest& request) {
   out << request.tp << (request.target ? " to " + str(*request.target) : std::string(" cancelled"));
@@ -23,9 +25,16 @@ void print(std::ostream& out, const AlterIsr& asked) {
     out << asked.topic_id;
   out << "-" << asked.partition << " isr " << str(asked.isr);
 }
-void print(std::ostream& out, const std::pair<const TopicPartition, Replicas>& entry) { out << entry.first << " to " << str(entry.second); }
-void print(std::ostream& out, const std::pair<const TopicPartition, std::optional<LeaderAndIsr>>& entry) { out << entry.first; }
-void print(std::ostream& out, const std::pair<const TopicPartition, ReplicaAnswer>& entry) { out << entry.first << " " << name(entry.second.error); }
+void print(std::ostream& out, const std::pair<const TopicPartition, Replicas>& entry) {
+  out << entry.first << " to " << str(entry.second);
+}
+void print(std::ostream& out,
+           const std::pair<const TopicPartition, std::optional<LeaderAndIsr>>& entry) {
+  out << entry.first;
+}
+void print(std::ostream& out, const std::pair<const TopicPartition, ReplicaAnswer>& entry) {
+  out << entry.first << " " << name(entry.second.error);
+}
 
 // "a, b, c and 7 more"
 template <class Items>
@@ -48,37 +57,64 @@ struct Describer {
   std::ostream& out;
 
   void operator()(const ControllerElected& event) const {
-    out << "ControllerElected: epoch " << event.controller_epoch << ", brokers " << listed(event.brokers) << ", " << event.topics.size() << " topics";
+    out << "ControllerElected: epoch " << event.controller_epoch << ", brokers "
+        << listed(event.brokers) << ", " << event.topics.size() << " topics";
   }
-  void operator()(const BrokersChanged& event) const { out << "BrokersChanged: " << listed(event.brokers); }
-  void operator()(const TopicsChanged& event) const { out << "TopicsChanged: " << event.names.size() << " topics, added " << listed(event.added); }
-  void operator()(const TopicChanged& event) const { out << "TopicChanged: " << event.name << (event.topic ? "" : " is gone"); }
-  void operator()(const TopicDeletionsRequested& event) const { out << "TopicDeletionsRequested: " << listed(event.topics); }
-  void operator()(const PartitionStatesRepaired& event) const { out << "PartitionStatesRepaired: " << listed(event.states); }
-  void operator()(const PreferredElectionRequested& event) const { out << "PreferredElectionRequested: " << listed(event.partitions); }
-  void operator()(const ReassignmentZnodeChanged& event) const { out << "ReassignmentZnodeChanged: " << listed(event.partitions); }
-  void operator()(const UncleanElectionEnabled& event) const { out << "UncleanElectionEnabled: " << event.topic.value_or("all topics"); }
-  void operator()(const LogDirsFailed& event) const { out << "LogDirsFailed: brokers " << listed(event.brokers); }
+  void operator()(const BrokersChanged& event) const {
+    out << "BrokersChanged: " << listed(event.brokers);
+  }
+  void operator()(const TopicsChanged& event) const {
+    out << "TopicsChanged: " << event.names.size() << " topics, added " << listed(event.added);
+  }
+  void operator()(const TopicChanged& event) const {
+    out << "TopicChanged: " << event.name << (event.topic ? "" : " is gone");
+  }
+  void operator()(const TopicDeletionsRequested& event) const {
+    out << "TopicDeletionsRequested: " << listed(event.topics);
+  }
+  void operator()(const PartitionStatesRepaired& event) const {
+    out << "PartitionStatesRepaired: " << listed(event.states);
+  }
+  void operator()(const PreferredElectionRequested& event) const {
+    out << "PreferredElectionRequested: " << listed(event.partitions);
+  }
+  void operator()(const ReassignmentZnodeChanged& event) const {
+    out << "ReassignmentZnodeChanged: " << listed(event.partitions);
+  }
+  void operator()(const UncleanElectionEnabled& event) const {
+    out << "UncleanElectionEnabled: " << event.topic.value_or("all topics");
+  }
+  void operator()(const LogDirsFailed& event) const {
+    out << "LogDirsFailed: brokers " << listed(event.brokers);
+  }
   void operator()(const ControlledShutdownRequested& event) const {
     out << "ControlledShutdownRequested: broker " << event.broker << "@" << event.broker_epoch;
   }
   void operator()(const AlterPartitionRequested& event) const {
-    out << "AlterPartitionRequested: leader " << event.request.broker << "@" << event.request.broker_epoch << ", "
-        << listed(event.request.partitions);
+    out << "AlterPartitionRequested: leader " << event.request.broker << "@"
+        << event.request.broker_epoch << ", " << listed(event.request.partitions);
   }
-  void operator()(const ReassignmentsRequested& event) const { out << "ReassignmentsRequested: " << listed(event.requests); }
+  void operator()(const ReassignmentsRequested& event) const {
+    out << "ReassignmentsRequested: " << listed(event.requests);
+  }
   void operator()(const ElectionsRequested& event) const {
-    out << "ElectionsRequested: " << (event.type == ElectionType::unclean ? "unclean " : "preferred ") << listed(event.partitions);
+    out << "ElectionsRequested: "
+        << (event.type == ElectionType::unclean ? "unclean " : "preferred ")
+        << listed(event.partitions);
   }
   void operator()(const LeaderAndIsrAnswered& event) const {
-    out << "LeaderAndIsrAnswered: broker " << event.broker << "@" << event.broker_epoch << ", " << listed(event.partitions);
+    out << "LeaderAndIsrAnswered: broker " << event.broker << "@" << event.broker_epoch << ", "
+        << listed(event.partitions);
   }
   void operator()(const StopReplicaAnswered& event) const {
-    out << "StopReplicaAnswered: broker " << event.broker << "@" << event.broker_epoch << ", " << listed(event.partitions);
+    out << "StopReplicaAnswered: broker " << event.broker << "@" << event.broker_epoch << ", "
+        << listed(event.partitions);
   }
   void operator()(const LeaderImbalanceCheckDue&) const { out << "LeaderImbalanceCheckDue"; }
   void operator()(const LogInquiryHalfOver&) const { out << "LogInquiryHalfOver"; }
-  void operator()(const UncleanElectionsAllowed& event) const { out << "UncleanElectionsAllowed: " << listed(event.topics); }
+  void operator()(const UncleanElectionsAllowed& event) const {
+    out << "UncleanElectionsAllowed: " << listed(event.topics);
+  }
   void operator()(const WritesFinished& event) const {
     size_t done = 0;
     for (const StateOutcome& outcome : event.outcomes) done += outcome.done ? 1 : 0;

@@ -10,7 +10,8 @@ TEST(ControllerEvent, IsDescribedByItsNameAndMainFields) {
   const LiveBroker two{BrokerView{BrokerId(2), {}, std::nullopt}, BrokerEpoch(102)};
   EXPECT_EQ(describe(BrokersChanged{{one, two}}), "BrokersChanged: 1@101, 2@102");
   const TopicPartition tp{"t", PartitionIndex(0)};
-  EXPECT_EQ(describe(ReassignmentsRequested{{{tp, Replicas{BrokerId(3), BrokerId(4)}}, {tp, std::nullopt}}}),
+  EXPECT_EQ(describe(ReassignmentsRequested{
+                {{tp, Replicas{BrokerId(3), BrokerId(4)}}, {tp, std::nullopt}}}),
             "ReassignmentsRequested: t-0 to 3,4, t-0 cancelled");
 }
 

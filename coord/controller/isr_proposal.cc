@@ -6,27 +6,38 @@
 
 namespace quokka {
 
-ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked, const PartitionPicture& partition, const Picture& picture) {
+ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
+                             const PartitionPicture& partition, const Picture& picture) {
   const LeaderAndIsr& state = *partition.state;
   // The leader knows newer epochs than this broker, so another broker is the controller (H13).
-  if (guard_on("H13 c") && (asked.partition_epoch > state.partition_epoch || asked.leader_epoch > state.leader_epoch))
+  if (guard_on("H13 c") &&
+      (asked.partition_epoch > state.partition_epoch || asked.leader_epoch > state.leader_epoch))
     return ErrorCode::NOT_CONTROLLER;
   if (asked.leader_epoch < state.leader_epoch) return ErrorCode::FENCED_LEADER_EPOCH;
-  // A retry after a lost answer succeeds, whatever its partition epoch (H12). The caller finds that the state is what was asked for.
-  if (guard_on("H12 c") && request.broker == state.leader && asked.isr == state.isr && asked.recovering == state.recovering) return ErrorCode::NONE;
+  // A retry after a lost answer succeeds, whatever its partition epoch (H12). The caller finds that
+  // the state is what was asked for.
+  if (guard_on("H12 c") && request.broker == state.leader && asked.isr == state.isr &&
+      asked.recovering == state.recovering)
+    return ErrorCode::NONE;
   if (asked.partition_epoch < state.partition_epoch) return ErrorCode::INVALID_UPDATE_VERSION;
   // A leader recovers alone, and only an election begins a recovery (H15).
-  if (guard_on("H15 b") && (asked.recovering && (asked.isr.size() > 1 || !state.recovering))) return ErrorCode::INVALID_REQUEST;
+  if (guard_on("H15 b") && (asked.recovering && (asked.isr.size() > 1 || !state.recovering)))
+    return ErrorCode::INVALID_REQUEST;
   // Stricter than Kafka: nobody but the leader may propose a set.
-  if (request.broker != state.leader || !contains(asked.isr, state.leader)) return ErrorCode::INVALID_REQUEST;
+  if (request.broker != state.leader || !contains(asked.isr, state.leader))
+    return ErrorCode::INVALID_REQUEST;
   for (size_t i = 0; i < asked.isr.size(); ++i) {
     const BrokerId id = asked.isr[i];
-    if (!contains(partition.assignment.replicas, id) && !contains(state.isr, id)) return ErrorCode::INVALID_REQUEST;
+    if (!contains(partition.assignment.replicas, id) && !contains(state.isr, id))
+      return ErrorCode::INVALID_REQUEST;
     if (std::count(asked.isr.begin(), asked.isr.end(), id) > 1) return ErrorCode::INVALID_REQUEST;
     const BrokerEpoch epoch = i < asked.isr_epochs.size() ? asked.isr_epochs[i] : BrokerEpoch();
-    // The broker is not live, is shutting down, or has registered again since the leader saw it fetch (H16, H17).
-    if ((guard_on("H16 d") && !picture.is_eligible(id)) || (guard_on("H17 d") && epoch.value >= 0 && picture.broker(id)->epoch != epoch))
-      return request.version > 1 ? ErrorCode::INELIGIBLE_REPLICA : ErrorCode::OPERATION_NOT_ATTEMPTED;
+    // The broker is not live, is shutting down, or has registered again since the leader saw it
+    // fetch (H16, H17).
+    if ((guard_on("H16 d") && !picture.is_eligible(id)) ||
+        (guard_on("H17 d") && epoch.value >= 0 && picture.broker(id)->epoch != epoch))
+      return request.version > 1 ? ErrorCode::INELIGIBLE_REPLICA
+                                 : ErrorCode::OPERATION_NOT_ATTEMPTED;
   }
   return ErrorCode::NONE;
 }

@@ -18,17 +18,22 @@ void LogInquiries::begin(const TopicPartition& tp, bool is_older) {
 
 void LogInquiries::begin_after_failure(const TopicPartition& tp) {
   const PartitionPicture& partition = *picture_.partition(tp);
-  if (!guard_on("H32 g") || !partition.state || picture_.is_deleting(tp.topic) || contains(tp)) return;
+  if (!guard_on("H32 g") || !partition.state || picture_.is_deleting(tp.topic) || contains(tp))
+    return;
   // If all in-sync replicas fail, they stay in the set (without_replicas).
   const LeaderAndIsr& state = *partition.state;
-  if (state.leader.value >= 0 || state.isr.size() < 2 || intersection(state.isr, picture_.online(tp, partition)).empty()) return;
+  if (state.leader.value >= 0 || state.isr.size() < 2 ||
+      intersection(state.isr, picture_.online(tp, partition)).empty())
+    return;
   begin(tp, false);
 }
 
 bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
   const PartitionPicture& partition = *picture_.partition(tp);
-  if (!partition.state || picture_.is_deleting(tp.topic) || picture_.is_unreadable(tp)) return false;
-  const bool is_newer = log.newest_epoch > partition.state->leader_epoch && log.newest_epoch.value < INT32_MAX;
+  if (!partition.state || picture_.is_deleting(tp.topic) || picture_.is_unreadable(tp))
+    return false;
+  const bool is_newer =
+      log.newest_epoch > partition.state->leader_epoch && log.newest_epoch.value < INT32_MAX;
   const LogInquiry* known = find(tp);
   if (guard_on("H21 h") && is_newer && (known == nullptr || !known->is_older)) begin(tp, true);
   const auto inquiry = inquiries_.find(tp);
@@ -38,7 +43,8 @@ bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const Repli
 }
 
 void LogInquiries::on_brokers_failed(const std::set<BrokerId>& brokers) {
-  for (auto& [tp, inquiry] : inquiries_) std::erase_if(inquiry.logs, [&](const auto& each) { return brokers.contains(each.first); });
+  for (auto& [tp, inquiry] : inquiries_)
+    std::erase_if(inquiry.logs, [&](const auto& each) { return brokers.contains(each.first); });
 }
 
 std::vector<TopicPartition> LogInquiries::on_half_over() {
@@ -52,7 +58,9 @@ std::vector<TopicPartition> LogInquiries::on_half_over() {
 }
 
 bool LogInquiries::has_any_to_end() const {
-  return std::any_of(inquiries_.begin(), inquiries_.end(), [](const auto& each) { return !each.second.is_older && !each.second.is_overdue; });
+  return std::any_of(inquiries_.begin(), inquiries_.end(), [](const auto& each) {
+    return !each.second.is_older && !each.second.is_overdue;
+  });
 }
 
 void LogInquiries::end_all_of(const std::string& topic) {
@@ -74,7 +82,9 @@ std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool 
   const PartitionPicture& partition = *picture_.partition(tp);
   const LeaderAndIsr& state = *partition.state;
   if (may_elect || !guard_on("H21 i"))
-    if (auto elected = elect_by_logs(state, partition.assignment.replicas, picture_.online(tp, partition), find(tp)->logs)) return elected;
+    if (auto elected = elect_by_logs(state, partition.assignment.replicas,
+                                     picture_.online(tp, partition), find(tp)->logs))
+      return elected;
   if (state.leader.value < 0) return std::nullopt;
   LeaderAndIsr none = state;
   none.leader = kNoLeader;
@@ -84,7 +94,8 @@ std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool 
 
 Error waits_for_logs(const TopicPartition& tp) {
   return Error{ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE,
-               "The replicas of " + tp.str() + " are being asked where their logs end; then one of them leads."};
+               "The replicas of " + tp.str() +
+                   " are being asked where their logs end; then one of them leads."};
 }
 
 }  // namespace quokka

@@ -3,10 +3,12 @@
 namespace quokka {
 namespace {
 
-// Stricter than Kafka in ZooKeeper mode, where the last replica with all records is deleted; as Kafka in KRaft mode.
+// Stricter than Kafka in ZooKeeper mode, where the last replica with all records is deleted; as
+// Kafka in KRaft mode.
 Error would_lose_records(const Assignment& to) {
   return Error{ErrorCode::INVALID_REPLICA_ASSIGNMENT,
-               "None of the replicas " + str(to.replicas) + " that would remain is in sync and live: records would be lost."};
+               "None of the replicas " + str(to.replicas) +
+                   " that would remain is in sync and live: records would be lost."};
 }
 
 }  // namespace
@@ -45,20 +47,30 @@ void OngoingReassignments::request_by_znode(const std::map<TopicPartition, Repli
   }
 }
 
-// New replicas must be live when a client asks. The znode may name brokers that are still to come, as in Kafka.
-Result<Assignment> OngoingReassignments::check(const TopicPartition& tp, const std::optional<Replicas>& target, bool must_be_live) const {
+// New replicas must be live when a client asks. The znode may name brokers that are still to come,
+// as in Kafka.
+Result<Assignment> OngoingReassignments::check(const TopicPartition& tp,
+                                               const std::optional<Replicas>& target,
+                                               bool must_be_live) const {
   const PartitionPicture* partition = picture_.partition(tp);
   const Assignment current = partition == nullptr ? Assignment() : partition->assignment;
-  if (!target && !is_reassigned(current)) return Error{ErrorCode::NO_REASSIGNMENT_IN_PROGRESS, "No partition reassignment is in progress."};
+  if (!target && !is_reassigned(current))
+    return Error{ErrorCode::NO_REASSIGNMENT_IN_PROGRESS,
+                 "No partition reassignment is in progress."};
   if (target)
     if (Status legal = check_target(*target); !legal) return legal.error();
   Assignment to = reassigned(current, target ? *target : origin_of(current));
   for (BrokerId id : to.adding)
     if (target && must_be_live && !picture_.is_eligible(id))
-      return Error{ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Replica assignment has brokers that are not alive. Replica list: " + str(to.adding) +
-                                                              ", of which broker " + std::to_string(id.value) + " is not."};
-  if (partition == nullptr || picture_.is_deleting(tp.topic)) return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist."};
-  if (partition->state && !without_abandoned(*partition->state, to.replicas, picture_.online(tp, *partition))) return would_lose_records(to);
+      return Error{
+          ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+          "Replica assignment has brokers that are not alive. Replica list: " + str(to.adding) +
+              ", of which broker " + std::to_string(id.value) + " is not."};
+  if (partition == nullptr || picture_.is_deleting(tp.topic))
+    return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist."};
+  if (partition->state &&
+      !without_abandoned(*partition->state, to.replicas, picture_.online(tp, *partition)))
+    return would_lose_records(to);
   return to;
 }
 
@@ -67,11 +79,13 @@ void OngoingReassignments::resume_all() {
     if (!moves_.contains(tp)) begin(tp, assignment);
 }
 
-// If a started broker belongs to the target, its replica is started too, unless it had been, and the reassignment may complete.
+// If a started broker belongs to the target, its replica is started too, unless it had been, and
+// the reassignment may complete.
 void OngoingReassignments::resume_after_start(const std::set<BrokerId>& started) {
   for (const TopicPartition& tp : picture_.partitions_on(started)) {
     const Assignment& assignment = picture_.partition(tp)->assignment;
-    if (!is_reassigned(assignment) || picture_.is_deleting(tp.topic) || moves_.contains(tp)) continue;
+    if (!is_reassigned(assignment) || picture_.is_deleting(tp.topic) || moves_.contains(tp))
+      continue;
     for (BrokerId id : target_of(assignment))
       if (started.contains(id)) begin(tp, assignment);
   }
@@ -88,8 +102,11 @@ void OngoingReassignments::resume_after_inquiry(const TopicPartition& tp) {
 
 void OngoingReassignments::resume_if_complete(const TopicPartition& tp) {
   const PartitionPicture* partition = picture_.partition(tp);
-  if (!partition->state || !is_reassigned(partition->assignment) || picture_.is_deleting(tp.topic) || moves_.contains(tp)) return;
-  if (is_complete(partition->assignment, *partition->state, picture_.online(tp, *partition))) begin(tp, partition->assignment);
+  if (!partition->state || !is_reassigned(partition->assignment) ||
+      picture_.is_deleting(tp.topic) || moves_.contains(tp))
+    return;
+  if (is_complete(partition->assignment, *partition->state, picture_.online(tp, *partition)))
+    begin(tp, partition->assignment);
 }
 
 void OngoingReassignments::forget_topic(const std::string& topic) {
@@ -103,10 +120,12 @@ void OngoingReassignments::forget_topic(const std::string& topic) {
   }
 }
 
-std::map<TopicPartition, Assignment> OngoingReassignments::find(const std::optional<std::vector<TopicPartition>>& partitions) const {
+std::map<TopicPartition, Assignment> OngoingReassignments::find(
+    const std::optional<std::vector<TopicPartition>>& partitions) const {
   std::map<TopicPartition, Assignment> found;
   auto consider = [&](const TopicPartition& tp, const PartitionPicture* partition) {
-    if (partition != nullptr && is_reassigned(partition->assignment)) found.emplace(tp, partition->assignment);
+    if (partition != nullptr && is_reassigned(partition->assignment))
+      found.emplace(tp, partition->assignment);
   };
   if (partitions) {
     for (const TopicPartition& tp : *partitions) consider(tp, picture_.partition(tp));
@@ -170,7 +189,9 @@ bool OngoingReassignments::propose(const TopicPartition& tp, Move& move, Writes&
       return false;
     }
     move.completes = is_complete(move.to, *partition->state, online);
-    writes.states.emplace_back(tp, move.completes ? with_target_only(*partition->state, move.to, online) : with_new_replicas(*partition->state));
+    writes.states.emplace_back(tp, move.completes
+                                       ? with_target_only(*partition->state, move.to, online)
+                                       : with_new_replicas(*partition->state));
     return true;
   }
   Assignment target{target_of(move.to), {}, {}};
@@ -191,13 +212,14 @@ void OngoingReassignments::on_state_written(const TopicPartition& tp) {
     return;  // the replicas that stay are told in the step `advance`
   }
   if (!move.completes) {
-    // A new replica that is in sync has a log already. If its directory failed, the log must not be created anew.
+    // A new replica that is in sync has a log already. If its directory failed, the log must not be
+    // created anew.
     outbox_.tell_replicas(tp, difference(move.to.adding, partition->state->isr));
     moves_.erase(tp);
     return;
   }
-  // Brokers are told of the target before the znode is written: a controller that is elected in between finds the reassignment complete once more,
-  // and repeats this step.
+  // Brokers are told of the target before the znode is written: a controller that is elected in
+  // between finds the reassignment complete once more, and repeats this step.
   picture_.put_assignment(tp, {target_of(move.to), {}, {}});
   outbox_.tell_replicas(tp);
   removed_.remove(tp, move.to.removing);

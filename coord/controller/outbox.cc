@@ -20,9 +20,13 @@ std::set<BrokerId> all_brokers(const Picture& picture) {
   return all;
 }
 
-void add_metadata(std::vector<Send>& sends, const Picture& picture, const std::set<BrokerId>& to, ClusterUpdate update, bool has_all_topics = false) {
+void add_metadata(std::vector<Send>& sends, const Picture& picture, const std::set<BrokerId>& to,
+                  ClusterUpdate update, bool has_all_topics = false) {
   Receivers found = receivers(picture, to);
-  if (!found.empty()) sends.push_back(MetadataSend{std::move(found), std::make_shared<const ClusterUpdate>(std::move(update)), has_all_topics});
+  if (!found.empty())
+    sends.push_back(MetadataSend{std::move(found),
+                                 std::make_shared<const ClusterUpdate>(std::move(update)),
+                                 has_all_topics});
 }
 
 ClusterUpdate live_brokers(const Picture& picture, BrokerId controller, ControllerEpoch epoch) {
@@ -37,12 +41,14 @@ ClusterUpdate live_brokers(const Picture& picture, BrokerId controller, Controll
 }
 
 // Adds a partition to the last topic of the list, or begins the next: partitions come in order.
-void add(std::vector<TopicView>& topics, const std::string& name, const TopicId& id, PartitionView partition) {
+void add(std::vector<TopicView>& topics, const std::string& name, const TopicId& id,
+         PartitionView partition) {
   if (topics.empty() || topics.back().name != name) topics.push_back({name, id, {}});
   topics.back().partitions.push_back(std::move(partition));
 }
 
-LeaderAndIsrSend leader_and_isr_send(const Picture& picture, const LiveBroker& to, const std::map<TopicPartition, bool>& partitions) {
+LeaderAndIsrSend leader_and_isr_send(const Picture& picture, const LiveBroker& to,
+                                     const std::map<TopicPartition, bool>& partitions) {
   LeaderAndIsrSend send;
   send.to = to.view.id;
   send.to_epoch = to.epoch;
@@ -51,8 +57,10 @@ LeaderAndIsrSend leader_and_isr_send(const Picture& picture, const LiveBroker& t
     const PartitionPicture* partition = picture.partition(tp);
     if (partition == nullptr || !partition->state) continue;
     const TopicPicture& topic = *picture.topic(tp.topic);
-    if (send.topics.empty() || send.topics.back().name != tp.topic) send.topics.push_back({tp.topic, topic.id, topic.created, {}});
-    send.topics.back().partitions.push_back({tp.partition, *partition->state, partition->assignment, is_new});
+    if (send.topics.empty() || send.topics.back().name != tp.topic)
+      send.topics.push_back({tp.topic, topic.id, topic.created, {}});
+    send.topics.back().partitions.push_back(
+        {tp.partition, *partition->state, partition->assignment, is_new});
     leaders.insert(partition->state->leader);
   }
   for (BrokerId leader : leaders)
@@ -61,7 +69,8 @@ LeaderAndIsrSend leader_and_isr_send(const Picture& picture, const LiveBroker& t
 }
 
 // One partition as brokers tell it to clients.
-PartitionView partition_view(const Picture& picture, const TopicPartition& tp, const PartitionPicture& partition) {
+PartitionView partition_view(const Picture& picture, const TopicPartition& tp,
+                             const PartitionPicture& partition) {
   const bool deleting = picture.is_deleting(tp.topic);
   PartitionView view;
   view.index = tp.partition;
@@ -79,7 +88,8 @@ PartitionView partition_view(const Picture& picture, const TopicPartition& tp, c
 
 }  // namespace
 
-void Outbox::tell_replicas(const TopicPartition& tp, const Replicas& fresh, BrokerId leader_before) {
+void Outbox::tell_replicas(const TopicPartition& tp, const Replicas& fresh,
+                           BrokerId leader_before) {
   const PartitionPicture* partition = picture_.partition(tp);
   if (!partition->state || picture_.is_deleting(tp.topic)) return;
   for (BrokerId id : picture_.present(tp, *partition)) {
@@ -90,7 +100,9 @@ void Outbox::tell_replicas(const TopicPartition& tp, const Replicas& fresh, Brok
   }
 }
 
-void Outbox::leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new) { leader_and_isr_[to][tp] |= is_new; }
+void Outbox::leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new) {
+  leader_and_isr_[to][tp] |= is_new;
+}
 
 void Outbox::forgotten(const std::string& topic, const TopicPicture& picture) {
   TopicView view{topic, picture.id, {}};
@@ -101,13 +113,15 @@ void Outbox::forgotten(const std::string& topic, const TopicPicture& picture) {
     gone.leader_epoch = LeaderEpoch(0);
     gone.partition_epoch = PartitionEpoch(0);
     gone.replicas = partition.assignment.replicas;
-    for (BrokerId id : gone.replicas) forgotten_replicas_[id].push_back({{topic, index}, kEpochDuringDelete, false});
+    for (BrokerId id : gone.replicas)
+      forgotten_replicas_[id].push_back({{topic, index}, kEpochDuringDelete, false});
     view.partitions.push_back(std::move(gone));
   }
   forgotten_.push_back(std::move(view));
 }
 
-void Outbox::stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch leader_epoch, bool remove) {
+void Outbox::stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch leader_epoch,
+                          bool remove) {
   StopReplicaSend::Partition& partition = stop_replica_[to][tp];
   partition.tp = tp;
   partition.leader_epoch = leader_epoch;
@@ -118,13 +132,15 @@ void Outbox::stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch lea
 std::vector<Send> Outbox::take_first(ControllerEpoch epoch) {
   std::vector<Send> sends;
   for (BrokerId id : everything_to_) live_brokers_to_.erase(id);
-  if (!live_brokers_to_.empty()) add_metadata(sends, picture_, live_brokers_to_, live_brokers(picture_, controller_, epoch));
+  if (!live_brokers_to_.empty())
+    add_metadata(sends, picture_, live_brokers_to_, live_brokers(picture_, controller_, epoch));
   if (!everything_to_.empty()) {
     ClusterUpdate update = live_brokers(picture_, controller_, epoch);
     for (const auto& [name, topic] : picture_.topics()) {
       if (picture_.is_deleting(name)) continue;
       for (const auto& [index, partition] : topic.partitions)
-        if (partition.state) add(update.topics, name, topic.id, partition_view(picture_, {name, index}, partition));
+        if (partition.state)
+          add(update.topics, name, topic.id, partition_view(picture_, {name, index}, partition));
     }
     add_metadata(sends, picture_, everything_to_, std::move(update), true);
   }
@@ -142,7 +158,8 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
   }
   // Before LeaderAndIsr: a topic of the same name may be there already.
   for (auto& [to, partitions] : std::exchange(forgotten_replicas_, {}))
-    if (const LiveBroker* broker = picture_.broker(to)) sends.push_back(StopReplicaSend{to, broker->epoch, std::move(partitions)});
+    if (const LiveBroker* broker = picture_.broker(to))
+      sends.push_back(StopReplicaSend{to, broker->epoch, std::move(partitions)});
 
   for (const auto& [to, partitions] : leader_and_isr_) {
     const LiveBroker* broker = picture_.broker(to);
@@ -155,9 +172,11 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
   for (const TopicPartition& tp : metadata_) {
     const PartitionPicture* partition = picture_.partition(tp);
     if (partition == nullptr || !partition->state) continue;
-    add(update.topics, tp.topic, picture_.topic(tp.topic)->id, partition_view(picture_, tp, *partition));
+    add(update.topics, tp.topic, picture_.topic(tp.topic)->id,
+        partition_view(picture_, tp, *partition));
   }
-  if (live_brokers_changed_ || !update.topics.empty()) add_metadata(sends, picture_, all_brokers(picture_), std::move(update));
+  if (live_brokers_changed_ || !update.topics.empty())
+    add_metadata(sends, picture_, all_brokers(picture_), std::move(update));
 
   for (auto& [to, partitions] : stop_replica_) {
     const LiveBroker* broker = picture_.broker(to);

@@ -48,7 +48,8 @@ const std::set<TopicPartition>* Picture::offline_dirs(BrokerId id) const {
   return found == offline_dirs_.end() ? nullptr : &found->second;
 }
 
-Replicas Picture::filtered(const TopicPartition& tp, const PartitionPicture& partition, bool eligible_only) const {
+Replicas Picture::filtered(const TopicPartition& tp, const PartitionPicture& partition,
+                           bool eligible_only) const {
   Replicas found;
   auto consider = [&](BrokerId id) {
     if (contains(found, id)) return;
@@ -86,7 +87,8 @@ void Picture::put_topic(const TopicAssignment& topic) {
   TopicPicture made;
   made.id = topic.id;
   made.created = topic.created;
-  for (const auto& [index, assignment] : topic.partitions) made.partitions[index].assignment = assignment;
+  for (const auto& [index, assignment] : topic.partitions)
+    made.partitions[index].assignment = assignment;
   topics_.emplace(topic.name, std::move(made));
   if (!topic.id.is_zero()) names_.insert_or_assign(topic.id, topic.name);
 }
@@ -99,7 +101,8 @@ void Picture::remove_topic(const std::string& name) {
   topics_.erase(found);
   deleting_.erase(name);
   std::erase_if(unreadable_, [&](const auto& each) { return each.first.topic == name; });
-  for (auto& [id, partitions] : offline_dirs_) std::erase_if(partitions, [&](const TopicPartition& tp) { return tp.topic == name; });
+  for (auto& [id, partitions] : offline_dirs_)
+    std::erase_if(partitions, [&](const TopicPartition& tp) { return tp.topic == name; });
 }
 
 void Picture::put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> state) {
@@ -121,7 +124,9 @@ std::optional<Replicas> Picture::take_unreadable(const TopicPartition& tp) {
 }
 
 Error unreadable_state(const TopicPartition& tp) {
-  return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "The state of " + tp.str() + " in ZooKeeper cannot be understood; it is left alone."};
+  return Error{
+      ErrorCode::UNKNOWN_SERVER_ERROR,
+      "The state of " + tp.str() + " in ZooKeeper cannot be understood; it is left alone."};
 }
 
 }  // namespace quokka

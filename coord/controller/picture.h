@@ -1,5 +1,6 @@
-// What the controller knows: live brokers, topics with their assignments, the state of every partition as it stands in ZooKeeper. It answers
-// questions and decides nothing. Owned by ControllerCore, whose parts share it.
+// What the controller knows: live brokers, topics with their assignments, the state of every
+// partition as it stands in ZooKeeper. It answers questions and decides nothing. Owned by
+// ControllerCore, whose parts share it.
 #pragma once
 
 #include <map>
@@ -32,7 +33,9 @@ class Picture {
   const LiveBroker* broker(BrokerId id) const;
   bool is_shutting_down(BrokerId id) const { return shutting_down_.contains(id); }
   // Live and not shutting down.
-  bool is_eligible(BrokerId id) const { return brokers_.contains(id) && !shutting_down_.contains(id); }
+  bool is_eligible(BrokerId id) const {
+    return brokers_.contains(id) && !shutting_down_.contains(id);
+  }
 
   const std::map<std::string, TopicPicture>& topics() const { return topics_; }
   const TopicPicture* topic(const std::string& name) const;
@@ -45,20 +48,32 @@ class Picture {
   // Topics whose deletion was requested and is not finished.
   const std::set<std::string>& deleting() const { return deleting_; }
   bool is_deleting(const std::string& topic) const { return deleting_.contains(topic); }
-  // Partitions whose state znode exists but cannot be parsed, each with the brokers that have failed since. The state is not known then: nobody may
-  // take it for missing, nor write over it (A20).
+  // Partitions whose state znode exists but cannot be parsed, each with the brokers that have
+  // failed since. The state is not known then: nobody may take it for missing, nor write over it
+  // (A20).
   const std::map<TopicPartition, Replicas>& unreadable() const { return unreadable_; }
   bool is_unreadable(const TopicPartition& tp) const { return unreadable_.contains(tp); }
 
-  // Of those who are assigned, in sync or leading: whose broker is registered and whose log directory works.
-  Replicas present(const TopicPartition& tp, const PartitionPicture& partition) const { return filtered(tp, partition, false); }
+  // Of those who are assigned, in sync or leading: whose broker is registered and whose log
+  // directory works.
+  Replicas present(const TopicPartition& tp, const PartitionPicture& partition) const {
+    return filtered(tp, partition, false);
+  }
   // The same without those shutting down: who may lead.
-  Replicas online(const TopicPartition& tp, const PartitionPicture& partition) const { return filtered(tp, partition, true); }
-  bool is_present(BrokerId id, const TopicPartition& tp) const { return brokers_.contains(id) && !is_dir_offline(id, tp); }
-  bool is_online(BrokerId id, const TopicPartition& tp) const { return is_eligible(id) && !is_dir_offline(id, tp); }
+  Replicas online(const TopicPartition& tp, const PartitionPicture& partition) const {
+    return filtered(tp, partition, true);
+  }
+  bool is_present(BrokerId id, const TopicPartition& tp) const {
+    return brokers_.contains(id) && !is_dir_offline(id, tp);
+  }
+  bool is_online(BrokerId id, const TopicPartition& tp) const {
+    return is_eligible(id) && !is_dir_offline(id, tp);
+  }
   const std::set<TopicPartition>* offline_dirs(BrokerId id) const;
 
-  void put_broker(LiveBroker broker) { brokers_.insert_or_assign(broker.view.id, std::move(broker)); }
+  void put_broker(LiveBroker broker) {
+    brokers_.insert_or_assign(broker.view.id, std::move(broker));
+  }
   // The broker failed or stopped. Forgets all about it, also that it was shutting down.
   void remove_broker(BrokerId id);
   void mark_shutting_down(BrokerId id) { shutting_down_.insert(id); }
@@ -71,17 +86,22 @@ class Picture {
   void put_assignment(const TopicPartition& tp, Assignment assignment);
   // The topic must be known.
   void mark_deleting(const std::string& topic) { deleting_.insert(topic); }
-  void put_unreadable(const TopicPartition& tp, Replicas failed) { unreadable_.insert_or_assign(tp, std::move(failed)); }
-  // The znode can be parsed again, or is gone. Returns the brokers that failed in the meantime; nullopt if the partition was not unreadable.
+  void put_unreadable(const TopicPartition& tp, Replicas failed) {
+    unreadable_.insert_or_assign(tp, std::move(failed));
+  }
+  // The znode can be parsed again, or is gone. Returns the brokers that failed in the meantime;
+  // nullopt if the partition was not unreadable.
   std::optional<Replicas> take_unreadable(const TopicPartition& tp);
 
  private:
-  Replicas filtered(const TopicPartition& tp, const PartitionPicture& partition, bool eligible_only) const;
+  Replicas filtered(const TopicPartition& tp, const PartitionPicture& partition,
+                    bool eligible_only) const;
   bool is_dir_offline(BrokerId id, const TopicPartition& tp) const;
 
   std::map<BrokerId, LiveBroker> brokers_;
   std::set<BrokerId> shutting_down_;
-  std::map<BrokerId, std::set<TopicPartition>> offline_dirs_;  // replicas whose broker is live but whose log directory failed
+  std::map<BrokerId, std::set<TopicPartition>>
+      offline_dirs_;  // replicas whose broker is live but whose log directory failed
   std::map<std::string, TopicPicture> topics_;
   std::map<TopicId, std::string> names_;
   std::set<std::string> deleting_;

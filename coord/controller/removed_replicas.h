@@ -1,5 +1,6 @@
-// Replicas that a reassignment removed from their partition, until the broker confirms that it has deleted the log. A broker that was away when it
-// was told is told again when it starts. A new controller does not know these replicas.
+// Replicas that a reassignment removed from their partition, until the broker confirms that it has
+// deleted the log. A broker that was away when it was told is told again when it starts. A new
+// controller does not know these replicas.
 //
 // Owned by ControllerCore.
 #pragma once

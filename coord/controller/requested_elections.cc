@@ -24,11 +24,13 @@ void RequestedElections::request_if_imbalanced(int percent) {
       const BrokerId preferred = partition.assignment.replicas.front();
       Balance& balance = by_preferred[preferred];
       ++balance.all;
-      if (partition.state && partition.state->leader != preferred) balance.led_by_others.push_back({name, index});
+      if (partition.state && partition.state->leader != preferred)
+        balance.led_by_others.push_back({name, index});
     }
   }
   for (const auto& [id, balance] : by_preferred)
-    if (balance.led_by_others.size() * 100 > balance.all * static_cast<size_t>(percent)) request_preferred(balance.led_by_others);
+    if (balance.led_by_others.size() * 100 > balance.all * static_cast<size_t>(percent))
+      request_preferred(balance.led_by_others);
 }
 
 std::vector<RequestedElections::Elected> RequestedElections::next() {
@@ -45,32 +47,43 @@ std::vector<RequestedElections::Elected> RequestedElections::next() {
 
 Result<LeaderAndIsr> RequestedElections::elect(const TopicPartition& tp, ElectionType type) const {
   const PartitionPicture* partition = picture_.partition(tp);
-  if (partition == nullptr) return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist."};
-  if (picture_.is_deleting(tp.topic)) return Error{ErrorCode::INVALID_TOPIC_EXCEPTION, "The topic is being deleted"};
+  if (partition == nullptr)
+    return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist."};
+  if (picture_.is_deleting(tp.topic))
+    return Error{ErrorCode::INVALID_TOPIC_EXCEPTION, "The topic is being deleted"};
   if (picture_.is_unreadable(tp)) return unreadable_state(tp);
-  const Error not_needed{ErrorCode::ELECTION_NOT_NEEDED, "Leader election not needed for topic partition."};
+  const Error not_needed{ErrorCode::ELECTION_NOT_NEEDED,
+                         "Leader election not needed for topic partition."};
   const Replicas& replicas = partition->assignment.replicas;
   const Replicas online = picture_.online(tp, *partition);
   if (const LogInquiry* inquiry = inquiries_.find(tp)) {
     if (type == ElectionType::unclean)
-      if (auto elected = elect_by_logs(*partition->state, replicas, online, inquiry->logs)) return *std::move(elected);
+      if (auto elected = elect_by_logs(*partition->state, replicas, online, inquiry->logs))
+        return *std::move(elected);
     return waits_for_logs(tp);
   }
   if (type == ElectionType::preferred) {
-    if (partition->state && !replicas.empty() && partition->state->leader == replicas.front()) return not_needed;
+    if (partition->state && !replicas.empty() && partition->state->leader == replicas.front())
+      return not_needed;
     if (partition->state)
-      if (auto elected = elect_preferred(*partition->state, replicas, online)) return *std::move(elected);
-    return Error{ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE, "The preferred leader of " + tp.str() + " is not live or not in sync."};
+      if (auto elected = elect_preferred(*partition->state, replicas, online))
+        return *std::move(elected);
+    return Error{ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE,
+                 "The preferred leader of " + tp.str() + " is not live or not in sync."};
   }
   if (partition->state && picture_.is_eligible(partition->state->leader)) return not_needed;
   // A leader whose broker is shutting down still has every record.
   const bool may_lose = partition->state && !picture_.brokers().contains(partition->state->leader);
   if (partition->state)
-    if (auto elected = elect_offline(*partition->state, replicas, online, may_lose)) return *std::move(elected);
-  return Error{ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE, "No replica of " + tp.str() + " is live."};
+    if (auto elected = elect_offline(*partition->state, replicas, online, may_lose))
+      return *std::move(elected);
+  return Error{ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE,
+               "No replica of " + tp.str() + " is live."};
 }
 
-void RequestedElections::on_written(const TopicPartition& tp, BrokerId leader) { answer(tp, {ErrorCode::NONE, {}, leader}); }
+void RequestedElections::on_written(const TopicPartition& tp, BrokerId leader) {
+  answer(tp, {ErrorCode::NONE, {}, leader});
+}
 
 void RequestedElections::answer(const TopicPartition& tp, PartitionOutcome outcome) {
   if (answer_) (*answer_)[tp] = std::move(outcome);

@@ -1,7 +1,9 @@
-// Elections that somebody asks for although the partition may have a leader: ElectLeaders, /admin/preferred_replica_election, and the regular check
-// of the leader imbalance. Elections that a failure makes necessary are not among them.
+// Elections that somebody asks for although the partition may have a leader: ElectLeaders,
+// /admin/preferred_replica_election, and the regular check of the leader imbalance. Elections that
+// a failure makes necessary are not among them.
 //
-// Owned by ControllerCore, which writes the states that next() returns and reports what became of them.
+// Owned by ControllerCore, which writes the states that next() returns and reports what became of
+// them.
 #pragma once
 
 #include <map>
@@ -26,12 +28,14 @@ class RequestedElections {
   };
 
   // Both outlive it.
-  RequestedElections(const Picture& picture, const LogInquiries& inquiries) : picture_(picture), inquiries_(inquiries) {}
+  RequestedElections(const Picture& picture, const LogInquiries& inquiries)
+      : picture_(picture), inquiries_(inquiries) {}
 
   // ElectLeaders: take_answer() has a result for each partition when the leaders are written.
   void request(ElectionType type, const std::vector<TopicPartition>& partitions);
   void request_preferred(const std::vector<TopicPartition>& partitions);
-  // Preferred leaders for every broker that misses more than so many percent of the partitions that it should lead.
+  // Preferred leaders for every broker that misses more than so many percent of the partitions that
+  // it should lead.
   void request_if_imbalanced(int percent);
 
   // Takes the elections that were requested, and returns the states that they lead to.

@@ -24,13 +24,15 @@ void TopicDeletions::remove_replicas(const TopicPartition& tp) {
   }
 }
 
-void TopicDeletions::on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error) {
+void TopicDeletions::on_stop_replica_answered(BrokerId broker, const TopicPartition& tp,
+                                              ErrorCode error) {
   const auto deletion = deletions_.find(tp.topic);
   if (deletion == deletions_.end()) return;
   const auto replicas = deletion->second.find(tp);
   if (replicas == deletion->second.end()) return;
   const auto replica = replicas->second.find(broker);
-  // A StopReplica that was sent before the deletion is answered, too, and says nothing about the log.
+  // A StopReplica that was sent before the deletion is answered, too, and says nothing about the
+  // log.
   if (replica == replicas->second.end() || replica->second != Removal::requested) return;
   replica->second = error == ErrorCode::NONE ? Removal::done : Removal::waiting;
 }
@@ -51,8 +53,9 @@ std::vector<std::string> TopicDeletions::finished() const {
   const auto is_done = [](const auto& replica) { return replica.second == Removal::done; };
   std::vector<std::string> topics;
   for (const auto& [topic, deletion] : deletions_)
-    if (std::all_of(deletion.begin(), deletion.end(),
-                    [&](const auto& partition) { return std::all_of(partition.second.begin(), partition.second.end(), is_done); }))
+    if (std::all_of(deletion.begin(), deletion.end(), [&](const auto& partition) {
+          return std::all_of(partition.second.begin(), partition.second.end(), is_done);
+        }))
       topics.push_back(topic);
   return topics;
 }

@@ -1,5 +1,6 @@
-// Topics that are being deleted, and which of their replicas are gone. Brokers are told to delete their replicas; those that are away are told when
-// they are back. When every replica of a topic is gone, its znodes can be removed.
+// Topics that are being deleted, and which of their replicas are gone. Brokers are told to delete
+// their replicas; those that are away are told when they are back. When every replica of a topic is
+// gone, its znodes can be removed.
 //
 // Owned by ControllerCore, which first takes the leaders from the topic's partitions.
 #pragma once
@@ -24,7 +25,8 @@ class TopicDeletions {
   // The topic's znodes are gone.
   void end(const std::string& topic) { deletions_.erase(topic); }
 
-  // The partition has no leader any more: tells the brokers to delete their replicas, unless they are offline or have been told.
+  // The partition has no leader any more: tells the brokers to delete their replicas, unless they
+  // are offline or have been told.
   void remove_replicas(const TopicPartition& tp);
   void on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
   // The replica is on a log directory that failed.
@@ -33,7 +35,8 @@ class TopicDeletions {
 
   // Topics that have no replicas any more.
   std::vector<std::string> finished() const;
-  // Brokers that are offline and still have replicas of the topic. Empty if the deletion goes on, or if there is none.
+  // Brokers that are offline and still have replicas of the topic. Empty if the deletion goes on,
+  // or if there is none.
   std::set<BrokerId> waits_for(const std::string& topic) const;
 
  private:

@@ -19,7 +19,8 @@ constexpr const char* kServiceName = "zookeeper/zk-sasl-md5";
 
 using Given = std::function<std::optional<std::string>(const std::string& key)>;
 
-// The values of zookeeper.*: those in server.properties, then those that ZooKeeper's Java client takes from system properties of other names.
+// The values of zookeeper.*: those in server.properties, then those that ZooKeeper's Java client
+// takes from system properties of other names.
 class ZookeeperKeys {
  public:
   ZookeeperKeys(const Given& given, const Properties& java) : given_(given), java_(java) {}
@@ -43,7 +44,8 @@ class ZookeeperKeys {
     }};
     if (std::optional<std::string> value = given_(key)) return value;
     for (const auto& [name, java_name] : kJavaNames)
-      if (const auto found = java_.find(java_name); name == key && found != java_.end()) return found->second;
+      if (const auto found = java_.find(java_name); name == key && found != java_.end())
+        return found->second;
     return std::nullopt;
   }
   // False if the key is not set.
@@ -58,31 +60,39 @@ class ZookeeperKeys {
   const Properties& java_;
 };
 
-// The versions that zookeeper.ssl.protocol enables if zookeeper.ssl.enabled.protocols is not set. Empty stands for the default.
+// The versions that zookeeper.ssl.protocol enables if zookeeper.ssl.enabled.protocols is not set.
+// Empty stands for the default.
 Result<std::vector<std::string>> versions_of_protocol(const std::string& protocol) {
   for (const char* version : {"TLSv1.2", "TLSv1.3"})
     if (boost::iequals(protocol, version)) return std::vector<std::string>{version};
-  if (protocol.empty() || boost::iequals(protocol, "TLS") || boost::iequals(protocol, "SSL")) return std::vector<std::string>();
-  return invalid_config("zookeeper.ssl.protocol=" + protocol + ": it must be TLSv1.2, TLSv1.3 or TLS");
+  if (protocol.empty() || boost::iequals(protocol, "TLS") || boost::iequals(protocol, "SSL"))
+    return std::vector<std::string>();
+  return invalid_config("zookeeper.ssl.protocol=" + protocol +
+                        ": it must be TLSv1.2, TLSv1.3 or TLS");
 }
 
 // The JVM option for the key takes true and false.
 Result<bool> verifies_host_names(const ZookeeperKeys& keys) {
-  const std::string key = "zookeeper.ssl.endpoint.identification.algorithm", word = keys.find(key).value_or("https");
+  const std::string key = "zookeeper.ssl.endpoint.identification.algorithm",
+                    word = keys.find(key).value_or("https");
   if (word.empty() || boost::iequals(word, "https")) return !word.empty();
   if (const std::optional<bool> flag = boolean_in(word)) return *flag;
-  return invalid_config(key + "=" + word + ": it must be HTTPS, or empty to turn hostname verification off");
+  return invalid_config(key + "=" + word +
+                        ": it must be HTTPS, or empty to turn hostname verification off");
 }
 
 Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   const Result<bool> is_enabled = keys.flag("zookeeper.ssl.client.enable");
   if (!is_enabled) return is_enabled.error();
   if (!*is_enabled) return {};
-  if (Status obeyed = check_jvm_options(keys.java(), JvmFeature::zookeeper_tls); !obeyed) return obeyed;
-  Result<TlsSettings> settings = read_tls_settings([&](const std::string& key) { return keys.find("zookeeper." + key); });
+  if (Status obeyed = check_jvm_options(keys.java(), JvmFeature::zookeeper_tls); !obeyed)
+    return obeyed;
+  Result<TlsSettings> settings =
+      read_tls_settings([&](const std::string& key) { return keys.find("zookeeper." + key); });
   if (!settings) return settings.error();
   if (settings->enabled_protocols.empty()) {
-    Result<std::vector<std::string>> versions = versions_of_protocol(keys.find("zookeeper.ssl.protocol").value_or("TLSv1.2"));
+    Result<std::vector<std::string>> versions =
+        versions_of_protocol(keys.find("zookeeper.ssl.protocol").value_or("TLSv1.2"));
     if (!versions) return versions.error();
     settings->enabled_protocols = *std::move(versions);
   }
@@ -90,24 +100,29 @@ Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   if (!verifies) return verifies.error();
   settings->checks_host_name = *verifies;
   security.tls_settings = *std::move(settings);
-  Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(security.tls_settings, TlsContext::Side::client);
-  if (!context) return invalid_config("zookeeper.ssl.client.enable=true: " + context.error().message);
+  Result<std::shared_ptr<const TlsContext>> context =
+      TlsContext::make(security.tls_settings, TlsContext::Side::client);
+  if (!context)
+    return invalid_config("zookeeper.ssl.client.enable=true: " + context.error().message);
   security.tls = std::make_shared<CurrentTls>(*std::move(context));
   return {};
 }
 
-// Reads a Kerberos login to ZooKeeper, whose servers have the principals <zookeeper.sasl.client.username>/<host>.
-Result<ZookeeperSecurity::Login> kerberos_login(const ZookeeperKeys& keys, const JaasEntry& entry, const std::string& where) {
+// Reads a Kerberos login to ZooKeeper, whose servers have the principals
+// <zookeeper.sasl.client.username>/<host>.
+Result<ZookeeperSecurity::Login> kerberos_login(const ZookeeperKeys& keys, const JaasEntry& entry,
+                                                const std::string& where) {
   Result<GssCredential::Source> identity = parse_kerberos_identity(entry, where);
   if (!identity) return identity.error();
   if (!keys.java_value(kServerPrincipal, "").empty())
     return invalid_config(std::string("KAFKA_OPTS: -D") + kServerPrincipal +
-                          " is not supported. The principal of a server is made of -Dzookeeper.sasl.client.username (zookeeper) and its host in "
+                          " is not supported. The principal of a server is made of "
+                          "-Dzookeeper.sasl.client.username (zookeeper) and its host in "
                           "zookeeper.connect");
   ZookeeperSecurity::Login login;
   login.user = identity->principal.empty() ? "the user of the ticket cache" : identity->principal;
-  login.kerberos =
-      std::make_shared<const KerberosLogin>(KerberosLogin{*std::move(identity), keys.java_value("zookeeper.sasl.client.username", "zookeeper")});
+  login.kerberos = std::make_shared<const KerberosLogin>(KerberosLogin{
+      *std::move(identity), keys.java_value("zookeeper.sasl.client.username", "zookeeper")});
   return login;
 }
 
@@ -121,26 +136,31 @@ Status read_login(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   if (entries->empty()) return {};
   const JaasEntry& entry = entries->front();
   if (boolean_in(keys.java_value("zookeeper.sasl.client", "true")) != true)
-    return invalid_config(where + " has a section " + section +
-                          " for the login to ZooKeeper, but -Dzookeeper.sasl.client=false forbids it; remove one");
+    return invalid_config(
+        where + " has a section " + section +
+        " for the login to ZooKeeper, but -Dzookeeper.sasl.client=false forbids it; remove one");
   if (entry.module.ends_with("Krb5LoginModule")) {
-    Result<ZookeeperSecurity::Login> login = kerberos_login(keys, entry, "section " + section + " of " + path);
+    Result<ZookeeperSecurity::Login> login =
+        kerberos_login(keys, entry, "section " + section + " of " + path);
     if (!login) return login.error();
     security.login = *std::move(login);
     return {};
   }
-  const std::optional<std::string> user = entry.option("username"), password = entry.option("password");
+  const std::optional<std::string> user = entry.option("username"),
+                                   password = entry.option("password");
   if (!user || !password)
-    return invalid_config(where + ": section " + section + " has no username and password for " + entry.module +
-                          "; the login to ZooKeeper is by org.apache.zookeeper.server.auth.DigestLoginModule or "
-                          "com.sun.security.auth.module.Krb5LoginModule");
+    return invalid_config(
+        where + ": section " + section + " has no username and password for " + entry.module +
+        "; the login to ZooKeeper is by org.apache.zookeeper.server.auth.DigestLoginModule or "
+        "com.sun.security.auth.module.Krb5LoginModule");
   security.login = ZookeeperSecurity::Login{*user, *password};
   return {};
 }
 
 }  // namespace
 
-Result<ZookeeperSecurity> security_of_zookeeper(const Given& given, const Properties& java_properties) {
+Result<ZookeeperSecurity> security_of_zookeeper(const Given& given,
+                                                const Properties& java_properties) {
   const ZookeeperKeys keys(given, java_properties);
   ZookeeperSecurity security;
   if (const Status read = read_tls(keys, security); !read) return read.error();
@@ -149,27 +169,33 @@ Result<ZookeeperSecurity> security_of_zookeeper(const Given& given, const Proper
   if (!set_acl) return set_acl.error();
   security.set_acl = *set_acl;
   if (security.set_acl && !security.has_user())
-    return invalid_config(
-        std::string("zookeeper.set.acl=true needs a user to whom the znodes belong: a login by KAFKA_OPTS=-D") + kLoginConfig +
-        "=<JAAS file with a section Client>, or a certificate by zookeeper.ssl.client.enable=true and zookeeper.ssl.keystore.location");
+    return invalid_config(std::string("zookeeper.set.acl=true needs a user to whom the znodes "
+                                      "belong: a login by KAFKA_OPTS=-D") +
+                          kLoginConfig +
+                          "=<JAAS file with a section Client>, or a certificate by "
+                          "zookeeper.ssl.client.enable=true and zookeeper.ssl.keystore.location");
   return security;
 }
 
-ZookeeperTunnel::Settings tunnel_settings(const ZookeeperSecurity& security, const ConnectString& connect, Loop& loop, Pool* tickets) {
+ZookeeperTunnel::Settings tunnel_settings(const ZookeeperSecurity& security,
+                                          const ConnectString& connect, Loop& loop, Pool* tickets) {
   using OnLogin = ZookeeperTunnel::OnLogin;
   ZookeeperTunnel::Settings settings;
   settings.servers = connect.servers;
   if (!security.login) return settings;
   settings.user = security.login->user;
   if (security.login->kerberos) {
-    settings.make_login = [kerberos = security.login->kerberos, &loop, tickets](const std::string& host, OnLogin done) {
+    settings.make_login = [kerberos = security.login->kerberos, &loop, tickets](
+                              const std::string& host, OnLogin done) {
       tickets->run([kerberos, &loop, host, done = std::move(done)]() mutable {
-        loop.post([begun = KerberosClient::begin(*kerberos, host), done = std::move(done)]() mutable { done(std::move(begun)); });
+        loop.post([begun = KerberosClient::begin(*kerberos, host),
+                   done = std::move(done)]() mutable { done(std::move(begun)); });
       });
     };
   } else {
     settings.make_login = [login = *security.login](const std::string&, OnLogin done) {
-      done(std::unique_ptr<SaslClient>(std::make_unique<DigestMd5Client>(login.user, login.password, kServiceName)));
+      done(std::unique_ptr<SaslClient>(
+          std::make_unique<DigestMd5Client>(login.user, login.password, kServiceName)));
     };
   }
   return settings;

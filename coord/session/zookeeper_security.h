@@ -1,5 +1,6 @@
-// How a process connects to ZooKeeper: the keys zookeeper.ssl.* and zookeeper.set.acl, and the login that Java's programs are given by
-// KAFKA_OPTS=-Djava.security.auth.login.config=<JAAS file>, in its section Client.
+// How a process connects to ZooKeeper: the keys zookeeper.ssl.* and zookeeper.set.acl, and the
+// login that Java's programs are given by KAFKA_OPTS=-Djava.security.auth.login.config=<JAAS file>,
+// in its section Client.
 #pragma once
 
 #include <functional>
@@ -18,8 +19,8 @@ namespace quokka {
 
 struct ZookeeperSecurity {
   struct Login {
-    std::string user;                                         // with Kerberos the principal, for messages only
-    std::string password;                                     // of DIGEST-MD5
+    std::string user;      // with Kerberos the principal, for messages only
+    std::string password;  // of DIGEST-MD5
     std::shared_ptr<const KerberosLogin> kerberos = nullptr;  // if it is with a ticket
   };
 
@@ -30,16 +31,20 @@ struct ZookeeperSecurity {
 
   bool is_plain() const { return tls == nullptr && !login; }
   // Whether ZooKeeper knows who connects, by the login or by a certificate.
-  bool has_user() const { return login || (tls != nullptr && !tls_settings.keystore_location.empty()); }
+  bool has_user() const {
+    return login || (tls != nullptr && !tls_settings.keystore_location.empty());
+  }
 };
 
-// `given` tells the value of a key if it is set. `java_properties` are the -D options in KAFKA_OPTS. INVALID_CONFIG names the key or option, and
-// never a password.
-Result<ZookeeperSecurity> security_of_zookeeper(const std::function<std::optional<std::string>(const std::string& key)>& given,
-                                                const Properties& java_properties);
+// `given` tells the value of a key if it is set. `java_properties` are the -D options in
+// KAFKA_OPTS. INVALID_CONFIG names the key or option, and never a password.
+Result<ZookeeperSecurity> security_of_zookeeper(
+    const std::function<std::optional<std::string>(const std::string& key)>& given,
+    const Properties& java_properties);
 
-// The login and the servers, for a tunnel that runs on `loop`. `tickets` waits for Kerberos' KDC, and may be nullptr
-// without a login of Kerberos; both outlive the tunnel.
-ZookeeperTunnel::Settings tunnel_settings(const ZookeeperSecurity& security, const ConnectString& connect, Loop& loop, Pool* tickets);
+// The login and the servers, for a tunnel that runs on `loop`. `tickets` waits for Kerberos' KDC,
+// and may be nullptr without a login of Kerberos; both outlive the tunnel.
+ZookeeperTunnel::Settings tunnel_settings(const ZookeeperSecurity& security,
+                                          const ConnectString& connect, Loop& loop, Pool* tickets);
 
 }  // namespace quokka

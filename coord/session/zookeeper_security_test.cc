@@ -37,7 +37,9 @@ class ZookeeperSecurityTest : public ::testing::Test {
     EXPECT_EQ(security.error().message.find("hush"), std::string::npos) << security.error().message;
   }
 
-  const std::string login_ = "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"kafka\" password=\"hush\"; };";
+  const std::string login_ =
+      "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"kafka\" "
+      "password=\"hush\"; };";
 
  private:
   std::string directory_;
@@ -53,7 +55,8 @@ TEST_F(ZookeeperSecurityTest, NothingIsSecuredUnlessAskedFor) {
 }
 
 TEST_F(ZookeeperSecurityTest, LoginIsInTheSectionClient) {
-  const Result<ZookeeperSecurity> security = read({{"zookeeper.set.acl", "true"}}, with_jaas(login_));
+  const Result<ZookeeperSecurity> security =
+      read({{"zookeeper.set.acl", "true"}}, with_jaas(login_));
   ASSERT_TRUE(security) << security.error().message;
   ASSERT_TRUE(security->login);
   EXPECT_EQ(security->login->user, "kafka");
@@ -66,8 +69,9 @@ TEST_F(ZookeeperSecurityTest, LoginIsInTheSectionClient) {
 }
 
 TEST_F(ZookeeperSecurityTest, LoginMayBeWithTheTicketsOfKerberos) {
-  Properties java =
-      with_jaas("Client { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true principal=\"kafka@EXAMPLE.COM\"; };");
+  Properties java = with_jaas(
+      "Client { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true "
+      "principal=\"kafka@EXAMPLE.COM\"; };");
   Result<ZookeeperSecurity> security = read({{"zookeeper.set.acl", "true"}}, java);
   ASSERT_TRUE(security) << security.error().message;
   ASSERT_TRUE(security->login && security->login->kerberos);
@@ -83,15 +87,23 @@ TEST_F(ZookeeperSecurityTest, LoginMayBeWithTheTicketsOfKerberos) {
 TEST_F(ZookeeperSecurityTest, AclsNeedAnOwner) {
   expect_refusal(read({{"zookeeper.set.acl", "true"}}), "zookeeper.set.acl=true needs a user");
   // TLS alone shows ZooKeeper nobody.
-  expect_refusal(read({{"zookeeper.set.acl", "true"}, {"zookeeper.ssl.client.enable", "true"}}), "zookeeper.set.acl=true needs a user");
+  expect_refusal(read({{"zookeeper.set.acl", "true"}, {"zookeeper.ssl.client.enable", "true"}}),
+                 "zookeeper.set.acl=true needs a user");
 }
 
 TEST_F(ZookeeperSecurityTest, MistakesInTheLoginRefuseTheStart) {
-  expect_refusal(read({}, {{"java.security.auth.login.config", "/no/such/file"}}), "/no/such/file: the file cannot be read");
-  expect_refusal(read({}, with_jaas("Client { some.Module required password=\"hush\" }")), "the JAAS configuration cannot be read");
-  expect_refusal(read({}, with_jaas("Client { some.Module required username=kafka; };")), "section Client has no username and password");
-  expect_refusal(read({}, with_jaas("Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };")),
-                 "has useKeyTab=true, but not both keyTab=");
+  expect_refusal(read({}, {{"java.security.auth.login.config", "/no/such/file"}}),
+                 "/no/such/file: the file cannot be read");
+  expect_refusal(read({}, with_jaas("Client { some.Module required password=\"hush\" }")),
+                 "the JAAS configuration cannot be read");
+  expect_refusal(read({}, with_jaas("Client { some.Module required username=kafka; };")),
+                 "section Client has no username and password");
+  expect_refusal(
+      read(
+          {},
+          with_jaas(
+              "Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };")),
+      "has useKeyTab=true, but not both keyTab=");
   Properties forbidden = with_jaas(login_);
   forbidden["zookeeper.sasl.client"] = "false";
   expect_refusal(read({}, forbidden), "-Dzookeeper.sasl.client=false forbids it");
@@ -104,20 +116,23 @@ TEST_F(ZookeeperSecurityTest, TlsIsAsKafkaHasIt) {
   EXPECT_EQ(security->tls_settings.enabled_protocols, std::vector<std::string>{"TLSv1.2"});
   EXPECT_TRUE(security->tls_settings.checks_host_name);
 
-  security =
-      read({{"zookeeper.ssl.client.enable", "true"}, {"zookeeper.ssl.protocol", "TLSv1.3"}, {"zookeeper.ssl.endpoint.identification.algorithm", ""}});
+  security = read({{"zookeeper.ssl.client.enable", "true"},
+                   {"zookeeper.ssl.protocol", "TLSv1.3"},
+                   {"zookeeper.ssl.endpoint.identification.algorithm", ""}});
   EXPECT_EQ(security->tls_settings.enabled_protocols, std::vector<std::string>{"TLSv1.3"});
   EXPECT_FALSE(security->tls_settings.checks_host_name);
 
   // ZooKeeper's own names, as system properties.
-  security = read(
-      {},
-      {{"zookeeper.client.secure", "true"}, {"zookeeper.ssl.hostnameVerification", "false"}, {"zookeeper.ssl.enabledProtocols", "TLSv1.2,TLSv1.3"}});
+  security = read({}, {{"zookeeper.client.secure", "true"},
+                       {"zookeeper.ssl.hostnameVerification", "false"},
+                       {"zookeeper.ssl.enabledProtocols", "TLSv1.2,TLSv1.3"}});
   ASSERT_TRUE(security && security->tls);
   EXPECT_EQ(security->tls_settings.enabled_protocols.size(), 2u);
   EXPECT_FALSE(security->tls_settings.checks_host_name);
 
-  expect_refusal(read({{"zookeeper.ssl.client.enable", "true"}, {"zookeeper.ssl.truststore.location", "/no/such/store"}}), "/no/such/store");
+  expect_refusal(read({{"zookeeper.ssl.client.enable", "true"},
+                       {"zookeeper.ssl.truststore.location", "/no/such/store"}}),
+                 "/no/such/store");
 }
 
 }  // namespace

@@ -8,7 +8,11 @@ namespace {
 
 Result<ZookeeperSecurity> zookeeper_tls_with(const std::string& key, const std::string& value) {
   const Properties keys = {{"zookeeper.ssl.client.enable", "true"}, {key, value}};
-  return security_of_zookeeper([&](const std::string& name) { return keys.contains(name) ? std::optional(keys.at(name)) : std::nullopt; }, {});
+  return security_of_zookeeper(
+      [&](const std::string& name) {
+        return keys.contains(name) ? std::optional(keys.at(name)) : std::nullopt;
+      },
+      {});
 }
 
 TEST(ZookeeperTlsWords, AnUnknownWordStopsTheStart) {

@@ -41,7 +41,8 @@ struct SaslReply {
   std::string token;
 };
 
-// sasl-reply := xid:int32 zxid:int64 error:int32 token:bytes       After an error the token may be missing.
+// sasl-reply := xid:int32 zxid:int64 error:int32 token:bytes       After an error the token may be
+// missing.
 std::optional<SaslReply> parse_sasl_reply(Bytes frame) {
   if (frame.size() < 16) return std::nullopt;
   SaslReply reply{load_be<int32_t>(frame.data()), load_be<int32_t>(frame.data() + 12), {}};
@@ -52,8 +53,11 @@ std::optional<SaslReply> parse_sasl_reply(Bytes frame) {
   return reply;
 }
 
-// confirmation := version:int32 timeout:int32 ...       Without a timeout the session has expired, and the server closes the connection.
-bool confirms_session(Bytes frame) { return frame.size() >= 8 && load_be<int32_t>(frame.data() + 4) > 0; }
+// confirmation := version:int32 timeout:int32 ...       Without a timeout the session has expired,
+// and the server closes the connection.
+bool confirms_session(Bytes frame) {
+  return frame.size() >= 8 && load_be<int32_t>(frame.data() + 4) > 0;
+}
 
 }  // namespace
 
@@ -77,13 +81,15 @@ struct ZookeeperTunnel::Core {
 
 // One connection of the C client. It ends when either side closes; the C client then connects anew.
 struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
-  Passage(Core& of, HostPort to, std::unique_ptr<Stream> from) : core(of), server(std::move(to)), client(std::move(from)) {}
+  Passage(Core& of, HostPort to, std::unique_ptr<Stream> from)
+      : core(of), server(std::move(to)), client(std::move(from)) {}
 
   // Callbacks that come when the passage has ended do nothing.
   template <class F>
   auto guarded(F f) {
     return [weak = weak_from_this(), f = std::move(f)](auto&& result) {
-      if (const auto self = weak.lock(); self && !self->has_ended) f(*self, std::forward<decltype(result)>(result));
+      if (const auto self = weak.lock(); self && !self->has_ended)
+        f(*self, std::forward<decltype(result)>(result));
     };
   }
 
@@ -95,11 +101,14 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
                            self.remote = *std::move(connected);
                            self.set_deadline();
                            self.send_to_server();
-                           self.read_frame([](Passage& to, std::vector<uint8_t> frame) { to.on_confirmation(std::move(frame)); });
+                           self.read_frame([](Passage& to, std::vector<uint8_t> frame) {
+                             to.on_confirmation(std::move(frame));
+                           });
                          }));
   }
 
-  // From the C client to the server. It sends the request for a session, and then nothing before the confirmation.
+  // From the C client to the server. It sends the request for a session, and then nothing before
+  // the confirmation.
 
   void read_from_client() {
     client->read_some(MutableBytes(outgoing), guarded([](Passage& self, const Result<size_t>& got) {
@@ -112,7 +121,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   void send_to_server() {
     if (remote == nullptr || is_logging_in || outgoing_bytes == 0) return;
     const std::array<Bytes, 1> pieces = {Bytes(outgoing).first(std::exchange(outgoing_bytes, 0))};
-    remote->write(pieces, guarded([](Passage& self, const Status& status) { status ? self.read_from_client() : self.end(); }));
+    remote->write(pieces, guarded([](Passage& self, const Status& status) {
+                    status ? self.read_from_client() : self.end();
+                  }));
   }
 
   // From the server to the C client.
@@ -120,30 +131,38 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   // One whole frame, with its size, and nothing of what follows.
   template <class OnFrame>
   void read_frame(OnFrame on_frame) {
-    const size_t wanted = incoming.size() < 4 ? 4 : 4 + static_cast<size_t>(load_be<uint32_t>(incoming.data()));
-    if (incoming.size() >= 4 && incoming.size() == wanted) return on_frame(*this, std::exchange(incoming, {}));
-    if (wanted > kLoginFrameBytesMax) return fail("the answer is none of ZooKeeper's; is this the right port?");
+    const size_t wanted =
+        incoming.size() < 4 ? 4 : 4 + static_cast<size_t>(load_be<uint32_t>(incoming.data()));
+    if (incoming.size() >= 4 && incoming.size() == wanted)
+      return on_frame(*this, std::exchange(incoming, {}));
+    if (wanted > kLoginFrameBytesMax)
+      return fail("the answer is none of ZooKeeper's; is this the right port?");
     const size_t had = incoming.size();
     incoming.resize(wanted);
-    remote->read_some(
-        MutableBytes(incoming).subspan(had), guarded([had, on_frame](Passage& self, const Result<size_t>& got) {
-          if (!got) return self.fail(got.error().message);
-          if (*got == 0)
-            return self.fail(self.is_logging_in ? "the server closed the connection during the login" : "the server closed the connection");
-          self.incoming.resize(had + *got);
-          self.read_frame(on_frame);
-        }));
+    remote->read_some(MutableBytes(incoming).subspan(had),
+                      guarded([had, on_frame](Passage& self, const Result<size_t>& got) {
+                        if (!got) return self.fail(got.error().message);
+                        if (*got == 0)
+                          return self.fail(self.is_logging_in
+                                               ? "the server closed the connection during the login"
+                                               : "the server closed the connection");
+                        self.incoming.resize(had + *got);
+                        self.read_frame(on_frame);
+                      }));
   }
 
   void on_confirmation(std::vector<uint8_t> frame) {
     confirmation = std::move(frame);
-    if (!core.settings.make_login || !confirms_session(Bytes(confirmation).subspan(4))) return open();
+    if (!core.settings.make_login || !confirms_session(Bytes(confirmation).subspan(4)))
+      return open();
     is_logging_in = true;
-    core.settings.make_login(server.host, guarded([](Passage& self, Result<std::unique_ptr<SaslClient>> made) {
-                               if (!made) return self.refuse(self.core.settings.user + " cannot log in: " + made.error().message);
-                               self.login = *std::move(made);
-                               self.say(self.login->begin());
-                             }));
+    core.settings.make_login(
+        server.host, guarded([](Passage& self, Result<std::unique_ptr<SaslClient>> made) {
+          if (!made)
+            return self.refuse(self.core.settings.user + " cannot log in: " + made.error().message);
+          self.login = *std::move(made);
+          self.say(self.login->begin());
+        }));
   }
 
   void say(const std::string& token) {
@@ -151,7 +170,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     const std::array<Bytes, 1> pieces = {Bytes(request)};
     remote->write(pieces, guarded([](Passage& self, const Status& status) {
                     if (!status) return self.fail(status.error().message);
-                    self.read_frame([](Passage& to, const std::vector<uint8_t>& frame) { to.on_reply(Bytes(frame).subspan(4)); });
+                    self.read_frame([](Passage& to, const std::vector<uint8_t>& frame) {
+                      to.on_reply(Bytes(frame).subspan(4));
+                    });
                   }));
   }
 
@@ -159,14 +180,19 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     const std::optional<SaslReply> reply = parse_sasl_reply(frame);
     if (!reply || reply->xid != xid) return fail("the answer to the login cannot be read");
     if (reply->error == kAuthFailed || reply->error == kLoginRequired)
-      return refuse("the server refused the login of " + core.settings.user +
-                    "; check its password, or its key tab, in the JAAS file here and at the server");
-    if (reply->error != 0) return refuse("the login of " + core.settings.user + " ended with ZooKeeper's error " + std::to_string(reply->error));
-    if (reply->token.empty() && xid == 1) return fail("the server has no logins: its JAAS file needs a section Server");
+      return refuse(
+          "the server refused the login of " + core.settings.user +
+          "; check its password, or its key tab, in the JAAS file here and at the server");
+    if (reply->error != 0)
+      return refuse("the login of " + core.settings.user + " ended with ZooKeeper's error " +
+                    std::to_string(reply->error));
+    if (reply->token.empty() && xid == 1)
+      return fail("the server has no logins: its JAAS file needs a section Server");
     const Result<std::string> next = login->next(reply->token);
     if (!next)
       return refuse("the login of " + core.settings.user + " failed: " + next.error().message +
-                    ". The section Client here and the section Server there must have the same kind of login module");
+                    ". The section Client here and the section Server there must have the same "
+                    "kind of login module");
     if (!login->is_complete()) return say(*next);
     is_logging_in = false;
     open();
@@ -176,7 +202,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     if (timer != 0) core.loop.cancel(std::exchange(timer, 0));
     core.set_problem({});
     const std::array<Bytes, 1> pieces = {Bytes(confirmation)};
-    client->write(pieces, guarded([](Passage& self, const Status& status) { status ? self.read_from_server() : self.end(); }));
+    client->write(pieces, guarded([](Passage& self, const Status& status) {
+                    status ? self.read_from_server() : self.end();
+                  }));
     incoming.resize(kPassedBytesMax);
     send_to_server();
   }
@@ -186,7 +214,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
                         if (!got || *got == 0) return self.end();
                         const std::array<Bytes, 1> pieces = {Bytes(self.incoming).first(*got)};
                         self.client->write(pieces,
-                                           self.guarded([](Passage& to, const Status& status) { status ? to.read_from_server() : to.end(); }));
+                                           self.guarded([](Passage& to, const Status& status) {
+                                             status ? to.read_from_server() : to.end();
+                                           }));
                       }));
   }
 
@@ -199,9 +229,11 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
       self->timer = 0;
       if (self->has_ended) return;
       if (self->is_logging_in && self->login == nullptr)
-        self->fail("no ticket for " + self->core.settings.user + " came from the KDC within the time allowed");
+        self->fail("no ticket for " + self->core.settings.user +
+                   " came from the KDC within the time allowed");
       else
-        self->fail(std::string("the server did not ") + (self->is_logging_in ? "answer the login" : "confirm the session") +
+        self->fail(std::string("the server did not ") +
+                   (self->is_logging_in ? "answer the login" : "confirm the session") +
                    " within the time allowed");
     });
   }
@@ -251,21 +283,24 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   bool has_ended = false;
 };
 
-ZookeeperTunnel::ZookeeperTunnel(boost::asio::io_context& io, Loop& loop, Streams& streams, Settings settings)
+ZookeeperTunnel::ZookeeperTunnel(boost::asio::io_context& io, Loop& loop, Streams& streams,
+                                 Settings settings)
     : core_(std::make_shared<Core>(loop, streams, std::move(settings))) {
   for (const HostPort& server : core_->settings.servers) {
-    auto listener = LoopbackListener::open(io, loop, [core = core_.get(), server](std::unique_ptr<Stream> accepted) {
-      const auto passage = std::make_shared<Passage>(*core, server, std::move(accepted));
-      core->passages.insert(passage);
-      passage->begin();
-    });
+    auto listener = LoopbackListener::open(
+        io, loop, [core = core_.get(), server](std::unique_ptr<Stream> accepted) {
+          const auto passage = std::make_shared<Passage>(*core, server, std::move(accepted));
+          core->passages.insert(passage);
+          passage->begin();
+        });
     if (!listener) {
       core_->set_problem(listener.error().message);
       core_->entrances.clear();
       return;
     }
     core_->entrances.push_back({"127.0.0.1", (*listener)->port()});
-    log_info("Connections to ZooKeeper server {} go through {}, which only this process can use", server.str(), core_->entrances.back().str());
+    log_info("Connections to ZooKeeper server {} go through {}, which only this process can use",
+             server.str(), core_->entrances.back().str());
     core_->listeners.push_back(*std::move(listener));
   }
 }

@@ -14,8 +14,9 @@ namespace quokka {
 inline void expect_recorded_admissions(const std::vector<std::string>& arguments) {
   constexpr int kTimeoutMs = 40 * 60'000;
   const LocalCluster cluster({.brokers = 0});
-  std::vector<std::string> command = {
-      "/usr/bin/env", "python3", "-B", "integration-tests/admission/compare.py", "--zookeeper", cluster.zookeeper_connect()};
+  std::vector<std::string> command = {"/usr/bin/env", "python3",
+                                      "-B",           "integration-tests/admission/compare.py",
+                                      "--zookeeper",  cluster.zookeeper_connect()};
   command.insert(command.end(), arguments.begin(), arguments.end());
   Child table;
   table.start(command, cluster.directory() + "/admission");

@@ -7,7 +7,9 @@
 namespace quokka {
 namespace {
 
-TEST(Admission, QuokkaAdmitsWhomKafkaAdmits) { expect_recorded_admissions({"--quokka", program_directory() + "/quokka-broker"}); }
+TEST(Admission, QuokkaAdmitsWhomKafkaAdmits) {
+  expect_recorded_admissions({"--quokka", program_directory() + "/quokka-broker"});
+}
 
 }  // namespace
 }  // namespace quokka

@@ -17,16 +17,19 @@ class BenchTest : public ClusterFixture<BenchTest> {
   static ClusterOptions options() { return coordinator_options({}); }
 
  protected:
-  static std::string run(std::vector<std::string> arguments, int exit = 0, const std::string& servers = bootstrap()) {
+  static std::string run(std::vector<std::string> arguments, int exit = 0,
+                         const std::string& servers = bootstrap()) {
     static int number = 0;
-    arguments.insert(arguments.begin(), {"scripts/quokka.sh", "bench", "--bootstrap-server", servers, "--seconds", "1"});
+    arguments.insert(arguments.begin(), {"scripts/quokka.sh", "bench", "--bootstrap-server",
+                                         servers, "--seconds", "1"});
     Child child;
     child.start(arguments, cluster().directory() + "/bench-" + std::to_string(++number) + ".log");
     EXPECT_EQ(child.wait(client_timeout_ms), exit) << child.output();
     return child.output();
   }
   // The line of each workload.
-  static std::map<std::string, boost::json::object> measure(const std::vector<std::string>& arguments, const std::string& servers = bootstrap()) {
+  static std::map<std::string, boost::json::object> measure(
+      const std::vector<std::string>& arguments, const std::string& servers = bootstrap()) {
     std::vector<std::string> with_json = arguments;
     with_json.emplace_back("--json");
     std::map<std::string, boost::json::object> lines;
@@ -37,12 +40,15 @@ class BenchTest : public ClusterFixture<BenchTest> {
     }
     return lines;
   }
-  static double number(const boost::json::object& line, const char* key) { return line.at(key).to_number<double>(); }
+  static double number(const boost::json::object& line, const char* key) {
+    return line.at(key).to_number<double>();
+  }
 };
 
 TEST_F(BenchTest, WritesReadsAndMeasuresLatencies) {
-  const auto lines = measure({"--workloads", "produce,fetch,produce-replicated,end-to-end-replicated", "--rate", "500", "--broker-pids",
-                              std::to_string(cluster().broker(1).pid())});
+  const auto lines =
+      measure({"--workloads", "produce,fetch,produce-replicated,end-to-end-replicated", "--rate",
+               "500", "--broker-pids", std::to_string(cluster().broker(1).pid())});
   ASSERT_EQ(lines.size(), 4u);
   for (const auto& [workload, line] : lines) {
     EXPECT_GT(number(line, "records_per_second"), 0) << workload;
@@ -62,43 +68,53 @@ TEST_F(BenchTest, ConnectsManyClientsAndSettlesGroups) {
   const auto groups = measure({"--workloads", "groups", "--groups", "4", "--connections", "5"});
   const double seconds = number(groups.at("groups"), "seconds");
   EXPECT_GT(seconds, 0);
-  EXPECT_NEAR(number(groups.at("groups"), "requests_per_second") * seconds, 20, 0.01);  // all members
+  EXPECT_NEAR(number(groups.at("groups"), "requests_per_second") * seconds, 20,
+              0.01);  // all members
 }
 
 TEST_F(BenchTest, LoadsABrokerThatWantsTlsAndALogin) {
   const Certificates certificates;
   ClusterOptions options;
   options.brokers = 1;
-  options.keys = {{"offsets.topic.replication.factor", "1"}, {"group.initial.rebalance.delay.ms", "0"}};
+  options.keys = {{"offsets.topic.replication.factor", "1"},
+                  {"group.initial.rebalance.delay.ms", "0"}};
   options.keys_of = [&certificates](int, int port) {
     return BrokerKeys{{"listeners", "SASL_SSL://127.0.0.1:" + std::to_string(port)},
                       {"security.inter.broker.protocol", "SASL_SSL"},
                       {"sasl.enabled.mechanisms", "PLAIN"},
                       {"sasl.mechanism.inter.broker.protocol", "PLAIN"},
                       {"listener.name.sasl_ssl.plain.sasl.jaas.config",
-                       "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"broker\" password=\"secret\" "
+                       "org.apache.kafka.common.security.plain.PlainLoginModule required "
+                       "username=\"broker\" password=\"secret\" "
                        "user_broker=\"secret\";"},
                       {"ssl.keystore.location", certificates.broker()},
                       {"ssl.truststore.location", certificates.authority()}};
   };
   const LocalCluster secured(options);
   const std::string client = certificates.directory() + "/client.properties";
-  std::ofstream(client) << "security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=" << certificates.authority()
-                        << "\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
-                           "username=\"broker\" password=\"secret\";\n";
+  std::ofstream(client)
+      << "security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location="
+      << certificates.authority()
+      << "\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain."
+         "PlainLoginModule required "
+         "username=\"broker\" password=\"secret\";\n";
   const auto lines =
-      measure({"--command-config", client, "--workloads", "produce,fetch,end-to-end,connections,group", "--connections", "5", "--rate", "200"},
+      measure({"--command-config", client, "--workloads",
+               "produce,fetch,end-to-end,connections,group", "--connections", "5", "--rate", "200"},
               secured.bootstrap());
   ASSERT_EQ(lines.size(), 5u);
-  for (const auto& [workload, line] : lines) EXPECT_GT(number(line, "requests_per_second"), 0) << workload;
+  for (const auto& [workload, line] : lines)
+    EXPECT_GT(number(line, "requests_per_second"), 0) << workload;
   EXPECT_GT(number(lines.at("end-to-end"), "records_per_second"), 100);
 }
 
 TEST_F(BenchTest, ReadsFromTheDiskAndKeepsResultsInFiles) {
   const std::string output = cluster().directory() + "/results";
   std::string directories;
-  for (const int id : cluster().broker_ids()) directories += (directories.empty() ? "" : ",") + cluster().data_directory(id);
-  const std::string table = run({"--workloads", "cold-read", "--log-dirs", directories, "--output", output});
+  for (const int id : cluster().broker_ids())
+    directories += (directories.empty() ? "" : ",") + cluster().data_directory(id);
+  const std::string table =
+      run({"--workloads", "cold-read", "--log-dirs", directories, "--output", output});
   EXPECT_NE(table.find("\ncold-read "), std::string::npos) << table;
   std::ifstream json(output + "/results.json");
   std::string line;
@@ -109,19 +125,25 @@ TEST_F(BenchTest, ReadsFromTheDiskAndKeepsResultsInFiles) {
 
 TEST_F(BenchTest, LeavesNoTopicBehindAndUsesOneThatIsThere) {
   KafkaAdmin(bootstrap()).create_topic_and_wait("kept", 3, 1);
-  const auto lines = measure({"--workloads", "leaders,produce", "--topic", "kept", "--connections", "3"});
+  const auto lines =
+      measure({"--workloads", "leaders,produce", "--topic", "kept", "--connections", "3"});
   EXPECT_GT(number(lines.at("produce"), "records_per_second"), 0);
   Child list;
-  list.start({"scripts/kafka-topics.sh", "--list", "--exclude-internal", "--bootstrap-server", bootstrap()}, cluster().directory() + "/topics.log");
+  list.start({"scripts/kafka-topics.sh", "--list", "--exclude-internal", "--bootstrap-server",
+              bootstrap()},
+             cluster().directory() + "/topics.log");
   EXPECT_EQ(list.wait(client_timeout_ms), 0);
   EXPECT_EQ(list.output(), "kept\n");
 }
 
 TEST_F(BenchTest, SaysWhatIsWrongWithItsOptions) {
-  EXPECT_NE(run({"--workloads", "produce,fly"}, 1).find("'fly' is none; there are produce, fetch, "), std::string::npos);
+  EXPECT_NE(
+      run({"--workloads", "produce,fly"}, 1).find("'fly' is none; there are produce, fetch, "),
+      std::string::npos);
   EXPECT_NE(run({"--workloads", "leaders"}, 1).find("--topic is needed"), std::string::npos);
   EXPECT_NE(run({"--workloads", "cold-read"}, 1).find("--log-dirs is needed"), std::string::npos);
-  EXPECT_NE(run({"--rate", "0"}, 1).find("--rate 0: it must be from 1 to 1000000"), std::string::npos);
+  EXPECT_NE(run({"--rate", "0"}, 1).find("--rate 0: it must be from 1 to 1000000"),
+            std::string::npos);
 }
 
 }  // namespace

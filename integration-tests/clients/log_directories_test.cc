@@ -1,4 +1,5 @@
-// AlterReplicaLogDirs: replicas move between the disks of their brokers under a producer with acks=all, and through a kill -9.
+// AlterReplicaLogDirs: replicas move between the disks of their brokers under a producer with
+// acks=all, and through a kill -9.
 #include <gtest/gtest.h>
 
 #include "integration-tests/clients/two_directories.h"
@@ -10,8 +11,10 @@ namespace quokka::log_directories_test {
 namespace {
 
 template <class Response, class Request>
-void ask(const LocalCluster& cluster, int broker, const Request& request, const std::function<void(const Response&)>& look) {
-  BlockingClient client({.servers = *parse_servers(cluster.address(broker))}, [](const std::string&) {});
+void ask(const LocalCluster& cluster, int broker, const Request& request,
+         const std::function<void(const Response&)>& look) {
+  BlockingClient client({.servers = *parse_servers(cluster.address(broker))},
+                        [](const std::string&) {});
   const Result<BlockingConnection*> connection = client.any_broker();
   ASSERT_TRUE(connection.ok()) << connection.error().message;
   const auto answer = (*connection)->template call<Response>(request, Duration::seconds(60));
@@ -21,23 +24,28 @@ void ask(const LocalCluster& cluster, int broker, const Request& request, const 
 
 class LogDirectoriesTest : public testing::Test {
  protected:
-  void move_all(int broker, const std::string& topic, int which, ErrorCode expected = ErrorCode::NONE) {
+  void move_all(int broker, const std::string& topic, int which,
+                ErrorCode expected = ErrorCode::NONE) {
     using Directory = AlterReplicaLogDirsRequest::AlterReplicaLogDir;
     std::vector<PartitionIndex> partitions;
-    for (int32_t i = 0; i < TwoDirectories::partitions; ++i) partitions.push_back(PartitionIndex(i));
+    for (int32_t i = 0; i < TwoDirectories::partitions; ++i)
+      partitions.push_back(PartitionIndex(i));
     const std::vector<Directory::AlterReplicaLogDirTopic> topics{{topic, partitions}};
     const std::string path = brokers_.directory(broker, which);
     const std::vector<Directory> directories{{path, topics}};
     AlterReplicaLogDirsRequest request;
     request.dirs = directories;
-    ask<AlterReplicaLogDirsResponse>(brokers_.cluster(), broker, request, [&](const AlterReplicaLogDirsResponse& answer) {
-      ASSERT_EQ(answer.results.size(), 1u);
-      ASSERT_EQ(answer.results[0].partitions.size(), partitions.size());
-      for (const auto& each : answer.results[0].partitions) EXPECT_EQ(each.error_code, expected);
-    });
+    ask<AlterReplicaLogDirsResponse>(
+        brokers_.cluster(), broker, request, [&](const AlterReplicaLogDirsResponse& answer) {
+          ASSERT_EQ(answer.results.size(), 1u);
+          ASSERT_EQ(answer.results[0].partitions.size(), partitions.size());
+          for (const auto& each : answer.results[0].partitions)
+            EXPECT_EQ(each.error_code, expected);
+        });
   }
   void move_all(const std::string& topic, int which) {
-    for (int broker = 1; broker <= TwoDirectories::brokers; ++broker) move_all(broker, topic, which);
+    for (int broker = 1; broker <= TwoDirectories::brokers; ++broker)
+      move_all(broker, topic, which);
   }
   bool arrived(const std::string& topic, int which) {
     return eventually(2 * client_timeout_ms, [&] { return brokers_.all_are_in(topic, which); });
@@ -49,7 +57,9 @@ class LogDirectoriesTest : public testing::Test {
 TEST_F(LogDirectoriesTest, ReplicasMoveWhileTheyAreWritten) {
   const std::string topic = "moving";
   LocalCluster& cluster = brokers_.cluster();
-  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait(topic, TwoDirectories::partitions, TwoDirectories::brokers, {{"segment.bytes", "1000000"}});
+  KafkaAdmin(cluster.bootstrap())
+      .create_topic_and_wait(topic, TwoDirectories::partitions, TwoDirectories::brokers,
+                             {{"segment.bytes", "1000000"}});
   SteadyProducer producer(cluster.bootstrap(), topic);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] { return producer.sent() >= 2000; }));
   for (const int which : {1, 0, 1}) {
@@ -77,8 +87,10 @@ TEST_F(LogDirectoriesTest, ReplicasMoveWhileTheyAreWritten) {
 }
 
 TEST_F(LogDirectoriesTest, ATopicIsCreatedWhereItWasWanted) {
-  for (int broker = 1; broker <= TwoDirectories::brokers; ++broker) move_all(broker, "wanted", 1, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-  KafkaAdmin(brokers_.cluster().bootstrap()).create_topic_and_wait("wanted", TwoDirectories::partitions, TwoDirectories::brokers);
+  for (int broker = 1; broker <= TwoDirectories::brokers; ++broker)
+    move_all(broker, "wanted", 1, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  KafkaAdmin(brokers_.cluster().bootstrap())
+      .create_topic_and_wait("wanted", TwoDirectories::partitions, TwoDirectories::brokers);
   EXPECT_TRUE(arrived("wanted", 1));
 }
 

@@ -25,7 +25,8 @@ class Certificates {
     char name[] = "/tmp/quokka-certificates-XXXXXX";
     directory_ = ::mkdtemp(name);
     Child script;
-    script.start({"scripts/make-certificates.sh", "--dir", directory_, "127.0.0.1", "localhost"}, directory_ + "/output");
+    script.start({"scripts/make-certificates.sh", "--dir", directory_, "127.0.0.1", "localhost"},
+                 directory_ + "/output");
     EXPECT_EQ(script.wait(30'000), 0) << script.output();
   }
   ~Certificates() { std::filesystem::remove_all(directory_); }
@@ -39,8 +40,8 @@ class Certificates {
   std::string directory_;
 };
 
-inline ClientKeys secure_client(const Certificates& certificates, const std::string& mechanism, const std::string& user,
-                                const std::string& password) {
+inline ClientKeys secure_client(const Certificates& certificates, const std::string& mechanism,
+                                const std::string& user, const std::string& password) {
   return {{"security.protocol", "SASL_SSL"},
           {"ssl.ca.location", certificates.authority()},
           {"sasl.mechanism", mechanism},
@@ -48,7 +49,8 @@ inline ClientKeys secure_client(const Certificates& certificates, const std::str
           {"sasl.password", password}};
 }
 
-inline BlockingClientSettings secure_settings(const std::string& servers, const Certificates& certificates, SaslLogin login) {
+inline BlockingClientSettings secure_settings(const std::string& servers,
+                                              const Certificates& certificates, SaslLogin login) {
   BlockingClientSettings settings{.servers = *parse_servers(servers)};
   TlsSettings tls;
   tls.truststore_location = certificates.authority();
@@ -59,20 +61,27 @@ inline BlockingClientSettings secure_settings(const std::string& servers, const 
 
 inline void add_user(BlockingClient& admin, std::string_view name, std::string_view password) {
   const Bytes salt = bytes_of("some salt");
-  const std::vector<uint8_t> salted = derive_key(Digest::sha512, password, salt, kScramIterationsMin);
-  std::vector<AlterUserScramCredentialsRequest::ScramCredentialUpsertion> upsertions = {{name, 2, kScramIterationsMin, salt, salted}};
+  const std::vector<uint8_t> salted =
+      derive_key(Digest::sha512, password, salt, kScramIterationsMin);
+  std::vector<AlterUserScramCredentialsRequest::ScramCredentialUpsertion> upsertions = {
+      {name, 2, kScramIterationsMin, salt, salted}};
   AlterUserScramCredentialsRequest request;
   request.upsertions = upsertions;
-  const auto is_elsewhere = [](const AlterUserScramCredentialsResponse& answer) { return answer.results[0].error_code == ErrorCode::NOT_CONTROLLER; };
-  const auto answer = admin.call_controller<AlterUserScramCredentialsResponse>(request, is_elsewhere);
+  const auto is_elsewhere = [](const AlterUserScramCredentialsResponse& answer) {
+    return answer.results[0].error_code == ErrorCode::NOT_CONTROLLER;
+  };
+  const auto answer =
+      admin.call_controller<AlterUserScramCredentialsResponse>(request, is_elsewhere);
   ASSERT_TRUE(answer) << answer.error().message;
   ASSERT_EQ(answer->message.results[0].error_code, ErrorCode::NONE);
 }
 
-inline void allow(BlockingClient& admin, std::string_view principal, ResourceType type, std::string_view name, Operation operation,
+inline void allow(BlockingClient& admin, std::string_view principal, ResourceType type,
+                  std::string_view name, Operation operation,
                   PatternKind kind = PatternKind::literal) {
-  std::vector<CreateAclsRequest::AclCreation> creations = {{static_cast<int8_t>(type), name, static_cast<int8_t>(kind), principal, "*",
-                                                            static_cast<int8_t>(operation), static_cast<int8_t>(Permission::allow)}};
+  std::vector<CreateAclsRequest::AclCreation> creations = {
+      {static_cast<int8_t>(type), name, static_cast<int8_t>(kind), principal, "*",
+       static_cast<int8_t>(operation), static_cast<int8_t>(Permission::allow)}};
   CreateAclsRequest request;
   request.creations = creations;
   const Result<BlockingConnection*> connection = admin.any_broker();
@@ -83,14 +92,16 @@ inline void allow(BlockingClient& admin, std::string_view principal, ResourceTyp
 }
 
 // What a client is told of a topic.
-inline ErrorCode metadata_error(const std::string& servers, const Certificates& certificates, const SaslLogin& login, const std::string& topic) {
+inline ErrorCode metadata_error(const std::string& servers, const Certificates& certificates,
+                                const SaslLogin& login, const std::string& topic) {
   BlockingClient client(secure_settings(servers, certificates, login), [](const std::string&) {});
   const auto answer = client.metadata(std::vector{topic}, false);
   return answer ? answer->message.topics[0].error_code : answer.code();
 }
 
 // What becomes of one record.
-inline RdKafka::ErrorCode produce(const std::string& servers, const ClientKeys& keys, const std::string& topic) {
+inline RdKafka::ErrorCode produce(const std::string& servers, const ClientKeys& keys,
+                                  const std::string& topic) {
   KafkaProducer producer(servers, keys);
   producer.send(topic, 0, "a record");
   return producer.flush().front().error;

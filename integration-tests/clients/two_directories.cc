@@ -21,7 +21,8 @@ TwoDirectories::TwoDirectories() {
   ClusterOptions options;
   options.brokers = brokers;
   options.keys = {{"file.delete.delay.ms", "1000"}};
-  for (int id = 1; id <= brokers; ++id) options.further_directories[id] = second_ / std::to_string(id);
+  for (int id = 1; id <= brokers; ++id)
+    options.further_directories[id] = second_ / std::to_string(id);
   cluster_ = std::make_unique<LocalCluster>(std::move(options));
 }
 
@@ -34,20 +35,26 @@ TwoDirectories::~TwoDirectories() {
 bool TwoDirectories::all_are_in(const std::string& topic, int which) const {
   for (int id = 1; id <= brokers; ++id) {
     for (int32_t partition = 0; partition < partitions; ++partition)
-      if (!std::filesystem::exists(directory(id, which) + "/" + topic + "-" + std::to_string(partition))) return false;
+      if (!std::filesystem::exists(directory(id, which) + "/" + topic + "-" +
+                                   std::to_string(partition)))
+        return false;
     for (const int each : {0, 1})
       for (const auto& entry : std::filesystem::directory_iterator(directory(id, each))) {
         const std::string name = entry.path().filename();
-        if (name.starts_with(topic + "-") && (each != which || name.ends_with("-future")) && !name.ends_with("-delete")) return false;
+        if (name.starts_with(topic + "-") && (each != which || name.ends_with("-future")) &&
+            !name.ends_with("-delete"))
+          return false;
       }
   }
   return true;
 }
 
-SteadyProducer::SteadyProducer(const std::string& bootstrap, const std::string& topic) : bootstrap_(bootstrap), topic_(topic) {
+SteadyProducer::SteadyProducer(const std::string& bootstrap, const std::string& topic)
+    : bootstrap_(bootstrap), topic_(topic) {
   thread_ = std::thread([this] {
     try {
-      KafkaProducer producer(bootstrap_, {{"acks", "all"}, {"enable.idempotence", "true"}, {"linger.ms", "2"}});
+      KafkaProducer producer(bootstrap_,
+                             {{"acks", "all"}, {"enable.idempotence", "true"}, {"linger.ms", "2"}});
       while (!stopping_) {
         for (int i = 0; i < kRecordsAtATime; ++i)
           for (int32_t partition = 0; partition < TwoDirectories::partitions; ++partition)
@@ -79,16 +86,18 @@ std::string SteadyProducer::missing() const {
   read_topic(
       bootstrap_, topic_, TwoDirectories::partitions, RdKafka::Topic::OFFSET_BEGINNING,
       [&](RdKafka::Message& message) {
-        const int number = std::stoi(std::string(static_cast<const char*>(message.payload()), message.len()));
+        const int number =
+            std::stoi(std::string(static_cast<const char*>(message.payload()), message.len()));
         int& expected = next[static_cast<size_t>(message.partition())];
         if (number != expected && wrong.empty())
-          wrong = "partition " + std::to_string(message.partition()) + " has record " + std::to_string(number) + " where " +
-                  std::to_string(expected) + " is due";
+          wrong = "partition " + std::to_string(message.partition()) + " has record " +
+                  std::to_string(number) + " where " + std::to_string(expected) + " is due";
         expected = number + 1;
       },
       {}, 2 * client_timeout_ms);
   for (const int end : next)
-    if (end != sent_ && wrong.empty()) wrong = "a partition ends at record " + std::to_string(end) + " of " + std::to_string(sent_);
+    if (end != sent_ && wrong.empty())
+      wrong = "a partition ends at record " + std::to_string(end) + " of " + std::to_string(sent_);
   return wrong;
 }
 

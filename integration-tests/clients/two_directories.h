@@ -1,5 +1,5 @@
-// For tests that move replicas between the log directories of brokers: three brokers with two directories each, and records that are written
-// meanwhile.
+// For tests that move replicas between the log directories of brokers: three brokers with two
+// directories each, and records that are written meanwhile.
 #pragma once
 
 #include <atomic>
@@ -24,7 +24,9 @@ class TwoDirectories {
 
   LocalCluster& cluster() { return *cluster_; }
   // Of a broker; `which` is 0 or 1.
-  std::string directory(int broker, int which) const { return cluster_->data_directories(broker).at(static_cast<size_t>(which)); }
+  std::string directory(int broker, int which) const {
+    return cluster_->data_directories(broker).at(static_cast<size_t>(which));
+  }
   // Every replica of the topic is in this directory of its broker, and no copy is on its way.
   bool all_are_in(const std::string& topic, int which) const;
 

@@ -22,12 +22,16 @@ KerberosRealm::KerberosRealm() {
   QUOKKA_CHECK(::mkdtemp(name) != nullptr, "cannot make a directory below /tmp");
   directory_ = name;
   const std::string address = "127.0.0.1:" + std::to_string(free_port());
-  std::ofstream(path("krb5.conf")) << "[libdefaults]\n default_realm = QUOKKA.TEST\n dns_lookup_kdc = false\n dns_lookup_realm = false\n"
-                                   << " dns_canonicalize_hostname = false\n rdns = false\n udp_preference_limit = 1\n"
-                                   << "[realms]\n QUOKKA.TEST = {\n  kdc = " << address << "\n }\n";
-  std::ofstream(path("kdc.conf")) << "[kdcdefaults]\n kdc_listen = " << address << "\n kdc_tcp_listen = " << address << "\n"
-                                  << "[realms]\n QUOKKA.TEST = {\n  database_name = " << path("principals")
-                                  << "\n  key_stash_file = " << path("stash") << "\n }\n[logging]\n kdc = STDERR\n";
+  std::ofstream(path("krb5.conf"))
+      << "[libdefaults]\n default_realm = QUOKKA.TEST\n dns_lookup_kdc = false\n dns_lookup_realm "
+         "= false\n"
+      << " dns_canonicalize_hostname = false\n rdns = false\n udp_preference_limit = 1\n"
+      << "[realms]\n QUOKKA.TEST = {\n  kdc = " << address << "\n }\n";
+  std::ofstream(path("kdc.conf")) << "[kdcdefaults]\n kdc_listen = " << address
+                                  << "\n kdc_tcp_listen = " << address << "\n"
+                                  << "[realms]\n QUOKKA.TEST = {\n  database_name = "
+                                  << path("principals") << "\n  key_stash_file = " << path("stash")
+                                  << "\n }\n[logging]\n kdc = STDERR\n";
   set("KRB5_CONFIG", path("krb5.conf"));
   set("KRB5_KDC_PROFILE", path("kdc.conf"));
   set("KRB5CCNAME", "FILE:" + path("tickets"));
@@ -37,7 +41,8 @@ KerberosRealm::KerberosRealm() {
 }
 
 KerberosRealm::~KerberosRealm() {
-  for (const char* each : {"KRB5_CONFIG", "KRB5_KDC_PROFILE", "KRB5CCNAME", "KRB5RCACHEDIR"}) ::unsetenv(each);
+  for (const char* each : {"KRB5_CONFIG", "KRB5_KDC_PROFILE", "KRB5CCNAME", "KRB5RCACHEDIR"})
+    ::unsetenv(each);
   kdc_.kill();
   std::filesystem::remove_all(directory_);
 }
@@ -45,7 +50,9 @@ KerberosRealm::~KerberosRealm() {
 void KerberosRealm::start_kdc() {
   const size_t before = kdc_.output().size();
   kdc_.start({"/usr/sbin/krb5kdc", "-n"}, path("kdc.log"));
-  EXPECT_TRUE(eventually(20'000, [&] { return kdc_.output().find("commencing operation", before) != std::string::npos; })) << kdc_.output();
+  EXPECT_TRUE(eventually(20'000, [&] {
+    return kdc_.output().find("commencing operation", before) != std::string::npos;
+  })) << kdc_.output();
 }
 
 void KerberosRealm::add(const std::string& principal, const std::string& ticket_life) {
@@ -61,21 +68,27 @@ int KerberosRealm::logins(const std::string& principal) const {
   std::istringstream log(kdc_.output());
   int count = 0;
   for (std::string line; std::getline(log, line);)
-    count += line.find("AS_REQ") != std::string::npos && line.find(" " + principal + "@QUOKKA.TEST for") != std::string::npos;
+    count += line.find("AS_REQ") != std::string::npos &&
+             line.find(" " + principal + "@QUOKKA.TEST for") != std::string::npos;
   return count;
 }
 
-void KerberosRealm::admin(const std::string& command) { run({"/usr/sbin/kadmin.local", "-q", command}); }
+void KerberosRealm::admin(const std::string& command) {
+  run({"/usr/sbin/kadmin.local", "-q", command});
+}
 
 void KerberosRealm::run(const std::vector<std::string>& command) {
   Child child;
   child.start(command, path("commands"));
-  EXPECT_EQ(child.wait(30'000), 0) << "Debian's packages krb5-kdc and krb5-admin-server are needed\n" << child.last_lines();
+  EXPECT_EQ(child.wait(30'000), 0)
+      << "Debian's packages krb5-kdc and krb5-admin-server are needed\n"
+      << child.last_lines();
 }
 
 std::string kerberos_login_module(const std::string& principal, const std::string& key_tab) {
-  return "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true keyTab=\"" + key_tab + "\" principal=\"" + principal +
-         "@QUOKKA.TEST\";";
+  return "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true "
+         "keyTab=\"" +
+         key_tab + "\" principal=\"" + principal + "@QUOKKA.TEST\";";
 }
 
 }  // namespace quokka

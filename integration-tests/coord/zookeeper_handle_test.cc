@@ -13,7 +13,8 @@
 namespace quokka {
 namespace {
 
-// Calls `before` ahead of each posted task. The handle does not know yet what the C client tells it by that task.
+// Calls `before` ahead of each posted task. The handle does not know yet what the C client tells it
+// by that task.
 class BusyLoop final : public ForwardingLoop {
  public:
   using ForwardingLoop::ForwardingLoop;
@@ -50,22 +51,27 @@ TEST(ZookeeperHandleTest, AnswersMultisWhoseSessionHasExpiredUnnoticed) {
     ZookeeperHandle handle(loop, harness.pool, owner);
     const Result<ConnectString> servers = parse_connect_string(harness.connect_string());
     handle.open(servers->servers, servers->chroot, 6000, std::nullopt);
-    const auto is = [&owner](ZookeeperHandle::State state) { return [&owner, state] { return owner.state == state; }; };
+    const auto is = [&owner](ZookeeperHandle::State state) {
+      return [&owner, state] { return owner.state == state; };
+    };
     ASSERT_TRUE(harness.run_until(is(ZookeeperHandle::State::connected)));
 
     ZkRequest request;
     request.kind = ZkRequest::Kind::multi;
-    request.ops = {ZkOp::check("/absent", 0), ZkOp::set("/also-absent", "x", 0), ZkOp::remove("/absent-too", 0)};
+    request.ops = {ZkOp::check("/absent", 0), ZkOp::set("/also-absent", "x", 0),
+                   ZkOp::remove("/absent-too", 0)};
     uint64_t calls = 0;
     loop.before = [&] {
       if (owner.state != ZookeeperHandle::State::expired) handle.call(++calls, request);
     };
-    for (int attempt = 0; attempt < 100 && owner.state != ZookeeperHandle::State::expired; ++attempt) {
+    for (int attempt = 0; attempt < 100 && owner.state != ZookeeperHandle::State::expired;
+         ++attempt) {
       harness.take_and_close(owner.key);
       harness.loop.run_until(is(ZookeeperHandle::State::expired), Duration::seconds(1));
     }
     ASSERT_EQ(owner.state, ZookeeperHandle::State::expired);
-    EXPECT_TRUE(harness.run_until([&] { return owner.answers == calls; })) << owner.answers << " of " << calls;
+    EXPECT_TRUE(harness.run_until([&] { return owner.answers == calls; }))
+        << owner.answers << " of " << calls;
     EXPECT_GT(owner.lost, 0u);
     loop.before = nullptr;
     bool closed = false;

@@ -38,7 +38,8 @@ class SecuredServer {
     directory = ::mkdtemp(name);
     make({"127.0.0.1"}, directory + "/named");
     std::filesystem::create_directory(directory + "/misnamed");
-    for (const char* file : {"authority.key", "authority.pem"}) std::filesystem::copy(directory + "/named/" + file, directory + "/misnamed/" + file);
+    for (const char* file : {"authority.key", "authority.pem"})
+      std::filesystem::copy(directory + "/named/" + file, directory + "/misnamed/" + file);
     make({"zookeeper.example.com"}, directory + "/misnamed");
     zookeeper = std::make_unique<ZookeeperServer>(security_with("named"));
   }
@@ -47,8 +48,10 @@ class SecuredServer {
   SecuredServer& operator=(const SecuredServer&) = delete;
 
   ZookeeperServer::Security security_with(const std::string& certificate) const {
-    return {"Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka=\"of kafka\" user_other=\"of other\"; };",
-            directory + "/" + certificate + "/broker.pem", directory + "/named/authority.pem"};
+    return {
+        "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka=\"of "
+        "kafka\" user_other=\"of other\"; };",
+        directory + "/" + certificate + "/broker.pem", directory + "/named/authority.pem"};
   }
 
   std::string directory;
@@ -81,7 +84,8 @@ class ZookeeperTunnelTest : public ::testing::Test {
   ZookeeperServer& server() { return *SecuredServer::shared().zookeeper; }
 
   // With TLS if the address is that of the port for it, and a login unless `user` is "".
-  ZookeeperTunnel& tunnel_to(const std::string& address, const std::string& user, const std::string& password) {
+  ZookeeperTunnel& tunnel_to(const std::string& address, const std::string& user,
+                             const std::string& password) {
     std::shared_ptr<CurrentTls> tls;
     if (address != server().address()) {
       TlsSettings settings;
@@ -89,19 +93,23 @@ class ZookeeperTunnelTest : public ::testing::Test {
       settings.truststore_location = SecuredServer::shared().directory + "/named/authority.pem";
       tls = std::make_shared<CurrentTls>(*TlsContext::make(settings, TlsContext::Side::client));
     }
-    streams_.push_back(std::make_unique<TcpStreams>(loop_.io_context(), loop_, NameLookups::shared(), -1, tls));
+    streams_.push_back(
+        std::make_unique<TcpStreams>(loop_.io_context(), loop_, NameLookups::shared(), -1, tls));
     ZookeeperTunnel::Settings settings;
     settings.servers = *parse_servers(address);
     settings.user = user;
     if (!user.empty()) {
       settings.make_login = [user, password](const std::string&, ZookeeperTunnel::OnLogin done) {
-        done(std::unique_ptr<SaslClient>(std::make_unique<DigestMd5Client>(user, password, "zookeeper/zk-sasl-md5")));
+        done(std::unique_ptr<SaslClient>(
+            std::make_unique<DigestMd5Client>(user, password, "zookeeper/zk-sasl-md5")));
       };
     }
-    tunnels_.push_back(std::make_unique<ZookeeperTunnel>(loop_.io_context(), loop_, *streams_.back(), settings));
+    tunnels_.push_back(
+        std::make_unique<ZookeeperTunnel>(loop_.io_context(), loop_, *streams_.back(), settings));
     return *tunnels_.back();
   }
-  ZookeeperClient& start(const ZookeeperTunnel* tunnel, bool set_acl = false, const std::string& servers = "") {
+  ZookeeperClient& start(const ZookeeperTunnel* tunnel, bool set_acl = false,
+                         const std::string& servers = "") {
     ZookeeperSettings settings;
     settings.servers = servers.empty() ? server().address() : servers;
     settings.session_timeout_ms = 6000;
@@ -109,23 +117,33 @@ class ZookeeperTunnelTest : public ::testing::Test {
     clients_.push_back(std::make_unique<ZookeeperClient>(loop_, pool_, settings));
     return *clients_.back();
   }
-  ZookeeperClient& connect(const ZookeeperTunnel* tunnel, bool set_acl = false, const std::string& servers = "") {
+  ZookeeperClient& connect(const ZookeeperTunnel* tunnel, bool set_acl = false,
+                           const std::string& servers = "") {
     ZookeeperClient& client = start(tunnel, set_acl, servers);
     EXPECT_TRUE(run_until([&] { return client.is_connected(); })) << client.connection_problem();
     return client;
   }
-  bool run_until(const std::function<bool()>& condition) { return loop_.run_until(condition, Duration::seconds(30)); }
+  bool run_until(const std::function<bool()>& condition) {
+    return loop_.run_until(condition, Duration::seconds(30));
+  }
 
   ZkOutcome create(ZookeeperClient& client, const std::string& path) {
-    return outcome_of(
-        [&](auto done) { client.create(path, "some", CreateMode::persistent, [done](ZkOutcome outcome, const std::string&) { done(outcome); }); });
+    return outcome_of([&](auto done) {
+      client.create(path, "some", CreateMode::persistent,
+                    [done](ZkOutcome outcome, const std::string&) { done(outcome); });
+    });
   }
   ZkOutcome set(ZookeeperClient& client, const std::string& path) {
-    return outcome_of([&](auto done) { client.set(path, "other", kAnyVersion, [done](ZkOutcome outcome, const ZnodeStat&) { done(outcome); }); });
+    return outcome_of([&](auto done) {
+      client.set(path, "other", kAnyVersion,
+                 [done](ZkOutcome outcome, const ZnodeStat&) { done(outcome); });
+    });
   }
   ZkOutcome get(ZookeeperClient& client, const std::string& path) {
-    return outcome_of(
-        [&](auto done) { client.get(path, Watch::no, [done](ZkOutcome outcome, const ZnodeData&, const ZnodeStat&) { done(outcome); }); });
+    return outcome_of([&](auto done) {
+      client.get(path, Watch::no,
+                 [done](ZkOutcome outcome, const ZnodeData&, const ZnodeStat&) { done(outcome); });
+    });
   }
 
   WaitingLoop loop_;
@@ -149,10 +167,12 @@ TEST_F(ZookeeperTunnelTest, ZnodesBelongToWhoLoggedIn) {
   ZookeeperClient& kafka = connect(&tunnel_to(server().address(), "kafka", "of kafka"), true);
   ZookeeperClient& other = connect(&tunnel_to(server().address(), "other", "of other"), true);
   ZookeeperClient& nobody = connect(nullptr);
-  for (const char* path : {"/config", "/config/topics", "/config/users", "/consumers"}) ASSERT_EQ(create(kafka, path), ZkOutcome::ok) << path;
+  for (const char* path : {"/config", "/config/topics", "/config/users", "/consumers"})
+    ASSERT_EQ(create(kafka, path), ZkOutcome::ok) << path;
   std::optional<MultiResult> created;
-  kafka.multi({ZkOp::create("/config/users/alice", "secret"), ZkOp::create("/config/topics/orders", "{}")},
-              [&](MultiResult result) { created = std::move(result); });
+  kafka.multi(
+      {ZkOp::create("/config/users/alice", "secret"), ZkOp::create("/config/topics/orders", "{}")},
+      [&](MultiResult result) { created = std::move(result); });
   ASSERT_TRUE(run_until([&] { return created.has_value(); }));
   ASSERT_EQ(created->outcome, ZkOutcome::ok);
 
@@ -182,7 +202,9 @@ TEST_F(ZookeeperTunnelTest, LogsInAgainOnEachConnection) {
 TEST_F(ZookeeperTunnelTest, WrongPasswordIsSaidAndNeverConnects) {
   ZookeeperClient& kafka = start(&tunnel_to(server().address(), "kafka", "of other"));
   ASSERT_TRUE(run_until([&] { return !kafka.connection_problem().empty(); }));
-  EXPECT_NE(kafka.connection_problem().find("the server refused the login of kafka"), std::string::npos) << kafka.connection_problem();
+  EXPECT_NE(kafka.connection_problem().find("the server refused the login of kafka"),
+            std::string::npos)
+      << kafka.connection_problem();
   EXPECT_EQ(kafka.session_id(), 0);
 }
 
@@ -190,7 +212,8 @@ TEST_F(ZookeeperTunnelTest, CertificateMustHaveTheNameOfTheServer) {
   ZookeeperServer misnamed(SecuredServer::shared().security_with("misnamed"));
   ZookeeperClient& kafka = start(&tunnel_to(misnamed.tls_address(), "", ""));
   ASSERT_TRUE(run_until([&] { return !kafka.connection_problem().empty(); }));
-  EXPECT_NE(kafka.connection_problem().find("certificate is for another name"), std::string::npos) << kafka.connection_problem();
+  EXPECT_NE(kafka.connection_problem().find("certificate is for another name"), std::string::npos)
+      << kafka.connection_problem();
 }
 
 TEST_F(ZookeeperTunnelTest, OtherProcessesCannotUseIt) {
@@ -199,19 +222,22 @@ TEST_F(ZookeeperTunnelTest, OtherProcessesCannotUseIt) {
   const pid_t other = ::fork();
   if (other == 0) {
     const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
-    // A request for a session: size, version, last zxid, timeout, session id, and a password of 16 bytes. The tunnel would log it in.
+    // A request for a session: size, version, last zxid, timeout, session id, and a password of 16
+    // bytes. The tunnel would log it in.
     std::array<uint8_t, 48> request{};
     store_be(request.data(), 44);
     store_be(request.data() + 16, 6000);
     store_be(request.data() + 28, 16);
     char answer = 0;
-    const bool is_connected = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+    const bool is_connected =
+        ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
     ::send(fd, request.data(), request.size(), MSG_NOSIGNAL);
     ::_exit(!is_connected ? 2 : ::read(fd, &answer, 1) <= 0 ? 0 : 1);
   }
   int status = -1;
   const MonoTime end = loop_.now() + Duration::seconds(30);
-  while (::waitpid(other, &status, WNOHANG) == 0 && loop_.now() < end) loop_.run_until([] { return false; }, Duration::millis(10));
+  while (::waitpid(other, &status, WNOHANG) == 0 && loop_.now() < end)
+    loop_.run_until([] { return false; }, Duration::millis(10));
   EXPECT_EQ(status, 0) << "the connection stays open, or was answered";
   if (status == -1) ::kill(other, SIGKILL);
 }
@@ -222,16 +248,18 @@ TEST_F(ZookeeperTunnelTest, BrokerProtectsItsZnodes) {
   const std::string certificate = directory + "/client.pem";
   std::filesystem::copy(directory + "/named/broker.pem", certificate);
   std::ofstream(directory + "/jaas.conf")
-      << "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"kafka\" password=\"of kafka\"; };";
+      << "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"kafka\" "
+         "password=\"of kafka\"; };";
   LocalCluster cluster({.brokers = 1, .start_brokers = false});
-  cluster.start_broker(1,
-                       {{"zookeeper.connect", server().tls_address() + "/secured"},
-                        {"zookeeper.set.acl", "true"},
-                        {"zookeeper.ssl.client.enable", "true"},
-                        {"zookeeper.clientCnxnSocket", "org.apache.zookeeper.ClientCnxnSocketNetty"},
-                        {"zookeeper.ssl.truststore.location", directory + "/named/authority.pem"},
-                        {"zookeeper.ssl.keystore.location", certificate}},
-                       {{"KAFKA_OPTS", "-Djava.security.auth.login.config=" + directory + "/jaas.conf"}});
+  cluster.start_broker(
+      1,
+      {{"zookeeper.connect", server().tls_address() + "/secured"},
+       {"zookeeper.set.acl", "true"},
+       {"zookeeper.ssl.client.enable", "true"},
+       {"zookeeper.clientCnxnSocket", "org.apache.zookeeper.ClientCnxnSocketNetty"},
+       {"zookeeper.ssl.truststore.location", directory + "/named/authority.pem"},
+       {"zookeeper.ssl.keystore.location", certificate}},
+      {{"KAFKA_OPTS", "-Djava.security.auth.login.config=" + directory + "/jaas.conf"}});
   cluster.wait_until_ready(1);
   ZookeeperClient& nobody = connect(nullptr);
   EXPECT_EQ(get(nobody, "/secured/brokers/ids/1"), ZkOutcome::ok);
@@ -239,9 +267,12 @@ TEST_F(ZookeeperTunnelTest, BrokerProtectsItsZnodes) {
   EXPECT_EQ(get(nobody, "/secured/config/users"), ZkOutcome::no_auth);
   EXPECT_EQ(create(nobody, "/secured/mine"), ZkOutcome::no_auth);
 
-  std::filesystem::copy(directory + "/misnamed/broker.pem", certificate, std::filesystem::copy_options::overwrite_existing);
+  std::filesystem::copy(directory + "/misnamed/broker.pem", certificate,
+                        std::filesystem::copy_options::overwrite_existing);
   EXPECT_TRUE(eventually(30'000, [&] {
-    return cluster.broker(1).output().find("The certificates of connections to ZooKeeper changed: new connections use them") != std::string::npos;
+    return cluster.broker(1).output().find(
+               "The certificates of connections to ZooKeeper changed: new connections use them") !=
+           std::string::npos;
   }));
   EXPECT_EQ(cluster.stop_broker(1), 0);
 }
@@ -250,13 +281,19 @@ TEST_F(ZookeeperTunnelTest, BrokerProtectsItsZnodes) {
 TEST_F(ZookeeperTunnelTest, ToolsProtectTheirZnodesToo) {
   const std::string& directory = SecuredServer::shared().directory;
   std::ofstream(directory + "/tool-jaas.conf")
-      << "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"kafka\" password=\"of kafka\"; };";
-  std::ofstream(directory + "/tls.properties") << "zookeeper.ssl.client.enable=true\nzookeeper.ssl.truststore.location=" << directory
-                                               << "/named/authority.pem\nzookeeper.ssl.keystore.location=" << directory << "/named/broker.pem\n";
+      << "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"kafka\" "
+         "password=\"of kafka\"; };";
+  std::ofstream(directory + "/tls.properties")
+      << "zookeeper.ssl.client.enable=true\nzookeeper.ssl.truststore.location=" << directory
+      << "/named/authority.pem\nzookeeper.ssl.keystore.location=" << directory
+      << "/named/broker.pem\n";
   Child tool;
-  tool.start({"scripts/kafka-configs.sh", "--zookeeper", server().tls_address() + "/tools", "--zk-tls-config-file", directory + "/tls.properties",
-              "--alter", "--entity-type", "users", "--entity-name", "broker", "--add-config", "SCRAM-SHA-256=[password=s]"},
-             directory + "/tool.output", {{"KAFKA_OPTS", "-Djava.security.auth.login.config=" + directory + "/tool-jaas.conf"}});
+  tool.start(
+      {"scripts/kafka-configs.sh", "--zookeeper", server().tls_address() + "/tools",
+       "--zk-tls-config-file", directory + "/tls.properties", "--alter", "--entity-type", "users",
+       "--entity-name", "broker", "--add-config", "SCRAM-SHA-256=[password=s]"},
+      directory + "/tool.output",
+      {{"KAFKA_OPTS", "-Djava.security.auth.login.config=" + directory + "/tool-jaas.conf"}});
   EXPECT_EQ(tool.wait(30'000), 0) << tool.output();
   ZookeeperClient& nobody = connect(nullptr);
   EXPECT_EQ(get(nobody, "/tools/config/users/broker"), ZkOutcome::no_auth);
@@ -266,18 +303,26 @@ TEST_F(ZookeeperTunnelTest, ToolsProtectTheirZnodesToo) {
 TEST_F(ZookeeperTunnelTest, BrokersLogInWithTicketsOfKerberos) {
   KerberosRealm realm;
   const std::string krb5 = "-Djava.security.krb5.conf=" + realm.path("krb5.conf");
-  for (const char* principal : {"zookeeper/127.0.0.1", "kafka/broker-1", "kafka/broker-2"}) realm.add(principal);
-  const std::string of_server = kerberos_login_module("zookeeper/127.0.0.1", realm.key_tab("zookeeper/127.0.0.1", "zookeeper.keytab"));
+  for (const char* principal : {"zookeeper/127.0.0.1", "kafka/broker-1", "kafka/broker-2"})
+    realm.add(principal);
+  const std::string of_server = kerberos_login_module(
+      "zookeeper/127.0.0.1", realm.key_tab("zookeeper/127.0.0.1", "zookeeper.keytab"));
   ZookeeperServer kerberized({"Server { " + of_server + " };",
                               "",
                               "",
-                              {krb5, "-Dzookeeper.kerberos.removeHostFromPrincipal=true", "-Dzookeeper.kerberos.removeRealmFromPrincipal=true"}});
+                              {krb5, "-Dzookeeper.kerberos.removeHostFromPrincipal=true",
+                               "-Dzookeeper.kerberos.removeRealmFromPrincipal=true"}});
   LocalCluster cluster({.brokers = 2, .start_brokers = false});
   for (const int id : cluster.broker_ids()) {
-    const std::string principal = "kafka/broker-" + std::to_string(id), jaas = realm.path("jaas-" + std::to_string(id));
-    std::ofstream(jaas) << "Client { " << kerberos_login_module(principal, realm.key_tab(principal, std::to_string(id) + ".keytab")) << " };";
-    cluster.start_broker(id, {{"zookeeper.connect", kerberized.address()}, {"zookeeper.set.acl", "true"}},
-                         {{"KRB5_CONFIG", ""}, {"KAFKA_OPTS", krb5 + " -Djava.security.auth.login.config=" + jaas}});
+    const std::string principal = "kafka/broker-" + std::to_string(id),
+                      jaas = realm.path("jaas-" + std::to_string(id));
+    std::ofstream(jaas) << "Client { "
+                        << kerberos_login_module(
+                               principal, realm.key_tab(principal, std::to_string(id) + ".keytab"))
+                        << " };";
+    cluster.start_broker(
+        id, {{"zookeeper.connect", kerberized.address()}, {"zookeeper.set.acl", "true"}},
+        {{"KRB5_CONFIG", ""}, {"KAFKA_OPTS", krb5 + " -Djava.security.auth.login.config=" + jaas}});
     cluster.wait_until_ready(id);
   }
   ZookeeperClient& nobody = connect(nullptr, false, kerberized.address());
@@ -285,23 +330,33 @@ TEST_F(ZookeeperTunnelTest, BrokersLogInWithTicketsOfKerberos) {
   EXPECT_EQ(set(nobody, "/brokers/ids/1"), ZkOutcome::no_auth);
   // The second one takes over znodes that the first one made.
   EXPECT_EQ(cluster.stop_broker(1), 0);
-  EXPECT_TRUE(eventually(30'000, [&] { return cluster.broker(2).output().find("broker 2 is the controller") != std::string::npos; }))
-      << cluster.broker(2).last_lines();
+  EXPECT_TRUE(eventually(30'000, [&] {
+    return cluster.broker(2).output().find("broker 2 is the controller") != std::string::npos;
+  })) << cluster.broker(2).last_lines();
   EXPECT_EQ(cluster.stop_broker(2), 0);
 
   // While there are no tickets, the broker says so and goes on asking.
   const auto says = [&](const std::string& words) {
-    return eventually(30'000, [&] { return cluster.broker(1).output().find(words) != std::string::npos; });
+    return eventually(30'000,
+                      [&] { return cluster.broker(1).output().find(words) != std::string::npos; });
   };
   realm.stop_kdc();
-  cluster.start_broker(1, {}, {{"KAFKA_OPTS", "-Djava.security.auth.login.config=" + realm.path("jaas-1")}});
-  EXPECT_TRUE(says("kafka/broker-1@QUOKKA.TEST cannot log in: no ticket of Kerberos for the service zookeeper@127.0.0.1"))
+  cluster.start_broker(
+      1, {}, {{"KAFKA_OPTS", "-Djava.security.auth.login.config=" + realm.path("jaas-1")}});
+  EXPECT_TRUE(
+      says("kafka/broker-1@QUOKKA.TEST cannot log in: no ticket of Kerberos for the service "
+           "zookeeper@127.0.0.1"))
       << cluster.broker(1).last_lines();
   realm.start_kdc();
   cluster.wait_until_ready(1);
   EXPECT_EQ(cluster.stop_broker(1), 0);
-  cluster.start_broker(1, {}, {{"KAFKA_OPTS", "-Dzookeeper.sasl.client.username=zk -Djava.security.auth.login.config=" + realm.path("jaas-1")}});
-  EXPECT_TRUE(says("zk/127.0.0.1@QUOKKA.TEST not found in Kerberos database; create this principal")) << cluster.broker(1).last_lines();
+  cluster.start_broker(
+      1, {},
+      {{"KAFKA_OPTS", "-Dzookeeper.sasl.client.username=zk -Djava.security.auth.login.config=" +
+                          realm.path("jaas-1")}});
+  EXPECT_TRUE(
+      says("zk/127.0.0.1@QUOKKA.TEST not found in Kerberos database; create this principal"))
+      << cluster.broker(1).last_lines();
 }
 
 }  // namespace

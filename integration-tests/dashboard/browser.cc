@@ -19,8 +19,11 @@ namespace json = boost::json;
 constexpr const char* kDriver = "/usr/bin/chromedriver";
 constexpr Duration kPatience = Duration::seconds(60);
 
-json::value call(const std::string& address, const std::string& command, const json::value& arguments) {
-  const Result<std::string> answer = post_form(parse_web_address(address + command).value(), nullptr, kPatience, {"", json::serialize(arguments)});
+json::value call(const std::string& address, const std::string& command,
+                 const json::value& arguments) {
+  const Result<std::string> answer =
+      post_form(parse_web_address(address + command).value(), nullptr, kPatience,
+                {"", json::serialize(arguments)});
   if (!answer) throw std::runtime_error(command + ": " + answer.error().message);
   return json::parse(*answer).at("value");
 }
@@ -32,19 +35,28 @@ bool Browser::is_installed() { return ::access(kDriver, X_OK) == 0; }
 Browser::Browser(const std::string& directory) {
   const std::string server = "http://127.0.0.1:" + std::to_string(free_port());
   address_ = server;
-  driver_.start({kDriver, "--port=" + server.substr(server.rfind(':') + 1)}, directory + "/chromedriver.log");
-  const auto answers = [&] { return fetch_page(parse_web_address(server + "/status").value(), nullptr, kPatience).ok(); };
-  if (!eventually(60'000, answers)) throw std::runtime_error("chromedriver does not answer: " + driver_.last_lines());
+  driver_.start({kDriver, "--port=" + server.substr(server.rfind(':') + 1)},
+                directory + "/chromedriver.log");
+  const auto answers = [&] {
+    return fetch_page(parse_web_address(server + "/status").value(), nullptr, kPatience).ok();
+  };
+  if (!eventually(60'000, answers))
+    throw std::runtime_error("chromedriver does not answer: " + driver_.last_lines());
   // Root may not use Chromium's sandbox, and containers have little shared memory.
-  const json::object options{{"args", json::array{"--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"}}};
-  const json::object wanted{{"browserName", "chrome"}, {"goog:chromeOptions", options}, {"goog:loggingPrefs", json::object{{"browser", "ALL"}}}};
-  const json::value session = call(address_, "/session", json::object{{"capabilities", json::object{{"alwaysMatch", wanted}}}});
+  const json::object options{{"args", json::array{"--headless=new", "--no-sandbox", "--disable-gpu",
+                                                  "--disable-dev-shm-usage"}}};
+  const json::object wanted{{"browserName", "chrome"},
+                            {"goog:chromeOptions", options},
+                            {"goog:loggingPrefs", json::object{{"browser", "ALL"}}}};
+  const json::value session = call(
+      address_, "/session", json::object{{"capabilities", json::object{{"alwaysMatch", wanted}}}});
   address_ = server + "/session/" + std::string(session.at("sessionId").as_string());
 }
 
 Browser::~Browser() {
   try {
-    call(address_, "/goog/cdp/execute", json::object{{"cmd", "Browser.close"}, {"params", json::object()}});
+    call(address_, "/goog/cdp/execute",
+         json::object{{"cmd", "Browser.close"}, {"params", json::object()}});
   } catch (const std::exception&) {
     // The browser ended before the driver had its answer.
   }
@@ -53,17 +65,22 @@ Browser::~Browser() {
 }
 
 void Browser::resize(int width, int height) {
-  const json::object metrics{{"width", width}, {"height", height}, {"deviceScaleFactor", 1}, {"mobile", width < 700}};
-  call(address_, "/goog/cdp/execute", json::object{{"cmd", "Emulation.setDeviceMetricsOverride"}, {"params", metrics}});
+  const json::object metrics{
+      {"width", width}, {"height", height}, {"deviceScaleFactor", 1}, {"mobile", width < 700}};
+  call(address_, "/goog/cdp/execute",
+       json::object{{"cmd", "Emulation.setDeviceMetricsOverride"}, {"params", metrics}});
 }
 
 void Browser::open(const std::string& url) { call(address_, "/url", json::object{{"url", url}}); }
 
 std::string Browser::run(const std::string& script) {
-  return json::serialize(call(address_, "/execute/sync", json::object{{"script", script}, {"args", json::array{}}}));
+  return json::serialize(
+      call(address_, "/execute/sync", json::object{{"script", script}, {"args", json::array{}}}));
 }
 
-std::string Browser::text() { return std::string(json::parse(run("return document.body.innerText")).as_string()); }
+std::string Browser::text() {
+  return std::string(json::parse(run("return document.body.innerText")).as_string());
+}
 
 std::vector<std::string> Browser::errors() {
   std::vector<std::string> found;

@@ -1,4 +1,5 @@
-// Chromium without a window, driven by chromedriver over WebDriver (https://www.w3.org/TR/webdriver2).
+// Chromium without a window, driven by chromedriver over WebDriver
+// (https://www.w3.org/TR/webdriver2).
 #pragma once
 
 #include <string>
@@ -21,11 +22,13 @@ class Browser {
 
   void resize(int width, int height);
   void open(const std::string& url);
-  // Runs the body of a function in the page and returns as JSON what that returns; a promise is waited for.
+  // Runs the body of a function in the page and returns as JSON what that returns; a promise is
+  // waited for.
   std::string run(const std::string& script);
   // The text that somebody sees.
   std::string text();
-  // What the console has had since the last call: uncaught exceptions, refused scripts, pages that failed to load.
+  // What the console has had since the last call: uncaught exceptions, refused scripts, pages that
+  // failed to load.
   std::vector<std::string> errors();
 
  private:

@@ -1,4 +1,5 @@
-// The page of the HTTP port in a real browser, for a cluster whose groups and topics have names that would hurt if they were taken for markup.
+// The page of the HTTP port in a real browser, for a cluster whose groups and topics have names
+// that would hurt if they were taken for markup.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <librdkafka/rdkafkacpp.h>
@@ -15,14 +16,17 @@ namespace {
 
 using ::testing::IsEmpty;
 
-void commit(const std::string& bootstrap, const std::string& group, const std::string& topic, int64_t offset) {
+void commit(const std::string& bootstrap, const std::string& group, const std::string& topic,
+            int64_t offset) {
   std::string error;
   const std::unique_ptr<RdKafka::Conf> keys(RdKafka::Conf::create(RdKafka::Conf::CONF_GLOBAL));
   keys->set("bootstrap.servers", bootstrap, error);
   keys->set("group.id", group, error);
-  const std::unique_ptr<RdKafka::KafkaConsumer> consumer(RdKafka::KafkaConsumer::create(keys.get(), error));
+  const std::unique_ptr<RdKafka::KafkaConsumer> consumer(
+      RdKafka::KafkaConsumer::create(keys.get(), error));
   ASSERT_TRUE(consumer) << error;
-  const std::unique_ptr<RdKafka::TopicPartition> place(RdKafka::TopicPartition::create(topic, 0, offset));
+  const std::unique_ptr<RdKafka::TopicPartition> place(
+      RdKafka::TopicPartition::create(topic, 0, offset));
   std::vector<RdKafka::TopicPartition*> places{place.get()};
   ASSERT_EQ(consumer->commitSync(places), RdKafka::ERR_NO_ERROR);
   consumer->close();
@@ -34,7 +38,8 @@ class DashboardTest : public ::testing::Test {
     if (!Browser::is_installed()) return;
     ClusterOptions options;
     options.brokers = 2;
-    options.keys = {{"offsets.topic.num.partitions", "1"}, {"offsets.topic.replication.factor", "2"}};
+    options.keys = {{"offsets.topic.num.partitions", "1"},
+                    {"offsets.topic.replication.factor", "2"}};
     cluster = std::make_unique<LocalCluster>(options);
     browser = std::make_unique<Browser>(cluster->directory());
   }
@@ -43,13 +48,15 @@ class DashboardTest : public ::testing::Test {
     cluster.reset();
   }
   void SetUp() override {
-    if (!Browser::is_installed()) GTEST_SKIP() << "Chromium is not installed: apt-get install chromium-driver";
+    if (!Browser::is_installed())
+      GTEST_SKIP() << "Chromium is not installed: apt-get install chromium-driver";
     ASSERT_TRUE(browser) << "the browser did not start";
   }
 
   static std::string url() { return "http://" + cluster->admin_address(1) + "/"; }
   static bool shows(const std::string& text) {
-    return eventually(client_timeout_ms, [&] { return browser->text().find(text) != std::string::npos; });
+    return eventually(client_timeout_ms,
+                      [&] { return browser->text().find(text) != std::string::npos; });
   }
 
   static inline std::unique_ptr<LocalCluster> cluster;
@@ -57,7 +64,8 @@ class DashboardTest : public ::testing::Test {
 };
 
 TEST_F(DashboardTest, ShowsMarkupInTopicAndGroupNamesAsText) {
-  const std::string topic(249, 'x'), group = R"(<img src=x onerror="document.title='owned'"> & 'billing')";
+  const std::string topic(249, 'x'),
+      group = R"(<img src=x onerror="document.title='owned'"> & 'billing')";
   KafkaAdmin(cluster->bootstrap()).create_topic_and_wait(topic, 3, 2);
   KafkaProducer producer(cluster->bootstrap());
   for (int i = 0; i < 5; ++i) producer.send(topic, 0, "x");
@@ -71,10 +79,12 @@ TEST_F(DashboardTest, ShowsMarkupInTopicAndGroupNamesAsText) {
   EXPECT_TRUE(shows(topic)) << browser->text();
   EXPECT_EQ(browser->run("return document.title"), "\"Quokka\"");
   EXPECT_EQ(browser->run("return document.images.length"), "0");
-  EXPECT_EQ(browser->run("return document.documentElement.scrollWidth"), "360") << "nothing is cut off on a phone";
+  EXPECT_EQ(browser->run("return document.documentElement.scrollWidth"), "360")
+      << "nothing is cut off on a phone";
 
   // What is behind the names opens, and stays open when the page is loaded again.
-  for (const char* table : {"groups", "topics"}) browser->run("document.querySelector('#" + std::string(table) + " button').click()");
+  for (const char* table : {"groups", "topics"})
+    browser->run("document.querySelector('#" + std::string(table) + " button').click()");
   EXPECT_TRUE(shows("Coordinator")) << browser->text();
   EXPECT_TRUE(shows("Partition\tLeader\tReplicas")) << browser->text();
   browser->run("location.reload()");
@@ -92,7 +102,9 @@ TEST_F(DashboardTest, ShowsProblemsAndThatTheBrokerDoesNotAnswer) {
   cluster->broker(1).pause();
   EXPECT_TRUE(shows("has not answered since")) << browser->text();
   cluster->broker(1).resume();
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return browser->text().find("has not answered since") == std::string::npos; })) << browser->text();
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    return browser->text().find("has not answered since") == std::string::npos;
+  })) << browser->text();
   cluster->start_broker(2);
   cluster->wait_until_ready(2);
   EXPECT_TRUE(shows("The cluster is healthy")) << browser->text();
@@ -105,8 +117,9 @@ TEST_F(DashboardTest, FormatsNumbersSizesAndTimes) {
     words.amount(0), words.amount(999.7), words.amount(12345), words.bytes(1536), words.bytesPerSecond(2.5e9), words.percent(12.34),
     words.milliseconds(0.04), words.milliseconds(1500), words.count(1234567), words.duration(0.42), words.duration(119), words.duration(7200),
     words.counted(1, 'broker'), words.counted(2, 'broker')]))");
-  EXPECT_EQ(written,
-            R"(["0","1 k","12.3 k","1.54 kB","2.5 GB/s","12.3 %","0.04 ms","1.5 s","1,234,567","0.4 s","119 s","2 h","1 broker","2 brokers"])");
+  EXPECT_EQ(
+      written,
+      R"(["0","1 k","12.3 k","1.54 kB","2.5 GB/s","12.3 %","0.04 ms","1.5 s","1,234,567","0.4 s","119 s","2 h","1 broker","2 brokers"])");
 }
 
 TEST_F(DashboardTest, AddsUpBrokersThatTakeSamplesAtDifferentMoments) {

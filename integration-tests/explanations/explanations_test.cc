@@ -19,13 +19,14 @@ namespace {
 class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
  public:
   static ClusterOptions options() {
-    ClusterOptions wanted = coordinator_options({{"replica.lag.time.max.ms", "1000"},
-                                                 {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
-                                                 {"allow.everyone.if.no.acl.found", "true"},
-                                                 {"log.cleaner.backoff.ms", "200"},
-                                                 {"max.connections.per.ip.overrides", "127.0.0.2:0"},
-                                                 // Without it a producer can leave a transaction behind of which no coordinator knows.
-                                                 {"transaction.partition.verification.enable", "false"}});
+    ClusterOptions wanted = coordinator_options(
+        {{"replica.lag.time.max.ms", "1000"},
+         {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+         {"allow.everyone.if.no.acl.found", "true"},
+         {"log.cleaner.backoff.ms", "200"},
+         {"max.connections.per.ip.overrides", "127.0.0.2:0"},
+         // Without it a producer can leave a transaction behind of which no coordinator knows.
+         {"transaction.partition.verification.enable", "false"}});
     // A broker that is paused stays registered for so long.
     wanted.session_timeout_ms = 60'000;
     wanted.tick_ms = 3000;  // a session may last 20 of them
@@ -34,10 +35,13 @@ class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
 
  protected:
   static std::string name(int broker) { return "Broker " + std::to_string(broker); }
-  static int leader_of(const std::string& topic, int partition = 0) { return znodes().partition_state(topic, partition)->leader.value; }
+  static int leader_of(const std::string& topic, int partition = 0) {
+    return znodes().partition_state(topic, partition)->leader.value;
+  }
   static int another_than(int broker) { return broker % 3 + 1; }
   static bool is_gone(int broker, const std::string& kind, const std::string& subject) {
-    return eventually(2 * client_timeout_ms, [&] { return !problem_told_by(cluster(), broker, kind, subject); });
+    return eventually(2 * client_timeout_ms,
+                      [&] { return !problem_told_by(cluster(), broker, kind, subject); });
   }
   // Waits until a broker says these words when it is asked: "topic=orders".
   static void expect_told(const std::string& question, const std::string& words) {
@@ -51,7 +55,8 @@ class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
   }
   static void commit(const std::string& group, const std::string& topic, int64_t offset) {
     const auto consumer = make_group_consumer(bootstrap(), group, {});
-    const std::unique_ptr<RdKafka::TopicPartition> place(RdKafka::TopicPartition::create(topic, 0, offset));
+    const std::unique_ptr<RdKafka::TopicPartition> place(
+        RdKafka::TopicPartition::create(topic, 0, offset));
     std::vector<RdKafka::TopicPartition*> places{place.get()};
     ASSERT_EQ(consumer->commitSync(places), RdKafka::ERR_NO_ERROR);
   }
@@ -69,7 +74,9 @@ TEST_F(ExplanationsTest, ABrokerThatWasStopped) {
 
   const std::string unsafe = cluster().page(stopped, "/health/safe-to-stop");
   EXPECT_EQ(unsafe.substr(9, 3), "503");
-  EXPECT_NE(unsafe.find("strict-0: 2 in-sync replicas would be left, min.insync.replicas is 3"), std::string::npos) << unsafe;
+  EXPECT_NE(unsafe.find("strict-0: 2 in-sync replicas would be left, min.insync.replicas is 3"),
+            std::string::npos)
+      << unsafe;
   EXPECT_NE(unsafe.find(offline + ": 0 in-sync"), std::string::npos) << unsafe;
   EXPECT_EQ(unsafe.find("kept-"), std::string::npos) << unsafe;
   EXPECT_EQ(cluster().page(stopped, "/health/safe-to-stop?unavoidable=ignore").substr(9, 3), "200");
@@ -81,8 +88,11 @@ TEST_F(ExplanationsTest, ABrokerThatWasStopped) {
     EXPECT_EQ(refused.severity, Severity::error);
     EXPECT_NE(refused.cause.find("Producers with acks=all are refused"), std::string::npos);
     EXPECT_TRUE(refused.since);
-    EXPECT_EQ(await_problem(cluster(), asked, "under-replicated", "kept-0", cause).advice, "Start broker " + std::to_string(stopped) + ".");
-    const Problem leaderless = await_problem(cluster(), asked, "offline", offline, "on broker " + std::to_string(stopped) + ", not registered");
+    EXPECT_EQ(await_problem(cluster(), asked, "under-replicated", "kept-0", cause).advice,
+              "Start broker " + std::to_string(stopped) + ".");
+    const Problem leaderless =
+        await_problem(cluster(), asked, "offline", offline,
+                      "on broker " + std::to_string(stopped) + ", not registered");
     EXPECT_TRUE(leaderless.since);
   }
   const int asked = another_than(stopped);
@@ -91,21 +101,26 @@ TEST_F(ExplanationsTest, ABrokerThatWasStopped) {
   EXPECT_EQ(kept.find("strict"), std::string::npos) << kept;
 
   ASSERT_EQ(KafkaAdmin(cluster().address(asked)).delete_topic("alone"), RdKafka::ERR_NO_ERROR);
-  const Problem waiting = await_problem(cluster(), asked, "topic-not-deleted", "alone", "waits for broker " + std::to_string(stopped));
+  const Problem waiting = await_problem(cluster(), asked, "topic-not-deleted", "alone",
+                                        "waits for broker " + std::to_string(stopped));
   EXPECT_TRUE(waiting.since);
 
   cluster().start_broker(stopped);
   cluster().wait_until_ready(stopped);
   EXPECT_TRUE(is_gone(asked, "topic-not-deleted", "alone"));
   EXPECT_TRUE(is_gone(asked, "under-replicated", "kept-0"));
-  EXPECT_NE(page_body(cluster().page(asked, "/explain?client=nobody")).find("No broker knows of anything"), std::string::npos);
-  EXPECT_NE(page_body(cluster().page(asked, "/explain?topic=missing")).find("does not exist"), std::string::npos);
+  EXPECT_NE(page_body(cluster().page(asked, "/explain?client=nobody"))
+                .find("No broker knows of anything"),
+            std::string::npos);
+  EXPECT_NE(page_body(cluster().page(asked, "/explain?topic=missing")).find("does not exist"),
+            std::string::npos);
   EXPECT_EQ(cluster().page(asked, "/explain?topics=kept").substr(9, 3), "400");
 }
 
 TEST_F(ExplanationsTest, ZookeeperThatIsAway) {
   cluster().zookeeper(1).kill();
-  const Problem away = await_problem(cluster(), 1, "zookeeper-unreachable", "broker 1", "no connection to ZooKeeper");
+  const Problem away = await_problem(cluster(), 1, "zookeeper-unreachable", "broker 1",
+                                     "no connection to ZooKeeper");
   EXPECT_EQ(away.severity, Severity::error);
   cluster().start_zookeeper(1);
   cluster().wait_for_zookeeper(1);
@@ -120,12 +135,14 @@ TEST_F(ExplanationsTest, ZookeeperThatHangs) {
   const int stopped = another_than(znodes().controller());
   ASSERT_EQ(cluster().stop_broker(stopped), 0);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
-    return page_body(cluster().page(another_than(stopped), "/explain?topic=lonely")).find("(offline)") != std::string::npos;
+    return page_body(cluster().page(another_than(stopped), "/explain?topic=lonely"))
+               .find("(offline)") != std::string::npos;
   }));
   cluster().zookeeper(1).pause();
   for (const int broker : {another_than(stopped), another_than(another_than(stopped))}) {
     const std::string missing = page_body(cluster().page(broker, "/explain?topic=missing"));
-    EXPECT_NE(missing.find("It does not exist."), std::string::npos) << "broker " << broker << ": " << missing;
+    EXPECT_NE(missing.find("It does not exist."), std::string::npos)
+        << "broker " << broker << ": " << missing;
     const std::string lonely = page_body(cluster().page(broker, "/explain?topic=lonely"));
     EXPECT_NE(lonely.find("(offline)"), std::string::npos) << "broker " << broker << ": " << lonely;
   }
@@ -141,8 +158,9 @@ TEST_F(ExplanationsTest, AStopThatWaitsForAClient) {
   for (int i = 0; i < 40; ++i) producer.send("large", 0, std::string(900'000, 'x'));
   producer.flush_all_delivered();
   // A consumer that asks for all of it and reads no byte of the answer.
-  std::optional<BlockingClient> reader(std::in_place, BlockingClientSettings{.servers = *parse_servers(cluster().address(leader))},
-                                       [](const std::string&) {});
+  std::optional<BlockingClient> reader(
+      std::in_place, BlockingClientSettings{.servers = *parse_servers(cluster().address(leader))},
+      [](const std::string&) {});
   const Result<BlockingConnection*> connection = reader->any_broker();
   ASSERT_TRUE(connection);
   std::vector<FetchRequest::FetchTopic::FetchPartition> partitions(1);
@@ -156,7 +174,8 @@ TEST_F(ExplanationsTest, AStopThatWaitsForAClient) {
   ASSERT_TRUE((*connection)->tell(request, 11, Duration::millis(client_timeout_ms)).ok());
   cluster().broker(leader).terminate();
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
-    return cluster().broker(leader).output().find("Waiting for clients that have not read their answers yet") != std::string::npos;
+    return cluster().broker(leader).output().find(
+               "Waiting for clients that have not read their answers yet") != std::string::npos;
   }));
   reader.reset();
   EXPECT_EQ(cluster().broker(leader).wait(client_timeout_ms), 0);
@@ -173,15 +192,19 @@ TEST_F(ExplanationsTest, ABrokerThatHangs) {
   KafkaProducer producer(cluster().address(other), {{"acks", "1"}});
   producer.send("followed", partition, "x");
   producer.flush_all_delivered();
-  const std::string cause = name(hanging) + " is registered but has not fetched from the leader, broker " + std::to_string(other);
-  await_problem(cluster(), other, "under-replicated", "followed-" + std::to_string(partition), cause);
+  const std::string cause = name(hanging) +
+                            " is registered but has not fetched from the leader, broker " +
+                            std::to_string(other);
+  await_problem(cluster(), other, "under-replicated", "followed-" + std::to_string(partition),
+                cause);
   cluster().broker(hanging).resume();
   EXPECT_TRUE(is_gone(other, "under-replicated", "followed-" + std::to_string(partition)));
 }
 
 // With it, a consumer rebalances only when the application polls.
 struct PolledRebalances final : RdKafka::RebalanceCb {
-  void rebalance_cb(RdKafka::KafkaConsumer* consumer, RdKafka::ErrorCode error, std::vector<RdKafka::TopicPartition*>& partitions) override {
+  void rebalance_cb(RdKafka::KafkaConsumer* consumer, RdKafka::ErrorCode error,
+                    std::vector<RdKafka::TopicPartition*>& partitions) override {
     if (error == RdKafka::ERR__ASSIGN_PARTITIONS)
       consumer->assign(partitions);
     else
@@ -192,7 +215,8 @@ struct PolledRebalances final : RdKafka::RebalanceCb {
 TEST_F(ExplanationsTest, AGroupThatWaitsForAMember) {
   KafkaAdmin(bootstrap()).create_topic_and_wait("polled", 2, 3);
   PolledRebalances rebalances;
-  const auto first = make_group_consumer(bootstrap(), "polling", {{"client.id", "busy"}}, &rebalances);
+  const auto first =
+      make_group_consumer(bootstrap(), "polling", {{"client.id", "busy"}}, &rebalances);
   ASSERT_EQ(first->subscribe({"polled"}), RdKafka::ERR_NO_ERROR);
   std::vector<RdKafka::TopicPartition*> assigned;
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
@@ -203,7 +227,8 @@ TEST_F(ExplanationsTest, AGroupThatWaitsForAMember) {
   // The first one does not poll any more, so that it does not hear of the second.
   const auto second = make_group_consumer(bootstrap(), "polling", {{"client.id", "new"}});
   ASSERT_EQ(second->subscribe({"polled"}), RdKafka::ERR_NO_ERROR);
-  const Problem problem = await_problem(cluster(), 1, "group-rebalancing", "group polling", "these members join again: busy");
+  const Problem problem = await_problem(cluster(), 1, "group-rebalancing", "group polling",
+                                        "these members join again: busy");
   EXPECT_NE(problem.cause.find("member new-"), std::string::npos) << problem.cause;
   EXPECT_TRUE(problem.since);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
@@ -218,7 +243,9 @@ TEST_F(ExplanationsTest, AGroupThatWaitsForAMember) {
 
 TEST_F(ExplanationsTest, AGroupThatIsBehind) {
   KafkaAdmin(bootstrap()).create_topic_and_wait("read", 1, 3);
-  const auto now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+  const auto now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
+                          std::chrono::system_clock::now().time_since_epoch())
+                          .count();
   KafkaProducer producer(bootstrap());
   for (int i = 0; i < 10; ++i) {
     // One batch each.
@@ -229,17 +256,23 @@ TEST_F(ExplanationsTest, AGroupThatIsBehind) {
     ToldGroup last;
     const bool found = eventually(client_timeout_ms, [&] {
       last = group_told_by(cluster(), broker, "behind").value_or(ToldGroup());
-      return last.lag == records && last.lag_seconds && *last.lag_seconds >= seconds_min && *last.lag_seconds <= seconds_max;
+      return last.lag == records && last.lag_seconds && *last.lag_seconds >= seconds_min &&
+             *last.lag_seconds <= seconds_max;
     });
-    EXPECT_TRUE(found) << last.lag.value_or(-1) << " records, " << last.lag_seconds.value_or(-1) << " s";
+    EXPECT_TRUE(found) << last.lag.value_or(-1) << " records, " << last.lag_seconds.value_or(-1)
+                       << " s";
   };
   commit("behind", "read", 4);
   for (const int broker : {1, 2, 3}) lag_becomes(broker, 6, 1600, 1600 + 60);
-  expect_told("", "It has 6 records to read. The oldest one is 26 min old. The group has no members.");
+  expect_told("",
+              "It has 6 records to read. The oldest one is 26 min old. The group has no members.");
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
     const std::vector<int> brokers = cluster().broker_ids();
     return std::any_of(brokers.begin(), brokers.end(), [](int broker) {
-      return cluster().page(broker, "/metrics").find("kafka_consumergroup_lag{consumergroup=\"behind\",topic=\"read\"} 6") != std::string::npos;
+      return cluster()
+                 .page(broker, "/metrics")
+                 .find("kafka_consumergroup_lag{consumergroup=\"behind\",topic=\"read\"} 6") !=
+             std::string::npos;
     });
   }));
 
@@ -260,9 +293,11 @@ TEST_F(ExplanationsTest, AGroupThatDoesNotRead) {
   producer.flush_all_delivered();
   expect_told("group=stopped", "It does not exist");
   commit("stopped", "unread", 4);
-  expect_told("group=stopped", "The group has no members, so nobody reads the 6 records left in unread-0");
+  expect_told("group=stopped",
+              "The group has no members, so nobody reads the 6 records left in unread-0");
   ASSERT_EQ(admin.delete_records("unread", 0, 8), 8);
-  expect_told("group=stopped", "Records were deleted before the group had read them: unread-0 from offset 4 to 7");
+  expect_told("group=stopped",
+              "Records were deleted before the group had read them: unread-0 from offset 4 to 7");
 }
 
 TEST_F(ExplanationsTest, AGroupThatDoesNotCommit) {
@@ -270,13 +305,16 @@ TEST_F(ExplanationsTest, AGroupThatDoesNotCommit) {
   KafkaProducer producer(bootstrap());
   producer.send("forgotten", 0, "x");
   producer.flush_all_delivered();
-  const auto consumer = make_group_consumer(bootstrap(), "forgetful", {{"client.id", "forgets"}, {"enable.auto.commit", "false"}});
+  const auto consumer = make_group_consumer(
+      bootstrap(), "forgetful", {{"client.id", "forgets"}, {"enable.auto.commit", "false"}});
   ASSERT_EQ(consumer->subscribe({"forgotten"}), RdKafka::ERR_NO_ERROR);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
     const std::unique_ptr<RdKafka::Message> message(consumer->consume(100));
     return message->err() == RdKafka::ERR_NO_ERROR;
   }));
-  expect_told("group=forgetful", "Members do not commit offsets, though there are records to read: forgotten-0 (1 record left; forgets-");
+  expect_told("group=forgetful",
+              "Members do not commit offsets, though there are records to read: forgotten-0 (1 "
+              "record left; forgets-");
 }
 
 TEST_F(ExplanationsTest, AGroupThatIsSlowerThanProducers) {
@@ -291,7 +329,8 @@ TEST_F(ExplanationsTest, AGroupThatIsSlowerThanProducers) {
     const std::unique_ptr<RdKafka::Message> message(consumer->consume(100));
     if (message->err() == RdKafka::ERR_NO_ERROR) consumer->commitSync(message.get());
     told = page_body(cluster().page(1, "/explain?group=slow"));
-    return told.find("The group reads more slowly than producers write: flooded-0") != std::string::npos;
+    return told.find("The group reads more slowly than producers write: flooded-0") !=
+           std::string::npos;
   })) << told;
 }
 
@@ -304,9 +343,13 @@ TEST_F(ExplanationsTest, RecordsThatStay) {
   producer.send("compacted", {0, -1, 0, "key", "value", {}});
   producer.flush_all_delivered();
   const std::string kept = page_body(cluster().page(1, "/explain?topic=kept-long"));
-  EXPECT_NE(kept.find("has a record with the timestamp 2096-10-02T07:06:40Z, which is in the future"), std::string::npos) << kept;
+  EXPECT_NE(
+      kept.find("has a record with the timestamp 2096-10-02T07:06:40Z, which is in the future"),
+      std::string::npos)
+      << kept;
   const std::string compacted = page_body(cluster().page(1, "/explain?topic=compacted"));
-  EXPECT_NE(compacted.find("all records are in the active segment"), std::string::npos) << compacted;
+  EXPECT_NE(compacted.find("all records are in the active segment"), std::string::npos)
+      << compacted;
   EXPECT_NE(compacted.find("cleanup.policy is compact"), std::string::npos) << compacted;
 }
 
@@ -319,11 +362,15 @@ TEST_F(ExplanationsTest, ALogThatCannotBeCleaned) {
   }
   const int leader = leader_of("damaged");
   {
-    std::fstream segment(cluster().data_directory(leader) + "/damaged-0/00000000000000000000.log", std::ios::in | std::ios::out | std::ios::binary);
+    std::fstream segment(cluster().data_directory(leader) + "/damaged-0/00000000000000000000.log",
+                         std::ios::in | std::ios::out | std::ios::binary);
     ASSERT_TRUE(segment.seekp(500).put('y'));
   }
-  znodes().change_config("topics/damaged", {{"segment.bytes", "1000"}, {"cleanup.policy", "compact"}, {"min.cleanable.dirty.ratio", "0.01"}});
-  const Problem problem = await_problem(cluster(), another_than(leader), "log-not-cleaned", "damaged-0", "The log cleaner cannot compact the log");
+  znodes().change_config("topics/damaged", {{"segment.bytes", "1000"},
+                                            {"cleanup.policy", "compact"},
+                                            {"min.cleanable.dirty.ratio", "0.01"}});
+  const Problem problem = await_problem(cluster(), another_than(leader), "log-not-cleaned",
+                                        "damaged-0", "The log cleaner cannot compact the log");
   EXPECT_NE(problem.cause.find("CRC"), std::string::npos) << problem.cause;
   EXPECT_TRUE(problem.since);
 }
@@ -332,13 +379,17 @@ TEST_F(ExplanationsTest, ATransactionThatHangs) {
   KafkaAdmin(bootstrap()).create_topic_and_wait("stuck", 1, 3);
   RawTransactions producer(bootstrap(), "late", "stuck");
   producer.init();
-  ASSERT_EQ(producer.produce("x", 0), ErrorCode::NONE) << "though the coordinator was not told of the partition";
+  ASSERT_EQ(producer.produce("x", 0), ErrorCode::NONE)
+      << "though the coordinator was not told of the partition";
   expect_told("topic=stuck", "No transaction coordinator knows of it, so it never ends by itself");
-  expect_told("topic=stuck", "kafka-transactions.sh abort --topic stuck --partition 0 --start-offset 0");
-  output_of(
-      {"scripts/kafka-transactions.sh", "--bootstrap-server", bootstrap(), "abort", "--topic", "stuck", "--partition", "0", "--start-offset", "0"});
-  EXPECT_TRUE(
-      eventually(client_timeout_ms, [&] { return page_body(cluster().page(1, "/explain?topic=stuck")).find("(transaction") == std::string::npos; }));
+  expect_told("topic=stuck",
+              "kafka-transactions.sh abort --topic stuck --partition 0 --start-offset 0");
+  output_of({"scripts/kafka-transactions.sh", "--bootstrap-server", bootstrap(), "abort", "--topic",
+             "stuck", "--partition", "0", "--start-offset", "0"});
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    return page_body(cluster().page(1, "/explain?topic=stuck")).find("(transaction") ==
+           std::string::npos;
+  }));
 }
 
 TEST_F(ExplanationsTest, ATransactionThatIsOpen) {
@@ -354,8 +405,10 @@ TEST_F(ExplanationsTest, ATransactionThatIsOpen) {
   })) << told;
   EXPECT_NE(told.find("see nothing from offset 0 on"), std::string::npos) << told;
   payments.commit();
-  EXPECT_TRUE(
-      eventually(client_timeout_ms, [&] { return page_body(cluster().page(1, "/explain?topic=paid")).find("payments") == std::string::npos; }));
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    return page_body(cluster().page(1, "/explain?topic=paid")).find("payments") ==
+           std::string::npos;
+  }));
 }
 
 TEST_F(ExplanationsTest, AClientThatIsThrottled) {
@@ -363,29 +416,35 @@ TEST_F(ExplanationsTest, AClientThatIsThrottled) {
   znodes().change_config("clients/greedy", {{"producer_byte_rate", "10000"}});
   KafkaProducer producer(bootstrap(), {{"client.id", "greedy"}, {"acks", "1"}});
   const auto is_told = [&] {
-    const std::optional<Problem> told = problem_told_by(cluster(), 1, "client-throttled", "client greedy");
-    return told && told->cause.find("its quota producer_byte_rate allows 10000") != std::string::npos;
+    const std::optional<Problem> told =
+        problem_told_by(cluster(), 1, "client-throttled", "client greedy");
+    return told &&
+           told->cause.find("its quota producer_byte_rate allows 10000") != std::string::npos;
   };
-  // Brokers keep their answers for some seconds. A client that sent on meanwhile would be held back for minutes.
+  // Brokers keep their answers for some seconds. A client that sent on meanwhile would be held back
+  // for minutes.
   const auto is_told_after_a_record = [&] {
     producer.send("limited", 0, std::string(100'000, 'x'));
     return eventually(3'000, is_told);
   };
-  EXPECT_TRUE(eventually(client_timeout_ms, is_told_after_a_record)) << page_body(cluster().page(1, "/explain?client=greedy"));
+  EXPECT_TRUE(eventually(client_timeout_ms, is_told_after_a_record))
+      << page_body(cluster().page(1, "/explain?client=greedy"));
   znodes().change_config("clients/greedy", {});
   producer.flush_all_delivered();
 }
 
 TEST_F(ExplanationsTest, AClientThatLacksRights) {
   KafkaAdmin(bootstrap()).create_topic_and_wait("private", 1, 3);
-  output_of({"scripts/kafka-acls.sh", "--bootstrap-server", bootstrap(), "--add", "--allow-principal", "User:owner", "--operation", "All", "--topic",
-             "private"});
+  output_of({"scripts/kafka-acls.sh", "--bootstrap-server", bootstrap(), "--add",
+             "--allow-principal", "User:owner", "--operation", "All", "--topic", "private"});
   KafkaProducer producer(bootstrap(), {{"client.id", "intruder"}});
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
     producer.send("private", 0, "x");
     return producer.flush().back().error == RdKafka::ERR_TOPIC_AUTHORIZATION_FAILED;
   }));
-  expect_told("client=intruder", "It was denied the operation Describe on Topic private, which it needs for Metadata, because no rule allows it");
+  expect_told("client=intruder",
+              "It was denied the operation Describe on Topic private, which it needs for Metadata, "
+              "because no rule allows it");
 }
 
 // Connects from 127.0.0.2.
@@ -402,7 +461,8 @@ struct SocketsOfAnotherHost final : RdKafka::SocketCb {
 
 TEST_F(ExplanationsTest, AClientBeyondALimitOfConnections) {
   SocketsOfAnotherHost sockets;
-  const auto consumer = make_group_consumer(bootstrap(), "crowded", {{"log_level", "0"}}, nullptr, &sockets);
+  const auto consumer =
+      make_group_consumer(bootstrap(), "crowded", {{"log_level", "0"}}, nullptr, &sockets);
   expect_told("client=127.0.0.2", "raise max.connections.per.ip");
 }
 

@@ -10,7 +10,8 @@ namespace {
 
 TEST(Admission, KafkaAdmitsWhomItWasRecordedToAdmit) {
   const char* const tree = std::getenv("QUOKKA_KAFKA_TREE");
-  if (tree == nullptr) GTEST_SKIP() << "QUOKKA_KAFKA_TREE names no tree of Apache Kafka: make mixed-test";
+  if (tree == nullptr)
+    GTEST_SKIP() << "QUOKKA_KAFKA_TREE names no tree of Apache Kafka: make mixed-test";
   std::vector<std::string> arguments = {"--kafka", tree};
   if (std::getenv("QUOKKA_RECORD") != nullptr) arguments.emplace_back("--record");
   expect_recorded_admissions(arguments);

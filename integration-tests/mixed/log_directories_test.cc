@@ -1,4 +1,5 @@
-// Kafka's own kafka-reassign-partitions moves replicas between the log directories of Quokka's brokers, under a producer with acks=all.
+// Kafka's own kafka-reassign-partitions moves replicas between the log directories of Quokka's
+// brokers, under a producer with acks=all.
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
@@ -19,8 +20,9 @@ std::string reassignment(const TwoDirectories& brokers, const std::string& topic
       replicas += (i > 0 ? "," : "") + std::to_string(broker);
       directories += (i > 0 ? ",\"" : "\"") + brokers.directory(broker, which) + "\"";
     }
-    partitions += (partition > 0 ? "," : "") + ("{\"topic\":\"" + topic + "\",\"partition\":" + std::to_string(partition)) + ",\"replicas\":[" +
-                  replicas + "],\"log_dirs\":[" + directories + "]}";
+    partitions += (partition > 0 ? "," : "") +
+                  ("{\"topic\":\"" + topic + "\",\"partition\":" + std::to_string(partition)) +
+                  ",\"replicas\":[" + replicas + "],\"log_dirs\":[" + directories + "]}";
   }
   return "{\"version\":1,\"partitions\":[" + partitions + "]}";
 }
@@ -31,29 +33,34 @@ TEST(KafkasTools, MoveReplicasBetweenLogDirectories) {
   TwoDirectories brokers;
   LocalCluster& cluster = brokers.cluster();
   const std::string topic = "moving", file = cluster.directory() + "/move.json";
-  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait(topic, TwoDirectories::partitions, TwoDirectories::brokers);
+  KafkaAdmin(cluster.bootstrap())
+      .create_topic_and_wait(topic, TwoDirectories::partitions, TwoDirectories::brokers);
   SteadyProducer producer(cluster.bootstrap(), topic);
   const auto run = [&](const std::string& action) {
     Child tool;
     const std::string output = cluster.directory() + "/reassign" + action;
     std::filesystem::remove(output);
-    tool.start({"/usr/bin/java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", std::string(tree) + "/libs/*",
-                "org.apache.kafka.tools.reassign.ReassignPartitionsCommand", "--bootstrap-server", cluster.bootstrap(), "--reassignment-json-file",
-                file, action},
-               output);
+    tool.start(
+        {"/usr/bin/java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp",
+         std::string(tree) + "/libs/*", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
+         "--bootstrap-server", cluster.bootstrap(), "--reassignment-json-file", file, action},
+        output);
     EXPECT_EQ(tool.wait(2 * client_timeout_ms), 0) << tool.output();
     return tool.output();
   };
   for (const int which : {1, 0}) {
     std::ofstream(file, std::ios::trunc) << reassignment(brokers, topic, which);
     const std::string executed = run("--execute");
-    EXPECT_NE(executed.find("Successfully started moving log directory"), std::string::npos) << executed;
+    EXPECT_NE(executed.find("Successfully started moving log directory"), std::string::npos)
+        << executed;
     std::string verified;
     EXPECT_TRUE(eventually(2 * client_timeout_ms, [&] {
       verified = run("--verify");
       return verified.find("still in progress") == std::string::npos;
     })) << verified;
-    EXPECT_NE(verified.find("Reassignment of replica " + topic + "-0-1 completed successfully."), std::string::npos) << verified;
+    EXPECT_NE(verified.find("Reassignment of replica " + topic + "-0-1 completed successfully."),
+              std::string::npos)
+        << verified;
     EXPECT_TRUE(brokers.all_are_in(topic, which));
   }
   producer.stop();

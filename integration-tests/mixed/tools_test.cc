@@ -1,5 +1,6 @@
-// Quokka's tools beside Apache Kafka's: the same arguments on one cluster must print the same and end alike. compared-tools.tsv lists the commands,
-// wanted-tool-differences.tsv where Quokka differs on purpose.
+// Quokka's tools beside Apache Kafka's: the same arguments on one cluster must print the same and
+// end alike. compared-tools.tsv lists the commands, wanted-tool-differences.tsv where Quokka
+// differs on purpose.
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
@@ -16,7 +17,8 @@ namespace {
 
 constexpr int kToolTimeoutMs = 120'000;
 constexpr size_t kJavaAtOnce = 3;
-// What the tools of each side create has its name in it. They are of equal length, which columns depend on.
+// What the tools of each side create has its name in it. They are of equal length, which columns
+// depend on.
 constexpr const char *kOurs = "quokka", *kKafkas = "apache";
 
 using Row = std::vector<std::string>;
@@ -42,7 +44,8 @@ std::string replaced(const std::string& text, const std::string& pattern, const 
 
 struct Command {
   int step;            // those of a step run side by side
-  std::string lines;   // which are compared: all, sorted, numbers (sorted, and all numbers are equal), or those with a /regular expression/ in them
+  std::string lines;   // which are compared: all, sorted, numbers (sorted, and all numbers are
+                       // equal), or those with a /regular expression/ in them
   std::string script;  // without .sh
   std::string java_class;
   std::string arguments;
@@ -52,7 +55,8 @@ class ToolsTest : public testing::Test {
  protected:
   void SetUp() override {
     const char* tree = ::getenv("QUOKKA_KAFKA_TREE");
-    if (tree == nullptr) GTEST_SKIP() << "QUOKKA_KAFKA_TREE names no tree of Apache Kafka: make mixed-test";
+    if (tree == nullptr)
+      GTEST_SKIP() << "QUOKKA_KAFKA_TREE names no tree of Apache Kafka: make mixed-test";
     tree_ = tree;
     ClusterOptions options;
     options.kafka_tree = tree_;
@@ -67,13 +71,18 @@ class ToolsTest : public testing::Test {
     // As in Kafka's config/tools-log4j.properties: what tools log is not in their output.
     std::ofstream(path("log4j.properties"))
         << "log4j.rootLogger=WARN, stderr\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\n"
-        << "log4j.appender.stderr.layout=org.apache.log4j.SimpleLayout\nlog4j.appender.stderr.Target=System.err\n";
+        << "log4j.appender.stderr.layout=org.apache.log4j.SimpleLayout\nlog4j.appender.stderr."
+           "Target=System.err\n";
     for (const std::string side : {kOurs, kKafkas}) {
       const std::string partition = R"({"topic":")" + side + R"(-one","partition":0)", end = "}]}";
-      std::ofstream(path(side + "-delete.json")) << R"({"version":1,"partitions":[)" << partition << R"(,"offset":2)" << end;
-      std::ofstream(path(side + "-elect.json")) << R"({"version":1,"partitions":[)" << partition << end;
-      std::ofstream(path(side + "-move.json")) << R"({"version":1,"partitions":[)" << partition << R"(,"replicas":[1,3])" << end;
-      std::ofstream(path(side + "-topics.json")) << R"({"version":1,"topics":[{"topic":")" << side << R"(-speed"}]})";
+      std::ofstream(path(side + "-delete.json"))
+          << R"({"version":1,"partitions":[)" << partition << R"(,"offset":2)" << end;
+      std::ofstream(path(side + "-elect.json"))
+          << R"({"version":1,"partitions":[)" << partition << end;
+      std::ofstream(path(side + "-move.json"))
+          << R"({"version":1,"partitions":[)" << partition << R"(,"replicas":[1,3])" << end;
+      std::ofstream(path(side + "-topics.json"))
+          << R"({"version":1,"topics":[{"topic":")" << side << R"(-speed"}]})";
     }
   }
 
@@ -84,8 +93,10 @@ class ToolsTest : public testing::Test {
     if (is_ours)
       words.push_back("scripts/" + command.script + ".sh");
     else
-      words.insert(words.end(), {"/usr/bin/java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-                                 "-Dlog4j.configuration=file:" + path("log4j.properties"), "-cp", tree_ + "/libs/*", command.java_class});
+      words.insert(words.end(),
+                   {"/usr/bin/java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+                    "-Dlog4j.configuration=file:" + path("log4j.properties"), "-cp",
+                    tree_ + "/libs/*", command.java_class});
     std::string arguments = replaced(command.arguments, "@", is_ours ? kOurs : kKafkas);
     arguments = replaced(arguments, "SERVERS", cluster_->bootstrap());
     arguments = replaced(arguments, "DIRECTORY", cluster_->directory());
@@ -99,19 +110,22 @@ class ToolsTest : public testing::Test {
 
   // What differs between two runs of the same tool becomes equal.
   static std::string comparable(const Command& command, std::string text) {
-    for (const auto& [pattern, by] : std::vector<std::pair<std::string, std::string>>{{std::string(kOurs) + "|" + kKafkas, "@"},
-                                                                                      {"\\b1[0-9]{12}\\b", "TIME"},
-                                                                                      {"[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9:,.]+", "DATE"},
-                                                                                      {"TopicId: \\S{22}", "TopicId: ID"},
-                                                                                      {"(avg_throughput\":)[0-9.E]+", "$1N"}})
+    for (const auto& [pattern, by] : std::vector<std::pair<std::string, std::string>>{
+             {std::string(kOurs) + "|" + kKafkas, "@"},
+             {"\\b1[0-9]{12}\\b", "TIME"},
+             {"[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9:,.]+", "DATE"},
+             {"TopicId: \\S{22}", "TopicId: ID"},
+             {"(avg_throughput\":)[0-9.E]+", "$1N"}})
       text = replaced(text, pattern, by);
     if (command.lines == "numbers") text = replaced(text, "[0-9]+(\\.[0-9]+)?", "N");
     if (command.lines != "all") {
       std::vector<std::string> lines;
       std::istringstream in(text);
-      const std::regex wanted(command.lines.starts_with("/") ? command.lines.substr(1, command.lines.size() - 2) : "");
+      const std::regex wanted(
+          command.lines.starts_with("/") ? command.lines.substr(1, command.lines.size() - 2) : "");
       for (std::string line; std::getline(in, line);)
-        if (!trimmed(line).empty() && std::regex_search(line, wanted)) lines.emplace_back(trimmed(line));
+        if (!trimmed(line).empty() && std::regex_search(line, wanted))
+          lines.emplace_back(trimmed(line));
       std::sort(lines.begin(), lines.end());
       text.clear();
       for (const std::string& line : lines) text += line + "\n";
@@ -124,12 +138,14 @@ class ToolsTest : public testing::Test {
     for (size_t begin = 0; begin < commands.size(); begin += kJavaAtOnce) {
       const size_t end = std::min(begin + kJavaAtOnce, commands.size());
       std::vector<Child> children;
-      for (size_t i = begin; i < end; ++i) children.push_back(start(commands[i], false, output_of(commands[i], i, "kafka")));
+      for (size_t i = begin; i < end; ++i)
+        children.push_back(start(commands[i], false, output_of(commands[i], i, "kafka")));
       for (size_t i = begin; i < end; ++i) {
         const int exit = children[i - begin].wait(kToolTimeoutMs);
         std::string output = children[i - begin].output() + "\nexit " + std::to_string(exit) + "\n";
         for (const Row& difference : differences_)
-          if (std::regex_search(commands[i].script + " " + commands[i].arguments, std::regex(difference[0])))
+          if (std::regex_search(commands[i].script + " " + commands[i].arguments,
+                                std::regex(difference[0])))
             output = replaced(output, difference[1], replaced(difference[2], "\\\\n", "\n"));
         kafkas[i] = comparable(commands[i], output);
       }
@@ -138,18 +154,21 @@ class ToolsTest : public testing::Test {
       const Command& command = commands[i];
       Child ours = start(command, true, output_of(command, i, "ours"));
       const int exit = ours.wait(kToolTimeoutMs);
-      EXPECT_EQ(comparable(command, ours.output() + "\nexit " + std::to_string(exit) + "\n"), kafkas[i])
+      EXPECT_EQ(comparable(command, ours.output() + "\nexit " + std::to_string(exit) + "\n"),
+                kafkas[i])
           << command.script << " " << command.arguments << "; the second is Apache Kafka's";
     }
   }
 
   std::string output_of(const Command& command, size_t number, const std::string& side) const {
-    return path("step-" + std::to_string(command.step) + "-" + std::to_string(number) + "-" + command.script + "-" + side);
+    return path("step-" + std::to_string(command.step) + "-" + std::to_string(number) + "-" +
+                command.script + "-" + side);
   }
 
   std::string tree_;
   std::unique_ptr<LocalCluster> cluster_;
-  const std::vector<Row> differences_ = rows_of("integration-tests/mixed/wanted-tool-differences.tsv", 4);
+  const std::vector<Row> differences_ =
+      rows_of("integration-tests/mixed/wanted-tool-differences.tsv", 4);
 };
 
 TEST_F(ToolsTest, PrintWhatKafkasPrint) {

@@ -1,4 +1,5 @@
-// The dashboard and the alerts in config/ ask for metrics that a broker serves under the names of Prometheus' JMX exporter.
+// The dashboard and the alerts in config/ ask for metrics that a broker serves under the names of
+// Prometheus' JMX exporter.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,7 +19,8 @@ TEST(DashboardTest, EveryMetricIsServed) {
   const std::regex metric("\\b(kafka|process)_[a-z_]+");
   for (const char* file : {"config/grafana-dashboard.json", "config/prometheus-alerts.yml"}) {
     const std::string text = text_of_file(file);
-    for (std::sregex_iterator match(text.begin(), text.end(), metric), end; match != end; ++match) wanted.insert(match->str());
+    for (std::sregex_iterator match(text.begin(), text.end(), metric), end; match != end; ++match)
+      wanted.insert(match->str());
   }
   ASSERT_GE(wanted.size(), 20u);
 

@@ -1,5 +1,6 @@
-// What a release offered is still there: API versions, configuration keys, HTTP pages, metrics, scripts and their options. Each release has its
-// list, testdata/<commit>/offers.txt, one offer a line; more may be offered, nothing may be missing.
+// What a release offered is still there: API versions, configuration keys, HTTP pages, metrics,
+// scripts and their options. Each release has its list, testdata/<commit>/offers.txt, one offer a
+// line; more may be offered, nothing may be missing.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -40,21 +41,28 @@ Answer<Response> ask(const std::string& bootstrap, const Request& request) {
 }
 
 void add_api_versions(const std::string& bootstrap, Offers& offers) {
-  const auto answer = ask<ApiVersionsResponse>(bootstrap, ApiVersionsRequest{.client_software_name = "offers", .client_software_version = "1"});
+  const auto answer = ask<ApiVersionsResponse>(
+      bootstrap,
+      ApiVersionsRequest{.client_software_name = "offers", .client_software_version = "1"});
   for (const auto& api : answer->api_keys) {
     for (int version = api.min_version; version <= api.max_version; ++version)
-      offers.insert("api " + std::string(name(ApiKey(api.api_key))) + " version " + std::to_string(version));
+      offers.insert("api " + std::string(name(ApiKey(api.api_key))) + " version " +
+                    std::to_string(version));
   }
 }
 
-void add_configuration_keys(const std::string& bootstrap, const std::string& topic, Offers& offers) {
+void add_configuration_keys(const std::string& bootstrap, const std::string& topic,
+                            Offers& offers) {
   constexpr int8_t topics = 2, brokers = 4;
-  const std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources = {{topics, topic, std::nullopt}, {brokers, "1", std::nullopt}};
+  const std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources = {
+      {topics, topic, std::nullopt}, {brokers, "1", std::nullopt}};
   DescribeConfigsRequest request;
   request.resources = resources;
   const auto answer = ask<DescribeConfigsResponse>(bootstrap, request);
   for (const auto& resource : answer->results) {
-    for (const auto& key : resource.configs) offers.insert((resource.resource_type == topics ? "topic key " : "broker key ") + std::string(key.name));
+    for (const auto& key : resource.configs)
+      offers.insert((resource.resource_type == topics ? "topic key " : "broker key ") +
+                    std::string(key.name));
   }
 }
 
@@ -64,7 +72,9 @@ void add_metrics(const std::string& page, Offers& offers) {
   std::string_view rest = page;
   rest.remove_prefix(std::min(rest.find("\r\n\r\n") + 4, rest.size()));
   while (const auto line = next_line(rest)) {
-    if (!line->starts_with('#')) offers.insert("metric " + std::regex_replace(std::string(line->substr(0, line->rfind(' '))), other_label, "$1"));
+    if (!line->starts_with('#'))
+      offers.insert("metric " + std::regex_replace(std::string(line->substr(0, line->rfind(' '))),
+                                                   other_label, "$1"));
   }
 }
 
@@ -75,24 +85,33 @@ void add_pages(const std::string& list, Offers& offers) {
   }
 }
 
-void add_matches(const std::string& text, const std::regex& pattern, const std::string& prefix, Offers& offers) {
-  for (std::sregex_iterator match(text.begin(), text.end(), pattern), end; match != end; ++match) offers.insert(prefix + (*match)[1].str());
+void add_matches(const std::string& text, const std::regex& pattern, const std::string& prefix,
+                 Offers& offers) {
+  for (std::sregex_iterator match(text.begin(), text.end(), pattern), end; match != end; ++match)
+    offers.insert(prefix + (*match)[1].str());
 }
 
-// Tools print their options. Of other scripts the usage is read: some of them ignore --help, and stop every server of the machine.
+// Tools print their options. Of other scripts the usage is read: some of them ignore --help, and
+// stop every server of the machine.
 void add_scripts(Offers& offers) {
-  static const std::regex tool("exec \"\\$tools\""), usage("(?:^|\n)# USAGE: [^\n]*"), option_in_usage("[\\[ ](--?[a-z][a-z.-]*)"),
-      option_of_tool("(?:^|\n)(--[a-z.-]+(?: [<\\[][A-Za-z]+[>\\]])?)"), dotted("([a-z]+\\.[a-z.]*[a-z])");
+  static const std::regex tool("exec \"\\$tools\""), usage("(?:^|\n)# USAGE: [^\n]*"),
+      option_in_usage("[\\[ ](--?[a-z][a-z.-]*)"),
+      option_of_tool("(?:^|\n)(--[a-z.-]+(?: [<\\[][A-Za-z]+[>\\]])?)"),
+      dotted("([a-z]+\\.[a-z.]*[a-z])");
   for (const auto& entry : std::filesystem::directory_iterator("scripts")) {
-    const std::string file = entry.path().filename().string(), text = text_of_file(entry.path().string());
+    const std::string file = entry.path().filename().string(),
+                      text = text_of_file(entry.path().string());
     std::smatch found;
     if (std::regex_search(text, tool)) {
       offers.insert("script " + file);
-      // Its first lines are a table, the second call names the options that only old scripts need, too.
-      const std::string help = output_of({entry.path().string(), "--help"}) + output_of({entry.path().string(), "--help", "options"});
+      // Its first lines are a table, the second call names the options that only old scripts need,
+      // too.
+      const std::string help = output_of({entry.path().string(), "--help"}) +
+                               output_of({entry.path().string(), "--help", "options"});
       add_matches(help, option_of_tool, "option " + file + " ", offers);
       if (const size_t properties = help.find("--property "); properties != std::string::npos)
-        add_matches(help.substr(properties, help.find("\n--", properties) - properties), dotted, "property " + file + " ", offers);
+        add_matches(help.substr(properties, help.find("\n--", properties) - properties), dotted,
+                    "property " + file + " ", offers);
     } else if (std::regex_search(text, found, usage)) {
       offers.insert("script " + file);
       add_matches(found.str(), option_in_usage, "option " + file + " ", offers);
@@ -127,7 +146,8 @@ Offers offers_of_this_build() {
   add_metrics(cluster.page(1, "/metrics"), offers);
   add_pages(cluster.page(1, "/"), offers);
   add_scripts(offers);
-  add_matches(output_of({program_directory() + "/quokka-broker", "--help"}), std::regex("\\[(--[a-z]+)"), "option quokka-broker ", offers);
+  add_matches(output_of({program_directory() + "/quokka-broker", "--help"}),
+              std::regex("\\[(--[a-z]+)"), "option quokka-broker ", offers);
   return offers;
 }
 
@@ -139,11 +159,14 @@ TEST(OffersTest, NothingIsMissing) {
     for (const std::string& offer : offers) file << offer << '\n';
     GTEST_SKIP() << "wrote " << list;
   }
-  for (const auto& entry : std::filesystem::directory_iterator("integration-tests/promises/testdata")) {
+  for (const auto& entry :
+       std::filesystem::directory_iterator("integration-tests/promises/testdata")) {
     const std::string text = text_of_file(entry.path().string() + "/offers.txt");
     std::string_view rest = text;
     while (const auto offer = next_line(rest)) {
-      if (!offers.contains(std::string(*offer))) ADD_FAILURE() << "missing, but offered by release " << entry.path().filename() << ": " << *offer;
+      if (!offers.contains(std::string(*offer)))
+        ADD_FAILURE() << "missing, but offered by release " << entry.path().filename() << ": "
+                      << *offer;
     }
   }
 }

@@ -18,11 +18,14 @@ namespace fs = std::filesystem;
 
 constexpr int kPatienceMs = 60'000;
 
-BrokerKeys keys_of_format_2(const std::string& directory, const LocalCluster& cluster, int sasl_port) {
-  const Properties stored = parse_properties(text_of_file(directory + "/broker.properties")).value();
+BrokerKeys keys_of_format_2(const std::string& directory, const LocalCluster& cluster,
+                            int sasl_port) {
+  const Properties stored =
+      parse_properties(text_of_file(directory + "/broker.properties")).value();
   BrokerKeys keys(stored.begin(), stored.end());
   keys["log.dirs"] = cluster.data_directory(1) + "," + cluster.data_directory(1) + "-2";
-  keys["listeners"] = "PLAINTEXT://" + cluster.address(1) + ",SASL_PLAINTEXT://127.0.0.1:" + std::to_string(sasl_port);
+  keys["listeners"] = "PLAINTEXT://" + cluster.address(1) +
+                      ",SASL_PLAINTEXT://127.0.0.1:" + std::to_string(sasl_port);
   return keys;
 }
 
@@ -31,8 +34,10 @@ BrokerKeys keys_of_format_2(const std::string& directory, const LocalCluster& cl
 std::vector<std::string> stored_clusters() {
   std::vector<std::string> found;
   std::error_code not_in_the_tree;
-  for (const fs::directory_entry& entry : fs::recursive_directory_iterator("integration-tests/promises/testdata", not_in_the_tree))
-    if (entry.path().filename() == "servers.tar.gz") found.push_back(entry.path().parent_path().string());
+  for (const fs::directory_entry& entry :
+       fs::recursive_directory_iterator("integration-tests/promises/testdata", not_in_the_tree))
+    if (entry.path().filename() == "servers.tar.gz")
+      found.push_back(entry.path().parent_path().string());
   std::ranges::sort(found);
   return found;
 }
@@ -53,7 +58,9 @@ std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory,
   output_of({"/bin/tar", "-xzf", directory + "/servers.tar.gz", "-C", cluster->directory()});
   cluster->start_zookeeper(1);
   cluster->wait_for_zookeeper(1);
-  cluster->start_broker(1, fixture_format(directory) >= 2 ? keys_of_format_2(directory, *cluster, sasl_port) : BrokerKeys());
+  cluster->start_broker(1, fixture_format(directory) >= 2
+                               ? keys_of_format_2(directory, *cluster, sasl_port)
+                               : BrokerKeys());
   cluster->wait_until_ready(1);
   return cluster;
 }
@@ -66,7 +73,9 @@ std::string output_of(const std::vector<std::string>& command) {
   const int status = child.wait(kPatienceMs);
   const std::string output = child.output();
   fs::remove(file);
-  if (status != 0) throw std::runtime_error(command[0] + " ends with status " + std::to_string(status) + ": " + output);
+  if (status != 0)
+    throw std::runtime_error(command[0] + " ends with status " + std::to_string(status) + ": " +
+                             output);
   return output;
 }
 

@@ -1,4 +1,5 @@
-// Data that a release stored opens whole: clients read from today's servers what they read from the release, and can go on writing.
+// Data that a release stored opens whole: clients read from today's servers what they read from the
+// release, and can go on writing.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -33,8 +34,8 @@ struct Row {
 };
 
 void PrintTo(const Row& row, std::ostream* out) {
-  *out << row.topic << '-' << row.partition << " offset " << row.offset << ": " << row.key << " = " << row.value << " (" << row.timestamp_ms << ", "
-       << row.headers << ")";
+  *out << row.topic << '-' << row.partition << " offset " << row.offset << ": " << row.key << " = "
+       << row.value << " (" << row.timestamp_ms << ", " << row.headers << ")";
 }
 
 std::vector<std::string> columns_of(std::string_view line) {
@@ -49,8 +50,14 @@ std::vector<std::string> columns_of(std::string_view line) {
 
 Row row_of(const std::string& topic, const KafkaRecord& record) {
   std::string headers;
-  for (const auto& [name, value] : record.headers) headers += (headers.empty() ? "" : ",") + name + "=" + value.value_or("null");
-  return {topic,  record.partition, record.offset, std::to_string(record.timestamp_ms), record.key.value_or("null"), record.value.value_or("null"),
+  for (const auto& [name, value] : record.headers)
+    headers += (headers.empty() ? "" : ",") + name + "=" + value.value_or("null");
+  return {topic,
+          record.partition,
+          record.offset,
+          std::to_string(record.timestamp_ms),
+          record.key.value_or("null"),
+          record.value.value_or("null"),
           headers};
 }
 
@@ -66,12 +73,16 @@ class StoredClusterTest : public testing::TestWithParam<std::string> {
   std::map<std::string, std::vector<Row>> stored_records() const {
     std::map<std::string, std::vector<Row>> topics;
     for (const auto& c : stored("records.tsv"))
-      topics[c.at(0)].push_back({c.at(0), std::stoi(c.at(1)), std::stoll(c.at(2)), c.at(3), c.at(4), c.at(5), c.at(6)});
+      topics[c.at(0)].push_back(
+          {c.at(0), std::stoi(c.at(1)), std::stoll(c.at(2)), c.at(3), c.at(4), c.at(5), c.at(6)});
     return topics;
   }
-  std::vector<Row> read(const std::string& topic, int32_t partitions, const std::string& isolation) {
+  std::vector<Row> read(const std::string& topic, int32_t partitions,
+                        const std::string& isolation) {
     std::vector<Row> rows;
-    for (const KafkaRecord& each : records_of(bootstrap(), topic, partitions, RdKafka::Topic::OFFSET_BEGINNING, {{"isolation.level", isolation}}))
+    for (const KafkaRecord& each :
+         records_of(bootstrap(), topic, partitions, RdKafka::Topic::OFFSET_BEGINNING,
+                    {{"isolation.level", isolation}}))
       rows.push_back(row_of(topic, each));
     std::ranges::sort(rows, {}, &Row::order);
     return rows;
@@ -80,7 +91,9 @@ class StoredClusterTest : public testing::TestWithParam<std::string> {
   void expect_records();
   void expect_offsets();
   void expect_clients_go_on();
-  void expect_stored_state() const { expect_stored_state_in_force(GetParam(), *cluster_, sasl_port_); }
+  void expect_stored_state() const {
+    expect_stored_state_in_force(GetParam(), *cluster_, sasl_port_);
+  }
   std::string bootstrap() const { return cluster_->bootstrap(); }
 
  private:
@@ -88,7 +101,9 @@ class StoredClusterTest : public testing::TestWithParam<std::string> {
   const std::unique_ptr<LocalCluster> cluster_ = start_stored_cluster(GetParam(), sasl_port_);
 };
 
-bool is_committed(const Row& row) { return row.topic != "transactions" || row.value.starts_with("committed"); }
+bool is_committed(const Row& row) {
+  return row.topic != "transactions" || row.value.starts_with("committed");
+}
 
 // What a compacted topic promises to keep, whatever was compacted since.
 std::map<std::string, Row> last_of_each_key(const std::vector<Row>& rows) {
@@ -99,12 +114,14 @@ std::map<std::string, Row> last_of_each_key(const std::vector<Row>& rows) {
 }
 
 void StoredClusterTest::expect_records() {
-  // The return of their producers aborts the open transactions, which would hide what was committed after them.
+  // The return of their producers aborts the open transactions, which would hide what was committed
+  // after them.
   for (const std::string id : {"open first", "open second"}) TransactionalClient(bootstrap(), id);
   for (auto& [topic, rows] : stored_records()) {
     const int32_t partitions = rows.back().partition + 1;
     if (topic == "compacted") {
-      EXPECT_EQ(last_of_each_key(read(topic, partitions, "read_uncommitted")), last_of_each_key(rows));
+      EXPECT_EQ(last_of_each_key(read(topic, partitions, "read_uncommitted")),
+                last_of_each_key(rows));
       continue;
     }
     EXPECT_THAT(read(topic, partitions, "read_uncommitted"), ElementsAreArray(rows));
@@ -117,7 +134,9 @@ void StoredClusterTest::expect_offsets() {
   for (const auto& columns : stored("offsets.tsv")) {
     const std::string &group = columns.at(0), &topic = columns.at(1);
     const int32_t partition = std::stoi(columns.at(2));
-    EXPECT_EQ(committed_offsets(bootstrap(), group, topic, partition + 1)[partition], std::stoll(columns.at(3))) << "group " << group;
+    EXPECT_EQ(committed_offsets(bootstrap(), group, topic, partition + 1)[partition],
+              std::stoll(columns.at(3)))
+        << "group " << group;
   }
 }
 
@@ -136,7 +155,8 @@ void StoredClusterTest::expect_clients_go_on() {
   producer.send("codecs", 0, "another");
   producer.flush_all_delivered();
   size_t unread = stored_records()["codecs"].size() + 1;
-  for (const auto& [partition, offset] : committed_offsets(bootstrap(), "classic", "codecs", 5)) unread -= static_cast<size_t>(offset);
+  for (const auto& [partition, offset] : committed_offsets(bootstrap(), "classic", "codecs", 5))
+    unread -= static_cast<size_t>(offset);
   const GroupMember member(bootstrap(), "classic", "codecs");
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
     size_t count = 0;
@@ -149,7 +169,8 @@ TEST_P(StoredClusterTest, OpensWhole) {
   const std::string stored_topics = text_of_file(GetParam() + "/topics.txt");
   std::string topics;
   eventually(client_timeout_ms, [&] {  // partitions get their leaders back
-    topics = output_of({"scripts/kafka-topics.sh", "--bootstrap-server", bootstrap(), "--describe"});
+    topics =
+        output_of({"scripts/kafka-topics.sh", "--bootstrap-server", bootstrap(), "--describe"});
     return topics == stored_topics;
   });
   EXPECT_EQ(topics, stored_topics);
@@ -165,7 +186,8 @@ std::string name_of(const testing::TestParamInfo<std::string>& info) {
   return name;
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, StoredClusterTest, testing::ValuesIn(stored_clusters()), name_of);
+INSTANTIATE_TEST_SUITE_P(Releases, StoredClusterTest, testing::ValuesIn(stored_clusters()),
+                         name_of);
 
 }  // namespace
 }  // namespace quokka

@@ -10,6 +10,7 @@ namespace quokka {
 
 // `cluster` is start_stored_cluster(fixture, sasl_port). Failures go to the current test. It
 // appends records to the topic codecs and finishes the move.
-void expect_stored_state_in_force(const std::string& fixture, const LocalCluster& cluster, int sasl_port);
+void expect_stored_state_in_force(const std::string& fixture, const LocalCluster& cluster,
+                                  int sasl_port);
 
 }  // namespace quokka

@@ -22,31 +22,37 @@ ClusterOptions options_with(const std::string& broker_key_tab, int brokers) {
   ClusterOptions options;
   options.brokers = brokers;
   options.keys_of = [=](int, int port) {
-    return BrokerKeys{{"listeners", "SASL_PLAINTEXT://127.0.0.1:" + std::to_string(port)},
-                      {"security.inter.broker.protocol", "SASL_PLAINTEXT"},
-                      {"sasl.enabled.mechanisms", "GSSAPI"},
-                      {"sasl.mechanism.inter.broker.protocol", "GSSAPI"},
-                      {"sasl.kerberos.service.name", "kafka"},
-                      {"sasl.kerberos.principal.to.local.rules", "RULE:[2:$1](kafka)s/kafka/broker/,DEFAULT"},
-                      {"listener.name.sasl_plaintext.gssapi.sasl.jaas.config", kerberos_login_module(kBroker, broker_key_tab)},
-                      {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
-                      {"super.users", "User:broker;User:alice"}};
+    return BrokerKeys{
+        {"listeners", "SASL_PLAINTEXT://127.0.0.1:" + std::to_string(port)},
+        {"security.inter.broker.protocol", "SASL_PLAINTEXT"},
+        {"sasl.enabled.mechanisms", "GSSAPI"},
+        {"sasl.mechanism.inter.broker.protocol", "GSSAPI"},
+        {"sasl.kerberos.service.name", "kafka"},
+        {"sasl.kerberos.principal.to.local.rules", "RULE:[2:$1](kafka)s/kafka/broker/,DEFAULT"},
+        {"listener.name.sasl_plaintext.gssapi.sasl.jaas.config",
+         kerberos_login_module(kBroker, broker_key_tab)},
+        {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+        {"super.users", "User:broker;User:alice"}};
   };
   return options;
 }
 
 ClientKeys librdkafka_keys(const std::string& principal, const std::string& key_tab) {
-  return {{"security.protocol", "SASL_PLAINTEXT"}, {"sasl.mechanism", "GSSAPI"},      {"sasl.kerberos.service.name", "kafka"},
-          {"sasl.kerberos.principal", principal},  {"sasl.kerberos.keytab", key_tab}, {"message.timeout.ms", "20000"}};
+  return {{"security.protocol", "SASL_PLAINTEXT"}, {"sasl.mechanism", "GSSAPI"},
+          {"sasl.kerberos.service.name", "kafka"}, {"sasl.kerberos.principal", principal},
+          {"sasl.kerberos.keytab", key_tab},       {"message.timeout.ms", "20000"}};
 }
 
 // What kafka-topics.sh says with these settings of a client.
-std::string list_topics(const KerberosRealm& realm, const LocalCluster& cluster, const std::string& jaas, const std::string& service = "kafka") {
-  std::ofstream(realm.path("client.properties")) << "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name=" << service
-                                                 << "\nsasl.jaas.config=" << jaas << "\n";
+std::string list_topics(const KerberosRealm& realm, const LocalCluster& cluster,
+                        const std::string& jaas, const std::string& service = "kafka") {
+  std::ofstream(realm.path("client.properties"))
+      << "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name="
+      << service << "\nsasl.jaas.config=" << jaas << "\n";
   Child tool;
   std::filesystem::remove(realm.path("tool"));
-  tool.start({"scripts/kafka-topics.sh", "--bootstrap-server", cluster.bootstrap(), "--command-config", realm.path("client.properties"), "--list"},
+  tool.start({"scripts/kafka-topics.sh", "--bootstrap-server", cluster.bootstrap(),
+              "--command-config", realm.path("client.properties"), "--list"},
              realm.path("tool"));
   EXPECT_GE(tool.wait(client_timeout_ms), 0);
   return tool.output();
@@ -57,7 +63,8 @@ TEST(Kerberos, BrokersAndClientsLogInWithTickets) {
   realm.add(kBroker, "4seconds");
   realm.add("alice");
   realm.add("bob");
-  const std::string alice = realm.key_tab("alice", "alice.keytab"), bob = realm.key_tab("bob", "bob.keytab");
+  const std::string alice = realm.key_tab("alice", "alice.keytab"),
+                    bob = realm.key_tab("bob", "bob.keytab");
   LocalCluster cluster(options_with(realm.key_tab(kBroker, "broker.keytab"), 2));
   const ClientKeys keys = librdkafka_keys("alice", alice);
   // The replicas are in sync: the brokers log in to each other.
@@ -65,11 +72,15 @@ TEST(Kerberos, BrokersAndClientsLogInWithTickets) {
   KafkaProducer producer(cluster.bootstrap(), keys);
   producer.send("orders", 0, "a record");
   producer.flush_all_delivered();
-  EXPECT_EQ(records_of(cluster.bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING, keys).size(), 1U);
+  EXPECT_EQ(
+      records_of(cluster.bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING, keys).size(),
+      1U);
 
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("alice", alice)), "orders\n");
-  const char* const with_tickets = "com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true;";
-  EXPECT_EQ(list_topics(realm, cluster, with_tickets), "orders\n") << "librdkafka has left tickets where kinit puts them";
+  const char* const with_tickets =
+      "com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true;";
+  EXPECT_EQ(list_topics(realm, cluster, with_tickets), "orders\n")
+      << "librdkafka has left tickets where kinit puts them";
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("bob", bob)), "\n")
       << "the rules know him by his name, and none lets him see the topic";
 
@@ -78,28 +89,31 @@ TEST(Kerberos, BrokersAndClientsLogInWithTickets) {
     EXPECT_EQ(cluster.stop_broker(2), 0);
     cluster.start_broker(2);
     cluster.wait_until_ready(2);
-    KafkaAdmin(cluster.bootstrap(), keys).create_topic_and_wait("topic-" + std::to_string(realm.logins(kBroker)), 1, 2);
+    KafkaAdmin(cluster.bootstrap(), keys)
+        .create_topic_and_wait("topic-" + std::to_string(realm.logins(kBroker)), 1, 2);
     return realm.logins(kBroker) > 6;
   }));
 }
 
 std::string frame(std::string_view content) {
   const auto size = static_cast<uint32_t>(content.size());
-  return std::string{static_cast<char>(size >> 24), static_cast<char>(size >> 16), static_cast<char>(size >> 8), static_cast<char>(size)} +
+  return std::string{static_cast<char>(size >> 24), static_cast<char>(size >> 16),
+                     static_cast<char>(size >> 8), static_cast<char>(size)} +
          std::string(content);
 }
 
 std::string read_frame(std::istream& stream) {
   unsigned char size[4] = {};
   stream.read(reinterpret_cast<char*>(size), sizeof size);
-  std::string content(size_t{size[0]} << 24 | size_t{size[1]} << 16 | size_t{size[2]} << 8 | size[3], '\0');
+  std::string content(
+      size_t{size[0]} << 24 | size_t{size[1]} << 16 | size_t{size[2]} << 8 | size[3], '\0');
   stream.read(content.data(), static_cast<std::streamsize>(content.size()));
   EXPECT_TRUE(stream) << "the broker closed the connection";
   return content;
 }
 
-// As Sarama does it, and kafka-python before 2.1: the tickets come without headers, and the first request comes with the last of them, since Kafka
-// answers that one with nothing.
+// As Sarama does it, and kafka-python before 2.1: the tickets come without headers, and the first
+// request comes with the last of them, since Kafka answers that one with nothing.
 TEST(Kerberos, ClientsWithoutHeadersWaitForNoLastAnswer) {
   using namespace std::literals;
   KerberosRealm realm;
@@ -108,7 +122,9 @@ TEST(Kerberos, ClientsWithoutHeadersWaitForNoLastAnswer) {
   const LocalCluster cluster(options_with(realm.key_tab(kBroker, "broker.keytab"), 1));
   const std::string login = kerberos_login_module("alice", realm.key_tab("alice", "alice.keytab"));
   const std::unique_ptr<SaslClient> alice =
-      KerberosClient::begin(parse_kerberos_login(parse_jaas(login).value(), "kafka").value(), "127.0.0.1").value();
+      KerberosClient::begin(parse_kerberos_login(parse_jaas(login).value(), "kafka").value(),
+                            "127.0.0.1")
+          .value();
 
   const std::string address = cluster.bootstrap();
   boost::asio::ip::tcp::iostream stream("127.0.0.1", address.substr(address.find(':') + 1));
@@ -131,20 +147,29 @@ TEST(Kerberos, WrongKeysAndServicesAreRefusedWithTheReason) {
   realm.add("alice");
   ClusterOptions options = options_with(realm.key_tab(kBroker, "broker.keytab"), 1);
   LocalCluster cluster(options);
-  const std::string old_keys = realm.key_tab("alice", "old.keytab"), keys = realm.key_tab("alice", "alice.keytab");
-  EXPECT_NE(list_topics(realm, cluster, kerberos_login_module("alice", old_keys)).find("the key tab is older than the principal's keys"),
+  const std::string old_keys = realm.key_tab("alice", "old.keytab"),
+                    keys = realm.key_tab("alice", "alice.keytab");
+  EXPECT_NE(list_topics(realm, cluster, kerberos_login_module("alice", old_keys))
+                .find("the key tab is older than the principal's keys"),
             std::string::npos);
-  const std::string unknown = list_topics(realm, cluster, kerberos_login_module("alice", keys), "kavka");
-  EXPECT_NE(unknown.find("kavka/127.0.0.1@QUOKKA.TEST not found in Kerberos database"), std::string::npos) << unknown;
+  const std::string unknown =
+      list_topics(realm, cluster, kerberos_login_module("alice", keys), "kavka");
+  EXPECT_NE(unknown.find("kavka/127.0.0.1@QUOKKA.TEST not found in Kerberos database"),
+            std::string::npos)
+      << unknown;
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("alice", keys)), "\n");
 
   // The broker's keys change, but its key tab does not.
   realm.key_tab(kBroker, "elsewhere.keytab");
   const std::string refused = list_topics(realm, cluster, kerberos_login_module("alice", keys));
-  EXPECT_NE(refused.find("invalid credentials with SASL mechanism GSSAPI"), std::string::npos) << refused;
-  EXPECT_NE(cluster.broker(1).output().find("Cannot find key for kafka/127.0.0.1@QUOKKA.TEST"), std::string::npos) << cluster.broker(1).output();
+  EXPECT_NE(refused.find("invalid credentials with SASL mechanism GSSAPI"), std::string::npos)
+      << refused;
+  EXPECT_NE(cluster.broker(1).output().find("Cannot find key for kafka/127.0.0.1@QUOKKA.TEST"),
+            std::string::npos)
+      << cluster.broker(1).output();
   // A key tab that is replaced needs no restart.
-  std::filesystem::copy_file(realm.path("elsewhere.keytab"), realm.path("broker.keytab"), std::filesystem::copy_options::overwrite_existing);
+  std::filesystem::copy_file(realm.path("elsewhere.keytab"), realm.path("broker.keytab"),
+                             std::filesystem::copy_options::overwrite_existing);
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("alice", keys)), "\n");
 }
 

@@ -1,4 +1,5 @@
-// The steps of docs/security.md from a plain cluster to TLS, SCRAM and ACLs, taken as they are written there, while clients write.
+// The steps of docs/security.md from a plain cluster to TLS, SCRAM and ACLs, taken as they are
+// written there, while clients write.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -55,7 +56,8 @@ class Steps {
   LocalCluster& cluster() { return cluster_; }
   std::string secure_bootstrap() const {
     std::string all;
-    for (const auto& [id, port] : secure_ports_) all += (all.empty() ? "127.0.0.1:" : ",127.0.0.1:") + std::to_string(port);
+    for (const auto& [id, port] : secure_ports_)
+      all += (all.empty() ? "127.0.0.1:" : ",127.0.0.1:") + std::to_string(port);
     return all;
   }
   ClientKeys alice() const {
@@ -84,8 +86,9 @@ class Steps {
   void write_admin_properties(const std::vector<std::string>& code) {
     std::ofstream file(directory_ + "/admin.properties");
     for (const std::string& line : code)
-      file << std::regex_replace(std::regex_replace(here(line), std::regex("\"alice\""), "\"admin\""), std::regex("\"wonderland\""),
-                                 "\"change-me-too\"")
+      file << std::regex_replace(
+                  std::regex_replace(here(line), std::regex("\"alice\""), "\"admin\""),
+                  std::regex("\"wonderland\""), "\"change-me-too\"")
            << "\n";
   }
 
@@ -102,12 +105,15 @@ class Steps {
 
   // With this machine's directories and addresses.
   std::string here(std::string line) const {
-    for (const auto& [theirs, ours] : {std::pair<std::string, std::string>{"/etc/quokka", directory_},
-                                       {"broker-1.example.com 10.0.0.1", "127.0.0.1 localhost"},
-                                       {"localhost:9092", cluster_.bootstrap()},
-                                       {"localhost:9093", secure_bootstrap()},
-                                       {" admin.properties", " " + directory_ + "/admin.properties"}})
-      for (size_t at = line.find(theirs); at != std::string::npos; at = line.find(theirs, at + ours.size())) line.replace(at, theirs.size(), ours);
+    for (const auto& [theirs, ours] :
+         {std::pair<std::string, std::string>{"/etc/quokka", directory_},
+          {"broker-1.example.com 10.0.0.1", "127.0.0.1 localhost"},
+          {"localhost:9092", cluster_.bootstrap()},
+          {"localhost:9093", secure_bootstrap()},
+          {" admin.properties", " " + directory_ + "/admin.properties"}})
+      for (size_t at = line.find(theirs); at != std::string::npos;
+           at = line.find(theirs, at + ours.size()))
+        line.replace(at, theirs.size(), ours);
     return line;
   }
 
@@ -125,27 +131,33 @@ class Steps {
       const std::string plain = cluster_.address(id);
       value = std::regex_replace(value, std::regex("PLAINTEXT://:9092"), "PLAINTEXT://" + plain);
       keys[line.substr(0, equals)] =
-          std::regex_replace(value, std::regex("SASL_SSL://:9093"), "SASL_SSL://127.0.0.1:" + std::to_string(secure_ports_.at(id)));
+          std::regex_replace(value, std::regex("SASL_SSL://:9093"),
+                             "SASL_SSL://127.0.0.1:" + std::to_string(secure_ports_.at(id)));
     }
     EXPECT_EQ(cluster_.stop_broker(id), 0);
     cluster_.start_broker(id, keys);
     cluster_.wait_until_ready(id, 60'000);
-    EXPECT_TRUE(eventually(60'000, [&] { return is_in_sync(); })) << "after the restart of broker " << id;
+    EXPECT_TRUE(eventually(60'000, [&] { return is_in_sync(); }))
+        << "after the restart of broker " << id;
   }
 
   bool is_in_sync() {
     const auto seen = [](const std::string& bootstrap, const ClientKeys& keys) {
       try {
-        const std::unique_ptr<RdKafka::Metadata> answer = KafkaAdmin(bootstrap, keys).metadata(3000);
+        const std::unique_ptr<RdKafka::Metadata> answer =
+            KafkaAdmin(bootstrap, keys).metadata(3000);
         for (const RdKafka::TopicMetadata* topic : *answer->topics())
           for (const RdKafka::PartitionMetadata* partition : *topic->partitions())
-            if (partition->leader() < 0 || partition->isrs()->size() < partition->replicas()->size()) return false;
+            if (partition->leader() < 0 ||
+                partition->isrs()->size() < partition->replicas()->size())
+              return false;
         return !answer->topics()->empty();
       } catch (const std::exception&) {
         return false;
       }
     };
-    return seen(is_plain_ ? cluster_.bootstrap() : secure_bootstrap(), is_plain_ ? ClientKeys() : alice());
+    return seen(is_plain_ ? cluster_.bootstrap() : secure_bootstrap(),
+                is_plain_ ? ClientKeys() : alice());
   }
 
  public:
@@ -202,10 +214,12 @@ TEST(SecuritySteps, WorkAsTheyAreWritten) {
   const int written = next;
   std::vector<KafkaRecord> records;
   ASSERT_TRUE(eventually(30'000, [&] {
-    records = records_of(steps.secure_bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING, steps.alice());
+    records = records_of(steps.secure_bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING,
+                         steps.alice());
     return records.size() >= static_cast<size_t>(written);
   }));
-  for (int i = 0; i < written; ++i) ASSERT_EQ(records[static_cast<size_t>(i)].value, std::to_string(i));
+  for (int i = 0; i < written; ++i)
+    ASSERT_EQ(records[static_cast<size_t>(i)].value, std::to_string(i));
 }
 
 }  // namespace

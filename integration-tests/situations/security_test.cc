@@ -22,7 +22,8 @@ ClusterOptions secured(const Certificates& certificates) {
                       {"sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512"},
                       {"sasl.mechanism.inter.broker.protocol", "PLAIN"},
                       {"listener.name.sasl_ssl.plain.sasl.jaas.config",
-                       std::string(kPlain) + "username=\"broker\" password=\"of brokers\" user_broker=\"of brokers\" user_admin=\"secret\";"},
+                       std::string(kPlain) + "username=\"broker\" password=\"of brokers\" "
+                                             "user_broker=\"of brokers\" user_admin=\"secret\";"},
                       {"ssl.keystore.location", certificates.broker()},
                       {"ssl.truststore.location", certificates.authority()},
                       {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
@@ -37,53 +38,67 @@ TEST(Security, OnlyWhoLogsInAndMayWritesAndReads) {
   const ClientKeys admin_keys = secure_client(certificates, "PLAIN", "admin", "secret");
   // The replicas are in sync: brokers log in to each other.
   KafkaAdmin(cluster.bootstrap(), admin_keys).create_topic_and_wait("orders", 1, 3);
-  BlockingClient admin(secure_settings(cluster.bootstrap(), certificates, {"PLAIN", "admin", "secret"}), [](const std::string&) {});
+  BlockingClient admin(
+      secure_settings(cluster.bootstrap(), certificates, {"PLAIN", "admin", "secret"}),
+      [](const std::string&) {});
   add_user(admin, "alice", "wonder,land");
 
   ClientKeys alice = secure_client(certificates, "SCRAM-SHA-512", "alice", "wonder,land");
   alice["message.timeout.ms"] = "10000";
   const SaslLogin login{"SCRAM-SHA-512", "alice", "wonder,land"};
   ASSERT_TRUE(eventually(20'000, [&] {
-    return metadata_error(cluster.bootstrap(), certificates, login, "orders") == ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    return metadata_error(cluster.bootstrap(), certificates, login, "orders") ==
+           ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   })) << "every broker knows the user soon, and no rule lets her see the topic";
   allow(admin, "User:alice", ResourceType::topic, "orders", Operation::write);
-  EXPECT_TRUE(eventually(20'000, [&] { return produce(cluster.bootstrap(), alice, "orders") == RdKafka::ERR_NO_ERROR; }));
+  EXPECT_TRUE(eventually(20'000, [&] {
+    return produce(cluster.bootstrap(), alice, "orders") == RdKafka::ERR_NO_ERROR;
+  }));
   allow(admin, "User:alice", ResourceType::topic, "orders", Operation::read);
   EXPECT_TRUE(eventually(20'000, [&] {
     try {
-      return !records_of(cluster.bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING, alice).empty();
+      return !records_of(cluster.bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING, alice)
+                  .empty();
     } catch (const std::exception&) {
       return false;  // the leader has not heard of the rule yet
     }
   }));
-  EXPECT_EQ(metadata_error(cluster.bootstrap(), certificates, login, "others"), ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+  EXPECT_EQ(metadata_error(cluster.bootstrap(), certificates, login, "others"),
+            ErrorCode::TOPIC_AUTHORIZATION_FAILED);
 }
 
 bool all_in_sync(const LocalCluster& cluster, const std::string& topic, size_t replicas) {
   const std::unique_ptr<RdKafka::Metadata> answer = KafkaAdmin(cluster.bootstrap()).metadata();
   for (const RdKafka::TopicMetadata* seen : *answer->topics())
     for (const RdKafka::PartitionMetadata* partition : *seen->partitions())
-      if (seen->topic() == topic && (partition->leader() < 0 || partition->isrs()->size() != replicas)) return false;
+      if (seen->topic() == topic &&
+          (partition->leader() < 0 || partition->isrs()->size() != replicas))
+        return false;
   return true;
 }
 
-// As docs/security.md has it. Until the last broker has the new setting, both listeners carry the requests of brokers.
+// As docs/security.md has it. Until the last broker has the new setting, both listeners carry the
+// requests of brokers.
 TEST(Security, ARunningClusterMovesToASecureListenerBrokerByBroker) {
   const Certificates certificates;
   ClusterOptions options = secured(certificates);
   options.keys_of = [base = options.keys_of](int id, int port) {
     BrokerKeys keys = base(id, port);
     keys["listeners"] = "PLAINTEXT://127.0.0.1:" + std::to_string(port) + ",SASL_SSL://127.0.0.1:0";
-    for (const char* later : {"security.inter.broker.protocol", "authorizer.class.name", "super.users"}) keys.erase(later);
+    for (const char* later :
+         {"security.inter.broker.protocol", "authorizer.class.name", "super.users"})
+      keys.erase(later);
     return keys;
   };
   LocalCluster cluster(options);
-  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("orders", 3, 3, {{"min.insync.replicas", "2"}});
+  KafkaAdmin(cluster.bootstrap())
+      .create_topic_and_wait("orders", 3, 3, {{"min.insync.replicas", "2"}});
   for (const int id : cluster.broker_ids()) {
     EXPECT_EQ(cluster.stop_broker(id), 0);
     cluster.start_broker(id, {{"security.inter.broker.protocol", "SASL_SSL"}});
     cluster.wait_until_ready(id, 30'000);
-    EXPECT_TRUE(eventually(30'000, [&] { return all_in_sync(cluster, "orders", 3); })) << "after the restart of broker " << id;
+    EXPECT_TRUE(eventually(30'000, [&] { return all_in_sync(cluster, "orders", 3); }))
+        << "after the restart of broker " << id;
     EXPECT_EQ(produce(cluster.bootstrap(), {{"acks", "all"}}, "orders"), RdKafka::ERR_NO_ERROR);
   }
 }
@@ -103,14 +118,16 @@ TEST(Security, TokensOfAnIdentityProviderLogIn) {
   options.keys_of = [&, base = options.keys_of](int id, int port) {
     BrokerKeys keys = base(id, port);
     keys.insert_or_assign("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER");
-    keys.insert_or_assign("sasl.oauthbearer.jwks.endpoint.url", "file://" + certificates.directory() + "/keys.json");
+    keys.insert_or_assign("sasl.oauthbearer.jwks.endpoint.url",
+                          "file://" + certificates.directory() + "/keys.json");
     keys.insert_or_assign("sasl.oauthbearer.expected.audience", "kafka");
     keys.insert_or_assign("super.users", "User:broker;User:alice");
     return keys;
   };
   LocalCluster cluster(options);
   const auto written_with = [&](const test::TokenIssuer& from) {
-    const std::string claims = R"({"sub":"alice","aud":"kafka","iat":1,"exp":)" + std::to_string(::time(nullptr) + 3600) + "}";
+    const std::string claims = R"({"sub":"alice","aud":"kafka","iat":1,"exp":)" +
+                               std::to_string(::time(nullptr) + 3600) + "}";
     LastDelivery delivery;
     const ClientKeys keys{{"security.protocol", "SASL_SSL"},
                           {"ssl.ca.location", certificates.authority()},
@@ -118,10 +135,14 @@ TEST(Security, TokensOfAnIdentityProviderLogIn) {
                           {"message.timeout.ms", "5000"}};
     const auto producer = make_producer(cluster.bootstrap(), keys, delivery);
     std::string error;
-    EXPECT_EQ(producer->oauthbearer_set_token(from.sign(claims), (::time(nullptr) + 3600) * 1000, "alice", {}, error), RdKafka::ERR_NO_ERROR)
+    EXPECT_EQ(producer->oauthbearer_set_token(from.sign(claims), (::time(nullptr) + 3600) * 1000,
+                                              "alice", {}, error),
+              RdKafka::ERR_NO_ERROR)
         << error;
     char record[] = "a record";
-    EXPECT_EQ(producer->produce("orders", 0, RdKafka::Producer::RK_MSG_COPY, record, sizeof record, nullptr, 0, 0, nullptr), RdKafka::ERR_NO_ERROR);
+    EXPECT_EQ(producer->produce("orders", 0, RdKafka::Producer::RK_MSG_COPY, record, sizeof record,
+                                nullptr, 0, 0, nullptr),
+              RdKafka::ERR_NO_ERROR);
     producer->flush(20'000);
     return delivery.error;
   };
@@ -133,27 +154,31 @@ TEST(Security, BrokersLogInToEachOtherWithTokens) {
   const Certificates certificates;
   const test::TokenIssuer issuer("k1");
   std::ofstream(certificates.directory() + "/keys.json") << issuer.key_set();
-  std::ofstream(certificates.directory() + "/token")
-      << issuer.sign(R"({"sub":"broker","iat":1,"exp":)" + std::to_string(::time(nullptr) + 3600) + "}");
+  std::ofstream(certificates.directory() + "/token") << issuer.sign(
+      R"({"sub":"broker","iat":1,"exp":)" + std::to_string(::time(nullptr) + 3600) + "}");
   ClusterOptions options = secured(certificates);
   options.keys_of = [&, base = options.keys_of](int id, int port) {
     BrokerKeys keys = base(id, port);
     keys.insert_or_assign("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER");
     keys.insert_or_assign("sasl.mechanism.inter.broker.protocol", "OAUTHBEARER");
-    keys.insert_or_assign("sasl.oauthbearer.jwks.endpoint.url", "file://" + certificates.directory() + "/keys.json");
-    keys.insert_or_assign("sasl.oauthbearer.token.endpoint.url", "file://" + certificates.directory() + "/token");
+    keys.insert_or_assign("sasl.oauthbearer.jwks.endpoint.url",
+                          "file://" + certificates.directory() + "/keys.json");
+    keys.insert_or_assign("sasl.oauthbearer.token.endpoint.url",
+                          "file://" + certificates.directory() + "/token");
     return keys;
   };
   LocalCluster cluster(options);
   // The replicas are in sync.
-  KafkaAdmin(cluster.bootstrap(), secure_client(certificates, "PLAIN", "admin", "secret")).create_topic_and_wait("orders", 1, 3);
+  KafkaAdmin(cluster.bootstrap(), secure_client(certificates, "PLAIN", "admin", "secret"))
+      .create_topic_and_wait("orders", 1, 3);
   // So do tools.
   BlockingClientSettings settings = secure_settings(cluster.bootstrap(), certificates, {});
   settings.login.reset();
-  settings.tokens =
-      TokenLogin::open([&](const std::string& key) {
-        return key == "sasl.oauthbearer.token.endpoint.url" ? std::optional("file://" + certificates.directory() + "/token") : std::nullopt;
-      }).value();
+  settings.tokens = TokenLogin::open([&](const std::string& key) {
+                      return key == "sasl.oauthbearer.token.endpoint.url"
+                                 ? std::optional("file://" + certificates.directory() + "/token")
+                                 : std::nullopt;
+                    }).value();
   BlockingClient tool(settings, [](const std::string&) {});
   const auto answer = tool.metadata(std::vector<std::string>{"orders"}, false);
   ASSERT_TRUE(answer) << answer.error().message;
@@ -176,10 +201,13 @@ TEST(Security, WrongPasswordsAndAuthoritiesAreRefused) {
   EXPECT_FALSE(is_refused(secure_client(certificates, "PLAIN", "admin", "secret")));
   EXPECT_TRUE(is_refused(secure_client(certificates, "PLAIN", "admin", "wrong")));
   EXPECT_TRUE(is_refused(secure_client(certificates, "SCRAM-SHA-512", "nobody", "secret")));
-  EXPECT_EQ(metadata_error(cluster.bootstrap(), certificates, {"PLAIN", "admin", "wrong"}, "orders"), ErrorCode::SASL_AUTHENTICATION_FAILED)
+  EXPECT_EQ(
+      metadata_error(cluster.bootstrap(), certificates, {"PLAIN", "admin", "wrong"}, "orders"),
+      ErrorCode::SASL_AUTHENTICATION_FAILED)
       << "tools do not try again";
   EXPECT_TRUE(is_refused(secure_client(others, "PLAIN", "admin", "secret")));
-  EXPECT_EQ(metadata_error(cluster.bootstrap(), others, {"PLAIN", "admin", "secret"}, "orders"), ErrorCode::SASL_AUTHENTICATION_FAILED);
+  EXPECT_EQ(metadata_error(cluster.bootstrap(), others, {"PLAIN", "admin", "secret"}, "orders"),
+            ErrorCode::SASL_AUTHENTICATION_FAILED);
   EXPECT_TRUE(is_refused({}));
 }
 

@@ -1,5 +1,6 @@
-// Lines about who was allowed or denied what. They go to kafka-authorizer.log beside server.log (LogSettings::directory), or without a directory to
-// where all other lines go. Their level is that of the component "authorizer". Any thread.
+// Lines about who was allowed or denied what. They go to kafka-authorizer.log beside server.log
+// (LogSettings::directory), or without a directory to where all other lines go. Their level is that
+// of the component "authorizer". Any thread.
 #pragma once
 
 #include <string_view>

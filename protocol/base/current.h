@@ -1,4 +1,5 @@
-// An immutable value that is replaced as a whole: whoever has taken it keeps what it took. Any thread.
+// An immutable value that is replaced as a whole: whoever has taken it keeps what it took. Any
+// thread.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,5 @@
-// A base for test loops that only change how tasks are posted. Everything else goes to another loop, which outlives this one.
+// A base for test loops that only change how tasks are posted. Everything else goes to another
+// loop, which outlives this one.
 #pragma once
 
 #include <utility>
@@ -14,7 +15,9 @@ class ForwardingLoop : public Loop {
   bool in_loop() const override { return loop_.in_loop(); }
   MonoTime now() const override { return loop_.now(); }
   WallTime wall_now() const override { return loop_.wall_now(); }
-  TimerId call_at(MonoTime when, Task task) override { return loop_.call_at(when, std::move(task)); }
+  TimerId call_at(MonoTime when, Task task) override {
+    return loop_.call_at(when, std::move(task));
+  }
   void cancel(TimerId timer) override { loop_.cancel(timer); }
 
  protected:

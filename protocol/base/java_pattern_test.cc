@@ -5,10 +5,13 @@
 namespace quokka {
 namespace {
 
-bool fits(const std::string& expression, std::string_view text) { return JavaPattern::compile(expression).value().fits(text).value(); }
+bool fits(const std::string& expression, std::string_view text) {
+  return JavaPattern::compile(expression).value().fits(text).value();
+}
 
 // "refused" if the replacement cannot be read. Java 17 gives the same texts.
-std::string replaced(const std::string& expression, std::string_view text, std::string_view by, bool all = true,
+std::string replaced(const std::string& expression, std::string_view text, std::string_view by,
+                     bool all = true,
                      JavaPattern::MissingGroup missing = JavaPattern::MissingGroup::is_an_error) {
   const JavaPattern pattern = JavaPattern::compile(expression).value();
   const auto replacement = pattern.replacement(by, missing);
@@ -33,16 +36,22 @@ TEST(JavaPattern, WhatJavaHasBeyondPlainExpressions) {
 }
 
 TEST(JavaPattern, AnErrorNamesThePlace) {
-  for (const char* wrong : {"(a", "a)", "[a", "*a", "\\", "\xff"}) EXPECT_FALSE(JavaPattern::compile(wrong)) << wrong;
-  EXPECT_EQ(JavaPattern::compile("ab(c").error().message, "missing closing parenthesis at character 4");
-  EXPECT_FALSE(JavaPattern::compile(std::string(100'000, '(') + std::string(100'000, ')'))) << "nested too deeply for the stack";
+  for (const char* wrong : {"(a", "a)", "[a", "*a", "\\", "\xff"})
+    EXPECT_FALSE(JavaPattern::compile(wrong)) << wrong;
+  EXPECT_EQ(JavaPattern::compile("ab(c").error().message,
+            "missing closing parenthesis at character 4");
+  EXPECT_FALSE(JavaPattern::compile(std::string(100'000, '(') + std::string(100'000, ')')))
+      << "nested too deeply for the stack";
 }
 
 TEST(JavaPattern, TimeAndMemoryOfOneAnswerAreLimited) {
-  const Result<bool> answer = JavaPattern::compile("(a|aa)+[bc]").value().fits(std::string(60, 'a'));
+  const Result<bool> answer =
+      JavaPattern::compile("(a|aa)+[bc]").value().fits(std::string(60, 'a'));
   ASSERT_FALSE(answer);
-  EXPECT_NE(answer.error().message.find("match limit exceeded"), std::string::npos) << answer.error().message;
-  EXPECT_TRUE(fits("^CN=(.*?),OU=(.|x)*$", "CN=" + std::string(100'000, 'a') + ",OU=b")) << "long names are no trouble";
+  EXPECT_NE(answer.error().message.find("match limit exceeded"), std::string::npos)
+      << answer.error().message;
+  EXPECT_TRUE(fits("^CN=(.*?),OU=(.|x)*$", "CN=" + std::string(100'000, 'a') + ",OU=b"))
+      << "long names are no trouble";
 }
 
 TEST(JavaPattern, ReplacementsNameGroups) {
@@ -51,7 +60,8 @@ TEST(JavaPattern, ReplacementsNameGroups) {
   EXPECT_EQ(replaced("a", "banana", "\\$\\\\$0", false), "b$\\anana");
   EXPECT_EQ(replaced(".*", "abc", "x"), "xx") << "the end fits too";
   EXPECT_EQ(replaced("a", "banana", std::string(1000, 'x')).size(), 3003u);
-  for (const char* wrong : {"$", "$x", "${", "${y}", "\\", "$1"}) EXPECT_EQ(replaced("a", "a", wrong), "refused") << wrong;
+  for (const char* wrong : {"$", "$x", "${", "${y}", "\\", "$1"})
+    EXPECT_EQ(replaced("a", "a", wrong), "refused") << wrong;
   EXPECT_EQ(replaced("(a)", "a", "$1@$4", true, JavaPattern::MissingGroup::is_plain_text), "a@$4");
 }
 

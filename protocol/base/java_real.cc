@@ -13,7 +13,8 @@ std::string java_real(double value) {
   if (std::isnan(value)) return "NaN";
   if (std::isinf(value)) return value < 0 ? "-Infinity" : "Infinity";
   std::array<char, 64> buffer{};
-  auto written = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value, std::chars_format::scientific);
+  auto written = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value,
+                               std::chars_format::scientific);
   std::string_view text(buffer.data(), static_cast<size_t>(written.ptr - buffer.data()));
   size_t e = text.find('e');
   if (e == std::string_view::npos) return std::string(text);
@@ -26,17 +27,21 @@ std::string java_real(double value) {
   for (char c : text.substr(0, e))
     if (c >= '0' && c <= '9') digits += c;
   if (exponent >= 7 || exponent < -3)
-    return sign + digits.substr(0, 1) + "." + (digits.size() > 1 ? digits.substr(1) : "0") + "E" + std::to_string(exponent);
-  if (exponent < 0) return sign + "0." + std::string(static_cast<size_t>(-exponent - 1), '0') + digits;
+    return sign + digits.substr(0, 1) + "." + (digits.size() > 1 ? digits.substr(1) : "0") + "E" +
+           std::to_string(exponent);
+  if (exponent < 0)
+    return sign + "0." + std::string(static_cast<size_t>(-exponent - 1), '0') + digits;
   auto whole = static_cast<size_t>(exponent) + 1;
   if (digits.size() < whole) digits.append(whole - digits.size(), '0');
-  return sign + digits.substr(0, whole) + "." + (digits.size() > whole ? digits.substr(whole) : "0");
+  return sign + digits.substr(0, whole) + "." +
+         (digits.size() > whole ? digits.substr(whole) : "0");
 }
 
 std::optional<double> parse_java_real(std::string_view text) {
   text = trimmed(text);
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  if (text.size() > 1 && std::string_view("fFdD").find(text.back()) != std::string_view::npos) text.remove_suffix(1);
+  if (text.size() > 1 && std::string_view("fFdD").find(text.back()) != std::string_view::npos)
+    text.remove_suffix(1);
   double value = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;

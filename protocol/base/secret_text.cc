@@ -6,14 +6,18 @@
 namespace quokka {
 namespace {
 
-constexpr std::string_view kKeyCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-constexpr std::string_view kSecretKeyParts[] = {"password", "secret", "jaas.config", "keystore.key", "master.key", "hmac", "user.info"};
+constexpr std::string_view kKeyCharacters =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+constexpr std::string_view kSecretKeyParts[] = {
+    "password", "secret", "jaas.config", "keystore.key", "master.key", "hmac", "user.info"};
 
 // The position behind the `=` of the first secret key in the argument; its size if there is none.
 size_t secret_value_begin(std::string_view argument) {
-  for (size_t equals = argument.find('='); equals != std::string_view::npos; equals = argument.find('=', equals + 1)) {
+  for (size_t equals = argument.find('='); equals != std::string_view::npos;
+       equals = argument.find('=', equals + 1)) {
     const std::string_view before = argument.substr(0, equals);
-    if (is_secret_key(before.substr(before.find_last_not_of(kKeyCharacters) + 1))) return equals + 1;
+    if (is_secret_key(before.substr(before.find_last_not_of(kKeyCharacters) + 1)))
+      return equals + 1;
   }
   return argument.size();
 }
@@ -25,16 +29,21 @@ bool is_secret_key(std::string_view key) {
   for (char& each : lower) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
   // The JAAS option user_<name> holds the password of that user.
   return key.starts_with("user_") ||
-         std::ranges::any_of(kSecretKeyParts, [&](std::string_view part) { return lower.find(part) != std::string::npos; });
+         std::ranges::any_of(kSecretKeyParts, [&](std::string_view part) {
+           return lower.find(part) != std::string::npos;
+         });
 }
 
 std::string without_secret(std::string_view word) {
   // A longer word with no dot, dash or underscore is base64 rather than a key, an option or a file.
   constexpr size_t kUnseparatedMax = 20;
   const std::string_view before_value = word.substr(0, word.find('='));
-  if (before_value.size() > kUnseparatedMax && before_value.find_first_of("._-") == std::string_view::npos) return "[hidden]";
+  if (before_value.size() > kUnseparatedMax &&
+      before_value.find_first_of("._-") == std::string_view::npos)
+    return "[hidden]";
   const std::string_view key = word.substr(0, word.find_first_not_of(kKeyCharacters));
-  if (key.size() < word.size() && is_secret_key(key)) return std::string(key) + (word[key.size()] == '=' ? "=[hidden]" : "[hidden]");
+  if (key.size() < word.size() && is_secret_key(key))
+    return std::string(key) + (word[key.size()] == '=' ? "=[hidden]" : "[hidden]");
   const size_t secret = secret_value_begin(word);
   return std::string(word.substr(0, secret)) + (secret < word.size() ? "[hidden]" : "");
 }

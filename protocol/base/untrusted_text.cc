@@ -14,8 +14,10 @@ constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";
 bool is_control_character(std::string_view character) {
   uint32_t point = static_cast<uint8_t>(character.front());
   if (character.size() > 1) point &= 0xffu >> (character.size() + 1);
-  for (const char each : character.substr(1)) point = point << 6 | (static_cast<uint8_t>(each) & 0x3fu);
-  return point < 0x20 || (point >= 0x7f && point < 0xa0) || (point >= 0x2028 && point <= 0x202e) || (point >= 0x2066 && point <= 0x2069);
+  for (const char each : character.substr(1))
+    point = point << 6 | (static_cast<uint8_t>(each) & 0x3fu);
+  return point < 0x20 || (point >= 0x7f && point < 0xa0) || (point >= 0x2028 && point <= 0x202e) ||
+         (point >= 0x2066 && point <= 0x2069);
 }
 
 struct ByteEscape {
@@ -27,7 +29,8 @@ constexpr ByteEscape kReplacementEscape{kReplacementCharacter, "0123456789ABCDEF
 
 // Escapes the bytes that are not UTF-8, and those of each character for which `is_escaped` holds.
 template <class Predicate>
-std::string with_escaped_bytes(std::string_view bytes, const ByteEscape& escape, Predicate is_escaped) {
+std::string with_escaped_bytes(std::string_view bytes, const ByteEscape& escape,
+                               Predicate is_escaped) {
   std::string text;
   text.reserve(bytes.size());
   for (size_t at = 0; at < bytes.size();) {
@@ -40,7 +43,9 @@ std::string with_escaped_bytes(std::string_view bytes, const ByteEscape& escape,
     }
     for (const char each : character) {
       const size_t byte = static_cast<uint8_t>(each);
-      text.append(escape.prefix).append(1, escape.digits[byte >> 4]).append(1, escape.digits[byte & 15]);
+      text.append(escape.prefix)
+          .append(1, escape.digits[byte >> 4])
+          .append(1, escape.digits[byte & 15]);
     }
   }
   return text;
@@ -48,7 +53,9 @@ std::string with_escaped_bytes(std::string_view bytes, const ByteEscape& escape,
 
 }  // namespace
 
-std::string escape_controls(std::string_view bytes) { return with_escaped_bytes(bytes, kBackslashEscape, is_control_character); }
+std::string escape_controls(std::string_view bytes) {
+  return with_escaped_bytes(bytes, kBackslashEscape, is_control_character);
+}
 
 std::string unambiguous_utf8(std::string_view bytes) {
   return with_escaped_bytes(bytes, kReplacementEscape, [](std::string_view character) {
@@ -59,9 +66,11 @@ std::string unambiguous_utf8(std::string_view bytes) {
 
 std::string shell_quoted(std::string_view bytes) {
   // Quotes are escaped by number: a shell that lacks $'...' would end the word at \'.
-  const std::string escaped = with_escaped_bytes(bytes, kBackslashEscape, [](std::string_view character) {
-    return is_control_character(character) || character == kReplacementCharacter || character == "'" || character == "\\";
-  });
+  const std::string escaped =
+      with_escaped_bytes(bytes, kBackslashEscape, [](std::string_view character) {
+        return is_control_character(character) || character == kReplacementCharacter ||
+               character == "'" || character == "\\";
+      });
   return (escaped == bytes ? "'" : "$'") + escaped + "'";
 }
 

@@ -39,17 +39,21 @@ TEST(UntrustedText, LogLinesAreUtf8WithoutControlCharacters) {
   const std::string client = "caf\xe9\t" + utf8_of(0x85) + "\n";
   log_warn("client {}", client);
   log_audit(LogLevel::info, client);
-  EXPECT_EQ(capture.lines(), (std::vector<std::string>{"WARN [base] client caf\\xe9\t\\xc2\\x85\\n", "INFO [authorizer] caf\\xe9\t\\xc2\\x85\\n"}));
+  EXPECT_EQ(capture.lines(),
+            (std::vector<std::string>{"WARN [base] client caf\\xe9\t\\xc2\\x85\\n",
+                                      "INFO [authorizer] caf\\xe9\t\\xc2\\x85\\n"}));
 }
 
 TEST(UntrustedText, DifferentNamesStayDifferentInUtf8) {
   const std::string replacement = utf8_of(0xfffd);
   EXPECT_EQ(unambiguous_utf8("caf\xe9"), "caf" + replacement + "E9");
-  const std::vector<std::string> pieces{"", "\xe9", "\xe8", "\xef", "\xbf", "\xbd", "\r", "E9", "0D", replacement};
+  const std::vector<std::string> pieces{"",     "\xe9", "\xe8", "\xef", "\xbf",
+                                        "\xbd", "\r",   "E9",   "0D",   replacement};
   std::set<std::string> names, encoded;
   for (const std::string& first : pieces)
     for (const std::string& second : pieces)
-      for (const std::string& third : pieces) names.insert(std::string(first).append(second).append(third));
+      for (const std::string& third : pieces)
+        names.insert(std::string(first).append(second).append(third));
   for (const std::string& each : names) {
     const std::string text = unambiguous_utf8(each);
     EXPECT_EQ(readable_utf8(text), text);
@@ -63,7 +67,9 @@ TEST(UntrustedText, BashReadsAQuotedNameAsThatName) {
   std::string all_bytes;
   for (int byte = 1; byte < 256; ++byte) all_bytes += static_cast<char>(byte);
   std::string script = "printf '<%s>'", expected;
-  for (const std::string& each : std::vector<std::string>{"", "a'; echo b; '", "$(echo a) `echo b` *", "a\\", "\xe9", utf8_of(0xfffd), all_bytes}) {
+  for (const std::string& each :
+       std::vector<std::string>{"", "a'; echo b; '", "$(echo a) `echo b` *", "a\\", "\xe9",
+                                utf8_of(0xfffd), all_bytes}) {
     const std::string word = shell_quoted(each);
     EXPECT_EQ(escape_controls(unambiguous_utf8(word)), word);
     script += " " + word;

@@ -22,9 +22,14 @@ constexpr size_t kAnswerBytesMax = 1 << 20;
 // A stream whose session ends: whoever uses it makes a new one in time.
 class SessionStream final : public Stream {
  public:
-  SessionStream(std::unique_ptr<Stream> inner, Loop& loop, MonoTime renew_at) : inner_(std::move(inner)), loop_(loop), renew_at_(renew_at) {}
-  void read_some(MutableBytes into, Function<void(Result<size_t>)> done) override { inner_->read_some(into, std::move(done)); }
-  void write(std::span<const Bytes> pieces, Function<void(Status)> done) override { inner_->write(pieces, std::move(done)); }
+  SessionStream(std::unique_ptr<Stream> inner, Loop& loop, MonoTime renew_at)
+      : inner_(std::move(inner)), loop_(loop), renew_at_(renew_at) {}
+  void read_some(MutableBytes into, Function<void(Result<size_t>)> done) override {
+    inner_->read_some(into, std::move(done));
+  }
+  void write(std::span<const Bytes> pieces, Function<void(Status)> done) override {
+    inner_->write(pieces, std::move(done));
+  }
   bool is_expiring() const override { return loop_.now() >= renew_at_; }
 
  private:
@@ -37,7 +42,8 @@ class SessionStream final : public Stream {
 struct Login : std::enable_shared_from_this<Login> {
   using Done = Function<void(Result<std::unique_ptr<Stream>>)>;
 
-  Login(Loop& on, std::shared_ptr<const SaslLogin> as, std::string id, HostPort to, std::unique_ptr<Stream> connected, Done called)
+  Login(Loop& on, std::shared_ptr<const SaslLogin> as, std::string id, HostPort to,
+        std::unique_ptr<Stream> connected, Done called)
       : loop(on),
         login(std::move(as)),
         client_id(std::move(id)),
@@ -49,11 +55,14 @@ struct Login : std::enable_shared_from_this<Login> {
   void start(Duration timeout, Serial* tickets) {
     timer = loop.call_after(timeout, [self = shared_from_this()] {
       self->timer = 0;
-      self->fail({ErrorCode::NETWORK_EXCEPTION, self->name + ": the broker did not answer the authentication within the time allowed"});
+      self->fail(
+          {ErrorCode::NETWORK_EXCEPTION,
+           self->name + ": the broker did not answer the authentication within the time allowed"});
     });
     if (tickets == nullptr || !login->waits()) return begin(begin_login(*login, host));
     tickets->run([self = shared_from_this()] {
-      auto begun = std::make_shared<Result<std::unique_ptr<SaslClient>>>(begin_login(*self->login, self->host));
+      auto begun = std::make_shared<Result<std::unique_ptr<SaslClient>>>(
+          begin_login(*self->login, self->host));
       self->loop.post([self, begun] { self->begin(std::move(*begun)); });
     });
   }
@@ -67,9 +76,11 @@ struct Login : std::enable_shared_from_this<Login> {
     ask<SaslHandshakeResponse>(request, [](Login& self, const SaslHandshakeResponse& answer) {
       if (answer.error_code == ErrorCode::NONE) return self.say(self.client->begin());
       std::string offered;
-      for (const std::string_view mechanism : answer.mechanisms) offered += (offered.empty() ? "" : ", ") + std::string(mechanism);
-      self.fail({answer.error_code,
-                 self.name + " does not offer the SASL mechanism " + self.login->mechanism + (offered.empty() ? std::string() : ", but " + offered)});
+      for (const std::string_view mechanism : answer.mechanisms)
+        offered += (offered.empty() ? "" : ", ") + std::string(mechanism);
+      self.fail({answer.error_code, self.name + " does not offer the SASL mechanism " +
+                                        self.login->mechanism +
+                                        (offered.empty() ? std::string() : ", but " + offered)});
     });
   }
 
@@ -77,18 +88,24 @@ struct Login : std::enable_shared_from_this<Login> {
     said = std::move(message);
     SaslAuthenticateRequest request;
     request.auth_bytes = bytes_of(said);
-    ask<SaslAuthenticateResponse>(request, [](Login& self, const SaslAuthenticateResponse& answer) { self.on_answer(answer); });
+    ask<SaslAuthenticateResponse>(request, [](Login& self, const SaslAuthenticateResponse& answer) {
+      self.on_answer(answer);
+    });
   }
 
   void on_answer(const SaslAuthenticateResponse& answer) {
     if (answer.error_code != ErrorCode::NONE)
-      return fail({answer.error_code, name + ": " + std::string(answer.error_message.value_or("authentication failed"))});
+      return fail(
+          {answer.error_code,
+           name + ": " + std::string(answer.error_message.value_or("authentication failed"))});
     Result<std::string> next = client->next(text_of(answer.auth_bytes));
     if (!next) return fail({next.code(), name + ": " + next.error().message});
     if (!client->is_complete()) return say(*std::move(next));
     if (answer.session_lifetime_ms > 0)
       // As Kafka's clients do: well before the end, since a request must not come too late.
-      stream = std::make_unique<SessionStream>(std::move(stream), loop, loop.now() + Duration::millis(answer.session_lifetime_ms * 85 / 100));
+      stream = std::make_unique<SessionStream>(
+          std::move(stream), loop,
+          loop.now() + Duration::millis(answer.session_lifetime_ms * 85 / 100));
     finish(std::move(stream));
   }
 
@@ -98,10 +115,12 @@ struct Login : std::enable_shared_from_this<Login> {
     const Result<Encoded> body = encode(request, kVersion);
     QUOKKA_CHECK(body.ok(), "a request of SASL fits every version");
     const std::vector<uint8_t> header =
-        encode_request_header({static_cast<int16_t>(api.key), kVersion, correlation, client_id}, api.request_header_version(kVersion));
+        encode_request_header({static_cast<int16_t>(api.key), kVersion, correlation, client_id},
+                              api.request_header_version(kVersion));
     out.assign(4, 0);
     out.insert(out.end(), header.begin(), header.end());
-    for (const Encoded::Chunk& chunk : body->chunks()) out.insert(out.end(), chunk.bytes.begin(), chunk.bytes.end());
+    for (const Encoded::Chunk& chunk : body->chunks())
+      out.insert(out.end(), chunk.bytes.begin(), chunk.bytes.end());
     store_be(out.data(), static_cast<int32_t>(out.size() - 4));
     const std::array<Bytes, 1> pieces = {Bytes(out)};
     stream->write(pieces, [self = shared_from_this(), on_response](const Status& status) {
@@ -111,9 +130,11 @@ struct Login : std::enable_shared_from_this<Login> {
         Arena arena(kAnswerBytesMax);
         size_t at = 0;
         const Result<ResponseHeader> answered = decode_response_header(frame, 0, at);
-        const Result<ResponseMessage> response = decode<ResponseMessage>(frame.subspan(at), kVersion, arena);
+        const Result<ResponseMessage> response =
+            decode<ResponseMessage>(frame.subspan(at), kVersion, arena);
         if (!answered || !response || answered->correlation_id != login_.correlation++)
-          return login_.fail({ErrorCode::NETWORK_EXCEPTION, login_.name + ": the answer to the authentication cannot be read"});
+          return login_.fail({ErrorCode::NETWORK_EXCEPTION,
+                              login_.name + ": the answer to the authentication cannot be read"});
         on_response(login_, *response);
       });
     });
@@ -128,12 +149,19 @@ struct Login : std::enable_shared_from_this<Login> {
       return on_frame(*this, Bytes(frame).subspan(4));
     }
     if (wanted > kAnswerBytesMax)
-      return fail({ErrorCode::NETWORK_EXCEPTION, name + ": the answer to the authentication is none. Is this the port of a SASL listener?"});
+      return fail(
+          {ErrorCode::NETWORK_EXCEPTION,
+           name +
+               ": the answer to the authentication is none. Is this the port of a SASL listener?"});
     const size_t had = in.size();
     in.resize(wanted);
-    stream->read_some(MutableBytes(in).subspan(had), [self = shared_from_this(), had, on_frame](const Result<size_t>& got) {
+    stream->read_some(MutableBytes(in).subspan(had), [self = shared_from_this(), had,
+                                                      on_frame](const Result<size_t>& got) {
       if (!got) return self->fail(got.error());
-      if (*got == 0) return self->fail({ErrorCode::NETWORK_EXCEPTION, self->name + ": the broker closed the connection during the authentication"});
+      if (*got == 0)
+        return self->fail(
+            {ErrorCode::NETWORK_EXCEPTION,
+             self->name + ": the broker closed the connection during the authentication"});
       self->in.resize(had + *got);
       self->read(on_frame);
     });
@@ -163,19 +191,23 @@ struct Login : std::enable_shared_from_this<Login> {
 
 }  // namespace
 
-void SaslStreams::connect(const std::string& host, uint16_t port, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) {
+void SaslStreams::connect(const std::string& host, uint16_t port, Duration timeout,
+                          Function<void(Result<std::unique_ptr<Stream>>)> done) {
   const std::shared_ptr<const SaslLogin> login = login_();
   if (!login->problem.empty())
-    return loop_.post([error = Error{ErrorCode::SASL_AUTHENTICATION_FAILED, HostPort{host, port}.str() + ": " + login->problem},
+    return loop_.post([error = Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
+                                     HostPort{host, port}.str() + ": " + login->problem},
                        done = std::move(done)]() mutable { done(std::move(error)); });
   const MonoTime end = loop_.now() + timeout;
-  inner_.connect(
-      host, port, timeout,
-      [&loop = loop_, login, client_id = client_id_, to = HostPort{host, port}, end, tickets = tickets_,
-       done = std::move(done)](Result<std::unique_ptr<Stream>> connected) mutable {
-        if (!connected) return done(connected.error());
-        std::make_shared<Login>(loop, login, client_id, to, *std::move(connected), std::move(done))->start(end - loop.now(), tickets.get());
-      });
+  inner_.connect(host, port, timeout,
+                 [&loop = loop_, login, client_id = client_id_, to = HostPort{host, port}, end,
+                  tickets = tickets_,
+                  done = std::move(done)](Result<std::unique_ptr<Stream>> connected) mutable {
+                   if (!connected) return done(connected.error());
+                   std::make_shared<Login>(loop, login, client_id, to, *std::move(connected),
+                                           std::move(done))
+                       ->start(end - loop.now(), tickets.get());
+                 });
 }
 
 }  // namespace quokka

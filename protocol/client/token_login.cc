@@ -17,14 +17,16 @@ namespace {
 constexpr const char* kUrl = "sasl.oauthbearer.token.endpoint.url";
 constexpr Duration kTimeout = Duration::seconds(10);
 constexpr int64_t kRetryMs = 10'000;  // while the last token is valid
-constexpr int64_t kUsedPercent = 80;  // of its time, before a token is replaced: sasl.login.refresh.window.factor
+constexpr int64_t kUsedPercent =
+    80;  // of its time, before a token is replaced: sasl.login.refresh.window.factor
 
 // As a form has it (application/x-www-form-urlencoded).
 std::string form_text(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789ABCDEF", kPlain = "-_.*";
   std::string coded;
   for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || kPlain.find(c) != std::string_view::npos;
+    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+                          (c >= '0' && c <= '9') || kPlain.find(c) != std::string_view::npos;
     const auto byte = static_cast<uint8_t>(c);
     if (c == ' ')
       coded += '+';
@@ -37,37 +39,49 @@ std::string form_text(std::string_view text) {
 }
 
 std::shared_ptr<const SaslLogin> login_with(std::string token, std::string problem) {
-  return std::make_shared<const SaslLogin>(SaslLogin{std::string(kOauthBearer), "", std::move(token), false, std::move(problem), nullptr});
+  return std::make_shared<const SaslLogin>(SaslLogin{
+      std::string(kOauthBearer), "", std::move(token), false, std::move(problem), nullptr});
 }
 
-// The claim `exp` of a token (JSON Web Token, RFC 7519), which is not checked otherwise: that is the broker's business.
+// The claim `exp` of a token (JSON Web Token, RFC 7519), which is not checked otherwise: that is
+// the broker's business.
 std::optional<WallTime> end_of(std::string_view token) {
-  const size_t first = token.find('.'), second = first == std::string_view::npos ? first : token.find('.', first + 1);
+  const size_t first = token.find('.'),
+               second = first == std::string_view::npos ? first : token.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
   const auto claims = from_base64_url(token.substr(first + 1, second - first - 1));
   if (!claims) return std::nullopt;
   boost::system::error_code failed;
-  const boost::json::value parsed =
-      boost::json::parse(boost::json::string_view(reinterpret_cast<const char*>(claims->data()), claims->size()), failed);
+  const boost::json::value parsed = boost::json::parse(
+      boost::json::string_view(reinterpret_cast<const char*>(claims->data()), claims->size()),
+      failed);
   const boost::json::object* object = failed ? nullptr : parsed.if_object();
   const boost::json::value* expires = object == nullptr ? nullptr : object->if_contains("exp");
   if (expires == nullptr || !expires->is_number()) return std::nullopt;
-  const double seconds = expires->is_double() ? expires->get_double() : static_cast<double>(expires->to_number<int64_t>(failed));
+  const double seconds = expires->is_double()
+                             ? expires->get_double()
+                             : static_cast<double>(expires->to_number<int64_t>(failed));
   if (failed || !(seconds > 0 && seconds < 1e11)) return std::nullopt;
   return WallTime{static_cast<int64_t>(seconds * 1000)};
 }
 
 }  // namespace
 
-TokenLogin::TokenLogin() : login_(login_with("", "no token has come from the identity provider yet")) {}
+TokenLogin::TokenLogin()
+    : login_(login_with("", "no token has come from the identity provider yet")) {}
 
 Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const ConfigLookup& value) {
-  const auto text = [&value](const char* key) { return std::string(trimmed(value(key).value_or(""))); };
+  const auto text = [&value](const char* key) {
+    return std::string(trimmed(value(key).value_or("")));
+  };
   const std::string handler = text("sasl.login.callback.handler.class");
   if (!handler.empty() && !handler.ends_with(".OAuthBearerLoginCallbackHandler"))
-    return invalid_config("sasl.login.callback.handler.class=" + handler +
-                          ": classes cannot be loaded; org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler is built in");
-  return open(Settings{text(kUrl), text("sasl.jaas.config"), boolean_in(text("sasl.oauthbearer.header.urlencode")) == true});
+    return invalid_config(
+        "sasl.login.callback.handler.class=" + handler +
+        ": classes cannot be loaded; "
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler is built in");
+  return open(Settings{text(kUrl), text("sasl.jaas.config"),
+                       boolean_in(text("sasl.oauthbearer.header.urlencode")) == true});
 }
 
 Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
@@ -75,7 +89,8 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   login->url_ = settings.url;
   if (login->url_.empty())
     return invalid_config(std::string(kUrl) +
-                          " is missing, which a login with OAUTHBEARER needs: where tokens come from, as an https:// or file:// address");
+                          " is missing, which a login with OAUTHBEARER needs: where tokens come "
+                          "from, as an https:// or file:// address");
   if (login->url_.starts_with("file:")) {
     // file:/path and file:///path are the same.
     login->file_ = login->url_.substr(login->url_.starts_with("file://") ? 7 : 5);
@@ -86,14 +101,23 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   login->address_ = *std::move(address);
   const Result<JaasEntry> entry = parse_jaas(settings.jaas);
   if (!entry) return invalid_config("sasl.jaas.config: " + entry.error().message);
-  const std::string id(trimmed(entry->option("clientId").value_or(""))), secret(trimmed(entry->option("clientSecret").value_or("")));
-  if (id.empty() || secret.empty()) return invalid_config("sasl.jaas.config for OAUTHBEARER needs the options clientId and clientSecret");
-  login->authorization_ = "Basic " + to_base64(bytes_of(settings.encodes_header ? form_text(id) + ":" + form_text(secret) : id + ":" + secret));
+  const std::string id(trimmed(entry->option("clientId").value_or(""))),
+      secret(trimmed(entry->option("clientSecret").value_or("")));
+  if (id.empty() || secret.empty())
+    return invalid_config(
+        "sasl.jaas.config for OAUTHBEARER needs the options clientId and clientSecret");
+  login->authorization_ =
+      "Basic " +
+      to_base64(bytes_of(settings.encodes_header ? form_text(id) + ":" + form_text(secret)
+                                                 : id + ":" + secret));
   const std::string scope(trimmed(entry->option("scope").value_or("")));
-  login->form_ = "grant_type=client_credentials" + (scope.empty() ? "" : "&scope=" + form_text(scope));
-  const Result<TlsSettings> tls = read_tls_settings([&](const std::string& key) { return entry->option(key); });
+  login->form_ =
+      "grant_type=client_credentials" + (scope.empty() ? "" : "&scope=" + form_text(scope));
+  const Result<TlsSettings> tls =
+      read_tls_settings([&](const std::string& key) { return entry->option(key); });
   if (!tls) return invalid_config("sasl.jaas.config: " + tls.error().message);
-  Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(*tls, TlsContext::Side::client);
+  Result<std::shared_ptr<const TlsContext>> context =
+      TlsContext::make(*tls, TlsContext::Side::client);
   if (!context) return invalid_config("sasl.jaas.config: " + context.error().message);
   login->tls_ = *std::move(context);
   return login;
@@ -111,8 +135,10 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
     boost::system::error_code failed;
     const boost::json::value answer = boost::json::parse(*page, failed);
     const boost::json::object* object = failed ? nullptr : answer.if_object();
-    const boost::json::value* text = object == nullptr ? nullptr : object->if_contains("access_token");
-    if (text == nullptr || !text->is_string()) return invalid_config("the answer has no access_token");
+    const boost::json::value* text =
+        object == nullptr ? nullptr : object->if_contains("access_token");
+    if (text == nullptr || !text->is_string())
+      return invalid_config("the answer has no access_token");
     token.text = trimmed(std::string(text->get_string().data(), text->get_string().size()));
   }
   const std::optional<WallTime> expires = end_of(token.text);
@@ -138,7 +164,8 @@ Status TokenLogin::renew(WallTime now) {
   }
   if (expires_ > now) due_ = WallTime{now.ms + kRetryMs};
   Error error{token.code(), std::string(kUrl) + "=" + url_ + ": " + token.error().message};
-  if (expires_ <= now) login_.set(login_with("", "there is no token to log in with: " + error.message));
+  if (expires_ <= now)
+    login_.set(login_with("", "there is no token to log in with: " + error.message));
   return error;
 }
 

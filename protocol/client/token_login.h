@@ -1,5 +1,6 @@
-// The login of a client by tokens (OAUTHBEARER). They come from an identity provider, which knows the client by its own id and secret (OAuth 2.0
-// client credentials, RFC 6749, section 4.4), or from a file that others keep up to date.
+// The login of a client by tokens (OAUTHBEARER). They come from an identity provider, which knows
+// the client by its own id and secret (OAuth 2.0 client credentials, RFC 6749, section 4.4), or
+// from a file that others keep up to date.
 #pragma once
 
 #include <memory>
@@ -30,8 +31,8 @@ class TokenLogin {
   // Any thread. With the last token, or with the reason why there is none.
   std::shared_ptr<const SaslLogin> login() const { return login_.get(); }
 
-  // Any thread. Gets a new token when 80 % of the current one's life are over. If that fails, the current one is used until it expires. Waits for
-  // files and for the network.
+  // Any thread. Gets a new token when 80 % of the current one's life are over. If that fails, the
+  // current one is used until it expires. Waits for files and for the network.
   Status renew(WallTime now) EXCLUDES(mutex_);
 
  private:

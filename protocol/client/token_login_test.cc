@@ -15,7 +15,8 @@ namespace {
 
 // Nobody here looks at the signature.
 std::string token(int64_t expires_s) {
-  std::string claims = to_base64(bytes_of("{\"sub\":\"alice\",\"exp\":" + std::to_string(expires_s) + "}"));
+  std::string claims =
+      to_base64(bytes_of("{\"sub\":\"alice\",\"exp\":" + std::to_string(expires_s) + "}"));
   claims.resize(claims.find_last_not_of('=') + 1);
   return "eyJ9." + claims + ".c2ln";
 }
@@ -35,18 +36,23 @@ class Tokens : public ::testing::Test {
 
 TEST_F(Tokens, TheIdentityProviderIsAskedAsKafkaAsksIt) {
   const std::string answer = R"({"access_token":")" + token(2000) + R"(","expires_in":1000})";
-  WebServer server("HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(answer.size()) + "\r\n\r\n" + answer);
-  settings = {{"sasl.oauthbearer.token.endpoint.url", server.url},
-              {"sasl.login.callback.handler.class", "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler"},
-              {"sasl.jaas.config",
-               "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required clientId=\"me\" clientSecret=\"x:y\" scope=\"a b/c\";"}};
+  WebServer server("HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(answer.size()) +
+                   "\r\n\r\n" + answer);
+  settings = {
+      {"sasl.oauthbearer.token.endpoint.url", server.url},
+      {"sasl.login.callback.handler.class",
+       "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler"},
+      {"sasl.jaas.config",
+       "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+       "clientId=\"me\" clientSecret=\"x:y\" scope=\"a b/c\";"}};
   const std::shared_ptr<TokenLogin> login = open().value();
   EXPECT_NE(login->login()->problem, "") << "before the first token";
   EXPECT_TRUE(login->renew(at(1000)));
   EXPECT_EQ(login->login()->password, token(2000));
   EXPECT_EQ(login->login()->problem, "");
   const std::string asked = server.stop();
-  EXPECT_NE(asked.find("Authorization: Basic " + to_base64(bytes_of("me:x:y")) + "\r\n"), std::string::npos);
+  EXPECT_NE(asked.find("Authorization: Basic " + to_base64(bytes_of("me:x:y")) + "\r\n"),
+            std::string::npos);
   EXPECT_TRUE(asked.ends_with("\r\n\r\ngrant_type=client_credentials&scope=a+b%2Fc")) << asked;
 }
 
@@ -54,9 +60,12 @@ TEST_F(Tokens, IdAndSecretAreEncodedIfTheIdentityProviderWantsThat) {
   WebServer server("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
   settings = {{"sasl.oauthbearer.token.endpoint.url", server.url},
               {"sasl.oauthbearer.header.urlencode", "true"},
-              {"sasl.jaas.config", "a.OAuthBearerLoginModule required clientId=\"me\" clientSecret=\"x:y+\";"}};
+              {"sasl.jaas.config",
+               "a.OAuthBearerLoginModule required clientId=\"me\" clientSecret=\"x:y+\";"}};
   EXPECT_FALSE(open().value()->renew(at(1000)));
-  EXPECT_NE(server.stop().find("Authorization: Basic " + to_base64(bytes_of("me:x%3Ay%2B")) + "\r\n"), std::string::npos);
+  EXPECT_NE(
+      server.stop().find("Authorization: Basic " + to_base64(bytes_of("me:x%3Ay%2B")) + "\r\n"),
+      std::string::npos);
 }
 
 TEST_F(Tokens, ATokenIsReplacedBeforeItExpires) {
@@ -74,7 +83,8 @@ TEST_F(Tokens, ATokenIsReplacedBeforeItExpires) {
   EXPECT_FALSE(login->renew(at(1800)));
   EXPECT_EQ(login->login()->password, token(2000)) << "it is still valid";
   EXPECT_FALSE(login->renew(at(2000)));
-  EXPECT_NE(login->login()->problem.find("the file " + file + " cannot be read"), std::string::npos);
+  EXPECT_NE(login->login()->problem.find("the file " + file + " cannot be read"),
+            std::string::npos);
   std::ofstream(file) << token(3000);
   EXPECT_TRUE(login->renew(at(2001)));
   EXPECT_EQ(login->login()->password, token(3000));
@@ -85,7 +95,9 @@ TEST_F(Tokens, SettingsThatCannotWorkAreRefused) {
   const auto refusal = [&] { return open().error().message; };
   EXPECT_NE(refusal().find("sasl.oauthbearer.token.endpoint.url is missing"), std::string::npos);
   settings["sasl.oauthbearer.token.endpoint.url"] = "https://login.example.com/token";
-  settings["sasl.jaas.config"] = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required clientId=\"me\";";
+  settings["sasl.jaas.config"] =
+      "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+      "clientId=\"me\";";
   EXPECT_NE(refusal().find("clientId and clientSecret"), std::string::npos);
   settings["sasl.login.callback.handler.class"] = "com.example.Handler";
   EXPECT_NE(refusal().find("classes cannot be loaded"), std::string::npos);

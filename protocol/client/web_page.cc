@@ -20,7 +20,8 @@ constexpr size_t kReasonBytesMax = 500;
 // One request on one connection.
 class Fetch {
  public:
-  Fetch(WaitingLoop& loop, std::unique_ptr<Stream> stream) : loop_(loop), stream_(std::move(stream)) {
+  Fetch(WaitingLoop& loop, std::unique_ptr<Stream> stream)
+      : loop_(loop), stream_(std::move(stream)) {
     parser_.body_limit(kPageBytesMax);
     parser_.eager(true);
   }
@@ -29,12 +30,14 @@ class Fetch {
     const std::array<Bytes, 1> pieces{bytes_of(request)};
     std::optional<Status> sent;
     stream_->write(pieces, [&](Status status) { sent = std::move(status); });
-    if (!wait([&] { return sent.has_value(); }, end)) return failed("no answer within the time allowed");
+    if (!wait([&] { return sent.has_value(); }, end))
+      return failed("no answer within the time allowed");
     if (!*sent) return sent->error();
     while (!parser_.is_done()) {
       std::optional<Result<size_t>> read;
       stream_->read_some(MutableBytes(room_), [&](Result<size_t> got) { read = std::move(got); });
-      if (!wait([&] { return read.has_value(); }, end)) return failed("no answer within the time allowed");
+      if (!wait([&] { return read.has_value(); }, end))
+        return failed("no answer within the time allowed");
       if (!*read) return read->error();
       if (Status taken = take(**read); !taken) return taken.error();
     }
@@ -42,28 +45,36 @@ class Fetch {
     if (status != 200) {
       // The reason, if the server gives one in plain text or JSON.
       const std::string& why = parser_.get().body();
-      const bool is_short = !why.empty() && why.size() <= kReasonBytesMax && why.find('<') == std::string::npos;
-      return failed("the answer has status " + std::to_string(status) + (is_short ? ": " + why : ""));
+      const bool is_short =
+          !why.empty() && why.size() <= kReasonBytesMax && why.find('<') == std::string::npos;
+      return failed("the answer has status " + std::to_string(status) +
+                    (is_short ? ": " + why : ""));
     }
     return std::move(parser_.get().body());
   }
 
  private:
   static Error failed(std::string why) { return {ErrorCode::NETWORK_EXCEPTION, std::move(why)}; }
-  bool wait(const std::function<bool()>& condition, MonoTime end) { return loop_.run_until(condition, end - loop_.now()); }
+  bool wait(const std::function<bool()>& condition, MonoTime end) {
+    return loop_.run_until(condition, end - loop_.now());
+  }
 
   // What the parser leaves is offered again with what follows.
   Status take(size_t count) {
     boost::system::error_code error;
     if (count == 0) {
       parser_.put_eof(error);
-      return error || !parser_.is_done() ? Status(failed("the connection was closed in the middle of the answer")) : Status();
+      return error || !parser_.is_done()
+                 ? Status(failed("the connection was closed in the middle of the answer"))
+                 : Status();
     }
     received_.append(reinterpret_cast<const char*>(room_.data()), count);
     for (;;) {
       const size_t used = parser_.put(boost::asio::buffer(received_), error);
       received_.erase(0, used);
-      if (error == http::error::need_more) return received_.size() > kPageBytesMax ? Status(failed("the answer is too large")) : Status();
+      if (error == http::error::need_more)
+        return received_.size() > kPageBytesMax ? Status(failed("the answer is too large"))
+                                                : Status();
       if (error) return failed("the answer is not HTTP: " + error.message());
       if (parser_.is_done() || received_.empty() || used == 0) return {};
     }
@@ -79,7 +90,9 @@ class Fetch {
 }  // namespace
 
 Result<WebAddress> parse_web_address(std::string_view url) {
-  const auto wrong = [&](std::string_view why) { return invalid_config("'" + std::string(url) + "' " + std::string(why)); };
+  const auto wrong = [&](std::string_view why) {
+    return invalid_config("'" + std::string(url) + "' " + std::string(why));
+  };
   WebAddress address;
   std::string_view rest = url;
   if (rest.starts_with("https://")) {
@@ -96,8 +109,11 @@ Result<WebAddress> parse_web_address(std::string_view url) {
   address.path = std::string(rest.substr(slash));
   if (!address.path.starts_with('/')) address.path.insert(0, "/");
   const size_t colon = authority.rfind(':'), bracket = authority.rfind(']');  // of an IPv6 address
-  const bool has_port = colon != std::string_view::npos && (bracket == std::string_view::npos || colon > bracket);
-  const auto server = parse_servers(std::string(authority) + (has_port ? "" : address.is_secure ? ":443" : ":80"));
+  const bool has_port =
+      colon != std::string_view::npos && (bracket == std::string_view::npos || colon > bracket);
+  const auto server = parse_servers(std::string(authority) + (has_port            ? ""
+                                                              : address.is_secure ? ":443"
+                                                                                  : ":80"));
   if (!server || server->size() != 1) return wrong("names no host");
   address.server = server->front();
   address.authority = std::string(authority);
@@ -106,13 +122,16 @@ Result<WebAddress> parse_web_address(std::string_view url) {
 
 namespace {
 
-Result<std::string> exchange(const WebAddress& with, std::shared_ptr<const TlsContext> tls, Duration timeout, const std::string& request) {
+Result<std::string> exchange(const WebAddress& with, std::shared_ptr<const TlsContext> tls,
+                             Duration timeout, const std::string& request) {
   const std::string name = with.server.str();
   WaitingLoop loop;
   const MonoTime end = loop.now() + timeout;
-  TcpStreams streams(loop.io_context(), loop, NameLookups::shared(), -1, with.is_secure ? std::make_shared<CurrentTls>(std::move(tls)) : nullptr);
+  TcpStreams streams(loop.io_context(), loop, NameLookups::shared(), -1,
+                     with.is_secure ? std::make_shared<CurrentTls>(std::move(tls)) : nullptr);
   std::optional<Result<std::unique_ptr<Stream>>> connected;
-  streams.connect(with.server.host, with.server.port, timeout, [&](Result<std::unique_ptr<Stream>> stream) { connected = std::move(stream); });
+  streams.connect(with.server.host, with.server.port, timeout,
+                  [&](Result<std::unique_ptr<Stream>> stream) { connected = std::move(stream); });
   loop.run_until([&] { return connected.has_value(); });
   if (!*connected) return connected->error();
   Result<std::string> page = Fetch(loop, std::move(**connected)).run(request, end);
@@ -127,15 +146,17 @@ std::string head(std::string_view method, const WebAddress& address) {
 
 }  // namespace
 
-Result<std::string> fetch_page(const WebAddress& from, std::shared_ptr<const TlsContext> tls, Duration timeout) {
+Result<std::string> fetch_page(const WebAddress& from, std::shared_ptr<const TlsContext> tls,
+                               Duration timeout) {
   return exchange(from, std::move(tls), timeout, head("GET", from) + "\r\n");
 }
 
-Result<std::string> post_form(const WebAddress& to, std::shared_ptr<const TlsContext> tls, Duration timeout, const WebForm& form) {
+Result<std::string> post_form(const WebAddress& to, std::shared_ptr<const TlsContext> tls,
+                              Duration timeout, const WebForm& form) {
   return exchange(to, std::move(tls), timeout,
                   head("POST", to) + "Authorization: " + form.authorization +
-                      "\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: " + std::to_string(form.content.size()) + "\r\n\r\n" +
-                      form.content);
+                      "\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: " +
+                      std::to_string(form.content.size()) + "\r\n\r\n" + form.content);
 }
 
 }  // namespace quokka

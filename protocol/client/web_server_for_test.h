@@ -41,7 +41,9 @@ class WebServer {
  private:
   bool is_complete() const {
     const size_t end = asked_.find("\r\n\r\n"), length = asked_.find("Content-Length: ");
-    return end != std::string::npos && (length == std::string::npos || asked_.size() >= end + 4 + std::stoul(asked_.substr(length + 16)));
+    return end != std::string::npos &&
+           (length == std::string::npos ||
+            asked_.size() >= end + 4 + std::stoul(asked_.substr(length + 16)));
   }
   void serve() {
     const int client = ::accept(listener_, nullptr, nullptr);
@@ -53,7 +55,8 @@ class WebServer {
     }
     const size_t half = answer_.size() / 2;
     EXPECT_EQ(::write(client, answer_.data(), half), static_cast<ssize_t>(half));
-    EXPECT_EQ(::write(client, answer_.data() + half, answer_.size() - half), static_cast<ssize_t>(answer_.size() - half));
+    EXPECT_EQ(::write(client, answer_.data() + half, answer_.size() - half),
+              static_cast<ssize_t>(answer_.size() - half));
     ::close(client);
   }
 

@@ -1,5 +1,6 @@
-// The versions of requests that one broker sends to another. inter.broker.protocol.version chooses them (broker/config/protocol_version.h), so that
-// brokers of several releases understand each other during an upgrade.
+// The versions of requests that one broker sends to another. inter.broker.protocol.version chooses
+// them (broker/config/protocol_version.h), so that brokers of several releases understand each
+// other during an upgrade.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,8 @@ struct InterBrokerVersions {
   int16_t leader_and_isr = 7;
   int16_t update_metadata = 8;
   int16_t stop_replica = 4;
-  int16_t alter_partition = 3;  // below 2 partitions are named by topic, below 3 replicas have no epochs
+  int16_t alter_partition =
+      3;  // below 2 partitions are named by topic, below 3 replicas have no epochs
   bool verifies_transactions = true;
 
   bool operator==(const InterBrokerVersions&) const = default;

@@ -39,8 +39,12 @@ std::optional<RecordSummary> summarize(Bytes records, int32_t count) {
     if (!take_varint(at, end, length) || length <= 0 || length > end - at) return std::nullopt;
     const uint8_t* const record_end = at + length;
     ++at;  // the attributes
-    if (!take_varlong(at, record_end, timestamp_delta) || !take_varint(at, record_end, offset_delta)) return std::nullopt;
-    if (!skip(at, record_end, key) || !skip(at, record_end, value) || !skip_headers(at, record_end) || at != record_end) return std::nullopt;
+    if (!take_varlong(at, record_end, timestamp_delta) ||
+        !take_varint(at, record_end, offset_delta))
+      return std::nullopt;
+    if (!skip(at, record_end, key) || !skip(at, record_end, value) ||
+        !skip_headers(at, record_end) || at != record_end)
+      return std::nullopt;
     summary.least_timestamp_delta = std::min(summary.least_timestamp_delta, timestamp_delta);
     summary.largest_timestamp_delta = std::max(summary.largest_timestamp_delta, timestamp_delta);
     summary.all_have_keys = summary.all_have_keys && key >= 0;

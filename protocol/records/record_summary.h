@@ -1,4 +1,5 @@
-// A quick look over the records of an uncompressed batch, for those who need to know only that all is well with them.
+// A quick look over the records of an uncompressed batch, for those who need to know only that all
+// is well with them.
 #pragma once
 
 #include <cstdint>

@@ -35,13 +35,17 @@ TEST(RecordSummary, AgreesWithTheCursorOnWholeAndDamagedRecords) {
     for (size_t i = 0; i < count; ++i) {
       const std::vector<uint8_t> key(random() % 4), value(random() % 200);
       const std::vector<HeaderView> headers(random() % 3, HeaderView{"h", Bytes(key)});
-      builder.add(1000 + static_cast<int64_t>(random() % 300), random() % 3 == 0 ? std::nullopt : std::optional(Bytes(key)), Bytes(value), headers);
+      builder.add(1000 + static_cast<int64_t>(random() % 300),
+                  random() % 3 == 0 ? std::nullopt : std::optional(Bytes(key)), Bytes(value),
+                  headers);
     }
     std::vector<uint8_t> bytes = builder.build();
     const size_t payload_at = bytes.size() - BatchView(bytes).payload().size();
-    if (round % 2 == 1) bytes[payload_at + random() % (bytes.size() - payload_at)] = static_cast<uint8_t>(random());
+    if (round % 2 == 1)
+      bytes[payload_at + random() % (bytes.size() - payload_at)] = static_cast<uint8_t>(random());
     const BatchView batch(bytes);
-    const auto expected = by_cursor(batch, batch.payload()), found = summarize(batch.payload(), batch.records_count());
+    const auto expected = by_cursor(batch, batch.payload()),
+               found = summarize(batch.payload(), batch.records_count());
     ASSERT_EQ(found.has_value(), expected.has_value()) << round;
     ++(found ? whole : damaged);
     if (!found) continue;

@@ -8,12 +8,23 @@ namespace quokka {
 namespace {
 
 // By their numbers.
-constexpr std::array<std::string_view, 8> kResourceTypes = {"Unknown",         "Any", "Topic", "Group", "Cluster", "TransactionalId",
-                                                            "DelegationToken", "User"};
-constexpr std::array<std::string_view, 15> kOperations = {
-    "Unknown",         "Any",          "All",           "Read",          "Write",           "Create",
-    "Delete",          "Alter",        "Describe",      "ClusterAction", "DescribeConfigs", "AlterConfigs",
-    "IdempotentWrite", "CreateTokens", "DescribeTokens"};
+constexpr std::array<std::string_view, 8> kResourceTypes = {
+    "Unknown", "Any", "Topic", "Group", "Cluster", "TransactionalId", "DelegationToken", "User"};
+constexpr std::array<std::string_view, 15> kOperations = {"Unknown",
+                                                          "Any",
+                                                          "All",
+                                                          "Read",
+                                                          "Write",
+                                                          "Create",
+                                                          "Delete",
+                                                          "Alter",
+                                                          "Describe",
+                                                          "ClusterAction",
+                                                          "DescribeConfigs",
+                                                          "AlterConfigs",
+                                                          "IdempotentWrite",
+                                                          "CreateTokens",
+                                                          "DescribeTokens"};
 constexpr std::array<std::string_view, 4> kPermissions = {"Unknown", "Any", "Deny", "Allow"};
 
 template <class Value, size_t N>
@@ -51,11 +62,13 @@ bool has_operation(ResourceType type, Operation operation) {
   };
   switch (type) {
     case ResourceType::topic:
-      return is_one_of({read, write, create, remove, alter, describe, describe_configs, alter_configs});
+      return is_one_of(
+          {read, write, create, remove, alter, describe, describe_configs, alter_configs});
     case ResourceType::group:
       return is_one_of({read, remove, describe, describe_configs, alter_configs});
     case ResourceType::cluster:
-      return is_one_of({create, alter, describe, cluster_action, describe_configs, alter_configs, idempotent_write});
+      return is_one_of({create, alter, describe, cluster_action, describe_configs, alter_configs,
+                        idempotent_write});
     case ResourceType::transactional_id:
       return is_one_of({write, describe});
     case ResourceType::delegation_token:
@@ -78,8 +91,14 @@ std::string in_capitals(std::string_view name) {
   return capitals;
 }
 
-std::optional<ResourceType> parse_resource_type(std::string_view text) { return parse_in<ResourceType>(kResourceTypes, text); }
-std::optional<Operation> parse_operation(std::string_view text) { return parse_in<Operation>(kOperations, text); }
-std::optional<Permission> parse_permission(std::string_view text) { return parse_in<Permission>(kPermissions, text); }
+std::optional<ResourceType> parse_resource_type(std::string_view text) {
+  return parse_in<ResourceType>(kResourceTypes, text);
+}
+std::optional<Operation> parse_operation(std::string_view text) {
+  return parse_in<Operation>(kOperations, text);
+}
+std::optional<Permission> parse_permission(std::string_view text) {
+  return parse_in<Permission>(kPermissions, text);
+}
 
 }  // namespace quokka

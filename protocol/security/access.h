@@ -1,4 +1,5 @@
-// The words of access rules (ACLs), which brokers, requests, ZooKeeper and tools share: who may do what, and with which resource. PURE.
+// The words of access rules (ACLs), which brokers, requests, ZooKeeper and tools share: who may do
+// what, and with which resource. PURE.
 #pragma once
 
 #include <compare>
@@ -10,7 +11,16 @@
 namespace quokka {
 
 // The numbers are those of requests.
-enum class ResourceType : int8_t { unknown = 0, any = 1, topic = 2, group = 3, cluster = 4, transactional_id = 5, delegation_token = 6, user = 7 };
+enum class ResourceType : int8_t {
+  unknown = 0,
+  any = 1,
+  topic = 2,
+  group = 3,
+  cluster = 4,
+  transactional_id = 5,
+  delegation_token = 6,
+  user = 7
+};
 enum class Operation : int8_t {
   unknown = 0,
   any = 1,
@@ -31,7 +41,8 @@ enum class Operation : int8_t {
 enum class Permission : int8_t { unknown = 0, any = 1, deny = 2, allow = 3 };
 enum class PatternKind : int8_t { unknown = 0, any = 1, match = 2, literal = 3, prefixed = 4 };
 
-inline constexpr std::string_view kWildcard = "*";  // as name: every resource of the type; as host: every host
+inline constexpr std::string_view kWildcard =
+    "*";  // as name: every resource of the type; as host: every host
 inline constexpr std::string_view kEverybody = "User:*";
 inline constexpr std::string_view kClusterResource = "kafka-cluster";
 

@@ -7,9 +7,11 @@ namespace {
 
 class BearerClient final : public SaslClient {
  public:
-  explicit BearerClient(std::string_view token) : message_("n,,\x01" + ("auth=Bearer " + std::string(token)) + "\x01\x01") {}
+  explicit BearerClient(std::string_view token)
+      : message_("n,,\x01" + ("auth=Bearer " + std::string(token)) + "\x01\x01") {}
   std::string begin() override { return message_; }
-  // A server that refuses the token says so in a challenge first, and as the result once that is confirmed.
+  // A server that refuses the token says so in a challenge first, and as the result once that is
+  // confirmed.
   Result<std::string> next(std::string_view challenge) override {
     is_complete_ = challenge.empty();
     return std::string(is_complete_ ? "" : "\x01");
@@ -23,6 +25,8 @@ class BearerClient final : public SaslClient {
 
 }  // namespace
 
-std::unique_ptr<SaslClient> make_bearer_client(std::string_view token) { return std::make_unique<BearerClient>(token); }
+std::unique_ptr<SaslClient> make_bearer_client(std::string_view token) {
+  return std::make_unique<BearerClient>(token);
+}
 
 }  // namespace quokka

@@ -17,9 +17,11 @@ enum class Digest : uint8_t { sha256, sha512 };
 std::vector<uint8_t> digest_of(Digest digest, Bytes text);
 std::vector<uint8_t> hmac_of(Digest digest, Bytes key, Bytes text);
 // PBKDF2 with HMAC; as long as the digest.
-std::vector<uint8_t> derive_key(Digest digest, std::string_view password, Bytes salt, int32_t iterations);
+std::vector<uint8_t> derive_key(Digest digest, std::string_view password, Bytes salt,
+                                int32_t iterations);
 
-// Takes as long for any two texts of the same length, so that the time tells nothing about a secret.
+// Takes as long for any two texts of the same length, so that the time tells nothing about a
+// secret.
 bool are_equal_secrets(Bytes a, Bytes b);
 
 // For nonces, salts and keys.

@@ -1,4 +1,5 @@
-// The TLS context that new connections use. It is replaced when certificates change; connections keep the one that they began with. Any thread.
+// The TLS context that new connections use. It is replaced when certificates change; connections
+// keep the one that they began with. Any thread.
 #pragma once
 
 #include "protocol/base/current.h"

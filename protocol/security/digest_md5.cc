@@ -13,14 +13,17 @@
 namespace quokka {
 namespace {
 
-Error digest_failure(std::string what) { return {ErrorCode::SASL_AUTHENTICATION_FAILED, std::move(what)}; }
+Error digest_failure(std::string what) {
+  return {ErrorCode::SASL_AUTHENTICATION_FAILED, std::move(what)};
+}
 
 using Md5 = std::array<uint8_t, 16>;
 
 // nullopt if OpenSSL runs in FIPS mode, where MD5 does not exist.
 std::optional<Md5> md5_of(std::string_view text) {
   Md5 result;
-  if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_md5(), nullptr) != 1) return std::nullopt;
+  if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_md5(), nullptr) != 1)
+    return std::nullopt;
   return result;
 }
 
@@ -60,7 +63,8 @@ std::string quoted_text(const std::string& text) {
 }
 
 // directives := name "=" ( word | quoted ) ("," ...)*       Of several realms the first counts.
-std::optional<std::map<std::string, std::string, std::less<>>> parse_directives(std::string_view text) {
+std::optional<std::map<std::string, std::string, std::less<>>> parse_directives(
+    std::string_view text) {
   std::map<std::string, std::string, std::less<>> directives;
   while (!(text = trimmed(text)).empty()) {
     const size_t equals = text.find('=');
@@ -89,10 +93,15 @@ std::optional<std::map<std::string, std::string, std::less<>>> parse_directives(
 }  // namespace
 
 DigestMd5Client::DigestMd5Client(std::string user, std::string password, std::string server)
-    : DigestMd5Client(std::move(user), std::move(password), std::move(server), to_base64(random_bytes(24))) {}
+    : DigestMd5Client(std::move(user), std::move(password), std::move(server),
+                      to_base64(random_bytes(24))) {}
 
-DigestMd5Client::DigestMd5Client(std::string user, std::string password, std::string server, std::string nonce)
-    : user_(std::move(user)), password_(std::move(password)), server_(std::move(server)), nonce_(std::move(nonce)) {}
+DigestMd5Client::DigestMd5Client(std::string user, std::string password, std::string server,
+                                 std::string nonce)
+    : user_(std::move(user)),
+      password_(std::move(password)),
+      server_(std::move(server)),
+      nonce_(std::move(nonce)) {}
 
 Result<std::string> DigestMd5Client::next(std::string_view challenge) {
   const auto said = parse_directives(challenge);
@@ -102,7 +111,8 @@ Result<std::string> DigestMd5Client::next(std::string_view challenge) {
   };
   if (!said) return digest_failure("the server does not speak DIGEST-MD5");
   if (!expected_.empty()) {
-    if (!are_equal_secrets(bytes_of(value("rspauth")), bytes_of(expected_))) return digest_failure("the server does not know the password itself");
+    if (!are_equal_secrets(bytes_of(value("rspauth")), bytes_of(expected_)))
+      return digest_failure("the server does not know the password itself");
     is_complete_ = true;
     return std::string();
   }
@@ -110,17 +120,26 @@ Result<std::string> DigestMd5Client::next(std::string_view challenge) {
   if (server_nonce.empty()) return digest_failure("the server's challenge has no nonce");
   bool offers_auth = offered.empty();
   for (const std::string_view each : between_commas(offered)) offers_auth |= each == "auth";
-  if (!offers_auth) return digest_failure("the server wants DIGEST-MD5 to protect the connection (qop=" + offered + "), which TLS does here");
+  if (!offers_auth)
+    return digest_failure("the server wants DIGEST-MD5 to protect the connection (qop=" + offered +
+                          "), which TLS does here");
 
-  const std::optional<Md5> secret = md5_of(as_hashed(user_) + ":" + as_hashed(realm) + ":" + as_hashed(password_));
-  if (!secret) return digest_failure("OpenSSL refuses MD5, as it does in FIPS mode, so that DIGEST-MD5 is not possible");
+  const std::optional<Md5> secret =
+      md5_of(as_hashed(user_) + ":" + as_hashed(realm) + ":" + as_hashed(password_));
+  if (!secret)
+    return digest_failure(
+        "OpenSSL refuses MD5, as it does in FIPS mode, so that DIGEST-MD5 is not possible");
   const std::string nonces = ":" + server_nonce + ":00000001:" + nonce_ + ":auth:";
-  const std::string session = hex(*md5_of(std::string(secret->begin(), secret->end()) + ":" + server_nonce + ":" + nonce_));
-  const auto proof = [&](const char* method) { return hex(*md5_of(session + nonces + hex(*md5_of(method + server_)))); };
+  const std::string session =
+      hex(*md5_of(std::string(secret->begin(), secret->end()) + ":" + server_nonce + ":" + nonce_));
+  const auto proof = [&](const char* method) {
+    return hex(*md5_of(session + nonces + hex(*md5_of(method + server_))));
+  };
   expected_ = proof(":");
   std::string answer = "charset=utf-8,username=" + quoted_text(user_);
   if (!realm.empty()) answer += ",realm=" + quoted_text(realm);
-  return answer + ",nonce=" + quoted_text(server_nonce) + ",nc=00000001,cnonce=" + quoted_text(nonce_) + ",digest-uri=" + quoted_text(server_) +
+  return answer + ",nonce=" + quoted_text(server_nonce) +
+         ",nc=00000001,cnonce=" + quoted_text(nonce_) + ",digest-uri=" + quoted_text(server_) +
          ",maxbuf=65536,response=" + proof("AUTHENTICATE:") + ",qop=auth";
 }
 

@@ -38,7 +38,8 @@ std::string escaped(std::string_view value) {
       continue;
     }
     const bool is_outer_blank = i < first || i > last;
-    if (is_outer_blank || std::string_view(",=+<>#;\"\\").find(value[i]) != std::string_view::npos) text += '\\';
+    if (is_outer_blank || std::string_view(",=+<>#;\"\\").find(value[i]) != std::string_view::npos)
+      text += '\\';
     text += value[i];
   }
   return text;
@@ -75,7 +76,8 @@ std::string bytes_as_utf8(const ASN1_STRING* value) {
 }
 
 std::string java_text(const ASN1_STRING* value) {
-  const bool is_string = std::ranges::find(kJavaStringTypes, ASN1_STRING_type(value)) != std::end(kJavaStringTypes);
+  const bool is_string =
+      std::ranges::find(kJavaStringTypes, ASN1_STRING_type(value)) != std::end(kJavaStringTypes);
   return is_string ? escaped(bytes_as_utf8(value)) : in_digits(value);
 }
 
@@ -92,7 +94,9 @@ DistinguishedName attribute_text(const X509_NAME_ENTRY* entry) {
   const ASN1_OBJECT* const type = X509_NAME_ENTRY_get_object(entry);
   const ASN1_STRING* const value = X509_NAME_ENTRY_get_data(entry);
   for (const auto& [number, name] : kNames)
-    if (OBJ_obj2nid(type) == number) return {std::string(name) + "=" + java_text(value), std::string(name) + "=" + decoded_text(value)};
+    if (OBJ_obj2nid(type) == number)
+      return {std::string(name) + "=" + java_text(value),
+              std::string(name) + "=" + decoded_text(value)};
   std::array<char, 128> oid{};
   OBJ_obj2txt(oid.data(), oid.size(), type, 1);
   const std::string text = std::string(oid.data()) + "=" + in_digits(value);

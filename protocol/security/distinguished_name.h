@@ -1,5 +1,5 @@
-// Writes the subject of a certificate as Java's X500Principal.getName() does (RFC 2253), for example
-// "CN=alice,OU=Orders,O=Example". That text is the principal of an mTLS client.
+// Writes the subject of a certificate as Java's X500Principal.getName() does (RFC 2253), for
+// example "CN=alice,OU=Orders,O=Example". That text is the principal of an mTLS client.
 #pragma once
 
 #include <string>

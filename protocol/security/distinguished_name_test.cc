@@ -21,8 +21,10 @@ struct NameAttribute {
 DistinguishedName name_with(const std::vector<NameAttribute>& attributes) {
   const Owned<X509_NAME, X509_NAME_free> name(X509_NAME_new());
   for (const NameAttribute& each : attributes)
-    X509_NAME_add_entry_by_txt(name.get(), each.type, each.string_type, reinterpret_cast<const unsigned char*>(each.value.data()),
-                               static_cast<int>(each.value.size()), -1, each.joins_previous ? -1 : 0);
+    X509_NAME_add_entry_by_txt(name.get(), each.type, each.string_type,
+                               reinterpret_cast<const unsigned char*>(each.value.data()),
+                               static_cast<int>(each.value.size()), -1,
+                               each.joins_previous ? -1 : 0);
   return distinguished_name(name.get());
 }
 
@@ -42,7 +44,8 @@ TEST(DistinguishedName, ReadsStringTypesAsJavaDoes) {
 }
 
 TEST(DistinguishedName, KeepsTheOrderWithinAnRdn) {
-  const DistinguishedName name = name_with({{"O", "x"}, {"CN", "b"}, {"OU", "a", V_ASN1_UTF8STRING, true}});
+  const DistinguishedName name =
+      name_with({{"O", "x"}, {"CN", "b"}, {"OU", "a", V_ASN1_UTF8STRING, true}});
   EXPECT_EQ(name.java, "CN=b+OU=a,O=x");
   EXPECT_EQ(name.decoded, "OU=a+CN=b,O=x");
 }

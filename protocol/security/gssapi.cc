@@ -33,12 +33,14 @@ struct Gssapi {
 Result<Gssapi> load_gssapi() {
   void* const library = ::dlopen(kLibrary, RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr)
-    return invalid_config(std::string("Kerberos needs MIT's library ") + kLibrary +
-                          " (Debian's package libgssapi-krb5-2), which cannot be loaded: " + ::dlerror());
+    return invalid_config(
+        std::string("Kerberos needs MIT's library ") + kLibrary +
+        " (Debian's package libgssapi-krb5-2), which cannot be loaded: " + ::dlerror());
   Gssapi gssapi{};
   const char* missing = nullptr;
   const auto find = [&](const char* name, auto& function) {
-    function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(::dlsym(library, name));
+    function =
+        reinterpret_cast<std::remove_reference_t<decltype(function)>>(::dlsym(library, name));
     if (function == nullptr) missing = name;
   };
   find("gss_accept_sec_context", gssapi.accept_sec_context);
@@ -54,7 +56,9 @@ Result<Gssapi> load_gssapi() {
   find("gss_release_name", gssapi.release_name);
   find("gss_unwrap", gssapi.unwrap);
   find("gss_wrap", gssapi.wrap);
-  if (missing != nullptr) return invalid_config(std::string(kLibrary) + " has no function " + missing + ": it is not MIT's library, or too old");
+  if (missing != nullptr)
+    return invalid_config(std::string(kLibrary) + " has no function " + missing +
+                          ": it is not MIT's library, or too old");
   return gssapi;
 }
 
@@ -77,7 +81,9 @@ gss_OID service_name_type() {
   return &oid;
 }
 
-gss_buffer_desc buffer_of(std::string_view text) { return {text.size(), const_cast<char*>(text.data())}; }
+gss_buffer_desc buffer_of(std::string_view text) {
+  return {text.size(), const_cast<char*>(text.data())};
+}
 
 // A buffer that the library fills.
 class Filled {
@@ -117,7 +123,9 @@ std::string status_text(OM_uint32 status, int type) {
   OM_uint32 ignored = 0, more = 0;
   do {
     Filled part;
-    if (GSS_ERROR(gssapi()->display_status(&ignored, status, type, kerberos_mechanism(), &more, &part))) break;
+    if (GSS_ERROR(
+            gssapi()->display_status(&ignored, status, type, kerberos_mechanism(), &more, &part)))
+      break;
     text += (text.empty() ? "" : ". ") + part.text();
   } while (more != 0);
   return text;
@@ -127,7 +135,8 @@ std::string status_text(OM_uint32 status, int type) {
 std::string_view advice_for(OM_uint32 minor) {
   switch (static_cast<krb5_error_code>(minor)) {
     case KRB5KRB_AP_ERR_SKEW:
-      return "; the clocks of client, broker and KDC may differ by clockskew of krb5.conf (5 minutes), so synchronize them";
+      return "; the clocks of client, broker and KDC may differ by clockskew of krb5.conf (5 "
+             "minutes), so synchronize them";
     case KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN:
       return "; create this principal, or correct the name of the service or of the host";
     case KRB5KDC_ERR_C_PRINCIPAL_UNKNOWN:
@@ -151,10 +160,15 @@ std::string_view advice_for(OM_uint32 minor) {
 std::string reason_of(OM_uint32 major, OM_uint32 minor) {
   const std::string detail = minor == 0 ? "" : status_text(minor, GSS_C_MECH_CODE);
   // Some errors have a detail that says "Success".
-  return (detail.empty() || detail == status_text(0, GSS_C_MECH_CODE) ? status_text(major, GSS_C_GSS_CODE) : detail) + std::string(advice_for(minor));
+  return (detail.empty() || detail == status_text(0, GSS_C_MECH_CODE)
+              ? status_text(major, GSS_C_GSS_CODE)
+              : detail) +
+         std::string(advice_for(minor));
 }
 
-Error refused(OM_uint32 major, OM_uint32 minor) { return {ErrorCode::SASL_AUTHENTICATION_FAILED, reason_of(major, minor)}; }
+Error refused(OM_uint32 major, OM_uint32 minor) {
+  return {ErrorCode::SASL_AUTHENTICATION_FAILED, reason_of(major, minor)};
+}
 
 // nullptr: a client whose name its ticket cache tells.
 Status import_principal(const std::string& principal, Name& name) {
@@ -162,24 +176,29 @@ Status import_principal(const std::string& principal, Name& name) {
   gss_buffer_desc text = buffer_of(principal);
   OM_uint32 minor = 0;
   const OM_uint32 major = gssapi()->import_name(&minor, &text, principal_name_type(), &name);
-  if (GSS_ERROR(major)) return invalid_config("the principal " + principal + " is not a name of Kerberos: " + reason_of(major, minor));
+  if (GSS_ERROR(major))
+    return invalid_config("the principal " + principal +
+                          " is not a name of Kerberos: " + reason_of(major, minor));
   return {};
 }
 
 Result<gss_cred_id_t> acquire(const GssCredential::Source& source, gss_cred_usage_t usage) {
   if (!gssapi()) return gssapi().error();
   Name name;
-  if (const Status imported = import_principal(source.principal, name); !imported) return imported.error();
+  if (const Status imported = import_principal(source.principal, name); !imported)
+    return imported.error();
   std::vector<gss_key_value_element_desc> store;
   const std::string key_tab = "FILE:" + source.key_tab;
-  if (!source.key_tab.empty()) store.push_back({usage == GSS_C_ACCEPT ? "keytab" : "client_keytab", key_tab.c_str()});
+  if (!source.key_tab.empty())
+    store.push_back({usage == GSS_C_ACCEPT ? "keytab" : "client_keytab", key_tab.c_str()});
   if (!source.ticket_cache.empty()) store.push_back({"ccache", source.ticket_cache.c_str()});
   const gss_key_value_set_desc stores = {static_cast<OM_uint32>(store.size()), store.data()};
   gss_OID_set_desc mechanisms = {1, kerberos_mechanism()};
   gss_cred_id_t credential = nullptr;
   OM_uint32 minor = 0;
-  const OM_uint32 major = gssapi()->acquire_cred_from(&minor, name.get(), GSS_C_INDEFINITE, &mechanisms, usage, store.empty() ? nullptr : &stores,
-                                                      &credential, nullptr, nullptr);
+  const OM_uint32 major =
+      gssapi()->acquire_cred_from(&minor, name.get(), GSS_C_INDEFINITE, &mechanisms, usage,
+                                  store.empty() ? nullptr : &stores, &credential, nullptr, nullptr);
   if (GSS_ERROR(major)) return Error{ErrorCode::INVALID_CONFIG, reason_of(major, minor)};
   return credential;
 }
@@ -195,7 +214,8 @@ Result<std::shared_ptr<const GssCredential>> GssCredential::of_service(const Sou
 Result<std::shared_ptr<const GssCredential>> GssCredential::of_client(const Source& source) {
   const Result<gss_cred_id_t> acquired = acquire(source, GSS_C_INITIATE);
   if (!acquired) {
-    // The library looks for tickets then, and says that there are none, whatever is wrong with the key tab.
+    // The library looks for tickets then, and says that there are none, whatever is wrong with the
+    // key tab.
     if (!source.key_tab.empty())
       if (const auto keys = of_service(source); !keys) return keys.error();
     return acquired.error();
@@ -221,9 +241,10 @@ Result<std::string> GssContext::initiate(const std::string& service, std::string
   OM_uint32 minor = 0;
   OM_uint32 major = gssapi()->import_name(&minor, &name, service_name_type(), &target);
   if (GSS_ERROR(major)) return refused(major, minor);
-  major = gssapi()->init_sec_context(&minor, credential_->get(), &context_, target.get(), kerberos_mechanism(),
-                                     GSS_C_MUTUAL_FLAG | GSS_C_INTEG_FLAG | GSS_C_SEQUENCE_FLAG, 0, GSS_C_NO_CHANNEL_BINDINGS, &input, nullptr,
-                                     &output, nullptr, nullptr);
+  major = gssapi()->init_sec_context(
+      &minor, credential_->get(), &context_, target.get(), kerberos_mechanism(),
+      GSS_C_MUTUAL_FLAG | GSS_C_INTEG_FLAG | GSS_C_SEQUENCE_FLAG, 0, GSS_C_NO_CHANNEL_BINDINGS,
+      &input, nullptr, &output, nullptr, nullptr);
   if (GSS_ERROR(major)) return refused(major, minor);
   is_established_ = major == GSS_S_COMPLETE;
   return output.text();
@@ -234,7 +255,8 @@ Result<std::string> GssContext::accept(std::string_view token) {
   Name from;
   Filled output, name;
   OM_uint32 minor = 0;
-  OM_uint32 major = gssapi()->accept_sec_context(&minor, &context_, credential_->get(), &input, GSS_C_NO_CHANNEL_BINDINGS, &from, nullptr, &output,
+  OM_uint32 major = gssapi()->accept_sec_context(&minor, &context_, credential_->get(), &input,
+                                                 GSS_C_NO_CHANNEL_BINDINGS, &from, nullptr, &output,
                                                  nullptr, nullptr, nullptr);
   if (GSS_ERROR(major)) return refused(major, minor);
   if (major == GSS_S_COMPLETE) {
@@ -250,7 +272,8 @@ Result<std::string> GssContext::wrap(std::string_view message) {
   gss_buffer_desc input = buffer_of(message);
   Filled output;
   OM_uint32 minor = 0;
-  const OM_uint32 major = gssapi()->wrap(&minor, context_, 0, GSS_C_QOP_DEFAULT, &input, nullptr, &output);
+  const OM_uint32 major =
+      gssapi()->wrap(&minor, context_, 0, GSS_C_QOP_DEFAULT, &input, nullptr, &output);
   if (GSS_ERROR(major)) return refused(major, minor);
   return output.text();
 }
@@ -269,7 +292,8 @@ std::string default_kerberos_realm() {
   Name name, full;
   Filled text;
   OM_uint32 minor = 0;
-  if (!import_principal("a", name) || GSS_ERROR(gssapi()->canonicalize_name(&minor, name.get(), kerberos_mechanism(), &full)) ||
+  if (!import_principal("a", name) ||
+      GSS_ERROR(gssapi()->canonicalize_name(&minor, name.get(), kerberos_mechanism(), &full)) ||
       GSS_ERROR(gssapi()->display_name(&minor, full.get(), &text, nullptr)))
     return "";
   const std::string principal = text.text();

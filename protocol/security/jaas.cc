@@ -7,7 +7,8 @@
 namespace quokka {
 namespace {
 
-// Words, quoted texts, and the signs = and ;. As Java's StreamTokenizer reads them, with its comments.
+// Words, quoted texts, and the signs = and ;. As Java's StreamTokenizer reads them, with its
+// comments.
 class Tokens {
  public:
   explicit Tokens(std::string_view text) : text_(text) {}
@@ -33,25 +34,30 @@ class Tokens {
  private:
   static bool is_word(char c) {
     const auto byte = static_cast<unsigned char>(c);
-    return std::isalnum(byte) != 0 || byte >= 0x80 || std::string_view("._-$+:/@*,").find(c) != std::string_view::npos;
+    return std::isalnum(byte) != 0 || byte >= 0x80 ||
+           std::string_view("._-$+:/@*,").find(c) != std::string_view::npos;
   }
 
   // The slashes of an unquoted URL do not begin a comment.
   bool begins_comment() const {
     const std::string_view rest = text_.substr(at_), before = text_.substr(0, at_);
-    return rest.starts_with("/*") || (rest.starts_with("//") && !before.ends_with(':') && !before.ends_with(":/"));
+    return rest.starts_with("/*") ||
+           (rest.starts_with("//") && !before.ends_with(':') && !before.ends_with(":/"));
   }
 
   // Called at the character after a backslash. Stops at the last character of the escape sequence.
   std::string unescaped() {
-    const auto is_octal = [this](size_t place) { return place < text_.size() && text_[place] >= '0' && text_[place] <= '7'; };
+    const auto is_octal = [this](size_t place) {
+      return place < text_.size() && text_[place] >= '0' && text_[place] <= '7';
+    };
     if (!is_octal(at_)) {
       constexpr std::string_view kLetters = "abfnrtv", kMeant = "\a\b\f\n\r\t\v";
       const size_t which = kLetters.find(text_[at_]);
       return std::string(1, which == std::string_view::npos ? text_[at_] : kMeant[which]);
     }
     int code = text_[at_] - '0';
-    for (int digits_left = code <= 3 ? 2 : 1; digits_left > 0 && is_octal(at_ + 1); --digits_left) code = code * 8 + (text_[++at_] - '0');
+    for (int digits_left = code <= 3 ? 2 : 1; digits_left > 0 && is_octal(at_ + 1); --digits_left)
+      code = code * 8 + (text_[++at_] - '0');
     if (code < 0x80) return std::string(1, static_cast<char>(code));
     return {static_cast<char>(0xC0 | code >> 6), static_cast<char>(0x80 | (code & 0x3F))};
   }
@@ -95,11 +101,13 @@ class Tokens {
 };
 
 Error mistake(const Tokens& tokens, std::string_view what) {
-  return invalid_config("the JAAS configuration cannot be read: " + std::string(what) + " at character " + std::to_string(tokens.place()) +
+  return invalid_config("the JAAS configuration cannot be read: " + std::string(what) +
+                        " at character " + std::to_string(tokens.place()) +
                         ". It has the form: <module class> required option=\"value\" ... ;");
 }
 
-constexpr std::array<std::string_view, 4> kFlags = {"required", "requisite", "sufficient", "optional"};
+constexpr std::array<std::string_view, 4> kFlags = {"required", "requisite", "sufficient",
+                                                    "optional"};
 
 bool is_flag(std::string text) {
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -114,7 +122,8 @@ Result<JaasEntry> parse_entry(Tokens& tokens, const Tokens::Token& module) {
   JaasEntry entry;
   if (module.kind != Kind::word) return mistake(tokens, "the class of the login module is missing");
   entry.module = module.text;
-  if (const Tokens::Token flag = tokens.next(); flag.kind != Kind::word || !is_flag(flag.text)) return mistake(tokens, "'required' is missing");
+  if (const Tokens::Token flag = tokens.next(); flag.kind != Kind::word || !is_flag(flag.text))
+    return mistake(tokens, "'required' is missing");
   while (true) {
     const Tokens::Token name = tokens.next();
     if (name.is(';')) return entry;
@@ -123,9 +132,12 @@ Result<JaasEntry> parse_entry(Tokens& tokens, const Tokens::Token& module) {
     // A stray quotation mark turns the rest of a password into a name, so names are not shown.
     if (!tokens.next().is('=')) return mistake(tokens, "there is no = after the name of an option");
     const Tokens::Token value = tokens.next();
-    if (value.kind == Kind::unfinished) return mistake(tokens, "the quotation mark after the value of an option is missing");
+    if (value.kind == Kind::unfinished)
+      return mistake(tokens, "the quotation mark after the value of an option is missing");
     if (value.kind != Kind::word)
-      return mistake(tokens, "the value of an option is missing; values with special characters stand in quotation marks");
+      return mistake(tokens,
+                     "the value of an option is missing; values with special characters stand in "
+                     "quotation marks");
     entry.options[name.text] = value.text;
   }
 }
@@ -146,10 +158,14 @@ Result<JaasEntry> parse_jaas(std::string_view text) {
 }
 
 std::optional<LoginModule> JaasEntry::built_in_module() const {
-  if (module == "org.apache.kafka.common.security.plain.PlainLoginModule") return LoginModule::plain;
-  if (module == "org.apache.kafka.common.security.scram.ScramLoginModule") return LoginModule::scram;
-  if (module == "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule") return LoginModule::oauthbearer;
-  if (module == "com.sun.security.auth.module.Krb5LoginModule" || module == "com.ibm.security.auth.module.Krb5LoginModule")
+  if (module == "org.apache.kafka.common.security.plain.PlainLoginModule")
+    return LoginModule::plain;
+  if (module == "org.apache.kafka.common.security.scram.ScramLoginModule")
+    return LoginModule::scram;
+  if (module == "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule")
+    return LoginModule::oauthbearer;
+  if (module == "com.sun.security.auth.module.Krb5LoginModule" ||
+      module == "com.ibm.security.auth.module.Krb5LoginModule")
     return LoginModule::kerberos;
   return std::nullopt;
 }
@@ -174,13 +190,15 @@ Result<JaasSections> parse_jaas_file(std::string_view text) {
   while (true) {
     const Tokens::Token name = tokens.next();
     if (name.kind == Kind::end) return found;
-    if (name.kind != Kind::word || !tokens.next().is('{')) return mistake(tokens, "a section does not begin with its name and {");
+    if (name.kind != Kind::word || !tokens.next().is('{'))
+      return mistake(tokens, "a section does not begin with its name and {");
     for (Tokens::Token next = tokens.next(); !next.is('}'); next = tokens.next()) {
       Result<JaasEntry> entry = parse_entry(tokens, next);
       if (!entry) return entry.error();
       found[std::string(name.text)].push_back(*std::move(entry));
     }
-    if (!tokens.next().is(';')) return mistake(tokens, "the semicolon after section " + name.text + " is missing");
+    if (!tokens.next().is(';'))
+      return mistake(tokens, "the semicolon after section " + name.text + " is missing");
   }
 }
 

@@ -1,8 +1,10 @@
 // Reads sasl.jaas.config, by which Kafka's brokers and clients get their users and passwords:
 //
-//   org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret" user_alice="secret too";
+//   org.apache.kafka.common.security.plain.PlainLoginModule required username="admin"
+//   password="secret" user_alice="secret too";
 //
-// and the file named by -Djava.security.auth.login.config, where such entries stand in sections: Client { ...; };
+// and the file named by -Djava.security.auth.login.config, where such entries stand in sections:
+// Client { ...; };
 #pragma once
 
 #include <map>

@@ -69,14 +69,17 @@ Certificate take_certificate(Fields& fields) {
   return fields.ok() ? Certificate(d2i_X509(nullptr, &at, static_cast<long>(der.size()))) : nullptr;
 }
 
-// Sun's own cipher: a stream of SHA-1 digests, each made of the password and the digest before; the first is the salt in front of the key.
+// Sun's own cipher: a stream of SHA-1 digests, each made of the password and the digest before; the
+// first is the salt in front of the key.
 PrivateKey open_key(Bytes encrypted, const std::vector<uint8_t>& password) {
   const unsigned char* at = encrypted.data();
-  const Owned<X509_SIG, X509_SIG_free> wrapped(d2i_X509_SIG(nullptr, &at, static_cast<long>(encrypted.size())));
+  const Owned<X509_SIG, X509_SIG_free> wrapped(
+      d2i_X509_SIG(nullptr, &at, static_cast<long>(encrypted.size())));
   if (!wrapped) return nullptr;
   const ASN1_OCTET_STRING* octets = nullptr;
   X509_SIG_get0(wrapped.get(), nullptr, &octets);
-  const Bytes sealed(ASN1_STRING_get0_data(octets), static_cast<size_t>(ASN1_STRING_length(octets)));
+  const Bytes sealed(ASN1_STRING_get0_data(octets),
+                     static_cast<size_t>(ASN1_STRING_length(octets)));
   std::vector<uint8_t> key, digest;
   bool is_right = false;
   if (sealed.size() > 2 * kDigestBytes) {
@@ -90,7 +93,8 @@ PrivateKey open_key(Bytes encrypted, const std::vector<uint8_t>& password) {
   }
   if (!is_right) return nullptr;
   const unsigned char* plain = key.data();
-  const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> info(d2i_PKCS8_PRIV_KEY_INFO(nullptr, &plain, static_cast<long>(key.size())));
+  const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> info(
+      d2i_PKCS8_PRIV_KEY_INFO(nullptr, &plain, static_cast<long>(key.size())));
   return PrivateKey(info ? EVP_PKCS82PKEY(info.get()) : nullptr);
 }
 
@@ -106,12 +110,15 @@ Result<std::vector<JksEntry>> jks_entries(std::string_view content, std::string_
   if (all.size() < 12 + kDigestBytes) return damaged;
   const Bytes body = all.first(all.size() - kDigestBytes);
   // Without a password Java reads certificates as well, and does not check them.
-  if (!password.empty() && !are_equal_secrets(sha1({as_java_text(password), bytes_of("Mighty Aphrodite"), body}), all.last(kDigestBytes)))
+  if (!password.empty() &&
+      !are_equal_secrets(sha1({as_java_text(password), bytes_of("Mighty Aphrodite"), body}),
+                         all.last(kDigestBytes)))
     return invalid_config("the password of the JKS file is wrong, or the file is damaged");
   Fields fields(body.subspan(4));
   const auto version = fields.number<int32_t>(), count = fields.number<int32_t>();
   if (version != 2 || count < 0 || count > kEntriesMax)
-    return invalid_config("the JKS file is not of version 2; keytool -importkeystore converts it to PKCS12");
+    return invalid_config(
+        "the JKS file is not of version 2; keytool -importkeystore converts it to PKCS12");
   std::vector<JksEntry> entries;
   for (int32_t i = 0; i < count; ++i) {
     const auto kind = fields.number<int32_t>();
@@ -133,22 +140,27 @@ Result<std::vector<JksEntry>> jks_entries(std::string_view content, std::string_
 }  // namespace
 
 bool is_java_key_store(std::string_view content) {
-  return content.size() >= 4 && load_be<uint32_t>(reinterpret_cast<const uint8_t*>(content.data())) == kMagic;
+  return content.size() >= 4 &&
+         load_be<uint32_t>(reinterpret_cast<const uint8_t*>(content.data())) == kMagic;
 }
 
-Result<KeyStore> read_java_key_store(std::string_view content, std::string_view password, std::string_view key_password) {
+Result<KeyStore> read_java_key_store(std::string_view content, std::string_view password,
+                                     std::string_view key_password) {
   Result<std::vector<JksEntry>> entries = jks_entries(content, password);
   if (!entries) return entries.error();
   KeyStore store;
-  const auto first_key = std::ranges::find_if(*entries, [](const JksEntry& each) { return each.encrypted_key.has_value(); });
+  const auto first_key = std::ranges::find_if(
+      *entries, [](const JksEntry& each) { return each.encrypted_key.has_value(); });
   if (first_key == entries->end()) return store;
   store.key = open_key(*first_key->encrypted_key, as_java_text(key_password));
-  if (!store.key) return invalid_config("the password of the key in the JKS file is wrong (ssl.key.password)");
+  if (!store.key)
+    return invalid_config("the password of the key in the JKS file is wrong (ssl.key.password)");
   store.chain = std::move(first_key->chain);
   return store;
 }
 
-Result<std::vector<Certificate>> read_java_trust_store(std::string_view content, std::string_view password) {
+Result<std::vector<Certificate>> read_java_trust_store(std::string_view content,
+                                                       std::string_view password) {
   Result<std::vector<JksEntry>> entries = jks_entries(content, password);
   if (!entries) return entries.error();
   std::vector<Certificate> trusted;

@@ -21,8 +21,10 @@ std::string_view module_of(std::string_view mechanism) {
   return mechanism == "OAUTHBEARER" ? ".OAuthBearerLoginModule" : ".ScramLoginModule";
 }
 
-std::optional<std::string> system_property(const Properties& java_properties, const std::string& name) {
-  if (const auto found = java_properties.find(name); found != java_properties.end()) return found->second;
+std::optional<std::string> system_property(const Properties& java_properties,
+                                           const std::string& name) {
+  if (const auto found = java_properties.find(name); found != java_properties.end())
+    return found->second;
   if (name == "/" || name == "file.separator") return "/";
   if (name == "user.dir") {
     std::error_code ignored;
@@ -32,22 +34,27 @@ std::optional<std::string> system_property(const Properties& java_properties, co
   passwd account{};
   passwd* found = nullptr;
   std::array<char, 16384> buffer{};
-  if (getpwuid_r(getuid(), &account, buffer.data(), buffer.size(), &found) != 0 || found == nullptr) return std::nullopt;
+  if (getpwuid_r(getuid(), &account, buffer.data(), buffer.size(), &found) != 0 || found == nullptr)
+    return std::nullopt;
   return name == "user.home" ? account.pw_dir : account.pw_name;
 }
 
-// As Java's PropertyExpander: ${{...}} and an unfinished ${ stay as they are. nullopt if a property is not set.
-std::optional<std::string> with_properties(std::string_view value, const Properties& java_properties) {
+// As Java's PropertyExpander: ${{...}} and an unfinished ${ stay as they are. nullopt if a property
+// is not set.
+std::optional<std::string> with_properties(std::string_view value,
+                                           const Properties& java_properties) {
   std::string text;
   while (true) {
     const size_t begin = value.find("${");
-    const bool is_literal = begin != std::string_view::npos && value.substr(begin).starts_with("${{");
+    const bool is_literal =
+        begin != std::string_view::npos && value.substr(begin).starts_with("${{");
     const size_t end = value.find(is_literal ? "}}" : "}", begin);
     if (end == std::string_view::npos) return text + std::string(value);
     if (is_literal) {
       text += value.substr(0, end + 1);
     } else {
-      const std::optional<std::string> property = system_property(java_properties, std::string(value.substr(begin + 2, end - begin - 2)));
+      const std::optional<std::string> property =
+          system_property(java_properties, std::string(value.substr(begin + 2, end - begin - 2)));
       if (!property) return std::nullopt;
       text += std::string(value.substr(0, begin)) + *property;
     }
@@ -63,7 +70,8 @@ Status expand_properties(JaasSections& sections, const Properties& java_properti
         const std::optional<std::string> expanded = with_properties(value, java_properties);
         if (!expanded || (expanded->empty() && !value.empty()))
           return invalid_config("option " + option + " in section " + section +
-                                " refers to a system property with ${...} that is not set or is empty. Add -D<name>=<value> to KAFKA_OPTS, or "
+                                " refers to a system property with ${...} that is not set or is "
+                                "empty. Add -D<name>=<value> to KAFKA_OPTS, or "
                                 "write the value into the file");
         value = *expanded;
       }
@@ -83,7 +91,8 @@ Properties java_properties_in(const std::string& options) {
   return properties;
 }
 
-Properties java_properties_of_environment(const std::function<const char*(const char* name)>& lookup) {
+Properties java_properties_of_environment(
+    const std::function<const char*(const char* name)>& lookup) {
   std::string options;
   for (const char* name : kJvmOptionVariables)
     if (const char* const value = lookup(name)) options += std::string(value) + " ";
@@ -104,7 +113,8 @@ Result<JaasSections> jaas_file(const Properties& java_properties) {
   return sections;
 }
 
-Result<std::vector<JaasEntry>> jaas_section(const Properties& java_properties, const std::string& section) {
+Result<std::vector<JaasEntry>> jaas_section(const Properties& java_properties,
+                                            const std::string& section) {
   const Result<JaasSections> sections = jaas_file(java_properties);
   if (!sections) return sections.error();
   const auto found = sections->find(section);
@@ -112,14 +122,16 @@ Result<std::vector<JaasEntry>> jaas_section(const Properties& java_properties, c
 }
 
 std::string login_for(std::string_view mechanism, const std::vector<JaasEntry>& entries) {
-  const auto entry = std::ranges::find_if(entries, [&](const JaasEntry& each) { return each.module.ends_with(module_of(mechanism)); });
+  const auto entry = std::ranges::find_if(
+      entries, [&](const JaasEntry& each) { return each.module.ends_with(module_of(mechanism)); });
   return entry == entries.end() ? std::string() : text_of(*entry);
 }
 
 void name_kerberos_configuration(const Properties& java_properties) {
   const auto path = java_properties.find("java.security.krb5.conf");
   const char* const named = std::getenv("KRB5_CONFIG");
-  if (path != java_properties.end() && (named == nullptr || *named == '\0')) ::setenv("KRB5_CONFIG", path->second.c_str(), 1);
+  if (path != java_properties.end() && (named == nullptr || *named == '\0'))
+    ::setenv("KRB5_CONFIG", path->second.c_str(), 1);
 }
 
 }  // namespace quokka

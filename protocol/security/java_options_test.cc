@@ -17,7 +17,8 @@ TEST(JavaOptions, OnlyPropertiesCount) {
 TEST(JavaOptions, LoginIsThatOfTheMechanism) {
   char name[] = "/tmp/quokka-jaas-XXXXXX";
   const std::string directory = ::mkdtemp(name), path = directory + "/jaas.conf";
-  std::ofstream(path) << "KafkaClient {\n a.PlainLoginModule required username=\"alice\";\n b.ScramLoginModule required username=\"bob\";\n};\n";
+  std::ofstream(path) << "KafkaClient {\n a.PlainLoginModule required username=\"alice\";\n "
+                         "b.ScramLoginModule required username=\"bob\";\n};\n";
   const Properties java = {{"java.security.auth.login.config", path}};
   const Result<std::vector<JaasEntry>> entries = jaas_section(java, "KafkaClient");
   ASSERT_TRUE(entries) << entries.error().message;
@@ -27,7 +28,9 @@ TEST(JavaOptions, LoginIsThatOfTheMechanism) {
   EXPECT_TRUE(jaas_section(java, "Client")->empty());
   EXPECT_TRUE(jaas_section({}, "KafkaClient")->empty());
   std::filesystem::remove_all(directory);
-  EXPECT_NE(jaas_section(java, "KafkaClient").error().message.find(path + ": the file cannot be read"), std::string::npos);
+  EXPECT_NE(
+      jaas_section(java, "KafkaClient").error().message.find(path + ": the file cannot be read"),
+      std::string::npos);
 }
 
 TEST(JavaOptions, KerberosConfigurationIsNamedUnlessTheVariableIsSet) {

@@ -14,8 +14,10 @@
 namespace quokka {
 namespace {
 
-constexpr auto kObeyed = JvmOption::Effect::obeyed, kHarmless = JvmOption::Effect::harmless, kRejected = JvmOption::Effect::rejected;
-constexpr auto kProcess = JvmFeature::process, kTls = JvmFeature::tls, kKerberos = JvmFeature::kerberos, kZookeeperTls = JvmFeature::zookeeper_tls;
+constexpr auto kObeyed = JvmOption::Effect::obeyed, kHarmless = JvmOption::Effect::harmless,
+               kRejected = JvmOption::Effect::rejected;
+constexpr auto kProcess = JvmFeature::process, kTls = JvmFeature::tls,
+               kKerberos = JvmFeature::kerberos, kZookeeperTls = JvmFeature::zookeeper_tls;
 
 constexpr const char* kDisallowedModules = "org.apache.kafka.disallowed.login.modules";
 constexpr const char* kAllowedUrls = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
@@ -26,33 +28,47 @@ constexpr JvmOption kJvmOptions[] = {
     {"java.security.krb5.conf", kObeyed, kKerberos, "Names krb5.conf."},
     {"java.security.krb5.realm", kRejected, kKerberos, "Set default_realm in krb5.conf."},
     {"java.security.krb5.kdc", kRejected, kKerberos, "Name the KDC in krb5.conf."},
-    {"java.security.manager", kRejected, kProcess, "A Java security policy cannot be enforced.", "allow"},
-    {kSecurityProperties, kObeyed, kTls, "The properties in this file are checked against this table."},
+    {"java.security.manager", kRejected, kProcess, "A Java security policy cannot be enforced.",
+     "allow"},
+    {kSecurityProperties, kObeyed, kTls,
+     "The properties in this file are checked against this table."},
     {kDisallowedModules, kObeyed, kProcess, "Lists login modules that must not be used."},
     {kAllowedUrls, kObeyed, kProcess, "Lists the only JWKS and token URLs that may be used."},
-    {"javax.net.ssl.trustStore*", kObeyed, kTls, "Sets the truststore of endpoints that configure none."},
+    {"javax.net.ssl.trustStore*", kObeyed, kTls,
+     "Sets the truststore of endpoints that configure none."},
     {"javax.net.ssl.keyStore*", kHarmless, kTls, "Kafka does not use this keystore either."},
     {"jdk.tls.server.protocols", kObeyed, kTls, "Applies if ssl.enabled.protocols is empty."},
     {"jdk.tls.client.protocols", kObeyed, kTls, "Applies if ssl.enabled.protocols is empty."},
     {"jdk.tls.server.cipherSuites", kObeyed, kTls, "Applies if ssl.cipher.suites is empty."},
     {"jdk.tls.client.cipherSuites", kObeyed, kTls, "Applies if ssl.cipher.suites is empty."},
-    {"jdk.tls.rejectClientInitiatedRenegotiation", kHarmless, kTls, "Renegotiation is always rejected."},
-    {"jdk.tls.ephemeralDHKeySize", kHarmless, kTls, "The DH group is as strong as the certificate's key."},
+    {"jdk.tls.rejectClientInitiatedRenegotiation", kHarmless, kTls,
+     "Renegotiation is always rejected."},
+    {"jdk.tls.ephemeralDHKeySize", kHarmless, kTls,
+     "The DH group is as strong as the certificate's key."},
     {"jdk.tls.acknowledgeCloseNotify", kHarmless, kTls, "Tunes Java's TLS implementation."},
     {"jdk.tls.maxHandshakeMessageSize", kHarmless, kTls, "Tunes Java's TLS implementation."},
-    {"jdk.tls.server.enableSessionTicketExtension", kHarmless, kTls, "Tunes Java's TLS implementation."},
-    {"jdk.tls.client.enableSessionTicketExtension", kHarmless, kTls, "Tunes Java's TLS implementation."},
-    {"jdk.tls.*", kRejected, kTls, "Restrict TLS with ssl.enabled.protocols and ssl.cipher.suites, or in openssl.cnf."},
+    {"jdk.tls.server.enableSessionTicketExtension", kHarmless, kTls,
+     "Tunes Java's TLS implementation."},
+    {"jdk.tls.client.enableSessionTicketExtension", kHarmless, kTls,
+     "Tunes Java's TLS implementation."},
+    {"jdk.tls.*", kRejected, kTls,
+     "Restrict TLS with ssl.enabled.protocols and ssl.cipher.suites, or in openssl.cnf."},
     {"jdk.certpath.*", kRejected, kTls, "Restrict certificates in openssl.cnf."},
     {"jdk.disabled.namedCurves", kRejected, kTls, "Restrict curves in openssl.cnf."},
-    {"com.sun.net.ssl.checkRevocation", kRejected, kTls, "Certificate revocation is not checked.", "false"},
+    {"com.sun.net.ssl.checkRevocation", kRejected, kTls, "Certificate revocation is not checked.",
+     "false"},
     {"com.redhat.fips", kRejected, kTls, "Enable FIPS mode in openssl.cnf.", "false"},
     {"security.provider.*", kRejected, kTls, "Java security providers cannot be loaded."},
-    {"zookeeper.ssl.crl", kRejected, kZookeeperTls, "Certificate revocation is not checked.", "false"},
-    {"zookeeper.ssl.ocsp", kRejected, kZookeeperTls, "Certificate revocation is not checked.", "false"},
-    {"zookeeper.ssl.context.supplier.class", kRejected, kZookeeperTls, "Java classes cannot be loaded."},
-    {"zookeeper.ssl.*", kObeyed, kZookeeperTls, "Applies if the corresponding zookeeper.ssl config is not set."},
-    {"zookeeper.client.secure", kObeyed, kZookeeperTls, "Applies if zookeeper.ssl.client.enable is not set."},
+    {"zookeeper.ssl.crl", kRejected, kZookeeperTls, "Certificate revocation is not checked.",
+     "false"},
+    {"zookeeper.ssl.ocsp", kRejected, kZookeeperTls, "Certificate revocation is not checked.",
+     "false"},
+    {"zookeeper.ssl.context.supplier.class", kRejected, kZookeeperTls,
+     "Java classes cannot be loaded."},
+    {"zookeeper.ssl.*", kObeyed, kZookeeperTls,
+     "Applies if the corresponding zookeeper.ssl config is not set."},
+    {"zookeeper.client.secure", kObeyed, kZookeeperTls,
+     "Applies if zookeeper.ssl.client.enable is not set."},
     {"zookeeper.sasl.client*", kObeyed, kProcess, "Configures SASL authentication to ZooKeeper."},
 };
 
@@ -74,13 +90,15 @@ std::vector<std::string> property_list(const Properties& properties, const std::
 }
 
 // `origin` precedes the name of a property in the message.
-Status check_properties(const Properties& properties, JvmFeature feature, const std::string& origin) {
+Status check_properties(const Properties& properties, JvmFeature feature,
+                        const std::string& origin) {
   for (const auto& [name, value] : properties) {
     const JvmOption* const option = find_jvm_option(name);
     if (option == nullptr || option->effect != kRejected || option->feature != feature) continue;
     if (!option->harmless_value.empty() && boost::iequals(value, option->harmless_value)) continue;
     if (name == "java.security.manager" && value == "disallow") continue;
-    return invalid_config(origin + name + " cannot be obeyed. " + std::string(option->meaning) + " Remove it to go on without this restriction");
+    return invalid_config(origin + name + " cannot be obeyed. " + std::string(option->meaning) +
+                          " Remove it to go on without this restriction");
   }
   return {};
 }
@@ -91,14 +109,17 @@ Status check_security_properties_file(std::string path, JvmFeature feature) {
   if (path.starts_with("file:")) path.erase(0, 5);
   std::ifstream file(path, std::ios::binary);
   if (file.peek() == EOF) return {};
-  const Result<Properties> properties = parse_properties(std::string(std::istreambuf_iterator<char>(file), {}));
+  const Result<Properties> properties =
+      parse_properties(std::string(std::istreambuf_iterator<char>(file), {}));
   if (!properties) return invalid_config(path + ", " + properties.error().message);
   return check_properties(*properties, feature, path + " (-Djava.security.properties): ");
 }
 
 }  // namespace
 
-void set_jvm_properties(Properties java_properties) { current_jvm_properties().set(std::make_shared<const Properties>(std::move(java_properties))); }
+void set_jvm_properties(Properties java_properties) {
+  current_jvm_properties().set(std::make_shared<const Properties>(std::move(java_properties)));
+}
 
 std::shared_ptr<const Properties> jvm_properties() { return current_jvm_properties().get(); }
 
@@ -106,13 +127,15 @@ std::span<const JvmOption> jvm_options() { return kJvmOptions; }
 
 const JvmOption* find_jvm_option(std::string_view name) {
   const auto row = std::ranges::find_if(kJvmOptions, [name](const JvmOption& each) {
-    return each.name.ends_with('*') ? name.starts_with(each.name.substr(0, each.name.size() - 1)) : name == each.name;
+    return each.name.ends_with('*') ? name.starts_with(each.name.substr(0, each.name.size() - 1))
+                                    : name == each.name;
   });
   return row == std::end(kJvmOptions) ? nullptr : &*row;
 }
 
 Status check_jvm_options(const Properties& java_properties, JvmFeature feature) {
-  if (Status status = check_properties(java_properties, feature, "The JVM option -D"); !status) return status;
+  if (Status status = check_properties(java_properties, feature, "The JVM option -D"); !status)
+    return status;
   const std::string path = property_text(java_properties, kSecurityProperties);
   return path.empty() || feature != kTls ? Status() : check_security_properties_file(path, feature);
 }
@@ -130,14 +153,17 @@ TlsSettings jvm_tls_defaults(const Properties& java_properties, bool is_server) 
 Status check_login_module_allowed(const Properties& java_properties, std::string_view module) {
   const std::vector<std::string> modules = property_list(java_properties, kDisallowedModules);
   if (std::ranges::find(modules, module) == modules.end()) return {};
-  return invalid_config(std::string(module) + " is not allowed. Remove it from the JVM option -D" + kDisallowedModules + " to use it");
+  return invalid_config(std::string(module) + " is not allowed. Remove it from the JVM option -D" +
+                        kDisallowedModules + " to use it");
 }
 
-Status check_oauth_url_allowed(const Properties& java_properties, std::string_view key, std::string_view url) {
+Status check_oauth_url_allowed(const Properties& java_properties, std::string_view key,
+                               std::string_view url) {
   if (!java_properties.contains(kAllowedUrls)) return {};
   const std::vector<std::string> urls = property_list(java_properties, kAllowedUrls);
   if (std::ranges::find(urls, url) != urls.end()) return {};
-  return invalid_config("The URL in " + std::string(key) + " is not allowed. Add it to the JVM option -D" + kAllowedUrls);
+  return invalid_config("The URL in " + std::string(key) +
+                        " is not allowed. Add it to the JVM option -D" + kAllowedUrls);
 }
 
 }  // namespace quokka

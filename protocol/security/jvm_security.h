@@ -48,6 +48,7 @@ TlsSettings jvm_tls_defaults(const Properties& java_properties, bool is_server);
 Status check_login_module_allowed(const Properties& java_properties, std::string_view module);
 // INVALID_CONFIG if -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls is set and lacks the URL,
 // which is the value of the config `key`.
-Status check_oauth_url_allowed(const Properties& java_properties, std::string_view key, std::string_view url);
+Status check_oauth_url_allowed(const Properties& java_properties, std::string_view key,
+                               std::string_view url);
 
 }  // namespace quokka

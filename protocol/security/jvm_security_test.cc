@@ -40,7 +40,9 @@ TEST_F(JvmSecurityTest, TheSecurityPropertiesFileIsChecked) {
 
 TEST_F(JvmSecurityTest, LaterVariablesOverrideEarlierOnes) {
   const Properties variables = {{"JAVA_TOOL_OPTIONS", "-Da=1 -Db=1"}, {"KAFKA_OPTS", "-Db=2"}};
-  const auto lookup = [&](const char* name) { return variables.contains(name) ? variables.at(name).c_str() : nullptr; };
+  const auto lookup = [&](const char* name) {
+    return variables.contains(name) ? variables.at(name).c_str() : nullptr;
+  };
   EXPECT_EQ(java_properties_of_environment(lookup), (Properties{{"a", "1"}, {"b", "2"}}));
 }
 

@@ -8,16 +8,21 @@
 namespace quokka {
 namespace {
 
-// RFC 4752: the first byte says which security layers there are, the other three how long a message may be.
+// RFC 4752: the first byte says which security layers there are, the other three how long a message
+// may be.
 constexpr char kNoLayer = 1;
 constexpr size_t kLayersBytes = 4;
 
-bool is_true(const std::optional<std::string>& option) { return boolean_in(option.value_or("")) == true; }
+bool is_true(const std::optional<std::string>& option) {
+  return boolean_in(option.value_or("")) == true;
+}
 
 }  // namespace
 
-Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas, const std::string& where) {
-  if (const Status obeyed = check_jvm_options(*jvm_properties(), JvmFeature::kerberos); !obeyed) return obeyed.error();
+Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas,
+                                                      const std::string& where) {
+  if (const Status obeyed = check_jvm_options(*jvm_properties(), JvmFeature::kerberos); !obeyed)
+    return obeyed.error();
   GssCredential::Source identity;
   identity.principal = jaas.option("principal").value_or("");
   if (is_true(jaas.option("useKeyTab"))) {
@@ -25,17 +30,23 @@ Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas, con
     // Java has the prefix too.
     if (identity.key_tab.starts_with("FILE:")) identity.key_tab.erase(0, 5);
     if (identity.key_tab.empty() || identity.principal.empty())
-      return invalid_config(where + " has useKeyTab=true, but not both keyTab=\"<file>\" and principal=\"<name>@<REALM>\"");
+      return invalid_config(
+          where +
+          " has useKeyTab=true, but not both keyTab=\"<file>\" and principal=\"<name>@<REALM>\"");
     // Tickets stay in memory, where all connections of this process find them.
     identity.ticket_cache = "MEMORY:quokka " + identity.principal;
     const Result<std::shared_ptr<const GssCredential>> keys = GssCredential::of_service(identity);
-    if (!keys) return invalid_config("the key tab " + identity.key_tab + " in " + where + " cannot be used: " + keys.error().message);
+    if (!keys)
+      return invalid_config("the key tab " + identity.key_tab + " in " + where +
+                            " cannot be used: " + keys.error().message);
     return identity;
   }
   if (!is_true(jaas.option("useTicketCache")))
-    return invalid_config(where +
-                          " for GSSAPI needs useKeyTab=true keyTab=\"<file>\" principal=\"<name>@<REALM>\", or useTicketCache=true after kinit: "
-                          "com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true;");
+    return invalid_config(
+        where +
+        " for GSSAPI needs useKeyTab=true keyTab=\"<file>\" principal=\"<name>@<REALM>\", or "
+        "useTicketCache=true after kinit: "
+        "com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true;");
   identity.ticket_cache = jaas.option("ticketCache").value_or("");
   return identity;
 }
@@ -43,20 +54,27 @@ Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas, con
 Result<KerberosLogin> parse_kerberos_login(const JaasEntry& jaas, const std::string& service) {
   const std::string of_jaas = jaas.option("serviceName").value_or("");
   if (!service.empty() && !of_jaas.empty() && service != of_jaas)
-    return invalid_config("sasl.kerberos.service.name=" + service + ", but serviceName in sasl.jaas.config is " + of_jaas + ": give one of them");
+    return invalid_config("sasl.kerberos.service.name=" + service +
+                          ", but serviceName in sasl.jaas.config is " + of_jaas +
+                          ": give one of them");
   if (service.empty() && of_jaas.empty())
-    return invalid_config("sasl.kerberos.service.name is missing, which GSSAPI needs: kafka, if the brokers' principals are kafka/<host>@<REALM>");
+    return invalid_config(
+        "sasl.kerberos.service.name is missing, which GSSAPI needs: kafka, if the brokers' "
+        "principals are kafka/<host>@<REALM>");
   Result<GssCredential::Source> identity = parse_kerberos_identity(jaas, "sasl.jaas.config");
   if (!identity) return identity.error();
   return KerberosLogin{*std::move(identity), of_jaas.empty() ? service : of_jaas};
 }
 
-Result<std::unique_ptr<SaslClient>> KerberosClient::begin(const KerberosLogin& login, const std::string& host) {
+Result<std::unique_ptr<SaslClient>> KerberosClient::begin(const KerberosLogin& login,
+                                                          const std::string& host) {
   const std::string service = login.service + "@" + host;
   const auto failed = [&](const Error& error) {
-    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, "no ticket of Kerberos for the service " + service + ": " + error.message};
+    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
+                 "no ticket of Kerberos for the service " + service + ": " + error.message};
   };
-  Result<std::shared_ptr<const GssCredential>> credential = GssCredential::of_client(login.identity);
+  Result<std::shared_ptr<const GssCredential>> credential =
+      GssCredential::of_client(login.identity);
   if (!credential) return failed(credential.error());
   std::unique_ptr<KerberosClient> client(new KerberosClient(*std::move(credential), service));
   Result<std::string> first = client->context_.initiate(service, "");
@@ -76,7 +94,8 @@ Result<std::string> KerberosClient::next(std::string_view challenge) {
       const Result<std::string> layers = context_.unwrap(challenge);
       if (!layers) return layers;
       if (layers->size() < kLayersBytes || ((*layers)[0] & kNoLayer) == 0)
-        return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, "the server demands a security layer of SASL, which TLS replaces here"};
+        return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
+                     "the server demands a security layer of SASL, which TLS replaces here"};
       state_ = State::chosen;
       // No name follows, so the broker takes that of the ticket.
       return context_.wrap(std::string{kNoLayer, 0, 0, 0});

@@ -1,5 +1,6 @@
-// Private keys and certificates as users have them: PEM, PKCS12 (also as Java 8 wrote it), and JKS. The first bytes of a file tell its format.
-// ssl.keystore.type is not asked, because it is often wrong.
+// Private keys and certificates as users have them: PEM, PKCS12 (also as Java 8 wrote it), and JKS.
+// The first bytes of a file tell its format. ssl.keystore.type is not asked, because it is often
+// wrong.
 #pragma once
 
 #include <memory>
@@ -33,7 +34,9 @@ struct KeyStore {
   std::vector<Certificate> chain;  // of the key, its own certificate first
 };
 
-// `password` opens the file, `key_password` the key; "" is the same as `password`. INVALID_CONFIG says what is wrong, and never shows a password.
-Result<KeyStore> read_key_store(std::string_view content, std::string_view password, std::string_view key_password);
+// `password` opens the file, `key_password` the key; "" is the same as `password`. INVALID_CONFIG
+// says what is wrong, and never shows a password.
+Result<KeyStore> read_key_store(std::string_view content, std::string_view password,
+                                std::string_view key_password);
 
 }  // namespace quokka

@@ -57,7 +57,8 @@ TEST(KeyStore, DamagedFilesAreErrors) {
     }
   }
   EXPECT_FALSE(read_key_store("", "", ""));
-  EXPECT_FALSE(read_key_store("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", "", ""));
+  EXPECT_FALSE(
+      read_key_store("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", "", ""));
 }
 
 TlsSettings broker_settings() {
@@ -69,7 +70,8 @@ TlsSettings broker_settings() {
   return settings;
 }
 
-std::string error_of(const TlsSettings& settings, TlsContext::Side side = TlsContext::Side::server) {
+std::string error_of(const TlsSettings& settings,
+                     TlsContext::Side side = TlsContext::Side::server) {
   const auto context = TlsContext::make(settings, side);
   return context ? "" : context.error().message;
 }
@@ -97,7 +99,8 @@ TEST(TlsContext, SaysWhichSettingIsWrong) {
 }
 
 TEST(TlsContext, KnowsWhenItsCertificateExpires) {
-  EXPECT_GT((*TlsContext::make(broker_settings(), TlsContext::Side::server))->expires().ms, int64_t{4'000'000'000'000});
+  EXPECT_GT((*TlsContext::make(broker_settings(), TlsContext::Side::server))->expires().ms,
+            int64_t{4'000'000'000'000});
   EXPECT_EQ((*TlsContext::make({}, TlsContext::Side::client))->expires().ms, INT64_MAX);
 }
 

@@ -38,7 +38,8 @@ TEST(PasswordEncoder, OpensWhatKafkaEncoded) {
   ASSERT_EQ(all.size(), 7u);
   for (const std::string& encoded : all) {
     const Result<std::string> password = decode_password(kSecret, encoded);
-    ASSERT_TRUE(password.ok()) << field(encoded, "cipherAlgorithm") << ": " << password.error().message;
+    ASSERT_TRUE(password.ok()) << field(encoded, "cipherAlgorithm") << ": "
+                               << password.error().message;
     EXPECT_EQ(*password, kPassword);
   }
 }
@@ -54,7 +55,8 @@ TEST(PasswordEncoder, EncodesAsKafkaDoes) {
     const Result<std::string> ours = encode_password(how, kPassword);
     ASSERT_TRUE(ours.ok()) << ours.error().message;
     EXPECT_EQ(field_names(*ours), field_names(kafkas));
-    for (const char* name : {"keyLength", "keyFactoryAlgorithm", "cipherAlgorithm", "authenticationTagLength", "iterations", "passwordLength"})
+    for (const char* name : {"keyLength", "keyFactoryAlgorithm", "cipherAlgorithm",
+                             "authenticationTagLength", "iterations", "passwordLength"})
       EXPECT_EQ(field(*ours, name), field(kafkas, name)) << name;
     for (const char* name : {"initializationVector", "salt", "encryptedPassword"})
       EXPECT_EQ(field(*ours, name).size(), field(kafkas, name).size()) << name;
@@ -81,30 +83,42 @@ TEST(PasswordEncoder, WhatCannotBeDecodedIsAnErrorWithoutSecrets) {
     EXPECT_EQ(password.code(), ErrorCode::INVALID_CONFIG);
     return password.ok() ? "" : password.error().message;
   };
-  EXPECT_EQ(error("wrong", encoded), "Password could not be decoded: it was encoded with another password.encoder.secret");
-  for (const char* text : {"", "plain", "salt:,encryptedPassword:", "salt:%%%%,initializationVector:AAAA,encryptedPassword:AAAA"})
-    EXPECT_EQ(error(kSecret, text), "Password could not be decoded: it is not stored as Kafka encodes passwords") << text;
+  EXPECT_EQ(error("wrong", encoded),
+            "Password could not be decoded: it was encoded with another password.encoder.secret");
+  for (const char* text : {"", "plain", "salt:,encryptedPassword:",
+                           "salt:%%%%,initializationVector:AAAA,encryptedPassword:AAAA"})
+    EXPECT_EQ(error(kSecret, text),
+              "Password could not be decoded: it is not stored as Kafka encodes passwords")
+        << text;
   const auto changed = [&](const std::string& from, const std::string& to) {
     std::string text = encoded;
     return text.replace(text.find(from), from.size(), to);
   };
-  EXPECT_NE(error(kSecret, changed("iterations:4096", "iterations:2000000000")).find("2000000000 iterations, which is not supported"),
+  EXPECT_NE(error(kSecret, changed("iterations:4096", "iterations:2000000000"))
+                .find("2000000000 iterations, which is not supported"),
             std::string::npos);
-  EXPECT_NE(error(kSecret, changed("AES/CBC", "DES/CBC")).find("DES/CBC/PKCS5Padding"), std::string::npos);
+  EXPECT_NE(error(kSecret, changed("AES/CBC", "DES/CBC")).find("DES/CBC/PKCS5Padding"),
+            std::string::npos);
   error(kSecret, changed("passwordLength:11", "passwordLength:12"));
   error(kSecret, changed("initializationVector:", "initializationVector:AAAA"));
   error(kSecret, changed("keyLength:128", "keyLength:-8"));
 }
 
 TEST(PasswordEncoder, SettingsThatCannotBeUsedAreNamed) {
-  const auto refused = [](const PasswordEncoding& encoding) { return check_password_encoding(encoding).error().message; };
+  const auto refused = [](const PasswordEncoding& encoding) {
+    return check_password_encoding(encoding).error().message;
+  };
   EXPECT_TRUE(check_password_encoding({}).ok());
-  EXPECT_NE(refused({.secret = "s", .key_factory = "MD5"}).find("password.encoder.keyfactory.algorithm: allowed are PBKDF2WithHmacSHA1, "),
+  EXPECT_NE(refused({.secret = "s", .key_factory = "MD5"})
+                .find("password.encoder.keyfactory.algorithm: allowed are PBKDF2WithHmacSHA1, "),
             std::string::npos);
-  EXPECT_NE(refused({.secret = "s", .cipher = "AES"}).find("password.encoder.cipher.algorithm: allowed are AES/CBC/PKCS5Padding, "),
+  EXPECT_NE(refused({.secret = "s", .cipher = "AES"})
+                .find("password.encoder.cipher.algorithm: allowed are AES/CBC/PKCS5Padding, "),
             std::string::npos);
-  EXPECT_NE(refused({.secret = "s", .key_bits = 64}).find("password.encoder.key.length"), std::string::npos);
-  EXPECT_NE(refused({.secret = "s", .iterations = 1'000'001}).find("password.encoder.iterations: Value must be no more than 1000000"),
+  EXPECT_NE(refused({.secret = "s", .key_bits = 64}).find("password.encoder.key.length"),
+            std::string::npos);
+  EXPECT_NE(refused({.secret = "s", .iterations = 1'000'001})
+                .find("password.encoder.iterations: Value must be no more than 1000000"),
             std::string::npos);
 }
 

@@ -12,7 +12,8 @@ namespace {
 
 class PlainClient final : public SaslClient {
  public:
-  explicit PlainClient(const SaslLogin& login) : message_(std::string(1, '\0') + login.user + std::string(1, '\0') + login.password) {}
+  explicit PlainClient(const SaslLogin& login)
+      : message_(std::string(1, '\0') + login.user + std::string(1, '\0') + login.password) {}
   std::string begin() override { return message_; }
   Result<std::string> next(std::string_view) override {
     is_complete_ = true;
@@ -27,7 +28,8 @@ class PlainClient final : public SaslClient {
 
 class ScramLogin final : public SaslClient {
  public:
-  ScramLogin(Digest digest, const SaslLogin& login) : scram_(digest, login.user, login.password, login.has_delegation_token) {}
+  ScramLogin(Digest digest, const SaslLogin& login)
+      : scram_(digest, login.user, login.password, login.has_delegation_token) {}
   std::string begin() override { return scram_.begin(); }
   Result<std::string> next(std::string_view challenge) override {
     if (!has_proved_) {
@@ -47,25 +49,37 @@ class ScramLogin final : public SaslClient {
 
 }  // namespace
 
-Result<SaslLogin> parse_sasl_login(std::string_view mechanism, std::string_view jaas, const std::string& kerberos_service) {
+Result<SaslLogin> parse_sasl_login(std::string_view mechanism, std::string_view jaas,
+                                   const std::string& kerberos_service) {
   if (mechanism != "PLAIN" && mechanism != kGssapi && !scram_digest(mechanism))
-    return invalid_config("the SASL mechanism " + std::string(mechanism) +
-                          " is not supported here; PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI are");
+    return invalid_config(
+        "the SASL mechanism " + std::string(mechanism) +
+        " is not supported here; PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI are");
   const Result<JaasEntry> entry = parse_jaas(jaas);
   if (!entry) return entry.error();
   if (mechanism == kGssapi) {
     Result<KerberosLogin> kerberos = parse_kerberos_login(*entry, kerberos_service);
     if (!kerberos) return kerberos.error();
-    return SaslLogin{std::string(mechanism), "", "", false, "", std::make_shared<const KerberosLogin>(*std::move(kerberos))};
+    return SaslLogin{std::string(mechanism),
+                     "",
+                     "",
+                     false,
+                     "",
+                     std::make_shared<const KerberosLogin>(*std::move(kerberos))};
   }
-  const std::optional<std::string> user = entry->option("username"), password = entry->option("password");
-  if (!user || !password) return invalid_config("sasl.jaas.config for " + std::string(mechanism) + " needs the options username and password");
-  const bool has_delegation_token = strcasecmp(entry->option("tokenauth").value_or("").c_str(), "true") == 0;
+  const std::optional<std::string> user = entry->option("username"),
+                                   password = entry->option("password");
+  if (!user || !password)
+    return invalid_config("sasl.jaas.config for " + std::string(mechanism) +
+                          " needs the options username and password");
+  const bool has_delegation_token =
+      strcasecmp(entry->option("tokenauth").value_or("").c_str(), "true") == 0;
   return SaslLogin{std::string(mechanism), *user, *password, has_delegation_token, "", nullptr};
 }
 
 std::unique_ptr<SaslClient> make_sasl_client(const SaslLogin& login) {
-  if (const std::optional<Digest> digest = scram_digest(login.mechanism)) return std::make_unique<ScramLogin>(*digest, login);
+  if (const std::optional<Digest> digest = scram_digest(login.mechanism))
+    return std::make_unique<ScramLogin>(*digest, login);
   if (login.mechanism == kOauthBearer) return make_bearer_client(login.password);
   return std::make_unique<PlainClient>(login);
 }

@@ -8,13 +8,16 @@
 namespace quokka {
 namespace {
 
-constexpr int32_t kIterationsAccepted = 1'000'000;  // a second of work, in which an event loop does nothing else
+constexpr int32_t kIterationsAccepted =
+    1'000'000;  // a second of work, in which an event loop does nothing else
 
 Error not_understood(std::string_view what) {
-  return {ErrorCode::SASL_AUTHENTICATION_FAILED, "Authentication failed: invalid SCRAM message: " + std::string(what)};
+  return {ErrorCode::SASL_AUTHENTICATION_FAILED,
+          "Authentication failed: invalid SCRAM message: " + std::string(what)};
 }
 
-// "r=abc,s=def": the value after `name`=, up to the next comma. Takes it off `text`, with the comma.
+// "r=abc,s=def": the value after `name`=, up to the next comma. Takes it off `text`, with the
+// comma.
 std::optional<std::string_view> take_attribute(std::string_view& text, char name) {
   if (text.size() < 2 || text[0] != name || text[1] != '=') return std::nullopt;
   const size_t end = text.find(',');
@@ -31,7 +34,8 @@ std::string escaped_name(std::string_view name) {
 
 // Letters and digits only: a nonce must not have a comma.
 std::string draw_nonce() {
-  constexpr std::string_view kLetters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
+  constexpr std::string_view kLetters =
+      "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
   std::string nonce;
   for (const uint8_t byte : random_bytes(24)) nonce += kLetters[byte % kLetters.size()];
   return nonce;
@@ -65,14 +69,17 @@ std::optional<Digest> scram_digest(std::string_view mechanism) {
   return std::nullopt;
 }
 
-ScramCredential make_scram_credential(Digest digest, std::vector<uint8_t> salt, Bytes salted_password, int32_t iterations) {
+ScramCredential make_scram_credential(Digest digest, std::vector<uint8_t> salt,
+                                      Bytes salted_password, int32_t iterations) {
   const std::vector<uint8_t> client_key = hmac_of(digest, salted_password, bytes_of("Client Key"));
-  return {std::move(salt), digest_of(digest, client_key), hmac_of(digest, salted_password, bytes_of("Server Key")), iterations};
+  return {std::move(salt), digest_of(digest, client_key),
+          hmac_of(digest, salted_password, bytes_of("Server Key")), iterations};
 }
 
 std::string encode(const ScramCredential& credential) {
   return "salt=" + to_base64(credential.salt) + ",stored_key=" + to_base64(credential.stored_key) +
-         ",server_key=" + to_base64(credential.server_key) + ",iterations=" + std::to_string(credential.iterations);
+         ",server_key=" + to_base64(credential.server_key) +
+         ",iterations=" + std::to_string(credential.iterations);
 }
 
 Result<ScramCredential> parse_scram_credential(std::string_view text) {
@@ -82,19 +89,25 @@ Result<ScramCredential> parse_scram_credential(std::string_view text) {
     if (equals != std::string_view::npos) parts[part.substr(0, equals)] = part.substr(equals + 1);
   }
   ScramCredential credential;
-  for (const auto& [name, target] :
-       {std::pair{"salt", &credential.salt}, {"stored_key", &credential.stored_key}, {"server_key", &credential.server_key}}) {
+  for (const auto& [name, target] : {std::pair{"salt", &credential.salt},
+                                     {"stored_key", &credential.stored_key},
+                                     {"server_key", &credential.server_key}}) {
     std::optional<std::vector<uint8_t>> bytes = from_base64(parts[name]);
-    if (!bytes || bytes->empty()) return invalid_config("Invalid SCRAM credential: " + std::string(name) + " is missing or not base64");
+    if (!bytes || bytes->empty())
+      return invalid_config("Invalid SCRAM credential: " + std::string(name) +
+                            " is missing or not base64");
     *target = *std::move(bytes);
   }
   credential.iterations = number_in<int32_t>(parts["iterations"]).value_or(0);
-  if (credential.iterations <= 0) return invalid_config("Invalid SCRAM credential: iterations is missing or not a number above 0");
+  if (credential.iterations <= 0)
+    return invalid_config(
+        "Invalid SCRAM credential: iterations is missing or not a number above 0");
   return credential;
 }
 
 Status ScramServer::begin(std::string_view message) {
-  // The header of GSS-API: no channel binding, and perhaps the name to act as, which is the user's own.
+  // The header of GSS-API: no channel binding, and perhaps the name to act as, which is the user's
+  // own.
   std::string_view rest = message;
   const std::optional<std::string> acts_as = [&]() -> std::optional<std::string> {
     if (!rest.starts_with("n,")) return std::nullopt;
@@ -116,17 +129,20 @@ Status ScramServer::begin(std::string_view message) {
   if (!nonce || nonce->empty()) return not_understood("the nonce is missing");
   if (!acts_as->empty() && *acts_as != *user)
     return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
-                 "Authentication failed: Client requested an authorization id that is different from username"};
+                 "Authentication failed: Client requested an authorization id that is different "
+                 "from username"};
   user_ = *user;
   own_nonce_ = draw_nonce();
   nonce_ = std::string(*nonce) + own_nonce_;
-  for (const std::string_view extension : between_commas(rest)) is_token_ = is_token_ || extension == "tokenauth=true";
+  for (const std::string_view extension : between_commas(rest))
+    is_token_ = is_token_ || extension == "tokenauth=true";
   return {};
 }
 
 std::string ScramServer::challenge(const ScramCredential& credential) {
   credential_ = credential;
-  server_first_ = "r=" + nonce_ + ",s=" + to_base64(credential.salt) + ",i=" + std::to_string(credential.iterations);
+  server_first_ = "r=" + nonce_ + ",s=" + to_base64(credential.salt) +
+                  ",i=" + std::to_string(credential.iterations);
   return server_first_;
 }
 
@@ -138,21 +154,27 @@ Result<std::string> ScramServer::finish(std::string_view message) {
   const std::optional<std::string_view> binding = take_attribute(rest, 'c');
   const std::optional<std::string_view> nonce = take_attribute(rest, 'r');
   const std::optional<std::vector<uint8_t>> proof = from_base64(message.substr(proof_at + 3));
-  if (!binding || from_base64(*binding) != std::vector<uint8_t>(gs2_header_.begin(), gs2_header_.end()))
+  if (!binding ||
+      from_base64(*binding) != std::vector<uint8_t>(gs2_header_.begin(), gs2_header_.end()))
     return not_understood("the channel binding differs from that of the first message");
   // librdkafka before version 2.6 repeats its own part of the nonce, which Kafka does not mind.
-  if (!nonce || !nonce->ends_with(own_nonce_)) return not_understood("the nonce is not that of this exchange");
+  if (!nonce || !nonce->ends_with(own_nonce_))
+    return not_understood("the nonce is not that of this exchange");
 
   const std::string exchange = client_first_ + "," + server_first_ + "," + without_proof;
-  const std::vector<uint8_t> signature = hmac_of(digest_, credential_.stored_key, bytes_of(exchange));
-  if (!proof || proof->size() != signature.size() || !are_equal_secrets(digest_of(digest_, xored(*proof, signature)), credential_.stored_key))
-    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, "Authentication failed: Invalid client credentials"};
+  const std::vector<uint8_t> signature =
+      hmac_of(digest_, credential_.stored_key, bytes_of(exchange));
+  if (!proof || proof->size() != signature.size() ||
+      !are_equal_secrets(digest_of(digest_, xored(*proof, signature)), credential_.stored_key))
+    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
+                 "Authentication failed: Invalid client credentials"};
   return "v=" + to_base64(hmac_of(digest_, credential_.server_key, bytes_of(exchange)));
 }
 
 std::string ScramClient::begin() {
   nonce_ = draw_nonce();
-  client_first_ = "n=" + escaped_name(user_) + ",r=" + nonce_ + (is_token_ ? ",tokenauth=true" : "");
+  client_first_ =
+      "n=" + escaped_name(user_) + ",r=" + nonce_ + (is_token_ ? ",tokenauth=true" : "");
   return "n,," + client_first_;
 }
 
@@ -161,30 +183,37 @@ Result<std::string> ScramClient::prove(std::string_view challenge) {
   const std::optional<std::string_view> nonce = take_attribute(rest, 'r');
   const std::optional<std::string_view> salt_text = take_attribute(rest, 's');
   const std::optional<std::string_view> iterations_text = take_attribute(rest, 'i');
-  const std::optional<std::vector<uint8_t>> salt = salt_text ? from_base64(*salt_text) : std::nullopt;
+  const std::optional<std::vector<uint8_t>> salt =
+      salt_text ? from_base64(*salt_text) : std::nullopt;
   const int32_t iterations = iterations_text ? number_in<int32_t>(*iterations_text).value_or(0) : 0;
-  if (!nonce || !nonce->starts_with(nonce_) || nonce->size() == nonce_.size()) return not_understood("the server's nonce does not continue ours");
+  if (!nonce || !nonce->starts_with(nonce_) || nonce->size() == nonce_.size())
+    return not_understood("the server's nonce does not continue ours");
   if (!salt) return not_understood("the server's salt is missing");
   if (iterations < kScramIterationsMin || iterations > kIterationsAccepted)
-    return not_understood("the server asks for " + std::to_string(iterations) + " iterations; " + std::to_string(kScramIterationsMin) +
-                          " are the least that is safe");
+    return not_understood("the server asks for " + std::to_string(iterations) + " iterations; " +
+                          std::to_string(kScramIterationsMin) + " are the least that is safe");
   const std::vector<uint8_t> salted = derive_key(digest_, password_, *salt, iterations);
   const std::vector<uint8_t> client_key = hmac_of(digest_, salted, bytes_of("Client Key"));
   const std::string without_proof = "c=biws,r=" + std::string(*nonce);
   const std::string exchange = client_first_ + "," + std::string(challenge) + "," + without_proof;
-  const std::vector<uint8_t> signature = hmac_of(digest_, digest_of(digest_, client_key), bytes_of(exchange));
-  expected_signature_ = hmac_of(digest_, hmac_of(digest_, salted, bytes_of("Server Key")), bytes_of(exchange));
+  const std::vector<uint8_t> signature =
+      hmac_of(digest_, digest_of(digest_, client_key), bytes_of(exchange));
+  expected_signature_ =
+      hmac_of(digest_, hmac_of(digest_, salted, bytes_of("Server Key")), bytes_of(exchange));
   return without_proof + ",p=" + to_base64(xored(client_key, signature));
 }
 
 Status ScramClient::verify(std::string_view message) const {
   std::string_view rest = message;
   if (const std::optional<std::string_view> error = take_attribute(rest, 'e'))
-    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, "the server answers " + std::string(*error)};
+    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
+                 "the server answers " + std::string(*error)};
   const std::optional<std::string_view> text = take_attribute(rest, 'v');
   const std::optional<std::vector<uint8_t>> signature = text ? from_base64(*text) : std::nullopt;
-  if (expected_signature_.empty() || !signature || !are_equal_secrets(*signature, expected_signature_))
-    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, "the server does not know the password: it is not the one that it says it is"};
+  if (expected_signature_.empty() || !signature ||
+      !are_equal_secrets(*signature, expected_signature_))
+    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
+                 "the server does not know the password: it is not the one that it says it is"};
   return {};
 }
 

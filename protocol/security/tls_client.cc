@@ -24,14 +24,19 @@ ssl_st* new_client_session(const TlsContext& context, const std::string& host) {
 Error explain_failed_handshake(const ssl_st* session, const std::string& error) {
   const long verified = SSL_get_verify_result(session);
   if (verified == X509_V_OK)
-    return {ErrorCode::NETWORK_EXCEPTION, "the TLS handshake failed: " + error + ". Is this the port of a listener with SSL?"};
+    return {ErrorCode::NETWORK_EXCEPTION,
+            "the TLS handshake failed: " + error + ". Is this the port of a listener with SSL?"};
   const std::string why = X509_verify_cert_error_string(verified);
   if (verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH)
-    return {ErrorCode::SASL_AUTHENTICATION_FAILED, "the server's certificate is for another name (" + why +
-                                                       "); its subject alternative names must have the address by which it is connected"};
-  return {ErrorCode::SASL_AUTHENTICATION_FAILED, "the server's certificate is not trusted (" + why + "); check ssl.truststore.location"};
+    return {ErrorCode::SASL_AUTHENTICATION_FAILED,
+            "the server's certificate is for another name (" + why +
+                "); its subject alternative names must have the address by which it is connected"};
+  return {ErrorCode::SASL_AUTHENTICATION_FAILED,
+          "the server's certificate is not trusted (" + why + "); check ssl.truststore.location"};
 }
 
-void stop_session(ssl_st* session) { SSL_set_shutdown(session, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN); }
+void stop_session(ssl_st* session) {
+  SSL_set_shutdown(session, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
+}
 
 }  // namespace quokka

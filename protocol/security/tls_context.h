@@ -1,4 +1,5 @@
-// What TLS connections of a listener, or to other brokers, have in common: certificates, whom they trust, versions and ciphers.
+// What TLS connections of a listener, or to other brokers, have in common: certificates, whom they
+// trust, versions and ciphers.
 #pragma once
 
 #include <memory>
@@ -25,9 +26,11 @@ class TlsContext {
   // For one connection. The caller owns it.
   ssl_st* new_session() const;
   bool checks_host_name() const { return checks_host_name_; }
-  // Whether connections of this context accept the certificate of `other`, but for its name and time.
+  // Whether connections of this context accept the certificate of `other`, but for its name and
+  // time.
   bool trusts(const TlsContext& other) const;
-  // When its own certificate, or one above it, expires first. The largest time there is if it has none.
+  // When its own certificate, or one above it, expires first. The largest time there is if it has
+  // none.
   WallTime expires() const { return expires_; }
   // The host names and addresses for which its own certificate is valid.
   const std::set<std::string>& host_names() const { return host_names_; }

@@ -52,8 +52,10 @@ constexpr CipherSuite kCipherSuites[] = {
 // the RSA and EC keys that are in use).
 bool is_disabled_in_java(std::string_view name) {
   if (!name.starts_with("TLS_") && !name.starts_with("SSL_")) return false;
-  constexpr std::string_view kMarks[] = {"_RC4_", "DES", "_anon_", "_NULL_", "_ECDH_", "_KRB5_", "_DSS_", "_SCSV"};
-  return std::ranges::any_of(kMarks, [&](std::string_view mark) { return name.find(mark) != std::string_view::npos; });
+  constexpr std::string_view kMarks[] = {"_RC4_",  "DES",    "_anon_", "_NULL_",
+                                         "_ECDH_", "_KRB5_", "_DSS_",  "_SCSV"};
+  return std::ranges::any_of(
+      kMarks, [&](std::string_view mark) { return name.find(mark) != std::string_view::npos; });
 }
 
 Result<TlsOffer> offer_of_suites(const std::vector<std::string>& names) {
@@ -63,8 +65,9 @@ Result<TlsOffer> offer_of_suites(const std::vector<std::string>& names) {
   };
   if (names.empty()) std::ranges::for_each(kCipherSuites, add);
   for (const std::string& name : names) {
-    const auto suite =
-        std::ranges::find_if(kCipherSuites, [&](const CipherSuite& each) { return each.java_name == name || each.openssl_name == name; });
+    const auto suite = std::ranges::find_if(kCipherSuites, [&](const CipherSuite& each) {
+      return each.java_name == name || each.openssl_name == name;
+    });
     if (suite != std::end(kCipherSuites))
       add(*suite);
     else if (!is_disabled_in_java(name))
@@ -77,7 +80,8 @@ Result<TlsOffer> offer_of_suites(const std::vector<std::string>& names) {
 
 }  // namespace
 
-Result<TlsOffer> choose_tls_offer(const std::vector<std::string>& protocols, const std::vector<std::string>& cipher_suites) {
+Result<TlsOffer> choose_tls_offer(const std::vector<std::string>& protocols,
+                                  const std::vector<std::string>& cipher_suites) {
   bool has_tls12 = protocols.empty(), has_tls13 = protocols.empty();
   for (const std::string& name : protocols) {
     if (name == "TLSv1.2")
@@ -85,9 +89,12 @@ Result<TlsOffer> choose_tls_offer(const std::vector<std::string>& protocols, con
     else if (name == "TLSv1.3")
       has_tls13 = true;
     else if (name != "TLSv1" && name != "TLSv1.1")  // Kafka's documentation used to list these.
-      return invalid_config("ssl.enabled.protocols: " + name + " is not known; TLSv1.2 and TLSv1.3 are supported");
+      return invalid_config("ssl.enabled.protocols: " + name +
+                            " is not known; TLSv1.2 and TLSv1.3 are supported");
   }
-  if (!has_tls12 && !has_tls13) return invalid_config("ssl.enabled.protocols=" + joined(protocols, ",") + ": it needs TLSv1.2 or TLSv1.3");
+  if (!has_tls12 && !has_tls13)
+    return invalid_config("ssl.enabled.protocols=" + joined(protocols, ",") +
+                          ": it needs TLSv1.2 or TLSv1.3");
   Result<TlsOffer> offer = offer_of_suites(cipher_suites);
   if (!offer) return offer;
   if (!has_tls12) offer->tls12_suites.clear();

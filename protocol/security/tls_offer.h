@@ -20,6 +20,7 @@ struct TlsOffer {
 // An empty list stands for the default. Suites may have Java's names or OpenSSL's. Versions and
 // suites that Java knows but has disabled are left out. INVALID_CONFIG for any other unknown name,
 // and if nothing is left to offer.
-Result<TlsOffer> choose_tls_offer(const std::vector<std::string>& protocols, const std::vector<std::string>& cipher_suites);
+Result<TlsOffer> choose_tls_offer(const std::vector<std::string>& protocols,
+                                  const std::vector<std::string>& cipher_suites);
 
 }  // namespace quokka

@@ -8,13 +8,18 @@ namespace quokka {
 namespace {
 
 Result<TlsSettings> tls_settings_in(const Properties& keys) {
-  return read_tls_settings([&](const std::string& key) { return keys.contains(key) ? std::optional(keys.at(key)) : std::nullopt; });
+  return read_tls_settings([&](const std::string& key) {
+    return keys.contains(key) ? std::optional(keys.at(key)) : std::nullopt;
+  });
 }
 
-TEST(TlsSettings, AnEmptyListLeavesTheDefault) { EXPECT_EQ(tls_settings_in({{"ssl.enabled.protocols", " "}}).value(), TlsSettings()); }
+TEST(TlsSettings, AnEmptyListLeavesTheDefault) {
+  EXPECT_EQ(tls_settings_in({{"ssl.enabled.protocols", " "}}).value(), TlsSettings());
+}
 
 TEST(TlsSettings, ValuesAreTrimmed) {
-  const TlsSettings settings = tls_settings_in({{"ssl.keystore.location", "/a b "}, {"ssl.key.password", "pw\t"}}).value();
+  const TlsSettings settings =
+      tls_settings_in({{"ssl.keystore.location", "/a b "}, {"ssl.key.password", "pw\t"}}).value();
   EXPECT_EQ(settings.keystore_location, "/a b");
   EXPECT_EQ(settings.key_password, "pw");
 }
@@ -27,7 +32,8 @@ TEST(TlsSettings, OnlyAnEmptyAlgorithmTurnsHostnameVerificationOff) {
 }
 
 TEST(TlsSettings, TwoTruststoresAreRejected) {
-  EXPECT_FALSE(tls_settings_in({{"ssl.truststore.location", "/a"}, {"ssl.truststore.certificates", "b"}}));
+  EXPECT_FALSE(
+      tls_settings_in({{"ssl.truststore.location", "/a"}, {"ssl.truststore.certificates", "b"}}));
 }
 
 }  // namespace

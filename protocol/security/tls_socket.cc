@@ -43,7 +43,8 @@ std::string explain(unsigned long error) {
 // What follows at a place of all parts together, up to the end of its part; nothing at their end.
 Bytes bytes_from(std::span<const iovec> parts, size_t place) {
   for (const iovec& part : parts) {
-    if (place < part.iov_len) return {static_cast<const uint8_t*>(part.iov_base) + place, part.iov_len - place};
+    if (place < part.iov_len)
+      return {static_cast<const uint8_t*>(part.iov_base) + place, part.iov_len - place};
     place -= part.iov_len;
   }
   return {};
@@ -51,7 +52,8 @@ Bytes bytes_from(std::span<const iovec> parts, size_t place) {
 
 }  // namespace
 
-TlsSocket::TlsSocket(std::shared_ptr<const TlsContext> context, int fd) : context_(std::move(context)), tls_(context_->new_session()) {
+TlsSocket::TlsSocket(std::shared_ptr<const TlsContext> context, int fd)
+    : context_(std::move(context)), tls_(context_->new_session()) {
   SSL_set_fd(tls_, fd);
   SSL_set_accept_state(tls_);
 }
@@ -64,10 +66,12 @@ TlsSocket::Moved TlsSocket::judge(int result) {
   if (kind == SSL_ERROR_WANT_READ) return {Moved::Kind::wants_read, 0};
   if (kind == SSL_ERROR_WANT_WRITE) return {Moved::Kind::wants_write, 0};
   if (kind == SSL_ERROR_ZERO_RETURN) return {Moved::Kind::ended, 0};
-  problem_ =
-      kind == SSL_ERROR_SYSCALL && ERR_peek_error() == 0 ? (saved == 0 ? "the connection was closed" : strerror(saved)) : explain(ERR_peek_error());
+  problem_ = kind == SSL_ERROR_SYSCALL && ERR_peek_error() == 0
+                 ? (saved == 0 ? "the connection was closed" : strerror(saved))
+                 : explain(ERR_peek_error());
   if (const long verified = SSL_get_verify_result(tls_); verified != X509_V_OK)
-    problem_ += std::string(" (the client's certificate: ") + X509_verify_cert_error_string(verified) + ")";
+    problem_ +=
+        std::string(" (the client's certificate: ") + X509_verify_cert_error_string(verified) + ")";
   ERR_clear_error();
   return {Moved::Kind::failed, 0};
 }
@@ -78,7 +82,8 @@ TlsSocket::Moved TlsSocket::read(std::span<const iovec> into) {
     for (size_t filled = 0; filled < part.iov_len;) {
       ERR_clear_error();
       size_t got = 0;
-      const int result = SSL_read_ex(tls_, static_cast<uint8_t*>(part.iov_base) + filled, part.iov_len - filled, &got);
+      const int result = SSL_read_ex(tls_, static_cast<uint8_t*>(part.iov_base) + filled,
+                                     part.iov_len - filled, &got);
       // What has come is given first; what stopped it shows again the next time.
       if (result != 1) return total > 0 ? Moved{Moved::Kind::moved, total} : judge(result);
       filled += got;
@@ -96,7 +101,8 @@ TlsSocket::Moved TlsSocket::write_record(const void* bytes, size_t count) {
 }
 
 TlsSocket::Moved TlsSocket::write(std::span<const iovec> from) {
-  // The record holds the bytes of `from` between `total` and `next`. Small parts go together, since each record has its cost.
+  // The record holds the bytes of `from` between `total` and `next`. Small parts go together, since
+  // each record has its cost.
   std::vector<uint8_t> record = std::exchange(unsent_, {});
   size_t total = 0, next = record.size();
   while (true) {
@@ -138,7 +144,9 @@ void TlsSocket::end_writing() {
 
 std::optional<DistinguishedName> TlsSocket::peer_name() const {
   const X509* certificate = SSL_get0_peer_certificate(tls_);
-  return certificate == nullptr ? std::nullopt : std::optional(distinguished_name(X509_get_subject_name(certificate)));
+  return certificate == nullptr
+             ? std::nullopt
+             : std::optional(distinguished_name(X509_get_subject_name(certificate)));
 }
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// The server's end of a TLS connection on a socket that does not block. The handshake happens within the first reads.
+// The server's end of a TLS connection on a socket that does not block. The handshake happens
+// within the first reads.
 #pragma once
 
 #include <sys/uio.h>
@@ -22,7 +23,13 @@ namespace quokka {
 class TlsSocket {
  public:
   struct Moved {
-    enum class Kind { moved, wants_read, wants_write, ended, failed };  // wants_...: the socket must be ready for it first
+    enum class Kind {
+      moved,
+      wants_read,
+      wants_write,
+      ended,
+      failed
+    };  // wants_...: the socket must be ready for it first
     Kind kind = Kind::moved;
     size_t bytes = 0;
   };
@@ -39,7 +46,8 @@ class TlsSocket {
   bool has_read_ahead() const;
   // The handshake is done.
   bool is_ready() const;
-  // True if the kernel encrypts what is sent (kTLS). Only then may send_file() be called, which copies nothing into this process.
+  // True if the kernel encrypts what is sent (kTLS). Only then may send_file() be called, which
+  // copies nothing into this process.
   bool can_send_file() const;
   Moved send_file(int fd, int64_t position, size_t length);
   // Tells the peer that nothing more is sent.

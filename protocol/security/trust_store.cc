@@ -18,12 +18,16 @@ namespace {
 constexpr const char* kJavaTrustAttribute = "2.16.840.1.113894.746875.1.1";
 
 void free_safes(STACK_OF(PKCS7) * safes) { sk_PKCS7_pop_free(safes, PKCS7_free); }
-void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) { sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free); }
+void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) {
+  sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
+}
 
 std::vector<Certificate> trusted_in_pem(std::string_view content) {
   std::vector<Certificate> trusted;
-  const Owned<BIO, BIO_free> text(BIO_new_mem_buf(content.data(), static_cast<int>(content.size())));
-  while (X509* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) trusted.emplace_back(certificate);
+  const Owned<BIO, BIO_free> text(
+      BIO_new_mem_buf(content.data(), static_cast<int>(content.size())));
+  while (X509* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr))
+    trusted.emplace_back(certificate);
   ERR_clear_error();  // The end of the text is reported as an error.
   return trusted;
 }
@@ -61,7 +65,8 @@ struct Pkcs12Entries {
 Result<Pkcs12Entries> entries_of_pkcs12(std::string_view content, const std::string& password) {
   load_legacy_ciphers();
   const auto* begin = reinterpret_cast<const unsigned char*>(content.data());
-  const Owned<PKCS12, PKCS12_free> store(d2i_PKCS12(nullptr, &begin, static_cast<long>(content.size())));
+  const Owned<PKCS12, PKCS12_free> store(
+      d2i_PKCS12(nullptr, &begin, static_cast<long>(content.size())));
   if (!store) return invalid_config("it is neither PEM nor PKCS12 nor JKS");
   const Error unopened = invalid_config("it cannot be opened; is the password right?");
   // PKCS12 has two encodings of an empty password.
@@ -75,21 +80,25 @@ Result<Pkcs12Entries> entries_of_pkcs12(std::string_view content, const std::str
   Pkcs12Entries entries;
   for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) {
     PKCS7* const safe = sk_PKCS7_value(safes.get(), i);
-    const Owned<STACK_OF(PKCS12_SAFEBAG), free_bags> bags(PKCS7_type_is_encrypted(safe) ? PKCS12_unpack_p7encdata(safe, secret, -1)
-                                                                                        : PKCS12_unpack_p7data(safe));
+    const Owned<STACK_OF(PKCS12_SAFEBAG), free_bags> bags(
+        PKCS7_type_is_encrypted(safe) ? PKCS12_unpack_p7encdata(safe, secret, -1)
+                                      : PKCS12_unpack_p7data(safe));
     if (!bags) return unopened;
-    for (int k = 0; k < sk_PKCS12_SAFEBAG_num(bags.get()); ++k) entries.add(sk_PKCS12_SAFEBAG_value(bags.get(), k));
+    for (int k = 0; k < sk_PKCS12_SAFEBAG_num(bags.get()); ++k)
+      entries.add(sk_PKCS12_SAFEBAG_value(bags.get(), k));
   }
   return entries;
 }
 
-Result<std::vector<Certificate>> trusted_in_pkcs12(std::string_view content, std::string_view password) {
+Result<std::vector<Certificate>> trusted_in_pkcs12(std::string_view content,
+                                                   std::string_view password) {
   Result<Pkcs12Entries> entries = entries_of_pkcs12(content, std::string(password));
   ERR_clear_error();
   if (!entries) return entries.error();
   std::vector<Certificate> trusted;
   for (Pkcs12Entries::CertificateBag& each : entries->certificates)
-    if (each.is_marked_trusted || entries->key_ids.contains(each.key_id)) trusted.push_back(std::move(each.certificate));
+    if (each.is_marked_trusted || entries->key_ids.contains(each.key_id))
+      trusted.push_back(std::move(each.certificate));
   if (trusted.empty() && !entries->certificates.empty())
     return invalid_config(
         "no certificate in this PKCS12 file is marked as trusted, so Kafka would trust none of "
@@ -99,7 +108,8 @@ Result<std::vector<Certificate>> trusted_in_pkcs12(std::string_view content, std
 
 }  // namespace
 
-Result<std::vector<Certificate>> read_trust_store(std::string_view content, std::string_view password) {
+Result<std::vector<Certificate>> read_trust_store(std::string_view content,
+                                                  std::string_view password) {
   if (content.size() > kStoreBytesMax) return invalid_config("it has more than 64 MiB");
   Result<std::vector<Certificate>> trusted = std::vector<Certificate>();
   if (content.find("-----BEGIN ") != std::string_view::npos)

@@ -16,6 +16,7 @@
 namespace quokka {
 
 // The result is never empty. INVALID_CONFIG says what is wrong, and never shows the password.
-Result<std::vector<Certificate>> read_trust_store(std::string_view content, std::string_view password);
+Result<std::vector<Certificate>> read_trust_store(std::string_view content,
+                                                  std::string_view password);
 
 }  // namespace quokka

@@ -40,7 +40,8 @@ TEST(TrustStore, AWrongPasswordAndDamageAreErrors) {
   for (const char* name : {"trust.p12", "trust.jks"}) {
     const std::string whole = store_file(name);
     EXPECT_FALSE(read_trust_store(whole, "wrong")) << name;
-    for (int round = 0; round < 20; ++round) EXPECT_FALSE(read_trust_store(whole.substr(0, random() % whole.size()), "secret1")) << name;
+    for (int round = 0; round < 20; ++round)
+      EXPECT_FALSE(read_trust_store(whole.substr(0, random() % whole.size()), "secret1")) << name;
   }
 }
 

@@ -12,13 +12,15 @@ constexpr int32_t kFetchWaitMs = 500;
 
 }  // namespace
 
-Result<std::unique_ptr<BatchReader>> BatchReader::open(LoadRun& run, const LedPartition& partition, OnRead on_read) {
+Result<std::unique_ptr<BatchReader>> BatchReader::open(LoadRun& run, const LedPartition& partition,
+                                                       OnRead on_read) {
   std::unique_ptr<BatchReader> reader(new BatchReader(run, partition, std::move(on_read)));
   if (const Status encoded = reader->encode_frame(); !encoded) return encoded.error();
   Result<std::unique_ptr<Stream>> stream = run.loop().connect(partition.leader);
   if (!stream) return stream.error();
   reader->connection_ = std::make_unique<FrameConnection>(
-      std::move(*stream), [self = reader.get()](Bytes answer, MonoTime began) { self->on_answer(answer, began); },
+      std::move(*stream),
+      [self = reader.get()](Bytes answer, MonoTime began) { self->on_answer(answer, began); },
       [&run](const Error& error) { run.fail(error); });
   return reader;
 }
@@ -63,9 +65,11 @@ void BatchReader::on_answer(Bytes answer, MonoTime began) {
 
 Result<BatchReader::Piece> BatchReader::piece_in(Bytes answer) {
   Arena arena = Arena::for_frame(answer.size());
-  const Result<FetchResponse> response = message_in<FetchResponse>(answer, partition_.fetch_version, arena);
+  const Result<FetchResponse> response =
+      message_in<FetchResponse>(answer, partition_.fetch_version, arena);
   if (!response) return response.error();
-  if (response->error_code != ErrorCode::NONE) return refused_partition(partition_, response->error_code);
+  if (response->error_code != ErrorCode::NONE)
+    return refused_partition(partition_, response->error_code);
   if (response->responses.empty() || response->responses.front().partitions.empty())
     return invalid_request("a broker's answer to a fetch request names no partition");
   const auto& read = response->responses.front().partitions.front();
@@ -75,10 +79,13 @@ Result<BatchReader::Piece> BatchReader::piece_in(Bytes answer) {
   while (const std::optional<BatchView> batch = batches.next()) {
     const bool is_first = piece.next == piece.first;
     // A partition whose first records were deleted may begin within a batch.
-    const bool follows = is_first ? batch->base_offset() <= next_ && next_ < batch->next_offset() : batch->base_offset() == next_;
+    const bool follows = is_first ? batch->base_offset() <= next_ && next_ < batch->next_offset()
+                                  : batch->base_offset() == next_;
     if (!follows) return wrong_offset(partition_, next_, batch->base_offset());
     if (is_first && !batch->crc_is_valid())
-      return Error{ErrorCode::CORRUPT_MESSAGE, "partition " + std::to_string(partition_.index.value) + ": a batch has a wrong checksum"};
+      return Error{
+          ErrorCode::CORRUPT_MESSAGE,
+          "partition " + std::to_string(partition_.index.value) + ": a batch has a wrong checksum"};
     piece.next = next_ = batch->next_offset();
   }
   piece.bytes = batches.position();

@@ -10,8 +10,8 @@
 
 namespace quokka {
 
-// Fetches one piece after another over a connection of its own, and checks that offsets follow one another and the checksum of one batch in each
-// piece. The run outlives it.
+// Fetches one piece after another over a connection of its own, and checks that offsets follow one
+// another and the checksum of one batch in each piece. The run outlives it.
 class BatchReader {
  public:
   struct Piece {
@@ -23,12 +23,13 @@ class BatchReader {
   using OnRead = std::function<void(BatchReader& reader, const Piece& piece)>;
 
   // Errors: those of the connection.
-  static Result<std::unique_ptr<BatchReader>> open(LoadRun& run, const LedPartition& partition, OnRead on_read);
+  static Result<std::unique_ptr<BatchReader>> open(LoadRun& run, const LedPartition& partition,
+                                                   OnRead on_read);
 
   // Where the next piece begins. Without this it is the beginning of the partition.
   void seek(Offset next) { next_ = next; }
-  // Answered when there is something to read, or after half a second. From within `on_read` it goes out when that returns; elsewhere flush() comes
-  // next.
+  // Answered when there is something to read, or after half a second. From within `on_read` it goes
+  // out when that returns; elsewhere flush() comes next.
   void ask(MonoTime began);
   void flush() { connection_->flush(); }
   size_t unanswered() const { return connection_->unanswered(); }
@@ -37,7 +38,8 @@ class BatchReader {
   Offset next() const { return next_; }
 
  private:
-  BatchReader(LoadRun& run, const LedPartition& partition, OnRead on_read) : run_(run), partition_(partition), on_read_(std::move(on_read)) {}
+  BatchReader(LoadRun& run, const LedPartition& partition, OnRead on_read)
+      : run_(run), partition_(partition), on_read_(std::move(on_read)) {}
 
   Status encode_frame();
   void on_answer(Bytes answer, MonoTime began);

@@ -24,7 +24,9 @@ class BatchWriter {
   using OnWritten = std::function<void(BatchWriter& writer, MonoTime began)>;
 
   // Errors: those of the connection.
-  static Result<std::unique_ptr<BatchWriter>> open(LoadRun& run, const LedPartition& partition, const PreparedBatch& batch, OnWritten on_written);
+  static Result<std::unique_ptr<BatchWriter>> open(LoadRun& run, const LedPartition& partition,
+                                                   const PreparedBatch& batch,
+                                                   OnWritten on_written);
 
   // From within `on_written` it goes out with others; elsewhere flush() comes next.
   void send(MonoTime began) { connection_->send(frame_, began); }
@@ -37,13 +39,19 @@ class BatchWriter {
   size_t batch_bytes() const { return batch_bytes_; }
 
  private:
-  // Answers to equal requests are as long as each other unless something went wrong, so two of their fields are enough to look at.
+  // Answers to equal requests are as long as each other unless something went wrong, so two of
+  // their fields are enough to look at.
   struct AnswerLayout {
     size_t bytes, error_at, offset_at;
   };
 
-  BatchWriter(LoadRun& run, const LedPartition& partition, const PreparedBatch& batch, OnWritten on_written)
-      : run_(run), partition_(partition), records_(batch.records), batch_bytes_(batch.bytes.size()), on_written_(std::move(on_written)) {}
+  BatchWriter(LoadRun& run, const LedPartition& partition, const PreparedBatch& batch,
+              OnWritten on_written)
+      : run_(run),
+        partition_(partition),
+        records_(batch.records),
+        batch_bytes_(batch.bytes.size()),
+        on_written_(std::move(on_written)) {}
 
   Status encode_frame(const PreparedBatch& batch);
   Status find_layout();

@@ -24,28 +24,45 @@ constexpr int64_t kFillBytes = 512 << 20;  // to read: more than the processors'
 constexpr Duration kLeadersPatience = Duration::seconds(600);
 
 ToolUsage usage() {
-  return {"bench",
-          "Measures how fast a cluster writes and reads, with topics that it makes and deletes.",
-          {{"bootstrap-server", Argument::TEXT, "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-           {"workloads", Argument::TEXT, workloads_text()},
-           {"seconds", Argument::INTEGER, "How long each takes. Default: 5."},
-           {"connections", Argument::INTEGER, "Connections, each with a partition of its own. Default: 4 for produce and fetch."},
-           {"in-flight", Argument::INTEGER, "Produce requests that wait for an answer on each connection. Default: 5."},
-           {"record-size", Argument::INTEGER, "Bytes of a record's value. Default: 100 for produce and fetch."},
-           {"batch-size", Argument::INTEGER, "Bytes of a batch, one in each request. Default: 16384 for produce and fetch."},
-           {"acks", Argument::TEXT, "1 or all. Default: 1 for produce and fetch."},
-           {"replication-factor", Argument::INTEGER, "Replicas of each partition. Default: 1 for produce and fetch."},
-           {"rate", Argument::INTEGER, "Records a second of the end-to-end workloads, all connections together."},
-           {"groups", Argument::INTEGER, "Groups of the workloads group and groups, each with --connections members."},
-           {"fetch-size", Argument::INTEGER, "Bytes of one answer to a fetch, at most. Default: 1048576."},
-           {"megabytes", Argument::INTEGER, "A workload ends earlier when it has written or read so much."},
-           {"topic", Argument::TEXT, "A topic to use that is there already and that nobody else writes to. It stays."},
-           {"partitions", Argument::INTEGER, "Partitions that --topic must have, for the workload leaders. Default: all that it has."},
-           {"log-dirs", Argument::TEXT, "Log directories of brokers on this machine, with commas: cold-read drops the topic's files from memory."},
-           {"broker-pids", Argument::TEXT, "Brokers on this machine, by process id with commas: shows their processor time too."},
-           {"json", Argument::NONE, "Print one line of JSON for each workload."},
-           {"output", Argument::TEXT, "Directory for results.json, with the same lines, and latencies.svg, a plot."}}};
+  return {
+      "bench",
+      "Measures how fast a cluster writes and reads, with topics that it makes and deletes.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+       {"workloads", Argument::TEXT, workloads_text()},
+       {"seconds", Argument::INTEGER, "How long each takes. Default: 5."},
+       {"connections", Argument::INTEGER,
+        "Connections, each with a partition of its own. Default: 4 for produce and fetch."},
+       {"in-flight", Argument::INTEGER,
+        "Produce requests that wait for an answer on each connection. Default: 5."},
+       {"record-size", Argument::INTEGER,
+        "Bytes of a record's value. Default: 100 for produce and fetch."},
+       {"batch-size", Argument::INTEGER,
+        "Bytes of a batch, one in each request. Default: 16384 for produce and fetch."},
+       {"acks", Argument::TEXT, "1 or all. Default: 1 for produce and fetch."},
+       {"replication-factor", Argument::INTEGER,
+        "Replicas of each partition. Default: 1 for produce and fetch."},
+       {"rate", Argument::INTEGER,
+        "Records a second of the end-to-end workloads, all connections together."},
+       {"groups", Argument::INTEGER,
+        "Groups of the workloads group and groups, each with --connections members."},
+       {"fetch-size", Argument::INTEGER,
+        "Bytes of one answer to a fetch, at most. Default: 1048576."},
+       {"megabytes", Argument::INTEGER,
+        "A workload ends earlier when it has written or read so much."},
+       {"topic", Argument::TEXT,
+        "A topic to use that is there already and that nobody else writes to. It stays."},
+       {"partitions", Argument::INTEGER,
+        "Partitions that --topic must have, for the workload leaders. Default: all that it has."},
+       {"log-dirs", Argument::TEXT,
+        "Log directories of brokers on this machine, with commas: cold-read drops the topic's "
+        "files from memory."},
+       {"broker-pids", Argument::TEXT,
+        "Brokers on this machine, by process id with commas: shows their processor time too."},
+       {"json", Argument::NONE, "Print one line of JSON for each workload."},
+       {"output", Argument::TEXT,
+        "Directory for results.json, with the same lines, and latencies.svg, a plot."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
@@ -55,24 +72,30 @@ std::optional<std::string> mistake_in(const Options& options) {
     int64_t least, most;
   };
   for (const Bounds& each :
-       {Bounds{"seconds", 1, 86400}, Bounds{"connections", 1, 10000}, Bounds{"in-flight", 1, 100}, Bounds{"record-size", 0, 64 << 20},
-        Bounds{"batch-size", 1, 64 << 20}, Bounds{"replication-factor", 1, 1000}, Bounds{"rate", 1, 1000000}, Bounds{"megabytes", 1, INT32_MAX},
-        Bounds{"partitions", 1, 1000000}, Bounds{"fetch-size", 1, 1 << 30}}) {
+       {Bounds{"seconds", 1, 86400}, Bounds{"connections", 1, 10000}, Bounds{"in-flight", 1, 100},
+        Bounds{"record-size", 0, 64 << 20}, Bounds{"batch-size", 1, 64 << 20},
+        Bounds{"replication-factor", 1, 1000}, Bounds{"rate", 1, 1000000},
+        Bounds{"megabytes", 1, INT32_MAX}, Bounds{"partitions", 1, 1000000},
+        Bounds{"fetch-size", 1, 1 << 30}}) {
     const auto number = options.number(each.name);
     if (number && (*number < each.least || *number > each.most))
-      return "--" + std::string(each.name) + " " + std::to_string(*number) + ": it must be from " + std::to_string(each.least) + " to " +
-             std::to_string(each.most);
+      return "--" + std::string(each.name) + " " + std::to_string(*number) + ": it must be from " +
+             std::to_string(each.least) + " to " + std::to_string(each.most);
   }
   const std::string acks = options.text_or("acks", "1");
-  if (acks != "1" && acks != "all" && acks != "-1") return "--acks " + acks + ": it must be 1 or all";
+  if (acks != "1" && acks != "all" && acks != "-1")
+    return "--acks " + acks + ": it must be 1 or all";
   const std::string workloads = options.text_or("workloads", kDefaultWorkloads);
   for (const std::string_view each : between_commas(workloads)) {
     const Workload* workload = workload_named(each);
-    if (workload != nullptr && workload->kind == Workload::Kind::LEADERS && !options.has("topic")) return "--workloads leaders: --topic is needed";
-    if (workload != nullptr && workload->kind == Workload::Kind::COLD_READ && !options.has("log-dirs"))
+    if (workload != nullptr && workload->kind == Workload::Kind::LEADERS && !options.has("topic"))
+      return "--workloads leaders: --topic is needed";
+    if (workload != nullptr && workload->kind == Workload::Kind::COLD_READ &&
+        !options.has("log-dirs"))
       return "--workloads cold-read: --log-dirs is needed";
     if (workload != nullptr) continue;
-    return "--workloads: '" + std::string(each) + "' is none; there are " + joined(workload_names(), ", ");
+    return "--workloads: '" + std::string(each) + "' is none; there are " +
+           joined(workload_names(), ", ");
   }
   return std::nullopt;
 }
@@ -84,13 +107,15 @@ class Bench {
   Status run() {
     const Result<Properties> properties = client_properties_of(options_, "command-config", "");
     if (!properties) return properties.error();
-    Result<BlockingClientSettings> client = client_settings(*options_.text("bootstrap-server"), *properties, "quokka-bench");
+    Result<BlockingClientSettings> client =
+        client_settings(*options_.text("bootstrap-server"), *properties, "quokka-bench");
     if (!client) return client.error();
     client_ = *std::move(client);
     const std::string pids = options_.text_or("broker-pids", "");
     for (const std::string_view each : between_commas(pids)) {
       const std::optional<int64_t> pid = number_in(each);
-      if (!pid || *pid < 1 || *pid > INT32_MAX) return invalid_request("--broker-pids: '" + std::string(each) + "' is no process id");
+      if (!pid || *pid < 1 || *pid > INT32_MAX)
+        return invalid_request("--broker-pids: '" + std::string(each) + "' is no process id");
       brokers_.push_back(static_cast<int32_t>(*pid));
     }
     BenchReport report(options_.has("json"), !brokers_.empty());
@@ -106,7 +131,9 @@ class Bench {
   }
 
  private:
-  int32_t number(const std::string& name, int32_t otherwise) const { return static_cast<int32_t>(options_.number(name).value_or(otherwise)); }
+  int32_t number(const std::string& name, int32_t otherwise) const {
+    return static_cast<int32_t>(options_.number(name).value_or(otherwise));
+  }
 
   LoadSettings settings_of(const Workload& workload) const {
     LoadSettings load;
@@ -138,7 +165,8 @@ class Bench {
     }
     BlockingClient admin(client_, warn);
     const Result<std::unique_ptr<BenchTopic>> topic =
-        BenchTopic::create(admin, load.connections, static_cast<int16_t>(number("replication-factor", workload.replicas)));
+        BenchTopic::create(admin, load.connections,
+                           static_cast<int16_t>(number("replication-factor", workload.replicas)));
     if (!topic) return topic.error();
     load.topic = (*topic)->name();
     if (workload.kind == Workload::Kind::READ || workload.kind == Workload::Kind::COLD_READ) {
@@ -157,7 +185,9 @@ class Bench {
     if (workload.kind == Workload::Kind::COLD_READ) {
       const std::string directories = options_.text_or("log-dirs", "");
       const auto names = between_commas(directories);
-      if (const Status dropped = drop_from_page_cache({names.begin(), names.end()}, load.topic); !dropped) return dropped.error();
+      if (const Status dropped = drop_from_page_cache({names.begin(), names.end()}, load.topic);
+          !dropped)
+        return dropped.error();
       load.reads_once = true;
     }
     return read_load(load);
@@ -167,7 +197,8 @@ class Bench {
     const WaitingLoop clock;
     const MonoTime begin = clock.now();
     const auto partitions = static_cast<size_t>(options_.number("partitions").value_or(0));
-    const Result<TopicLeaders> leaders = wait_for_leaders(client_, *options_.text("topic"), partitions, kLeadersPatience);
+    const Result<TopicLeaders> leaders =
+        wait_for_leaders(client_, *options_.text("topic"), partitions, kLeadersPatience);
     if (!leaders) return leaders.error();
     LoadResult result;
     result.requests = static_cast<int64_t>(leaders->partitions.size());

@@ -13,26 +13,33 @@ constexpr int32_t kServerTimeoutMs = 30000;
 
 }  // namespace
 
-BenchTopic::BenchTopic(BlockingClient& client) : client_(client), name_("quokka-bench-" + std::to_string(std::random_device()())) {}
+BenchTopic::BenchTopic(BlockingClient& client)
+    : client_(client), name_("quokka-bench-" + std::to_string(std::random_device()())) {}
 
-Result<std::unique_ptr<BenchTopic>> BenchTopic::create(BlockingClient& client, int32_t partitions, int16_t replicas) {
+Result<std::unique_ptr<BenchTopic>> BenchTopic::create(BlockingClient& client, int32_t partitions,
+                                                       int16_t replicas) {
   std::unique_ptr<BenchTopic> topic(new BenchTopic(client));
   CreateTopicsRequest::CreatableTopic wanted;
   wanted.name = topic->name_;
   wanted.num_partitions = partitions;
   wanted.replication_factor = replicas;
-  // Brokers keep the files of a deleted topic for a minute otherwise, and several workloads could fill the disk.
+  // Brokers keep the files of a deleted topic for a minute otherwise, and several workloads could
+  // fill the disk.
   CreateTopicsRequest::CreatableTopic::CreatableTopicConfig delay{"file.delete.delay.ms", "0"};
   wanted.configs = {&delay, 1};
   CreateTopicsRequest request;
   request.topics = {&wanted, 1};
   request.timeout_ms = kServerTimeoutMs;
-  const auto is_elsewhere = [](const CreateTopicsResponse& response) { return response.topics.front().error_code == ErrorCode::NOT_CONTROLLER; };
+  const auto is_elsewhere = [](const CreateTopicsResponse& response) {
+    return response.topics.front().error_code == ErrorCode::NOT_CONTROLLER;
+  };
   const auto answer = client.call_controller<CreateTopicsResponse>(request, is_elsewhere);
   if (!answer) return answer.error();
   const auto& created = answer->message.topics.front();
   if (created.error_code != ErrorCode::NONE)
-    return Error{created.error_code, "the topic cannot be made: " + std::string(created.error_message.value_or(quokka::name(created.error_code)))};
+    return Error{created.error_code,
+                 "the topic cannot be made: " +
+                     std::string(created.error_message.value_or(quokka::name(created.error_code)))};
   topic->exists_ = true;
   return topic;
 }
@@ -45,10 +52,14 @@ BenchTopic::~BenchTopic() {
   request.topic_names = {&name, 1};
   request.timeout_ms = kServerTimeoutMs;
   constexpr int16_t kLastWithNamesOnly = 5;
-  const auto answer =
-      controller ? (*controller)->call<DeleteTopicsResponse>(request, client_.settings().request_timeout, kLastWithNamesOnly) : controller.error();
+  const auto answer = controller
+                          ? (*controller)
+                                ->call<DeleteTopicsResponse>(
+                                    request, client_.settings().request_timeout, kLastWithNamesOnly)
+                          : controller.error();
   const ErrorCode code = answer ? answer->message.responses.front().error_code : answer.code();
-  if (code != ErrorCode::NONE) warn("topic " + name_ + " is left and needs to be deleted: " + std::string(quokka::name(code)));
+  if (code != ErrorCode::NONE)
+    warn("topic " + name_ + " is left and needs to be deleted: " + std::string(quokka::name(code)));
 }
 
 }  // namespace quokka

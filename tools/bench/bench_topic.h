@@ -11,7 +11,8 @@ namespace quokka {
 class BenchTopic {
  public:
   // `client` outlives it. Errors: what the controller answers.
-  static Result<std::unique_ptr<BenchTopic>> create(BlockingClient& client, int32_t partitions, int16_t replicas);
+  static Result<std::unique_ptr<BenchTopic>> create(BlockingClient& client, int32_t partitions,
+                                                    int16_t replicas);
   // Deletes the topic, or says on standard error that it is left.
   ~BenchTopic();
   BenchTopic(const BenchTopic&) = delete;

@@ -16,7 +16,8 @@ class Storm {
   explicit Storm(const LoadSettings& settings) : run_(settings) {}
 
   Result<LoadResult> measure() {
-    Result<std::vector<uint8_t>> frame = frame_of(ApiVersionsRequest(), 0, run_.settings().client.client_id);
+    Result<std::vector<uint8_t>> frame =
+        frame_of(ApiVersionsRequest(), 0, run_.settings().client.client_id);
     if (!frame) return frame.error();
     frame_ = std::move(*frame);
     // Brokers that do not answer are left out.
@@ -28,7 +29,8 @@ class Storm {
     }
     if (servers_.empty()) return tried.error();
     if (const Status begun = run_.begin(); !begun) return begun.error();
-    for (int32_t i = 0; i < std::min(run_.settings().in_flight, run_.settings().connections); ++i) start();
+    for (int32_t i = 0; i < std::min(run_.settings().in_flight, run_.settings().connections); ++i)
+      start();
     while (answered_ < run_.settings().connections)
       if (const Status waited = run_.wait(); !waited) return waited.error();
     return run_.finish();
@@ -41,7 +43,8 @@ class Storm {
     run_.loop().start_connect(server, [this, began](Result<std::unique_ptr<Stream>> stream) {
       if (!stream) return run_.fail(stream.error());
       connections_.push_back(std::make_unique<FrameConnection>(
-          std::move(*stream), [this](Bytes, MonoTime since) { on_answer(since); }, [this](const Error& error) { run_.fail(error); }));
+          std::move(*stream), [this](Bytes, MonoTime since) { on_answer(since); },
+          [this](const Error& error) { run_.fail(error); }));
       connections_.back()->send(frame_, began);
       connections_.back()->flush();
     });
@@ -63,6 +66,8 @@ class Storm {
 
 }  // namespace
 
-Result<LoadResult> connection_load(const LoadSettings& settings) { return Storm(settings).measure(); }
+Result<LoadResult> connection_load(const LoadSettings& settings) {
+  return Storm(settings).measure();
+}
 
 }  // namespace quokka

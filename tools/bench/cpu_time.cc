@@ -15,7 +15,8 @@ Result<Duration> processor_time(const std::vector<int32_t>& processes) {
     std::getline(file, line);
     // The program's name, the second field, may have blanks.
     const size_t name_end = line.rfind(')');
-    if (name_end == std::string::npos) return invalid_request("there is no process " + std::to_string(process));
+    if (name_end == std::string::npos)
+      return invalid_request("there is no process " + std::to_string(process));
     std::istringstream fields(line.substr(name_end + 1));
     std::string skipped;
     for (int field = 3; field < 14; ++field) fields >> skipped;

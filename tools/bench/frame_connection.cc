@@ -30,7 +30,8 @@ void FrameConnection::send(Bytes frame, MonoTime began) {
 void FrameConnection::flush() {
   if (is_writing_ || unsent_ == 0) return;
   pieces_.clear();
-  for (auto request = unanswered_.end() - static_cast<std::ptrdiff_t>(std::exchange(unsent_, 0)); request != unanswered_.end(); ++request) {
+  for (auto request = unanswered_.end() - static_cast<std::ptrdiff_t>(std::exchange(unsent_, 0));
+       request != unanswered_.end(); ++request) {
     pieces_.emplace_back(request->head);
     pieces_.push_back(request->rest);
   }
@@ -44,7 +45,8 @@ void FrameConnection::flush() {
 
 void FrameConnection::read_more() {
   if (begin_ == end_) begin_ = end_ = 0;
-  const size_t whole = end_ - begin_ < 4 ? 0 : 4 + static_cast<size_t>(load_be<int32_t>(inbox_.data() + begin_));
+  const size_t whole =
+      end_ - begin_ < 4 ? 0 : 4 + static_cast<size_t>(load_be<int32_t>(inbox_.data() + begin_));
   // A frame lies in one piece.
   if (begin_ > 0 && begin_ + std::max(whole, kInboxBytes / 2) > inbox_.size()) {
     std::memmove(inbox_.data(), inbox_.data() + begin_, end_ - begin_);
@@ -53,7 +55,8 @@ void FrameConnection::read_more() {
   if (inbox_.size() < std::max(whole, kInboxBytes)) inbox_.resize(std::max(whole, kInboxBytes));
   stream_->read_some(MutableBytes(inbox_).subspan(end_), [this](const Result<size_t>& count) {
     if (!count) return on_lost_(count.error());
-    if (*count == 0) return on_lost_({ErrorCode::NETWORK_EXCEPTION, "the broker closed a connection"});
+    if (*count == 0)
+      return on_lost_({ErrorCode::NETWORK_EXCEPTION, "the broker closed a connection"});
     on_read(*count);
   });
 }
@@ -63,12 +66,14 @@ void FrameConnection::on_read(size_t count) {
   while (end_ - begin_ >= 4) {
     const auto length = load_be<int32_t>(inbox_.data() + begin_);
     if (length < 4 || length > kAnswerBytesMax)
-      return on_lost_({ErrorCode::NETWORK_EXCEPTION, "an answer of " + std::to_string(length) + " bytes was announced"});
+      return on_lost_({ErrorCode::NETWORK_EXCEPTION,
+                       "an answer of " + std::to_string(length) + " bytes was announced"});
     const size_t whole = 4 + static_cast<size_t>(length);
     if (end_ - begin_ < whole) break;
     const Bytes answer = Bytes(inbox_).subspan(begin_ + 4, whole - 4);
     if (unanswered_.empty() || unanswered_.front().correlation != load_be<int32_t>(answer.data()))
-      return on_lost_({ErrorCode::NETWORK_EXCEPTION, "an answer came that does not belong to the oldest request"});
+      return on_lost_({ErrorCode::NETWORK_EXCEPTION,
+                       "an answer came that does not belong to the oldest request"});
     const MonoTime began = unanswered_.front().began;
     unanswered_.pop_front();
     begin_ += whole;

@@ -18,16 +18,19 @@
 namespace quokka {
 
 inline void append(std::vector<uint8_t>& bytes, const Encoded& message) {
-  for (const Encoded::Chunk& chunk : message.chunks()) bytes.insert(bytes.end(), chunk.bytes.begin(), chunk.bytes.end());
+  for (const Encoded::Chunk& chunk : message.chunks())
+    bytes.insert(bytes.end(), chunk.bytes.begin(), chunk.bytes.end());
 }
 
 // A whole request as it goes over the wire, with its length and header. Errors: as encode().
 template <class Request>
-Result<std::vector<uint8_t>> frame_of(const Request& request, int16_t version, const std::string& client_id) {
+Result<std::vector<uint8_t>> frame_of(const Request& request, int16_t version,
+                                      const std::string& client_id) {
   const Result<Encoded> body = encode(request, version);
   if (!body) return body.error();
   const int16_t key = static_cast<int16_t>(Request::kApiKey);
-  const std::vector<uint8_t> header = encode_request_header({key, version, 0, client_id}, api_entry(key)->request_header_version(version));
+  const std::vector<uint8_t> header = encode_request_header(
+      {key, version, 0, client_id}, api_entry(key)->request_header_version(version));
   std::vector<uint8_t> frame(4);
   store_be(frame.data(), static_cast<int32_t>(header.size() + body->size()));
   frame.insert(frame.end(), header.begin(), header.end());
@@ -39,32 +42,39 @@ Result<std::vector<uint8_t>> frame_of(const Request& request, int16_t version, c
 template <class Response>
 Result<Response> message_in(Bytes answer, int16_t version, Arena& arena) {
   size_t body_at = 0;
-  const int16_t header_version = api_entry(static_cast<int16_t>(Response::kApiKey))->response_header_version(version);
+  const int16_t header_version =
+      api_entry(static_cast<int16_t>(Response::kApiKey))->response_header_version(version);
   const Result<ResponseHeader> header = decode_response_header(answer, header_version, body_at);
   if (!header) return header.error();
   return decode<Response>(answer.subspan(body_at), version, arena);
 }
 
 // The place of a field, from two encodings of a message that differ in it from its first byte on.
-inline size_t place_of_difference(Bytes one, Bytes other) { return static_cast<size_t>(std::ranges::mismatch(one, other).in1 - one.begin()); }
+inline size_t place_of_difference(Bytes one, Bytes other) {
+  return static_cast<size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+}
 
-// Used on one thread. Requests that are sent while answers are handled go out together, after the last of these answers.
+// Used on one thread. Requests that are sent while answers are handled go out together, after the
+// last of these answers.
 class FrameConnection {
  public:
-  // `answer` begins with the response header, and is valid during the call. `began` is what send() was told.
+  // `answer` begins with the response header, and is valid during the call. `began` is what send()
+  // was told.
   using OnAnswer = std::function<void(Bytes answer, MonoTime began)>;
   // Once; nothing comes after it.
   using OnLost = std::function<void(const Error&)>;
 
   FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost);
 
-  // `frame` comes from frame_of(). It lives, and but for its correlation id stays as it is, until the answer has come. It waits for flush().
+  // `frame` comes from frame_of(). It lives, and but for its correlation id stays as it is, until
+  // the answer has come. It waits for flush().
   void send(Bytes frame, MonoTime began);
   void flush();
   size_t unanswered() const { return unanswered_.size(); }
 
  private:
-  static constexpr size_t kCorrelationAt = 8, kHeadBytes = 12;  // of a frame: length, API key, version, correlation id
+  static constexpr size_t kCorrelationAt = 8,
+                          kHeadBytes = 12;  // of a frame: length, API key, version, correlation id
   struct Request {
     std::array<uint8_t, kHeadBytes> head;
     Bytes rest;
@@ -84,7 +94,8 @@ class FrameConnection {
   int32_t next_correlation_ = 0;
   std::vector<Bytes> pieces_;
   std::vector<uint8_t> inbox_;
-  size_t begin_ = 0, end_ = 0;  // of the bytes in the inbox that have arrived and were not dealt with
+  size_t begin_ = 0,
+         end_ = 0;  // of the bytes in the inbox that have arrived and were not dealt with
 };
 
 }  // namespace quokka

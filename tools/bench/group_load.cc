@@ -33,7 +33,9 @@ class GroupsLoad {
     result->requests = static_cast<int64_t>(groups_.size()) * run_.settings().connections;
     for (Group& group : groups_)
       for (const auto& member : group.members) member->leave();
-    while (std::ranges::any_of(groups_, [](const Group& group) { return std::ranges::any_of(group.members, &ScriptedMember::is_unanswered); }))
+    while (std::ranges::any_of(groups_, [](const Group& group) {
+      return std::ranges::any_of(group.members, &ScriptedMember::is_unanswered);
+    }))
       if (const Status waited = run_.wait(); !waited) return waited.error();
     return result;
   }
@@ -56,7 +58,8 @@ class GroupsLoad {
       group.shared.partitions = settings.connections;
       if (const Status found = find_coordinator(client, group.shared); !found) return found;
       for (int32_t i = 0; i < settings.connections; ++i) {
-        Result<std::unique_ptr<ScriptedMember>> member = ScriptedMember::open(run_, group.shared, [this, &group] { on_assigned(group); });
+        Result<std::unique_ptr<ScriptedMember>> member =
+            ScriptedMember::open(run_, group.shared, [this, &group] { on_assigned(group); });
         if (!member) return member.error();
         group.members.push_back(std::move(*member));
       }
@@ -73,10 +76,14 @@ class GroupsLoad {
       const Result<BlockingConnection*> broker = client.coordinating_broker(group.name);
       if (!broker) return broker.error();
       for (const auto& [key, version_min, version_max, version] :
-           {std::tuple{ApiKey::JOIN_GROUP, int16_t{2}, JoinGroupRequest::kVersionMax, &group.join_version},
-            std::tuple{ApiKey::SYNC_GROUP, int16_t{1}, SyncGroupRequest::kVersionMax, &group.sync_version},
-            std::tuple{ApiKey::HEARTBEAT, int16_t{1}, HeartbeatRequest::kVersionMax, &group.heartbeat_version},
-            std::tuple{ApiKey::LEAVE_GROUP, int16_t{1}, LeaveGroupRequest::kVersionMax, &group.leave_version}}) {
+           {std::tuple{ApiKey::JOIN_GROUP, int16_t{2}, JoinGroupRequest::kVersionMax,
+                       &group.join_version},
+            std::tuple{ApiKey::SYNC_GROUP, int16_t{1}, SyncGroupRequest::kVersionMax,
+                       &group.sync_version},
+            std::tuple{ApiKey::HEARTBEAT, int16_t{1}, HeartbeatRequest::kVersionMax,
+                       &group.heartbeat_version},
+            std::tuple{ApiKey::LEAVE_GROUP, int16_t{1}, LeaveGroupRequest::kVersionMax,
+                       &group.leave_version}}) {
         const Result<int16_t> served = (*broker)->version_of(key, version_min, version_max);
         if (!served) return served.error();
         *version = *served;
@@ -88,9 +95,10 @@ class GroupsLoad {
   // A group is settled when all its members have partitions of one generation.
   void on_assigned(Group& group) {
     const int32_t generation = group.members.front()->assigned_generation();
-    const bool is_complete = generation >= 0 && std::ranges::all_of(group.members, [generation](const auto& member) {
-                               return member->assigned_generation() == generation;
-                             });
+    const bool is_complete =
+        generation >= 0 && std::ranges::all_of(group.members, [generation](const auto& member) {
+          return member->assigned_generation() == generation;
+        });
     if (group.is_settled || !is_complete) return;
     group.is_settled = true;
     ++settled_;
@@ -115,6 +123,8 @@ class GroupsLoad {
 
 }  // namespace
 
-Result<LoadResult> group_load(const LoadSettings& settings) { return GroupsLoad(settings).measure(); }
+Result<LoadResult> group_load(const LoadSettings& settings) {
+  return GroupsLoad(settings).measure();
+}
 
 }  // namespace quokka

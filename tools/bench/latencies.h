@@ -1,4 +1,5 @@
-// How long many things took, counted in buckets: a percentile is right to 1 %, whatever the number of values. PURE.
+// How long many things took, counted in buckets: a percentile is right to 1 %, whatever the number
+// of values. PURE.
 #pragma once
 
 #include <array>
@@ -16,7 +17,8 @@ class Latencies {
     ++count_;
   }
   int64_t count() const { return count_; }
-  // The time within which `share` of all values lie (0.99 for the 99th percentile). Zero without values.
+  // The time within which `share` of all values lie (0.99 for the 99th percentile). Zero without
+  // values.
   Duration percentile(double share) const {
     const auto wanted = static_cast<int64_t>(share * static_cast<double>(count_));
     int64_t seen = 0;

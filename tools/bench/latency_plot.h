@@ -13,7 +13,8 @@ struct LatencyCurve {
   Latencies latencies;
 };
 
-// Both axes are logarithmic: latency upwards, and to the right how few values are longer, from half of them to one in 100,000.
+// Both axes are logarithmic: latency upwards, and to the right how few values are longer, from half
+// of them to one in 100,000.
 std::string latency_plot(const std::vector<LatencyCurve>& curves);
 
 }  // namespace quokka

@@ -14,7 +14,8 @@ std::vector<double> heights_in(const std::string& svg) {
   const std::string text = points[1];
   std::vector<double> heights;
   const std::regex height(",([0-9.]+)");
-  for (std::sregex_iterator at(text.begin(), text.end(), height), end; at != end; ++at) heights.push_back(std::stod((*at)[1]));
+  for (std::sregex_iterator at(text.begin(), text.end(), height), end; at != end; ++at)
+    heights.push_back(std::stod((*at)[1]));
   return heights;
 }
 

@@ -21,12 +21,16 @@ struct TopicLeaders {
   BrokerId controller;
 };
 
-// Waits until `partitions` partitions, or all that the topic has if that is 0, have leaders that answer for them. Errors: the last reason after
-// `patience`.
-Result<TopicLeaders> find_leaders(const BlockingClientSettings& client, const std::string& topic, size_t partitions, Duration patience);
+// Waits until `partitions` partitions, or all that the topic has if that is 0, have leaders that
+// answer for them. Errors: the last reason after `patience`.
+Result<TopicLeaders> find_leaders(const BlockingClientSettings& client, const std::string& topic,
+                                  size_t partitions, Duration patience);
 
-// find_leaders() for topics with thousands of partitions. Each leader is asked about a hundred of its partitions only, offsets are not filled in, and
-// the pauses between attempts grow, so that the questions do not slow down the brokers whose start is measured.
-Result<TopicLeaders> wait_for_leaders(const BlockingClientSettings& client, const std::string& topic, size_t partitions, Duration patience);
+// find_leaders() for topics with thousands of partitions. Each leader is asked about a hundred of
+// its partitions only, offsets are not filled in, and the pauses between attempts grow, so that the
+// questions do not slow down the brokers whose start is measured.
+Result<TopicLeaders> wait_for_leaders(const BlockingClientSettings& client,
+                                      const std::string& topic, size_t partitions,
+                                      Duration patience);
 
 }  // namespace quokka

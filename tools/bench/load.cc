@@ -21,18 +21,20 @@ bool is_any_unanswered(const Connections& connections) {
   return std::ranges::any_of(connections, [](const auto& each) { return each->unanswered() > 0; });
 }
 
-Result<Writers> open_writers(LoadRun& run, const std::vector<LedPartition>& partitions, const PreparedBatch& batch,
-                             const BatchWriter::OnWritten& on_written) {
+Result<Writers> open_writers(LoadRun& run, const std::vector<LedPartition>& partitions,
+                             const PreparedBatch& batch, const BatchWriter::OnWritten& on_written) {
   Writers writers;
   for (const LedPartition& partition : partitions) {
-    Result<std::unique_ptr<BatchWriter>> writer = BatchWriter::open(run, partition, batch, on_written);
+    Result<std::unique_ptr<BatchWriter>> writer =
+        BatchWriter::open(run, partition, batch, on_written);
     if (!writer) return writer.error();
     writers.push_back(*std::move(writer));
   }
   return writers;
 }
 
-Result<Readers> open_readers(LoadRun& run, const std::vector<LedPartition>& partitions, const BatchReader::OnRead& on_read) {
+Result<Readers> open_readers(LoadRun& run, const std::vector<LedPartition>& partitions,
+                             const BatchReader::OnRead& on_read) {
   Readers readers;
   for (const LedPartition& partition : partitions) {
     Result<std::unique_ptr<BatchReader>> reader = BatchReader::open(run, partition, on_read);
@@ -46,18 +48,23 @@ Result<Readers> open_readers(LoadRun& run, const std::vector<LedPartition>& part
 Status read_back(LoadRun& run, const Writers& writers) {
   const MonoTime end = run.loop().now() + run.settings().client.request_timeout;
   std::vector<LedPartition> partitions;
-  for (size_t i = 0; i < std::min(writers.size(), kReadBackMax); ++i) partitions.push_back(writers[i]->partition());
+  for (size_t i = 0; i < std::min(writers.size(), kReadBackMax); ++i)
+    partitions.push_back(writers[i]->partition());
   std::map<PartitionIndex, Offset> ends;
   for (const auto& writer : writers) ends[writer->partition().index] = writer->next();
-  const Result<Readers> readers = open_readers(run, partitions, [&](BatchReader& reader, const BatchReader::Piece& piece) {
-    const Offset wanted = ends[reader.partition().index];
-    if (piece.next > wanted || piece.high_watermark > wanted) return run.fail(wrong_offset(reader.partition(), wanted, piece.high_watermark));
-    const MonoTime now = run.loop().now();
-    if (piece.high_watermark == wanted && piece.next == wanted) return;
-    // The high watermark follows the replicas, which may be behind with acks=1.
-    if (now > end) return run.fail({ErrorCode::REQUEST_TIMED_OUT, "records that were acknowledged cannot be read"});
-    reader.ask(now);
-  });
+  const Result<Readers> readers =
+      open_readers(run, partitions, [&](BatchReader& reader, const BatchReader::Piece& piece) {
+        const Offset wanted = ends[reader.partition().index];
+        if (piece.next > wanted || piece.high_watermark > wanted)
+          return run.fail(wrong_offset(reader.partition(), wanted, piece.high_watermark));
+        const MonoTime now = run.loop().now();
+        if (piece.high_watermark == wanted && piece.next == wanted) return;
+        // The high watermark follows the replicas, which may be behind with acks=1.
+        if (now > end)
+          return run.fail(
+              {ErrorCode::REQUEST_TIMED_OUT, "records that were acknowledged cannot be read"});
+        reader.ask(now);
+      });
   if (!readers) return readers.error();
   for (size_t i = 0; i < readers->size(); ++i) {
     if (writers[i]->next() == writers[i]->partition().end) continue;
@@ -73,16 +80,19 @@ Status read_back(LoadRun& run, const Writers& writers) {
 // Sends records when they are due and reads them.
 class EndToEnd {
  public:
-  explicit EndToEnd(const LoadSettings& settings) : run_(settings), batch_(settings, run_.loop().wall_now()) {}
+  explicit EndToEnd(const LoadSettings& settings)
+      : run_(settings), batch_(settings, run_.loop().wall_now()) {}
 
   Result<LoadResult> measure() {
     const LoadSettings& settings = run_.settings();
     const auto partitions = run_.partitions();
     if (!partitions) return partitions.error();
-    Result<Writers> writers = open_writers(run_, *partitions, batch_, [](BatchWriter&, MonoTime) {});
+    Result<Writers> writers =
+        open_writers(run_, *partitions, batch_, [](BatchWriter&, MonoTime) {});
     if (!writers) return writers.error();
-    const Result<Readers> readers =
-        open_readers(run_, *partitions, [this](BatchReader& reader, const BatchReader::Piece& piece) { on_read(reader, piece); });
+    const Result<Readers> readers = open_readers(
+        run_, *partitions,
+        [this](BatchReader& reader, const BatchReader::Piece& piece) { on_read(reader, piece); });
     if (!readers) return readers.error();
     if (const Status begun = run_.begin(); !begun) return begun.error();
     schedule_ = RateSchedule(run_.began(), settings.rate);
@@ -100,25 +110,33 @@ class EndToEnd {
   Status send_all(const Writers& writers) {
     int64_t sent = 0;
     while (read_ < total_ || is_any_unanswered(writers)) {
-      for (const int64_t due = std::min(schedule_.count_due(run_.loop().now()), total_); sent < due; ++sent) {
+      for (const int64_t due = std::min(schedule_.count_due(run_.loop().now()), total_); sent < due;
+           ++sent) {
         BatchWriter& writer = *writers[static_cast<size_t>(sent) % writers.size()];
         writer.send(schedule_.due(sent));
         writer.flush();
       }
-      if (const Status waited = run_.wait(sent < total_ ? schedule_.due(sent) : MonoTime{INT64_MAX}); !waited) return waited;
+      if (const Status waited =
+              run_.wait(sent < total_ ? schedule_.due(sent) : MonoTime{INT64_MAX});
+          !waited)
+        return waited;
       const MonoTime last = std::max(last_read_, schedule_.due(sent));
       if (run_.loop().now() > last + run_.settings().client.request_timeout)
-        return Error{ErrorCode::REQUEST_TIMED_OUT, std::to_string(total_ - read_) + " records of " + std::to_string(total_) + " cannot be read"};
+        return Error{ErrorCode::REQUEST_TIMED_OUT, std::to_string(total_ - read_) + " records of " +
+                                                       std::to_string(total_) + " cannot be read"};
     }
     return {};
   }
 
-  // Records go to the partitions in turn, so the offset of one tells its number, and with it when it was due.
+  // Records go to the partitions in turn, so the offset of one tells its number, and with it when
+  // it was due.
   void on_read(BatchReader& reader, const BatchReader::Piece& piece) {
     const MonoTime now = run_.loop().now();
     const LedPartition& partition = reader.partition();
     for (int64_t offset = piece.first.value; offset < piece.next.value; ++offset)
-      run_.count_latency(now - schedule_.due((offset - partition.end.value) * run_.settings().connections + partition.index.value));
+      run_.count_latency(
+          now - schedule_.due((offset - partition.end.value) * run_.settings().connections +
+                              partition.index.value));
     run_.count_records(piece.next.value - piece.first.value, piece.bytes);
     if (piece.next != piece.first) last_read_ = now;
     read_ += piece.next.value - piece.first.value;
@@ -139,12 +157,13 @@ Result<LoadResult> write_load(const LoadSettings& settings) {
   const auto partitions = run.partitions();
   if (!partitions) return partitions.error();
   const PreparedBatch batch(settings, run.loop().wall_now());
-  const Result<Writers> writers = open_writers(run, *partitions, batch, [&run](BatchWriter& writer, MonoTime began) {
-    const MonoTime now = run.loop().now();
-    run.count_records(writer.batch_records(), writer.batch_bytes());
-    run.count_latency(now - began);
-    if (!run.is_over(now)) writer.send(now);
-  });
+  const Result<Writers> writers =
+      open_writers(run, *partitions, batch, [&run](BatchWriter& writer, MonoTime began) {
+        const MonoTime now = run.loop().now();
+        run.count_records(writer.batch_records(), writer.batch_bytes());
+        run.count_latency(now - began);
+        if (!run.is_over(now)) writer.send(now);
+      });
   if (!writers) return writers.error();
   if (const Status begun = run.begin(); !begun) return begun.error();
   for (const auto& writer : *writers) {
@@ -163,17 +182,19 @@ Result<LoadResult> read_load(const LoadSettings& settings) {
   LoadRun run(settings);
   const auto partitions = run.partitions();
   if (!partitions) return partitions.error();
-  const Result<Readers> readers = open_readers(run, *partitions, [&run](BatchReader& reader, const BatchReader::Piece& piece) {
-    const MonoTime now = run.loop().now();
-    if (piece.high_watermark == reader.partition().first)
-      return run.fail(invalid_request("topic " + run.settings().topic + " has an empty partition"));
-    run.count_records(piece.next.value - piece.first.value, piece.bytes);
-    run.count_latency(now - piece.began);
-    const bool is_at_end = piece.next >= piece.high_watermark;
-    if (is_at_end) reader.seek(reader.partition().first);
-    if (is_at_end && run.settings().reads_once) return;
-    if (!run.is_over(now)) reader.ask(now);
-  });
+  const Result<Readers> readers =
+      open_readers(run, *partitions, [&run](BatchReader& reader, const BatchReader::Piece& piece) {
+        const MonoTime now = run.loop().now();
+        if (piece.high_watermark == reader.partition().first)
+          return run.fail(
+              invalid_request("topic " + run.settings().topic + " has an empty partition"));
+        run.count_records(piece.next.value - piece.first.value, piece.bytes);
+        run.count_latency(now - piece.began);
+        const bool is_at_end = piece.next >= piece.high_watermark;
+        if (is_at_end) reader.seek(reader.partition().first);
+        if (is_at_end && run.settings().reads_once) return;
+        if (!run.is_over(now)) reader.ask(now);
+      });
   if (!readers) return readers.error();
   if (const Status begun = run.begin(); !begun) return begun.error();
   for (const auto& reader : *readers) {
@@ -185,6 +206,8 @@ Result<LoadResult> read_load(const LoadSettings& settings) {
   return run.finish();
 }
 
-Result<LoadResult> end_to_end_load(const LoadSettings& settings) { return EndToEnd(settings).measure(); }
+Result<LoadResult> end_to_end_load(const LoadSettings& settings) {
+  return EndToEnd(settings).measure();
+}
 
 }  // namespace quokka

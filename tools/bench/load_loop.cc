@@ -10,14 +10,16 @@
 namespace quokka {
 
 LoadLoop::LoadLoop(const BlockingClientSettings& client) : client_(client) {
-  if (LoginSource login = login_source(client)) sasl_.emplace(asio_, loop_, std::move(login), client.client_id);
+  if (LoginSource login = login_source(client))
+    sasl_.emplace(asio_, loop_, std::move(login), client.client_id);
   if (!sasl_ && client.tls == nullptr) polled_ = std::make_unique<PolledStreams>();
   // There may be more connections than programs are allowed at first.
   rlimit descriptors{};
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
   descriptors.rlim_cur = descriptors.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &descriptors);
-  // Records have a time at which they are to be sent, and the kernel may delay the waits of a thread by 50 microseconds unless told otherwise.
+  // Records have a time at which they are to be sent, and the kernel may delay the waits of a
+  // thread by 50 microseconds unless told otherwise.
   ::prctl(PR_SET_TIMERSLACK, 1UL, 0UL, 0UL, 0UL);
 }
 
@@ -46,13 +48,16 @@ Result<std::unique_ptr<Stream>> LoadLoop::connect(const HostPort& broker) {
 Status LoadLoop::find_address(const HostPort& broker) {
   NameResolver names(loop_);
   std::optional<Result<Addresses>> addresses;
-  names.resolve(broker.host, [&addresses](Result<Addresses> found) { addresses.emplace(std::move(found)); });
+  names.resolve(broker.host,
+                [&addresses](Result<Addresses> found) { addresses.emplace(std::move(found)); });
   if (!loop_.run_until([&addresses] { return addresses.has_value(); }, client_.connect_timeout))
-    return Error{ErrorCode::NETWORK_EXCEPTION, broker.str() + ": the name was not resolved within the time allowed"};
+    return Error{ErrorCode::NETWORK_EXCEPTION,
+                 broker.str() + ": the name was not resolved within the time allowed"};
   if (!*addresses) return addresses->error();
   Status tried;
   for (const std::string& address : **addresses) {
-    const auto connected = wait_for_connection([&](OnConnected done) { polled_->connect(address, broker.port, std::move(done)); });
+    const auto connected = wait_for_connection(
+        [&](OnConnected done) { polled_->connect(address, broker.port, std::move(done)); });
     tried = connected ? Status() : Status(connected.error());
     if (!tried) continue;
     addresses_[broker.str()] = address;
@@ -61,13 +66,17 @@ Status LoadLoop::find_address(const HostPort& broker) {
   return tried;
 }
 
-Result<std::unique_ptr<Stream>> LoadLoop::wait_for_connection(const std::function<void(OnConnected)>& start) {
+Result<std::unique_ptr<Stream>> LoadLoop::wait_for_connection(
+    const std::function<void(OnConnected)>& start) {
   // Shared, since an attempt that took too long may still end.
   const auto connected = std::make_shared<std::optional<Result<std::unique_ptr<Stream>>>>();
-  start([connected](Result<std::unique_ptr<Stream>> stream) { connected->emplace(std::move(stream)); });
+  start([connected](Result<std::unique_ptr<Stream>> stream) {
+    connected->emplace(std::move(stream));
+  });
   const MonoTime end = now() + client_.connect_timeout;
   while (!*connected && now() < end) wait(end);
-  if (!*connected) return Error{ErrorCode::NETWORK_EXCEPTION, "no connection within the time allowed"};
+  if (!*connected)
+    return Error{ErrorCode::NETWORK_EXCEPTION, "no connection within the time allowed"};
   return std::move(**connected);
 }
 

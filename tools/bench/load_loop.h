@@ -20,7 +20,8 @@ class LoadLoop {
 
   MonoTime now() const { return loop_.now(); }
   WallTime wall_now() const { return loop_.wall_now(); }
-  // Waits until something happens, at most until `end`, and runs the callbacks of all that happened.
+  // Waits until something happens, at most until `end`, and runs the callbacks of all that
+  // happened.
   void wait(MonoTime end);
 
   // Waits for the connection. Errors: NETWORK_EXCEPTION and those of a refused login.
@@ -31,7 +32,8 @@ class LoadLoop {
  private:
   // The first address of the broker that takes connections. Numeric.
   Status find_address(const HostPort& broker);
-  Result<std::unique_ptr<Stream>> wait_for_connection(const std::function<void(OnConnected)>& start);
+  Result<std::unique_ptr<Stream>> wait_for_connection(
+      const std::function<void(OnConnected)>& start);
 
   const BlockingClientSettings& client_;
   WaitingLoop loop_;

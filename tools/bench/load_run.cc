@@ -18,23 +18,28 @@ Result<Duration> own_processor_time() { return processor_time({static_cast<int32
 }  // namespace
 
 Error wrong_offset(const LedPartition& partition, Offset expected, Offset came) {
-  return {ErrorCode::UNKNOWN_SERVER_ERROR, "partition " + std::to_string(partition.index.value) + ": offset " + std::to_string(expected.value) +
-                                               " was expected, " + std::to_string(came.value) + " came. Does another program write to the topic?"};
+  return {ErrorCode::UNKNOWN_SERVER_ERROR, "partition " + std::to_string(partition.index.value) +
+                                               ": offset " + std::to_string(expected.value) +
+                                               " was expected, " + std::to_string(came.value) +
+                                               " came. Does another program write to the topic?"};
 }
 
 Error refused_partition(const LedPartition& partition, ErrorCode code) {
-  return {code, "partition " + std::to_string(partition.index.value) + ": " + std::string(name(code))};
+  return {code,
+          "partition " + std::to_string(partition.index.value) + ": " + std::string(name(code))};
 }
 
 Result<std::vector<LedPartition>> LoadRun::partitions() const {
   Result<TopicLeaders> leaders =
-      find_leaders(settings_.client, settings_.topic, static_cast<size_t>(settings_.connections), settings_.client.api_timeout);
+      find_leaders(settings_.client, settings_.topic, static_cast<size_t>(settings_.connections),
+                   settings_.client.api_timeout);
   if (!leaders) return leaders.error();
   return std::move(leaders->partitions);
 }
 
 Status LoadRun::begin() {
-  const Result<Duration> brokers = processor_time(settings_.broker_pids), own = own_processor_time();
+  const Result<Duration> brokers = processor_time(settings_.broker_pids),
+                         own = own_processor_time();
   if (!brokers) return brokers.error();
   if (!own) return own.error();
   broker_processor_ = *brokers;
@@ -49,7 +54,8 @@ Status LoadRun::wait(MonoTime end) {
   const MonoTime now = loop_.now();
   if (interrupted != 0) fail({ErrorCode::UNKNOWN_SERVER_ERROR, "the benchmark was interrupted"});
   if (std::exchange(requests_seen_, result_.requests) != result_.requests) answered_ = now;
-  if (now > answered_ + settings_.client.request_timeout) fail({ErrorCode::REQUEST_TIMED_OUT, "no broker answers within the time allowed"});
+  if (now > answered_ + settings_.client.request_timeout)
+    fail({ErrorCode::REQUEST_TIMED_OUT, "no broker answers within the time allowed"});
   if (settings_.on_progress && now >= progress_due_) {
     settings_.on_progress(result_, now - began_);
     progress_due_ = now + kProgressInterval;
@@ -60,7 +66,8 @@ Status LoadRun::wait(MonoTime end) {
 Result<LoadResult> LoadRun::finish() {
   if (problem_) return *problem_;
   result_.took = loop_.now() - began_;
-  const Result<Duration> brokers = processor_time(settings_.broker_pids), own = own_processor_time();
+  const Result<Duration> brokers = processor_time(settings_.broker_pids),
+                         own = own_processor_time();
   if (!brokers) return brokers.error();
   if (!own) return own.error();
   result_.broker_processor = Duration::micros(brokers->us - broker_processor_.us);

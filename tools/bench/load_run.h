@@ -1,4 +1,5 @@
-// What all loads have in common: the topic's leaders, the wait for answers, the measurement, and the first thing that goes wrong.
+// What all loads have in common: the topic's leaders, the wait for answers, the measurement, and
+// the first thing that goes wrong.
 #pragma once
 
 #include <optional>
@@ -29,7 +30,10 @@ class LoadRun {
   Status begin();
   MonoTime began() const { return began_; }
   // True when no more requests are to be sent.
-  bool is_over(MonoTime now) const { return problem_.has_value() || now >= began_ + settings_.duration || result_.bytes >= settings_.bytes_max; }
+  bool is_over(MonoTime now) const {
+    return problem_.has_value() || now >= began_ + settings_.duration ||
+           result_.bytes >= settings_.bytes_max;
+  }
   void count_request() { ++result_.requests; }
   void count_records(int64_t records, size_t bytes) {
     result_.records += records;
@@ -41,8 +45,8 @@ class LoadRun {
     if (!problem_) problem_ = std::move(error);
   }
 
-  // Waits until something happens, at most until `end`. Errors: the first thing that went wrong, REQUEST_TIMED_OUT if no request was answered for a
-  // long time, and the user's interruption.
+  // Waits until something happens, at most until `end`. Errors: the first thing that went wrong,
+  // REQUEST_TIMED_OUT if no request was answered for a long time, and the user's interruption.
   Status wait(MonoTime end = {INT64_MAX});
   // The measurement ends now.
   Result<LoadResult> finish();

@@ -18,7 +18,8 @@ namespace {
 using testing::ScriptedBroker;
 using testing::ScriptedRequest;
 
-// A broker with one partition, t-0, that keeps what is written and makes the mistakes that the test asks for.
+// A broker with one partition, t-0, that keeps what is written and makes the mistakes that the test
+// asks for.
 class OnePartition {
  public:
   OnePartition()
@@ -43,7 +44,8 @@ class OnePartition {
   ErrorCode refusal{};      // of the third batch
   bool is_corrupt = false;  // what is read
   size_t unread = 0;        // batches at the end that are not shown to readers
-  int late_metadata = 0;    // so many questions pass until the leader has heard of the topic; others hear of it at once
+  int late_metadata = 0;  // so many questions pass until the leader has heard of the topic; others
+                          // hear of it at once
 
  private:
   std::optional<std::vector<uint8_t>> respond(const ScriptedRequest& request) {
@@ -52,20 +54,24 @@ class OnePartition {
       ++metadata_requests_;
       return metadata(request.version);
     }
-    if (request.key == ApiKey::LIST_OFFSETS) return offset(request.as<ListOffsetsRequest>(arena), request.version);
-    if (request.key == ApiKey::PRODUCE) return append(request.as<ProduceRequest>(arena), request.version);
+    if (request.key == ApiKey::LIST_OFFSETS)
+      return offset(request.as<ListOffsetsRequest>(arena), request.version);
+    if (request.key == ApiKey::PRODUCE)
+      return append(request.as<ProduceRequest>(arena), request.version);
     return read(request.as<FetchRequest>(arena), request.version);
   }
 
   std::vector<uint8_t> metadata(int16_t version) const {
-    MetadataResponse::MetadataResponseBroker broker{BrokerId(1), "127.0.0.1", broker_.port(), std::nullopt};
+    MetadataResponse::MetadataResponseBroker broker{BrokerId(1), "127.0.0.1", broker_.port(),
+                                                    std::nullopt};
     MetadataResponse::MetadataResponseTopic::MetadataResponsePartition partition;
     partition.leader_id = BrokerId(1);
     MetadataResponse::MetadataResponseTopic topic;
     topic.name = "t";
     topic.partitions = {&partition, 1};
     // The client asks somebody who leads, and then that leader.
-    if (!knows_topic() && metadata_requests_ % 2 == 0) topic.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+    if (!knows_topic() && metadata_requests_ % 2 == 0)
+      topic.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     MetadataResponse response;
     response.brokers = {&broker, 1};
     response.topics = {&topic, 1};
@@ -74,7 +80,8 @@ class OnePartition {
 
   std::vector<uint8_t> offset(const ListOffsetsRequest& request, int16_t version) const {
     ListOffsetsResponse::ListOffsetsTopicResponse::ListOffsetsPartitionResponse partition;
-    partition.offset = Offset(request.topics.front().partitions.front().timestamp == -2 ? first : end());
+    partition.offset =
+        Offset(request.topics.front().partitions.front().timestamp == -2 ? first : end());
     ListOffsetsResponse::ListOffsetsTopicResponse topic;
     topic.name = "t";
     topic.partitions = {&partition, 1};
@@ -107,8 +114,10 @@ class OnePartition {
     for (size_t i = 0; i + unread < batches_.size(); ++i) {
       const BatchView batch(batches_[i]);
       high_watermark = batch.next_offset().value;
-      const bool has_room = records.empty() || records.size() + batch.size() <= static_cast<size_t>(wanted.partition_max_bytes);
-      if (batch.next_offset() > wanted.fetch_offset && has_room) records.insert(records.end(), batches_[i].begin(), batches_[i].end());
+      const bool has_room = records.empty() || records.size() + batch.size() <=
+                                                   static_cast<size_t>(wanted.partition_max_bytes);
+      if (batch.next_offset() > wanted.fetch_offset && has_room)
+        records.insert(records.end(), batches_[i].begin(), batches_[i].end());
     }
     if (is_corrupt && !records.empty()) records[kBatchHeaderBytes] ^= 1;
     FetchResponse::FetchableTopicResponse::PartitionData partition;
@@ -123,14 +132,18 @@ class OnePartition {
   }
 
   bool knows_topic() const { return metadata_requests_ > late_metadata; }
-  int64_t end() const { return batches_.empty() ? first : BatchView(batches_.back()).next_offset().value; }
+  int64_t end() const {
+    return batches_.empty() ? first : BatchView(batches_.back()).next_offset().value;
+  }
 
   int metadata_requests_ = 0;
   std::vector<std::vector<uint8_t>> batches_;
   ScriptedBroker broker_;
 };
 
-std::string error_of(const Result<LoadResult>& result) { return result ? "none" : result.error().message; }
+std::string error_of(const Result<LoadResult>& result) {
+  return result ? "none" : result.error().message;
+}
 
 TEST(Load, WritesAndReadsAreCounted) {
   OnePartition broker;

@@ -8,7 +8,8 @@
 
 namespace quokka {
 
-Status drop_from_page_cache(const std::vector<std::string>& log_directories, const std::string& topic) {
+Status drop_from_page_cache(const std::vector<std::string>& log_directories,
+                            const std::string& topic) {
   namespace fs = std::filesystem;
   int64_t dropped = 0;
   std::error_code failed;
@@ -20,7 +21,9 @@ Status drop_from_page_cache(const std::vector<std::string>& log_directories, con
         if (file.path().extension() != ".log") continue;
         const int descriptor = ::open(file.path().c_str(), O_RDONLY | O_CLOEXEC);
         // Pages that are not on the disk yet would stay.
-        const int problem = descriptor < 0 || ::fdatasync(descriptor) != 0 ? errno : ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
+        const int problem = descriptor < 0 || ::fdatasync(descriptor) != 0
+                                ? errno
+                                : ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
         if (problem != 0) failed = std::error_code(problem, std::generic_category());
         if (descriptor >= 0) ::close(descriptor);
         ++dropped;

@@ -1,4 +1,5 @@
-// Sends records without waiting for each answer, as an application's producer does. For tools that measure.
+// Sends records without waiting for each answer, as an application's producer does. For tools that
+// measure.
 #pragma once
 
 #include <cstdint>
@@ -40,13 +41,19 @@ class PipelinedProducer {
   // Called once for each record, when it is acknowledged or has failed.
   using OnDone = std::function<void(const Status& status, const SentRecord& record)>;
 
-  PipelinedProducer(BlockingClient& client, std::string topic, PipelinedProducerSettings settings, OnDone on_done)
-      : client_(client), topic_(std::move(topic)), settings_(settings), on_done_(std::move(on_done)) {}
+  PipelinedProducer(BlockingClient& client, std::string topic, PipelinedProducerSettings settings,
+                    OnDone on_done)
+      : client_(client),
+        topic_(std::move(topic)),
+        settings_(settings),
+        on_done_(std::move(on_done)) {}
 
   // Finds the leaders of the topic's partitions.
   Status open();
-  // Records with a key go to the partition that Kafka's producers choose for it. Without `created`, the record was created now.
-  void add(Bytes value, std::optional<Bytes> key = std::nullopt, std::optional<WallTime> created = std::nullopt);
+  // Records with a key go to the partition that Kafka's producers choose for it. Without `created`,
+  // the record was created now.
+  void add(Bytes value, std::optional<Bytes> key = std::nullopt,
+           std::optional<WallTime> created = std::nullopt);
   // Sends and receives for this time; with 0, only what is possible without waiting.
   void work(Duration duration);
   // Waits until every record is acknowledged or has failed.
@@ -70,7 +77,8 @@ class PipelinedProducer {
   };
 
   void close_batch();
-  // Sends waiting batches to all leaders that have fewer than requests_in_flight unanswered requests.
+  // Sends waiting batches to all leaders that have fewer than requests_in_flight unanswered
+  // requests.
   void start_requests();
   void start(BrokerId leader, std::shared_ptr<Batch> batch);
   // Sends the batch again later if that can help and is allowed.

@@ -19,17 +19,23 @@ namespace quokka {
 namespace {
 
 MonoTime polling_now() {
-  return {std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch()).count()};
+  return {std::chrono::duration_cast<std::chrono::microseconds>(
+              std::chrono::steady_clock::now().time_since_epoch())
+              .count()};
 }
 
-Error socket_error(const std::string& where, int number) { return {ErrorCode::NETWORK_EXCEPTION, where + ": " + std::strerror(number)}; }
+Error socket_error(const std::string& where, int number) {
+  return {ErrorCode::NETWORK_EXCEPTION, where + ": " + std::strerror(number)};
+}
 
 }  // namespace
 
 class PolledStream final : public Stream {
  public:
-  PolledStream(PolledStreams& owner, int descriptor, std::string name) : owner_(owner), descriptor_(descriptor), name_(std::move(name)) {
-    if (owner_.streams_.size() <= static_cast<size_t>(descriptor)) owner_.streams_.resize(static_cast<size_t>(descriptor) + 1);
+  PolledStream(PolledStreams& owner, int descriptor, std::string name)
+      : owner_(owner), descriptor_(descriptor), name_(std::move(name)) {
+    if (owner_.streams_.size() <= static_cast<size_t>(descriptor))
+      owner_.streams_.resize(static_cast<size_t>(descriptor) + 1);
     owner_.streams_[static_cast<size_t>(descriptor)] = this;
   }
   ~PolledStream() override {
@@ -47,7 +53,8 @@ class PolledStream final : public Stream {
     unwritten_.clear();
     next_ = 0;
     // sendmsg() changes nothing in these bytes; its interface is older than const.
-    for (const Bytes piece : pieces) unwritten_.push_back({const_cast<uint8_t*>(piece.data()), piece.size()});
+    for (const Bytes piece : pieces)
+      unwritten_.push_back({const_cast<uint8_t*>(piece.data()), piece.size()});
     on_written_ = std::move(done);
     write_some();
   }
@@ -105,7 +112,8 @@ class PolledStream final : public Stream {
   }
 
   void take(size_t count) {
-    while (next_ < unwritten_.size() && count >= unwritten_[next_].iov_len) count -= unwritten_[next_++].iov_len;
+    while (next_ < unwritten_.size() && count >= unwritten_[next_].iov_len)
+      count -= unwritten_[next_++].iov_len;
     if (count == 0) return;
     unwritten_[next_].iov_base = static_cast<uint8_t*>(unwritten_[next_].iov_base) + count;
     unwritten_[next_].iov_len -= count;
@@ -125,7 +133,9 @@ class PolledStream final : public Stream {
   Status failed_;
 };
 
-PolledStreams::PolledStreams() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) { QUOKKA_CHECK(epoll_ >= 0, "the kernel gives no epoll set"); }
+PolledStreams::PolledStreams() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
+  QUOKKA_CHECK(epoll_ >= 0, "the kernel gives no epoll set");
+}
 
 PolledStreams::~PolledStreams() {
   attempts_.clear();
@@ -135,13 +145,17 @@ PolledStreams::~PolledStreams() {
 void PolledStreams::connect(const std::string& address, uint16_t port, OnConnected done) {
   const std::string name = HostPort{address, port}.str();
   boost::system::error_code unreadable;
-  const boost::asio::ip::tcp::endpoint endpoint(boost::asio::ip::make_address(address, unreadable), port);
-  const int descriptor = unreadable ? -1 : ::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const boost::asio::ip::tcp::endpoint endpoint(boost::asio::ip::make_address(address, unreadable),
+                                                port);
+  const int descriptor = unreadable ? -1
+                                    : ::socket(endpoint.protocol().family(),
+                                               SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (descriptor < 0) return done(socket_error(name, unreadable ? EINVAL : errno));
   auto stream = std::make_unique<PolledStream>(*this, descriptor, name);
   const int on = 1;
   ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (::connect(descriptor, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0 && errno != EINPROGRESS)
+  if (::connect(descriptor, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0 &&
+      errno != EINPROGRESS)
     return done(socket_error(name, errno));
   stream->watch(EPOLLOUT);
   attempts_.emplace(descriptor, Attempt{std::move(stream), std::move(done)});
@@ -161,7 +175,8 @@ void PolledStreams::wait(MonoTime end) {
   const int64_t left = written_.empty() ? std::max<int64_t>(end.us - polling_now().us, 0) : 0;
   const timespec patience{left / 1000000, left % 1000000 * 1000};
   std::array<epoll_event, 256> events;
-  const int count = ::epoll_pwait2(epoll_, events.data(), static_cast<int>(events.size()), &patience, nullptr);
+  const int count =
+      ::epoll_pwait2(epoll_, events.data(), static_cast<int>(events.size()), &patience, nullptr);
   QUOKKA_CHECK(count >= 0 || errno == EINTR, std::string("epoll: ") + std::strerror(errno));
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];
@@ -169,9 +184,11 @@ void PolledStreams::wait(MonoTime end) {
       finish_attempt(event.data.fd);
       continue;
     }
-    // A callback may have destroyed it, and another one have taken its descriptor, which then finds nothing to read.
+    // A callback may have destroyed it, and another one have taken its descriptor, which then finds
+    // nothing to read.
     const auto at = static_cast<size_t>(event.data.fd);
-    if (streams_[at] != nullptr && (event.events & ~static_cast<uint32_t>(EPOLLOUT)) != 0) streams_[at]->on_readable();
+    if (streams_[at] != nullptr && (event.events & ~static_cast<uint32_t>(EPOLLOUT)) != 0)
+      streams_[at]->on_readable();
     if (streams_[at] != nullptr && (event.events & EPOLLOUT) != 0) streams_[at]->on_writable();
   }
   // What they write now is told the next time.

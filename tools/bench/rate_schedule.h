@@ -1,4 +1,5 @@
-// When records are due that are sent at a fixed rate. A latency that counts from then tells also how long a record waited for its turn. PURE.
+// When records are due that are sent at a fixed rate. A latency that counts from then tells also
+// how long a record waited for its turn. PURE.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +15,15 @@ class RateSchedule {
 
   // Of record `number`, from 0.
   MonoTime due(int64_t number) const {
-    return begin_ + Duration::micros(number / per_second_ * 1000000 + number % per_second_ * 1000000 / per_second_);
+    return begin_ + Duration::micros(number / per_second_ * 1000000 +
+                                     number % per_second_ * 1000000 / per_second_);
   }
   // How many records are due at `now`.
   int64_t count_due(MonoTime now) const {
     if (now < begin_) return 0;
     const int64_t us = (now - begin_).us;
-    // The time of a record is rounded down to its microsecond, so that one more may be due than have passed.
+    // The time of a record is rounded down to its microsecond, so that one more may be due than
+    // have passed.
     const int64_t passed = us / 1000000 * per_second_ + us % 1000000 * per_second_ / 1000000;
     int64_t count = passed + 1;
     while (due(count) <= now) ++count;

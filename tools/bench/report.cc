@@ -15,21 +15,28 @@ namespace quokka {
 namespace {
 
 double seconds_of(Duration duration) { return static_cast<double>(duration.us) / 1e6; }
-double per_second(int64_t count, Duration took) { return took.us == 0 ? 0 : static_cast<double>(count) / seconds_of(took); }
-double millis(const LoadResult& result, double share) { return static_cast<double>(result.latencies.percentile(share).us) / 1e3; }
+double per_second(int64_t count, Duration took) {
+  return took.us == 0 ? 0 : static_cast<double>(count) / seconds_of(took);
+}
+double millis(const LoadResult& result, double share) {
+  return static_cast<double>(result.latencies.percentile(share).us) / 1e3;
+}
 double seconds_per_gigabyte(Duration processor, const LoadResult& result) {
   return result.bytes == 0 ? 0 : seconds_of(processor) / (static_cast<double>(result.bytes) / 1e9);
 }
 double broker_micros_per_request(const LoadResult& result) {
-  return result.requests == 0 ? 0 : static_cast<double>(result.broker_processor.us) / static_cast<double>(result.requests);
+  return result.requests == 0 ? 0
+                              : static_cast<double>(result.broker_processor.us) /
+                                    static_cast<double>(result.requests);
 }
 
 }  // namespace
 
-BenchReport::BenchReport(bool is_json, bool has_brokers) : is_json_(is_json), has_brokers_(has_brokers) {
+BenchReport::BenchReport(bool is_json, bool has_brokers)
+    : is_json_(is_json), has_brokers_(has_brokers) {
   if (is_json) return;
-  std::printf("%-21s %11s %8s %9s %9s %9s %9s%s\n", "workload", "records/s", "MB/s", "p50 ms", "p99 ms", "p99.9 ms", "max ms",
-              has_brokers ? "  CPU s/GB  us/request" : "");
+  std::printf("%-21s %11s %8s %9s %9s %9s %9s%s\n", "workload", "records/s", "MB/s", "p50 ms",
+              "p99 ms", "p99.9 ms", "max ms", has_brokers ? "  CPU s/GB  us/request" : "");
   std::fflush(stdout);
 }
 
@@ -47,7 +54,8 @@ Status BenchReport::write_files(const std::string& directory) const {
   std::error_code failed;
   std::filesystem::create_directories(directory, failed);
   const auto plot = latency_plot(curves_);
-  for (const auto& [name, text] : {std::pair{"results.json", &lines_}, std::pair{"latencies.svg", &plot}}) {
+  for (const auto& [name, text] :
+       {std::pair{"results.json", &lines_}, std::pair{"latencies.svg", &plot}}) {
     std::ofstream file(directory + "/" + name);
     file << *text << std::flush;
     if (!file) return invalid_request("--output " + directory + ": " + name + " cannot be written");
@@ -67,7 +75,8 @@ std::string BenchReport::json_of(const Workload& workload, const LoadResult& res
                            {"max_ms", millis(result, 1)},
                            {"seconds", seconds_of(result.took)},
                            {"finished_at", std::chrono::duration<double>(now).count()},
-                           {"client_processor_seconds_per_gigabyte", seconds_per_gigabyte(result.own_processor, result)}};
+                           {"client_processor_seconds_per_gigabyte",
+                            seconds_per_gigabyte(result.own_processor, result)}};
   if (has_brokers_) {
     line["processor_seconds_per_gigabyte"] = seconds_per_gigabyte(result.broker_processor, result);
     line["processor_microseconds_per_request"] = broker_micros_per_request(result);
@@ -78,12 +87,17 @@ std::string BenchReport::json_of(const Workload& workload, const LoadResult& res
 void BenchReport::print_row(const Workload& workload, const LoadResult& result) const {
   std::printf("%-21s ", std::string(workload.name).c_str());
   if (!workload.counted.empty()) {
-    std::printf("%lld %s in %.3f s", static_cast<long long>(result.requests), std::string(workload.counted).c_str(), seconds_of(result.took));
-    if (result.latencies.count() > 0) std::printf(", p50 %.3f ms, p99 %.3f ms", millis(result, 0.5), millis(result, 0.99));
+    std::printf("%lld %s in %.3f s", static_cast<long long>(result.requests),
+                std::string(workload.counted).c_str(), seconds_of(result.took));
+    if (result.latencies.count() > 0)
+      std::printf(", p50 %.3f ms, p99 %.3f ms", millis(result, 0.5), millis(result, 0.99));
   } else {
-    std::printf("%11.0f %8.1f %9.3f %9.3f %9.3f %9.3f", per_second(result.records, result.took), per_second(result.bytes, result.took) / 1e6,
-                millis(result, 0.5), millis(result, 0.99), millis(result, 0.999), millis(result, 1));
-    if (has_brokers_) std::printf("  %8.2f  %10.1f", seconds_per_gigabyte(result.broker_processor, result), broker_micros_per_request(result));
+    std::printf("%11.0f %8.1f %9.3f %9.3f %9.3f %9.3f", per_second(result.records, result.took),
+                per_second(result.bytes, result.took) / 1e6, millis(result, 0.5),
+                millis(result, 0.99), millis(result, 0.999), millis(result, 1));
+    if (has_brokers_)
+      std::printf("  %8.2f  %10.1f", seconds_per_gigabyte(result.broker_processor, result),
+                  broker_micros_per_request(result));
   }
   std::printf("\n");
   std::fflush(stdout);
@@ -98,8 +112,10 @@ ProgressLine::~ProgressLine() {
 std::function<void(const LoadResult&, Duration)> ProgressLine::of(std::string_view load) const {
   if (!is_shown_) return {};
   return [load](const LoadResult& so_far, Duration since_start) {
-    std::fprintf(stderr, "\r%.*s: %.0f s, %.0f records/s, %.1f MB/s\x1b[K", static_cast<int>(load.size()), load.data(), seconds_of(since_start),
-                 per_second(so_far.records, since_start), per_second(so_far.bytes, since_start) / 1e6);
+    std::fprintf(stderr, "\r%.*s: %.0f s, %.0f records/s, %.1f MB/s\x1b[K",
+                 static_cast<int>(load.size()), load.data(), seconds_of(since_start),
+                 per_second(so_far.records, since_start),
+                 per_second(so_far.bytes, since_start) / 1e6);
   };
 }
 

@@ -1,4 +1,5 @@
-// Shows how far a benchmark is and what it measured: a table for people, or a line of JSON for each workload. Files keep it if wanted.
+// Shows how far a benchmark is and what it measured: a table for people, or a line of JSON for each
+// workload. Files keep it if wanted.
 #pragma once
 
 #include <functional>
@@ -18,7 +19,8 @@ class BenchReport {
   BenchReport(bool is_json, bool has_brokers);
 
   void add(const Workload& workload, const LoadResult& result);
-  // Writes results.json, a line for each workload, and latencies.svg. INVALID_REQUEST: the directory cannot be made or written to.
+  // Writes results.json, a line for each workload, and latencies.svg. INVALID_REQUEST: the
+  // directory cannot be made or written to.
   Status write_files(const std::string& directory) const;
 
  private:
@@ -30,7 +32,8 @@ class BenchReport {
   std::vector<LatencyCurve> curves_;
 };
 
-// A line on the terminal that tells how far a load is. It is gone when this ends. Where standard error is no terminal there is none.
+// A line on the terminal that tells how far a load is. It is gone when this ends. Where standard
+// error is no terminal there is none.
 class ProgressLine {
  public:
   ProgressLine();

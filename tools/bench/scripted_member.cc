@@ -14,7 +14,8 @@ namespace {
 constexpr std::string_view kConsumerProtocol = "consumer", kScriptedAssignor = "range";
 constexpr int32_t kSessionTimeoutMs = 30000, kRebalanceTimeoutMs = 60000;
 
-std::vector<uint8_t> scripted_assignment(const std::string& topic, const std::vector<PartitionIndex>& partitions) {
+std::vector<uint8_t> scripted_assignment(const std::string& topic,
+                                         const std::vector<PartitionIndex>& partitions) {
   ConsumerProtocolAssignment::TopicPartition assigned{topic, partitions};
   ConsumerProtocolAssignment assignment;
   assignment.assigned_partitions = {&assigned, 1};
@@ -23,12 +24,15 @@ std::vector<uint8_t> scripted_assignment(const std::string& topic, const std::ve
 
 }  // namespace
 
-Result<std::unique_ptr<ScriptedMember>> ScriptedMember::open(LoadRun& run, const ScriptedGroup& group, std::function<void()> on_assigned) {
+Result<std::unique_ptr<ScriptedMember>> ScriptedMember::open(LoadRun& run,
+                                                             const ScriptedGroup& group,
+                                                             std::function<void()> on_assigned) {
   std::unique_ptr<ScriptedMember> member(new ScriptedMember(run, group, std::move(on_assigned)));
   Result<std::unique_ptr<Stream>> stream = run.loop().connect(group.coordinator);
   if (!stream) return stream.error();
   member->connection_ = std::make_unique<FrameConnection>(
-      std::move(*stream), [self = member.get()](Bytes answer, MonoTime) { self->on_answer(answer); },
+      std::move(*stream),
+      [self = member.get()](Bytes answer, MonoTime) { self->on_answer(answer); },
       [&run](const Error& error) { run.fail(error); });
   return member;
 }
@@ -115,9 +119,12 @@ void ScriptedMember::on_joined(const JoinGroupResponse& joined) {
   if (joined.leader == joined.member_id) {
     // Partitions are dealt out in turn.
     std::vector<std::vector<PartitionIndex>> dealt(joined.members.size());
-    for (int32_t i = 0; i < group_.partitions && !dealt.empty(); ++i) dealt[static_cast<size_t>(i) % dealt.size()].emplace_back(i);
-    for (const auto& partitions : dealt) encoded.push_back(scripted_assignment(group_.topic, partitions));
-    for (size_t i = 0; i < encoded.size(); ++i) assignments.push_back({joined.members[i].member_id, encoded[i]});
+    for (int32_t i = 0; i < group_.partitions && !dealt.empty(); ++i)
+      dealt[static_cast<size_t>(i) % dealt.size()].emplace_back(i);
+    for (const auto& partitions : dealt)
+      encoded.push_back(scripted_assignment(group_.topic, partitions));
+    for (size_t i = 0; i < encoded.size(); ++i)
+      assignments.push_back({joined.members[i].member_id, encoded[i]});
   }
   SyncGroupRequest request;
   request.group_id = group_.name;
@@ -144,9 +151,12 @@ void ScriptedMember::on_synced(Bytes assignment) {
 void ScriptedMember::on_error(ErrorCode code) {
   partitions_ = 0;
   if (code == ErrorCode::UNKNOWN_MEMBER_ID) id_.clear();
-  if (code == ErrorCode::REBALANCE_IN_PROGRESS || code == ErrorCode::ILLEGAL_GENERATION || code == ErrorCode::UNKNOWN_MEMBER_ID) return join();
+  if (code == ErrorCode::REBALANCE_IN_PROGRESS || code == ErrorCode::ILLEGAL_GENERATION ||
+      code == ErrorCode::UNKNOWN_MEMBER_ID)
+    return join();
   // The coordinator may not have loaded the group yet.
-  if (!is_retriable(code)) return run_.fail({code, "group " + group_.name + ": " + std::string(name(code))});
+  if (!is_retriable(code))
+    return run_.fail({code, "group " + group_.name + ": " + std::string(name(code))});
   state_ = State::OUT;
   due_ = run_.loop().now() + kHeartbeatInterval;
 }

@@ -1,5 +1,5 @@
-// A member of a consumer group that reads nothing: it joins, shares partitions out if it leads, and sends heartbeats. A thousand of them take less of
-// the processor than a few real consumers.
+// A member of a consumer group that reads nothing: it joins, shares partitions out if it leads, and
+// sends heartbeats. A thousand of them take less of the processor than a few real consumers.
 #pragma once
 
 #include <cstdint>
@@ -28,17 +28,22 @@ class ScriptedMember {
  public:
   static constexpr Duration kHeartbeatInterval = Duration::millis(100);
 
-  // `on_assigned` is called whenever the member has got partitions, or has learned that there is none for it.
-  static Result<std::unique_ptr<ScriptedMember>> open(LoadRun& run, const ScriptedGroup& group, std::function<void()> on_assigned);
+  // `on_assigned` is called whenever the member has got partitions, or has learned that there is
+  // none for it.
+  static Result<std::unique_ptr<ScriptedMember>> open(LoadRun& run, const ScriptedGroup& group,
+                                                      std::function<void()> on_assigned);
 
   void join();
-  // Sends a heartbeat if it is due, and joins again if an error was to pass first. To be called every few milliseconds.
+  // Sends a heartbeat if it is due, and joins again if an error was to pass first. To be called
+  // every few milliseconds.
   void on_tick(MonoTime now);
   void leave();
 
   bool is_unanswered() const { return connection_->unanswered() > 0; }
   // The generation in which it has partitions; -1 if it has none.
-  int32_t assigned_generation() const { return state_ == State::MEMBER && partitions_ > 0 ? generation_ : -1; }
+  int32_t assigned_generation() const {
+    return state_ == State::MEMBER && partitions_ > 0 ? generation_ : -1;
+  }
 
  private:
   enum class State { OUT, JOINING, SYNCING, MEMBER, LEAVING };

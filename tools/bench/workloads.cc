@@ -8,9 +8,17 @@ namespace {
 
 // A batch of one byte at most has one record.
 constexpr Workload kWorkloads[] = {
-    {.name = "produce", .purpose = "writes as the other options say", .kind = Workload::Kind::WRITE, .connections = 4},
-    {.name = "fetch", .purpose = "reads what was written so, again and again", .kind = Workload::Kind::READ, .connections = 4},
-    {.name = "produce-100b", .purpose = "records of 100 bytes in batches of 16 KiB", .kind = Workload::Kind::WRITE},
+    {.name = "produce",
+     .purpose = "writes as the other options say",
+     .kind = Workload::Kind::WRITE,
+     .connections = 4},
+    {.name = "fetch",
+     .purpose = "reads what was written so, again and again",
+     .kind = Workload::Kind::READ,
+     .connections = 4},
+    {.name = "produce-100b",
+     .purpose = "records of 100 bytes in batches of 16 KiB",
+     .kind = Workload::Kind::WRITE},
     {.name = "produce-1kib",
      .purpose = "records of 1 KiB in batches of 64 KiB",
      .kind = Workload::Kind::WRITE,
@@ -41,8 +49,14 @@ constexpr Workload kWorkloads[] = {
      .acks = -1,
      .replicas = 3,
      .rate = 5000},
-    {.name = "catch-up-1", .purpose = "reads from the page cache over one connection", .kind = Workload::Kind::READ, .connections = 1},
-    {.name = "catch-up-2", .purpose = "the same over two", .kind = Workload::Kind::READ, .connections = 2},
+    {.name = "catch-up-1",
+     .purpose = "reads from the page cache over one connection",
+     .kind = Workload::Kind::READ,
+     .connections = 1},
+    {.name = "catch-up-2",
+     .purpose = "the same over two",
+     .kind = Workload::Kind::READ,
+     .connections = 2},
     {.name = "cold-read",
      .purpose = "reads from the disk over two connections; needs --log-dirs",
      .kind = Workload::Kind::COLD_READ,
@@ -84,8 +98,10 @@ std::vector<std::string_view> workload_names() {
 }
 
 std::string workloads_text() {
-  std::string text = "What to measure, with commas. Default: " + std::string(kDefaultWorkloads) + ".";
-  for (const Workload& each : kWorkloads) text.append(" ").append(each.name).append(": ").append(each.purpose).append(".");
+  std::string text =
+      "What to measure, with commas. Default: " + std::string(kDefaultWorkloads) + ".";
+  for (const Workload& each : kWorkloads)
+    text.append(" ").append(each.name).append(": ").append(each.purpose).append(".");
   return text;
 }
 
