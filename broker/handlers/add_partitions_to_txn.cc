@@ -11,12 +11,12 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/places.h"
-#include "broker/handlers/transaction_errors.h"
+#include "broker/request/gathering.h"
+#include "broker/request/places.h"
 #include "broker/txn/transaction_coordinator.h"
+#include "broker/txn/transaction_errors.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/add_partitions_to_txn.h"

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/quota/quota_entity.h"
+#include "broker/request/gathering.h"
 #include "coord/configs/config_store.h"
 #include "coord/configs/config_writer.h"
 #include "protocol/messages/alter_client_quotas.h"

@@ -8,7 +8,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/named_partitions.h"
+#include "broker/request/named_partitions.h"
 #include "coord/controller/runner.h"
 #include "protocol/messages/alter_partition.h"
 

@@ -9,7 +9,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/partition_outcomes.h"
+#include "broker/request/partition_outcomes.h"
 #include "coord/controller/runner.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 

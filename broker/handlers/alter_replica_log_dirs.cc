@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/control_requests.h"
+#include "broker/control/control_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/named_partitions.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/named_partitions.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/request/gathering.h"
 #include "coord/configs/config_store.h"
 #include "coord/configs/config_writer.h"
 #include "coord/controller/runner.h"

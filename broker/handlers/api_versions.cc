@@ -8,7 +8,7 @@
 
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/reply.h"
+#include "broker/request/reply.h"
 #include "protocol/messages/api_versions.h"
 
 namespace quokka {

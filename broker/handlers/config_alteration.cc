@@ -7,7 +7,7 @@
 #include "broker/config/loggers.h"
 #include "broker/config/stored_settings.h"
 #include "broker/config/topic_settings.h"
-#include "broker/handlers/places.h"
+#include "broker/request/places.h"
 #include "broker/security/stored_passwords.h"
 #include "coord/configs/config_writer.h"
 #include "coord/view/cluster_view.h"

@@ -12,8 +12,8 @@
 
 #include "broker/config/configuration.h"
 #include "broker/config/setting_changes.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
+#include "broker/request/gathering.h"
 #include "protocol/base/result.h"
 
 namespace quokka {

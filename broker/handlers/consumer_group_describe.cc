@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "broker/group/gathered_groups.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/authorized_operations.h"
-#include "broker/handlers/gathered_groups.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/authorized_operations.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/consumer_group_describe.h"

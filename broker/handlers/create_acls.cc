@@ -9,9 +9,9 @@
 #include <memory>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/request/gathering.h"
 #include "broker/security/rule_store.h"
 #include "protocol/base/loop.h"
 

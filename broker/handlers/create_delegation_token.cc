@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "broker/handlers/delegation_token_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/delegation_token_requests.h"
 #include "broker/security/delegation_token_store.h"
 #include "protocol/base/loop.h"
 

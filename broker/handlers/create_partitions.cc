@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/mutation_quota.h"
-#include "broker/handlers/topic_plans.h"
+#include "broker/quota/mutation_quota.h"
+#include "broker/request/gathering.h"
+#include "broker/topics/topic_plans.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/topics/topic_writer.h"

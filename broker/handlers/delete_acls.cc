@@ -8,10 +8,10 @@
 #include <memory>
 #include <vector>
 
-#include "broker/handlers/acl_filters.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/request/gathering.h"
+#include "broker/security/acl_filters.h"
 #include "broker/security/rule_store.h"
 #include "protocol/base/loop.h"
 

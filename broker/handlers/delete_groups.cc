@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/request/gathering.h"
 #include "protocol/messages/delete_groups.h"
 
 namespace quokka {

@@ -6,9 +6,9 @@
 #include <memory>
 #include <vector>
 
-#include "broker/handlers/current_leaders.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/topic_name.h"

@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "broker/config/configuration.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/mutation_quota.h"
+#include "broker/quota/mutation_quota.h"
+#include "broker/request/gathering.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/topics/topic_writer.h"

@@ -7,9 +7,9 @@
 #include <map>
 #include <vector>
 
-#include "broker/handlers/acl_filters.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/acl_filters.h"
 
 namespace quokka {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/handlers/authorized_operations.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/authorized_operations.h"
 #include "coord/causes/problem_messages.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/describe_cluster.h"

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/handlers/delegation_token_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/delegation_token_requests.h"
 #include "broker/security/delegation_token_store.h"
 
 namespace quokka {

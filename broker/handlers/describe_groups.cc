@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "broker/group/gathered_groups.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/authorized_operations.h"
-#include "broker/handlers/gathered_groups.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/authorized_operations.h"
 #include "protocol/messages/describe_groups.h"
 
 namespace quokka {

@@ -15,8 +15,8 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/traffic.h"
 #include "broker/log/log_directories.h"
+#include "broker/metrics/traffic.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/loop.h"
 #include "protocol/messages/describe_log_dirs.h"

@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/current_leaders.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/places.h"
+#include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/places.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/describe_producers.h"

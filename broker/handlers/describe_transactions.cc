@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/places.h"
+#include "broker/request/gathering.h"
+#include "broker/request/places.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "protocol/messages/describe_transactions.h"
 

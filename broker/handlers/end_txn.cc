@@ -7,8 +7,8 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/transaction_errors.h"
 #include "broker/txn/transaction_coordinator.h"
+#include "broker/txn/transaction_errors.h"
 #include "protocol/messages/end_txn.h"
 
 namespace quokka {

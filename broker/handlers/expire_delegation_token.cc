@@ -2,9 +2,9 @@
 // that is negative. Its owner and renewers may do that. Any broker serves it.
 #include "protocol/messages/expire_delegation_token.h"
 
-#include "broker/handlers/delegation_token_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/delegation_token_requests.h"
 #include "broker/security/delegation_token_store.h"
 #include "protocol/base/loop.h"
 

@@ -12,7 +12,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/topic_creation.h"
+#include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/topic_name.h"

@@ -6,8 +6,8 @@
 
 #include <utility>
 
-#include "broker/handlers/reply.h"
 #include "broker/handlers/services.h"
+#include "broker/request/reply.h"
 #include "broker/security/authorizer.h"
 
 namespace quokka {

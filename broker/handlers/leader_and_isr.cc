@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "broker/config/topic_configs.h"
+#include "broker/control/control_requests.h"
+#include "broker/control/coordinator_events.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/control_requests.h"
-#include "broker/handlers/coordinator_events.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/gathering.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/configs/config_store.h"
 #include "protocol/base/loop.h"

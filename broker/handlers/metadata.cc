@@ -19,12 +19,12 @@
 #include <vector>
 
 #include "broker/config/configuration.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/metadata_answer.h"
-#include "broker/handlers/mutation_quota.h"
-#include "broker/handlers/topic_creation.h"
+#include "broker/quota/mutation_quota.h"
+#include "broker/request/gathering.h"
+#include "broker/topics/metadata_answer.h"
+#include "broker/topics/topic_creation.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/topic_name.h"

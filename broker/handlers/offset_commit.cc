@@ -11,10 +11,10 @@
 
 #include "broker/config/configuration.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/group/zookeeper_offsets.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/partition_answers.h"
-#include "broker/handlers/zookeeper_offsets.h"
+#include "broker/request/partition_answers.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"

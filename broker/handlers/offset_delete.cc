@@ -6,8 +6,8 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/partition_answers.h"
-#include "broker/handlers/places.h"
+#include "broker/request/partition_answers.h"
+#include "broker/request/places.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/offset_delete.h"
 

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/gathering.h"
+#include "broker/group/zookeeper_offsets.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/named_partitions.h"
-#include "broker/handlers/partition_answers.h"
-#include "broker/handlers/places.h"
-#include "broker/handlers/zookeeper_offsets.h"
+#include "broker/request/gathering.h"
+#include "broker/request/named_partitions.h"
+#include "broker/request/partition_answers.h"
+#include "broker/request/places.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"

@@ -4,9 +4,9 @@
 // that the end belongs to, 2 the check of the current leader epoch, 3 the replica id. -1 stands for "not known".
 #include <vector>
 
-#include "broker/handlers/current_leaders.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/offset_for_leader_epoch.h"

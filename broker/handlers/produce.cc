@@ -20,13 +20,13 @@
 #include <tuple>
 #include <vector>
 
-#include "broker/handlers/current_leaders.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/scratch_pool.h"
-#include "broker/handlers/traffic.h"
 #include "broker/log/producer_batches.h"
+#include "broker/metrics/traffic.h"
+#include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/scratch_pool.h"
 #include "broker/txn/transaction_verifier.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/guard.h"

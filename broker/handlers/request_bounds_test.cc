@@ -3,9 +3,9 @@
 
 #include <array>
 
+#include "broker/group/gathered_groups.h"
 #include "broker/handlers/broker_for_test.h"
-#include "broker/handlers/gathered_groups.h"
-#include "broker/handlers/named_partitions.h"
+#include "broker/request/named_partitions.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_groups.h"

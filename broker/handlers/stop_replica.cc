@@ -4,9 +4,9 @@
 // control requests. Version 1 grouped by topic, 3 said per partition whether to delete.
 #include <vector>
 
+#include "broker/control/control_requests.h"
+#include "broker/control/coordinator_events.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/control_requests.h"
-#include "broker/handlers/coordinator_events.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/replica/replica_table.h"

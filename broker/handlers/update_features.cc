@@ -7,7 +7,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/places.h"
+#include "broker/request/places.h"
 #include "coord/controller/runner.h"
 
 namespace quokka {

@@ -5,11 +5,11 @@
 #include <set>
 #include <vector>
 
+#include "broker/control/control_requests.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/control_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/traffic.h"
+#include "broker/metrics/traffic.h"
 #include "broker/replica/replica_table.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/controller/runner.h"

@@ -10,11 +10,11 @@
 
 #include "broker/config/configuration.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/gathering.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/partition_answers.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/gathering.h"
+#include "broker/request/partition_answers.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/write_txn_markers.h"

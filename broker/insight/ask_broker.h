@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "broker/handlers/gathering.h"
 #include "broker/peers/broker_link.h"
+#include "broker/request/gathering.h"
 #include "protocol/client/typed_call.h"
 
 namespace quokka {

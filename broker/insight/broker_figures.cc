@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/handlers/gathering.h"
+#include "broker/request/gathering.h"
 #include "protocol/base/bytes.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/describe_log_dirs.h"

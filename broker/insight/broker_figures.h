@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/handlers/traffic.h"
+#include "broker/metrics/traffic.h"
 #include "broker/peers/broker_link.h"
 #include "protocol/base/function.h"
 

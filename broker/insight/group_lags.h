@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/insight/unread_records.h"
 #include "broker/peers/broker_link.h"
+#include "broker/request/gathering.h"
 #include "protocol/base/function.h"
 #include "protocol/messages/offset_fetch.h"
 

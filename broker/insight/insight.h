@@ -12,13 +12,13 @@
 #include <string>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/insight/broker_figures.h"
 #include "broker/insight/group_lags.h"
 #include "broker/insight/lookup.h"
 #include "broker/insight/own_causes.h"
 #include "broker/metrics/registry.h"
 #include "broker/peers/broker_link.h"
+#include "broker/request/gathering.h"
 #include "coord/causes/problem.h"
 #include "coord/causes/stop_safety.h"
 #include "protocol/base/mutex.h"

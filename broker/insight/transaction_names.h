@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
 #include "broker/peers/broker_link.h"
+#include "broker/request/gathering.h"
 #include "coord/causes/log_causes.h"
 #include "protocol/base/function.h"
 

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "broker/handlers/traffic.h"
+#include "broker/metrics/traffic.h"
 #include "broker/replica/replica_table.h"
 #include "coord/configs/config_store.h"
 #include "coord/view/cluster_view.h"

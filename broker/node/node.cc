@@ -6,8 +6,8 @@
 
 #include "broker/config/config_key.h"
 #include "broker/config/protocol_version.h"
+#include "broker/control/coordinator_events.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/handlers/coordinator_events.h"
 #include "broker/journal/partition_journal_log.h"
 #include "broker/log/log_metrics.h"
 #include "broker/node/deleted_topics.h"

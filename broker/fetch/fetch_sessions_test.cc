@@ -1,4 +1,4 @@
-#include "broker/handlers/fetch_sessions.h"
+#include "broker/fetch/fetch_sessions.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "broker/handlers/metadata_answer.h"
+#include "broker/topics/metadata_answer.h"
 
 #include <algorithm>
 
-#include "broker/handlers/authorized_operations.h"
+#include "broker/security/authorized_operations.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {

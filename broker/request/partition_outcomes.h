@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/handlers/named_partitions.h"
+#include "broker/request/named_partitions.h"
 #include "coord/controller/effects.h"
 #include "protocol/wire/codec.h"
 

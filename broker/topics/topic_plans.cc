@@ -1,4 +1,4 @@
-#include "broker/handlers/topic_plans.h"
+#include "broker/topics/topic_plans.h"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "broker/handlers/topic_creation.h"
+#include "broker/topics/topic_creation.h"
 
 #include <utility>
 

@@ -7,7 +7,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "broker/handlers/reply.h"
+#include "broker/request/reply.h"
 #include "broker/security/authorizer.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/metadata.h"

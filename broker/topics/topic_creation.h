@@ -3,8 +3,8 @@
 
 #include <string_view>
 
-#include "broker/handlers/names_in_flight.h"
-#include "broker/handlers/topic_plans.h"
+#include "broker/topics/names_in_flight.h"
+#include "broker/topics/topic_plans.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/result.h"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/handlers/places.h"
 #include "broker/request/call.h"
+#include "broker/request/places.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/topic_name.h"
 

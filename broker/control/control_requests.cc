@@ -1,4 +1,4 @@
-#include "broker/handlers/control_requests.h"
+#include "broker/control/control_requests.h"
 
 #include <string>
 #include <utility>

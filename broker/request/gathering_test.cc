@@ -1,5 +1,5 @@
 // Waiting for several answers, of which some may never come.
-#include "broker/handlers/gathering.h"
+#include "broker/request/gathering.h"
 
 #include <gtest/gtest.h>
 

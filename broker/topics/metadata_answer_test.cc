@@ -1,9 +1,9 @@
-#include "broker/handlers/metadata_answer.h"
+#include "broker/topics/metadata_answer.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/handlers/authorized_operations.h"
 #include "broker/handlers/call_for_test.h"
+#include "broker/security/authorized_operations.h"
 
 namespace quokka::metadata_answer_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/handlers/zookeeper_offsets.h"
+#include "broker/group/zookeeper_offsets.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/read_replica.h"
+#include "broker/fetch/read_replica.h"
 
 #include <tuple>
 

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/gathering.h"
-#include "broker/handlers/places.h"
+#include "broker/request/gathering.h"
+#include "broker/request/places.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/result.h"

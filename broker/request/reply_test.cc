@@ -1,4 +1,4 @@
-#include "broker/handlers/reply.h"
+#include "broker/request/reply.h"
 
 #include <gtest/gtest.h>
 
