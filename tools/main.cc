@@ -9,7 +9,7 @@
 #include "protocol/base/secret_text.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
-#include "tools/tools.h"
+#include "tools/commands/tools.h"
 
 namespace {
 

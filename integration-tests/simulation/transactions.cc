@@ -8,7 +8,7 @@
 #include "protocol/messages/end_txn.h"
 #include "protocol/messages/produce.h"
 #include "protocol/records/batch_builder.h"
-#include "tools/fetched_records.h"
+#include "tools/client/fetched_records.h"
 
 namespace quokka::simulation {
 

@@ -11,10 +11,10 @@
 #include "tools/bench/page_cache.h"
 #include "tools/bench/report.h"
 #include "tools/bench/workloads.h"
-#include "tools/client_settings.h"
-#include "tools/interruption.h"
-#include "tools/options.h"
-#include "tools/tools.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/interruption.h"
+#include "tools/cli/options.h"
+#include "tools/commands/tools.h"
 
 namespace quokka {
 namespace bench_tool {

@@ -4,7 +4,7 @@
 
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
-#include "tools/options.h"
+#include "tools/cli/options.h"
 
 namespace quokka {
 namespace {

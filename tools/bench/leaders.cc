@@ -6,8 +6,8 @@
 
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/produce.h"
-#include "tools/interruption.h"
-#include "tools/listed_offsets.h"
+#include "tools/cli/interruption.h"
+#include "tools/client/listed_offsets.h"
 
 namespace quokka {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "tools/bench/cpu_time.h"
-#include "tools/interruption.h"
+#include "tools/cli/interruption.h"
 
 namespace quokka {
 namespace {

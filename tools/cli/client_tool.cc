@@ -1,0 +1,79 @@
+#include "tools/cli/client_tool.h"
+
+#include <algorithm>
+#include <iostream>
+
+#include "protocol/base/untrusted_text.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/old_zookeeper.h"
+#include "tools/cli/tool_properties.h"
+
+namespace quokka {
+
+int run_client_tool(const ClientTool& tool, const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code = take_options(tool.usage, arguments, tool.mistake_in, options)) return *code;
+  const Result<std::string> servers = servers_of(options);
+  if (!servers)
+    return servers.code() == ErrorCode::INVALID_REQUEST
+               ? refuse_usage(tool.usage, servers.error().message)
+               : refuse(servers.error());
+  const Result<Properties> properties = client_properties_of(options, tool.config_option, "");
+  if (!properties) return refuse(properties.error());
+  Result<BlockingClientSettings> settings = client_settings(*servers, *properties, tool.usage.tool);
+  if (!settings) return refuse(settings.error());
+  BlockingClient client(*std::move(settings), warn);
+  const Status done = tool.run(options, client);
+  std::cout << std::flush;
+  if (!done) return refuse(done.error());
+  return std::cout.good() ? 0 : 1;
+}
+
+std::string take_command(std::vector<std::string>& arguments, const ToolUsage& usage) {
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (arguments[i].starts_with("-")) {
+      // The value of an option is no command.
+      const bool has_value_behind = arguments[i].find('=') == std::string::npos &&
+                                    arguments[i] != "--help" && arguments[i] != "--version";
+      if (has_value_behind) ++i;
+      continue;
+    }
+    if (std::find(usage.commands.begin(), usage.commands.end(), arguments[i]) ==
+        usage.commands.end())
+      continue;
+    std::string command = std::move(arguments[i]);
+    arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(i));
+    return command;
+  }
+  return {};
+}
+
+Status outcome_of(ErrorCode code, std::optional<std::string_view> message,
+                  const std::string& about) {
+  if (code == ErrorCode::NONE) return {};
+  const std::string reason =
+      message && !message->empty() ? std::string(*message) : std::string(name(code));
+  return Error{code, about.empty() ? reason : about + ": " + reason};
+}
+
+std::string text_of_table(const std::vector<std::string>& header,
+                          const std::vector<std::vector<std::string>>& rows) {
+  std::vector<size_t> widths;
+  for (const std::string& title : header) widths.push_back(title.size());
+  for (const auto& row : rows)
+    for (size_t i = 0; i < row.size(); ++i)
+      widths[i] = std::max(widths[i], escape_controls(row[i]).size());
+  std::string text;
+  const auto add = [&](const std::vector<std::string>& row) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      const std::string cell = escape_controls(row[i]);
+      text += cell + std::string(widths[i] - cell.size(), ' ') + "\t";
+    }
+    text += "\n";
+  };
+  add(header);
+  for (const auto& row : rows) add(row);
+  return text;
+}
+
+}  // namespace quokka

@@ -1,0 +1,18 @@
+// Settings of consumers from properties with the keys of Kafka's consumers. INVALID_CONFIG names
+// the key, its value and what is possible.
+#pragma once
+
+#include <string>
+
+#include "protocol/base/properties.h"
+#include "protocol/base/result.h"
+#include "protocol/client/group_membership.h"
+#include "tools/client/record_consumer.h"
+
+namespace quokka {
+
+Result<ConsumerSettings> consumer_settings(const Properties& properties);
+Result<GroupMembershipSettings> membership_settings(const std::string& group,
+                                                    const Properties& properties);
+
+}  // namespace quokka

@@ -1,0 +1,274 @@
+// doctor: looks at a whole cluster and its machines, and says what to do. It asks over Kafka's
+// protocol only, so that it works with brokers of Apache Kafka too; what only Quokka's brokers know
+// is told by these.
+#include <algorithm>
+#include <iostream>
+#include <set>
+
+#include "coord/causes/partition_causes.h"
+#include "coord/causes/problem_text.h"
+#include "coord/causes/setting_causes.h"
+#include "protocol/base/text_parts.h"
+#include "protocol/base/topic_name.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_configs.h"
+#include "protocol/messages/describe_log_dirs.h"
+#include "tools/cli/client_tool.h"
+#include "tools/commands/explanations.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace doctor_tool {
+namespace {
+
+constexpr int8_t kTopicResource = 2, kBrokerResource = 4;
+constexpr size_t kTopicsAtOnce = 500;
+constexpr double kFreeShareMin = 0.1;
+
+ToolUsage usage() {
+  return {"doctor",
+          "Looks for troubles and risks in a cluster, and says what to do. The exit status is 1 if "
+          "there are errors.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The servers to connect to: host:port, commas between several."},
+           {"command-config", Argument::TEXT, "Property file with settings of the connection."}}};
+}
+
+using Settings = std::map<std::string, std::string>;  // by key
+
+class Examination {
+ public:
+  explicit Examination(BlockingClient& client) : client_(client) {}
+
+  Status run() {
+    const auto metadata = client_.persist([&] { return client_.metadata(std::nullopt, false); });
+    if (!metadata) return metadata.error();
+    view_ = view_of(metadata->message);
+    if (!view_->is_live(view_->controller()))
+      add({"no-controller",
+           Severity::error,
+           "cluster",
+           {},
+           "No broker is the controller: leaders are not elected, and topics are not created.",
+           "Check that ZooKeeper runs and that the brokers reach it."});
+    look_at_addresses(metadata->message);
+    look_at_settings();
+    look_at_topics();
+    if (const Status asked = ask_brokers(); !asked) return asked;
+    put_in_order(problems_);
+    return {};
+  }
+
+  const Problems& problems() const { return problems_; }
+  size_t brokers() const { return view_->brokers().size(); }
+
+ private:
+  void add(Problem problem) { problems_.push_back(std::move(problem)); }
+  static std::string broker_text(BrokerId id) { return "broker " + std::to_string(id.value); }
+
+  static ClusterViewPtr view_of(const MetadataResponse& metadata) {
+    ClusterUpdate update;
+    update.controller = metadata.controller_id;
+    for (const auto& each : metadata.brokers) update.brokers.push_back({each.node_id, {}, {}});
+    std::ranges::sort(update.brokers, {}, &BrokerView::id);
+    for (const auto& topic : metadata.topics) {
+      TopicView& view = update.topics.emplace_back();
+      view.name = topic.name.value_or("");
+      for (const auto& each : topic.partitions) {
+        PartitionView& partition = view.partitions.emplace_back();
+        partition.index = each.partition_index;
+        partition.leader = each.leader_id;
+        partition.isr.assign(each.isr_nodes.begin(), each.isr_nodes.end());
+        partition.replicas.assign(each.replica_nodes.begin(), each.replica_nodes.end());
+        partition.offline_replicas.assign(each.offline_replicas.begin(),
+                                          each.offline_replicas.end());
+      }
+      std::ranges::sort(view.partitions, {}, &PartitionView::index);
+    }
+    ViewChanges changes;
+    return ClusterView().after(update, changes);
+  }
+
+  // Clients connect to the address that a broker tells (advertised.listeners), not to the one that
+  // they were given.
+  void look_at_addresses(const MetadataResponse& metadata) {
+    for (const auto& each : metadata.brokers) {
+      const Result<BlockingConnection*> connection = client_.broker(each.node_id);
+      if (connection) {
+        reachable_.push_back(each.node_id);
+        look_at_disks(each.node_id, **connection);
+        continue;
+      }
+      add({"unreachable",
+           Severity::error,
+           broker_text(each.node_id),
+           {},
+           "Clients are told to connect to " + std::string(each.host) + ":" +
+               std::to_string(each.port) + " (advertised.listeners), which fails from here: " +
+               connection.error().message + ".",
+           "Set advertised.listeners of the broker to a name and port that clients can reach, or "
+           "open the way to it."});
+    }
+  }
+
+  void look_at_disks(BrokerId id, BlockingConnection& broker) {
+    if (!broker.serves(ApiKey::DESCRIBE_LOG_DIRS)) return;
+    DescribeLogDirsRequest request;  // of no topic: the directories alone
+    const auto answer =
+        broker.call<DescribeLogDirsResponse>(request, client_.settings().request_timeout);
+    if (!answer) return;
+    for (const auto& each : answer->message.results) {
+      const std::string directory =
+          "Log directory " + std::string(each.log_dir) + " of " + broker_text(id);
+      if (each.error_code != ErrorCode::NONE) {
+        add({"disk-failed",
+             Severity::error,
+             broker_text(id) + " " + std::string(each.log_dir),
+             {},
+             directory + " has failed: its replicas are offline.",
+             "Replace the disk, then restart the broker."});
+      } else if (each.total_bytes > 0 &&
+                 static_cast<double>(each.usable_bytes) <
+                     kFreeShareMin * static_cast<double>(each.total_bytes)) {
+        add({"disk-space",
+             Severity::warning,
+             broker_text(id) + " " + std::string(each.log_dir),
+             {},
+             directory + " has " + std::to_string(each.usable_bytes >> 20) + " MiB left of " +
+                 std::to_string(each.total_bytes >> 20) + " MiB.",
+             "Lower retention.ms or retention.bytes of large topics, move partitions to other "
+             "brokers, or enlarge the disk."});
+      }
+    }
+  }
+
+  // Of some resources, by name. Empty if the broker does not tell. Passwords have an empty value.
+  static std::map<std::string, Settings> settings_of(BlockingConnection& broker, int8_t type,
+                                                     const std::vector<std::string>& names,
+                                                     const std::vector<std::string>& keys,
+                                                     Duration timeout) {
+    const std::vector<std::string_view> wanted(keys.begin(), keys.end());
+    std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources;
+    for (const std::string& each : names) resources.push_back({type, each, wanted});
+    DescribeConfigsRequest request;
+    request.resources = resources;
+    std::map<std::string, Settings> settings;
+    const auto answer = broker.call<DescribeConfigsResponse>(request, timeout);
+    if (!answer) return settings;
+    for (const auto& resource : answer->message.results)
+      for (const auto& each : resource.configs)
+        if (each.value || each.is_sensitive)
+          settings[std::string(resource.resource_name)][std::string(each.name)] =
+              each.value.value_or("");
+    return settings;
+  }
+
+  // Apache Kafka, which has no HTTP port, skips the tagged fields of this request.
+  bool runs_quokka(BlockingConnection& broker) const {
+    DescribeClusterRequest request;
+    request.explain_alone = true;
+    request.question = "client=doctor";
+    const auto answer =
+        broker.call<DescribeClusterResponse>(request, client_.settings().request_timeout);
+    return answer && answer->message.wall_ms >= 0;
+  }
+
+  void look_at_settings() {
+    BrokerSettings brokers;
+    std::vector<BrokerId> with_open_port;
+    for (const BrokerId id : reachable_) {
+      const Result<BlockingConnection*> broker = client_.broker(id);
+      const std::string name = std::to_string(id.value);
+      if (!broker) continue;
+      brokers[id] = settings_of(**broker, kBrokerResource, {name}, settings_with_risks(),
+                                client_.settings().request_timeout)[name];
+      if (has_open_http_port(brokers[id]) && runs_quokka(**broker)) with_open_port.push_back(id);
+    }
+    if (!with_open_port.empty()) add(risk_of_open_http_port(with_open_port));
+    const bool has_offsets_topic = view_->topic(kGroupMetadataTopic) != nullptr;
+    if (reachable_.size() == view_->brokers().size())
+      for (Problem& each : risks_of_settings(brokers, has_offsets_topic)) add(std::move(each));
+  }
+
+  void look_at_topics() {
+    std::vector<std::string> names;
+    view_->for_each_topic([&](const TopicView& topic) { names.push_back(topic.name); });
+    std::ranges::sort(names);
+    std::vector<TopicSafety> topics;
+    for (size_t at = 0; at < names.size(); at += kTopicsAtOnce) {
+      const std::vector<std::string> some(
+          names.begin() + static_cast<std::ptrdiff_t>(at),
+          names.begin() + static_cast<std::ptrdiff_t>(std::min(names.size(), at + kTopicsAtOnce)));
+      const Result<BlockingConnection*> broker = client_.any_broker();
+      if (!broker) return;
+      auto settings = settings_of(**broker, kTopicResource, some,
+                                  {"min.insync.replicas", "unclean.leader.election.enable"},
+                                  client_.settings().request_timeout);
+      for (const std::string& name : some) {
+        TopicSafety& topic = topics.emplace_back();
+        topic.topic = name;
+        topic.replicas = SIZE_MAX;
+        for (const PartitionView& each : view_->topic(name)->partitions)
+          topic.replicas = std::min(topic.replicas, each.replicas.size());
+        topic.min_insync_replicas =
+            number_in<int32_t>(settings[name]["min.insync.replicas"]).value_or(1);
+        topic.has_unclean_elections = settings[name]["unclean.leader.election.enable"] == "true";
+      }
+    }
+    for (Problem& each : risks_of_topics(topics, view_->brokers().size())) add(std::move(each));
+  }
+
+  Status ask_brokers() {
+    Result<Explanations> told = ask_why(client_, {});
+    if (!told) return told.error();
+    for (Problem& each : told->problems) add(std::move(each));
+    if (told->are_told) return {};
+    warn(
+        "No broker tells the causes of troubles: all run Apache Kafka, or you may not describe the "
+        "cluster. Only what the metadata show is "
+        "reported.");
+    view_->for_each_topic([this](const TopicView& topic) {
+      for (const PartitionView& each : topic.partitions) {
+        const TopicPartition name{topic.name, each.index};
+        if (!view_->is_live(each.leader)) {
+          add(explain_offline(name, each, *view_, std::nullopt));
+        } else if (each.isr.size() < each.replicas.size()) {
+          add(quokka::explain(UnderReplicated{
+              name, each.leader, each.isr.size(), 0, false, {}, missing_replicas(*view_, each)}));
+        }
+      }
+    });
+    return {};
+  }
+
+  BlockingClient& client_;
+  ClusterViewPtr view_;
+  std::vector<BrokerId> reachable_;
+  Problems problems_;
+};
+
+Status run(const Options&, BlockingClient& patient) {
+  BlockingClient client(impatient(patient.settings()), warn);
+  Examination examination(client);
+  if (const Status done = examination.run(); !done) return done;
+  const Problems& problems = examination.problems();
+  std::cout << text_of(problems, client.wall_now());
+  const auto errors = std::ranges::count(problems, Severity::error, &Problem::severity);
+  std::cout << "Brokers: " << examination.brokers() << ". Findings: " << problems.size()
+            << ", of which errors: " << errors << ".\n";
+  if (errors > 0)
+    return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "The cluster has errors; see above."};
+  return {};
+}
+
+int start(const std::vector<std::string>& arguments) {
+  return run_client_tool(
+      {usage(), [](const Options&) { return std::optional<std::string>(); }, run}, arguments);
+}
+
+}  // namespace
+}  // namespace doctor_tool
+
+int doctor(const std::vector<std::string>& arguments) { return doctor_tool::start(arguments); }
+
+}  // namespace quokka

@@ -1,0 +1,64 @@
+// explain: why partitions, topics, groups and clients do not do what they should.
+#include <iostream>
+
+#include "coord/causes/problem_text.h"
+#include "tools/cli/client_tool.h"
+#include "tools/commands/explanations.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace explain_tool {
+namespace {
+
+ToolUsage usage() {
+  return {"explain",
+          "Tells what is wrong with a cluster, since when, why, and what to do. Without a name it "
+          "tells all that is wrong with the cluster, and "
+          "which groups lag; name a group to learn why.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The servers to connect to: host:port, commas between several."},
+           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+           {"topic", Argument::TEXT,
+            "Why its partitions lack replicas or a leader, why records are not deleted, compacted "
+            "or read, why it is not deleted."},
+           {"partition", Argument::INTEGER, "With --topic: this partition only."},
+           {"group", Argument::TEXT, "Why the group lags or rebalances."},
+           {"client", Argument::TEXT,
+            "Why a client is throttled or refused: its client id, user or address."}}};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  if (options.has("partition") && !options.has("topic")) return "--partition needs --topic";
+  if (options.number("partition").value_or(0) < 0) return "--partition is not negative";
+  if (auto conflict = options.conflict("topic", {"group", "client"})) return conflict;
+  return options.conflict("group", {"client"});
+}
+
+Status run(const Options& options, BlockingClient& client) {
+  Question question;
+  question.topic = options.text("topic");
+  question.group = options.text("group");
+  question.client = options.text("client");
+  if (const auto partition = options.number("partition"))
+    question.partition = PartitionIndex(static_cast<int32_t>(*partition));
+  const Result<Explanations> told = ask_why(client, question);
+  if (!told) return told.error();
+  if (!told->are_told)
+    return Error{ErrorCode::UNSUPPORTED_VERSION,
+                 "No broker explains: either all run Apache Kafka, or you may not describe the "
+                 "cluster (operation Describe on the cluster)"};
+  std::cout << (told->problems.empty() ? "Nothing is wrong.\n"
+                                       : text_of(told->problems, client.wall_now()));
+  return {};
+}
+
+int start(const std::vector<std::string>& arguments) {
+  return run_client_tool({usage(), mistake_in, run}, arguments);
+}
+
+}  // namespace
+}  // namespace explain_tool
+
+int explain(const std::vector<std::string>& arguments) { return explain_tool::start(arguments); }
+
+}  // namespace quokka

@@ -1,0 +1,52 @@
+#include "tools/commands/explanations.h"
+
+#include <algorithm>
+
+#include "coord/causes/problem_messages.h"
+#include "tools/cli/client_tool.h"
+
+namespace quokka {
+namespace {
+
+// With one broker: those that can answer do so within two seconds, and one that hangs may be what
+// somebody asks about.
+constexpr Duration kPatienceWithBrokers = Duration::seconds(5);
+
+Explanations explanations_in(const DescribeClusterResponse& response) {
+  Explanations told;
+  told.are_told = response.wall_ms >= 0;
+  for (const auto& each : response.problems) told.problems.push_back(problem_of(each));
+  return told;
+}
+
+}  // namespace
+
+BlockingClientSettings impatient(BlockingClientSettings settings) {
+  settings.request_timeout = std::min(settings.request_timeout, kPatienceWithBrokers);
+  return settings;
+}
+
+Result<Explanations> ask_why(BlockingClient& patient, const Question& question) {
+  BlockingClient client(impatient(patient.settings()), warn);
+  const auto metadata =
+      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  if (!metadata) return metadata.error();
+  const std::string query = query_of(question);
+  DescribeClusterRequest request;
+  request.question = query;
+  for (const auto& broker : metadata->message.brokers) {
+    const Result<BlockingConnection*> connection = client.broker(broker.node_id);
+    if (!connection) continue;
+    const auto answer =
+        (*connection)->call<DescribeClusterResponse>(request, client.settings().request_timeout);
+    if (!answer) continue;
+    if (const Status refused =
+            outcome_of(answer->message.error_code, answer->message.error_message, "");
+        !refused)
+      return refused.error();
+    if (answer->message.wall_ms >= 0) return explanations_in(answer->message);
+  }
+  return Explanations();
+}
+
+}  // namespace quokka

@@ -1,0 +1,523 @@
+// kafka-configs: shows and changes the settings of topics, brokers and groups, quotas, and the
+// passwords of users.
+#include <algorithm>
+#include <iostream>
+#include <map>
+#include <set>
+
+#include "protocol/base/text_parts.h"
+#include "protocol/base/untrusted_text.h"
+#include "protocol/client/blocking_client.h"
+#include "protocol/messages/alter_client_quotas.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
+#include "protocol/messages/describe_client_quotas.h"
+#include "protocol/messages/describe_configs.h"
+#include "protocol/messages/describe_user_scram_credentials.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/client_tool.h"
+#include "tools/cli/options.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/commands/config_entities.h"
+#include "tools/commands/new_credential.h"
+#include "tools/commands/tools.h"
+#include "tools/commands/zookeeper_configs.h"
+
+namespace quokka {
+namespace kafka_configs_tool {
+namespace {
+
+ToolUsage usage() {
+  return {
+      "kafka-configs",
+      "This tool helps to manipulate and describe entity config for a topic, client, user, broker, "
+      "ip, client-metrics or group",
+      {{"bootstrap-server", Argument::TEXT,
+        "The servers to connect to: host:port, commas between several."},
+       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+       {"alter", Argument::NONE, "Change settings."},
+       {"describe", Argument::NONE, "Show the settings that were changed."},
+       {"all", Argument::NONE, "With --describe: all settings, also those of files and defaults."},
+       {"add-config", Argument::TEXT,
+        "Settings to add: k1=v1,k2=[v2,v3]. Brackets keep commas in a value."},
+       {"add-config-file", Argument::TEXT, "Property file with settings to add."},
+       {"delete-config", Argument::TEXTS,
+        "Settings to remove, which then have their default again: k1,k2."},
+       {"entity-type", Argument::TEXTS,
+        "topics, clients, users, brokers, broker-loggers, ips, client-metrics or groups."},
+       {"entity-name", Argument::TEXTS,
+        "Its name, or without one --entity-default for all clients, users, brokers or ips."},
+       {"topic", Argument::TEXT, "The same as --entity-type topics --entity-name."},
+       {"client", Argument::TEXT,
+        "The same for a client id; with --user for one client of a user."},
+       {"user", Argument::TEXT, "The same for a user."},
+       {"broker", Argument::TEXT, "The same for a broker's id."},
+       {"broker-logger", Argument::TEXT, "The same for the log levels of a broker."},
+       {"ip", Argument::TEXT, "The same for an address."},
+       {"group", Argument::TEXT, "The same for a consumer group."},
+       {"client-metrics", Argument::TEXT, "The same for a subscription to client metrics."},
+       {"client-defaults", Argument::NONE, "The default of all clients."},
+       {"user-defaults", Argument::NONE, "The default of all users."},
+       {"broker-defaults", Argument::NONE, "The default of all brokers."},
+       {"ip-defaults", Argument::NONE, "The default of all addresses."},
+       {"zookeeper", Argument::TEXT,
+        "Instead of --bootstrap-server, before the first broker runs: passwords of users, settings "
+        "of brokers."},
+       {"zk-tls-config-file", Argument::TEXT,
+        "With --zookeeper: property file with zookeeper.ssl.client.enable=true and other keys "
+        "zookeeper.ssl.*."},
+       {"force", Argument::NONE, "Accepted for old scripts."}}};
+}
+
+// Codes of requests.
+struct ResourceKind {
+  std::string_view type;
+  int8_t code;
+  int8_t own_source;  // of settings that were made for such an entity; 0: all are shown
+};
+constexpr ResourceKind kResources[] = {{"topics", 2, 1},
+                                       {"brokers", 4, 2},
+                                       {"broker-loggers", 8, 0},
+                                       {"client-metrics", 16, 7},
+                                       {"groups", 32, 8}};
+constexpr int8_t kOwnSourceOfBrokerDefaults = 3;
+constexpr std::string_view kSources[] = {"UNKNOWN",
+                                         "DYNAMIC_TOPIC_CONFIG",
+                                         "DYNAMIC_BROKER_CONFIG",
+                                         "DYNAMIC_DEFAULT_BROKER_CONFIG",
+                                         "STATIC_BROKER_CONFIG",
+                                         "DEFAULT_CONFIG",
+                                         "DYNAMIC_BROKER_LOGGER_CONFIG",
+                                         "DYNAMIC_CLIENT_METRICS_CONFIG",
+                                         "DYNAMIC_GROUP_CONFIG"};
+
+struct QuotaKind {
+  std::string_view type, code, shown;
+};
+constexpr QuotaKind kQuotas[] = {{"users", "user", "user-principal"},
+                                 {"clients", "client-id", "client-id"},
+                                 {"ips", "ip", "ip"}};
+
+const QuotaKind& quota_kind(std::string_view type) {
+  return *std::find_if(std::begin(kQuotas), std::end(kQuotas), [&](const QuotaKind& each) {
+    return each.type == type || each.code == type;
+  });
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  if (options.has("alter") == options.has("describe"))
+    return "Command must include exactly one action: --describe, --alter";
+  if (!options.has("bootstrap-server") && !options.has("zookeeper"))
+    return "One of the required --bootstrap-server or --zookeeper arguments must be specified";
+  if (options.has("bootstrap-server") && options.has("zookeeper"))
+    return "Only one of --bootstrap-server and --zookeeper can be specified";
+  if (options.has("all") && options.has("zookeeper"))
+    return "--bootstrap-server must be specified for --all";
+  if (options.has("add-config") && options.has("add-config-file"))
+    return "Only one of --add-config or --add-config-file must be specified";
+  if (options.has("alter") && !options.has("add-config") && !options.has("add-config-file") &&
+      !options.has("delete-config"))
+    return "At least one of --add-config, --add-config-file, or --delete-config must be specified "
+           "with --alter";
+  return std::nullopt;
+}
+
+using Configs = std::map<std::string, std::string>;
+
+class ConfigsTool {
+ public:
+  ConfigsTool(const Options& options, BlockingClient& client, std::vector<ConfigEntity> entities)
+      : options_(options),
+        client_(client),
+        entities_(std::move(entities)),
+        type_(entities_.front().type) {}
+
+  Status describe() {
+    const ResourceKind* const kind = resource_kind();
+    if (kind == nullptr) return describe_quotas_and_users();
+    if (entities_.front().name) return describe_resource(*kind, *entities_.front().name);
+    const Result<std::vector<std::string>> names = all_names();
+    if (!names) return names.error();
+    for (const std::string& each : *names)
+      if (const Status described = describe_resource(*kind, each); !described) return described;
+    return {};
+  }
+
+  Status alter(const Configs& added, const std::set<std::string>& removed) {
+    const std::string& name = *entities_.front().name;
+    const ResourceKind* const kind = resource_kind();
+    const Status altered = kind != nullptr ? alter_resource(*kind, name, added, removed)
+                                           : alter_quotas_or_user(added, removed);
+    if (!altered) return altered;
+    if (name.empty())
+      std::cout << "Completed updating default config for " << type_ << " in the cluster.\n";
+    else
+      std::cout << "Completed updating config for " << type_.substr(0, type_.size() - 1) << " "
+                << name << ".\n";
+    return {};
+  }
+
+ private:
+  // nullptr for quotas.
+  const ResourceKind* resource_kind() const {
+    const auto found = std::find_if(std::begin(kResources), std::end(kResources),
+                                    [&](const ResourceKind& each) { return each.type == type_; });
+    return found == std::end(kResources) ? nullptr : found;
+  }
+
+  Result<std::vector<std::string>> all_names() {
+    std::vector<std::string> names;
+    const auto metadata = client_.persist([&] {
+      return client_.metadata(
+          type_ == "topics" ? std::nullopt : std::optional(std::vector<std::string>()), false);
+    });
+    if (!metadata) return metadata.error();
+    if (type_ == "topics")
+      for (const auto& topic : metadata->message.topics)
+        names.emplace_back(topic.name.value_or(""));
+    else if (type_ == "brokers")
+      for (const auto& broker : metadata->message.brokers)
+        names.push_back(std::to_string(broker.node_id.value));
+    else
+      return invalid_request("--entity-name is needed with " + type_);
+    std::sort(names.begin(), names.end());
+    if (type_ == "brokers") names.emplace_back();
+    return names;
+  }
+
+  // A broker answers for itself; the rest any of them.
+  template <class Response, class Request>
+  Result<Answer<Response>> call_for(const std::string& name, const Request& request) {
+    const bool is_of_broker = !name.empty() && type_.starts_with("broker");
+    if (is_of_broker)
+      if (const auto metadata =
+              client_.persist([&] { return client_.metadata(std::vector<std::string>(), false); });
+          !metadata)
+        return metadata.error();
+    return client_.persist([&]() -> Result<Answer<Response>> {
+      const Result<BlockingConnection*> broker =
+          is_of_broker ? client_.broker(BrokerId(*number_in<int32_t>(name))) : client_.any_broker();
+      if (!broker) return broker.error();
+      return (*broker)->template call<Response>(request, client_.settings().request_timeout);
+    });
+  }
+
+  // Names the entity if the broker gives no reason.
+  Status outcome_for(const std::string& name, ErrorCode code,
+                     std::optional<std::string_view> message) const {
+    if (type_ == "topics" && code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+      return Error{code, "topic " + name + " does not exist"};
+    return outcome_of(
+        code, message,
+        message.value_or("").empty() ? type_.substr(0, type_.size() - 1) + " " + name : "");
+  }
+
+  using Entries =
+      std::vector<DescribeConfigsResponse::DescribeConfigsResult::DescribeConfigsResourceResult>;
+
+  // Calls `see` with the settings that are shown, by name.
+  template <class See>
+  Status with_configs(const ResourceKind& kind, const std::string& name, See see) {
+    DescribeConfigsRequest::DescribeConfigsResource resource{kind.code, name, std::nullopt};
+    DescribeConfigsRequest request;
+    request.resources = {&resource, 1};
+    request.include_synonyms = true;
+    const auto answer = call_for<DescribeConfigsResponse>(name, request);
+    if (!answer) return answer.error();
+    const auto& result = answer->message.results.front();
+    if (const Status described = outcome_for(name, result.error_code, result.error_message);
+        !described)
+      return described;
+    const int8_t own =
+        type_ == "brokers" && name.empty() ? kOwnSourceOfBrokerDefaults : kind.own_source;
+    Entries entries;
+    for (const auto& each : result.configs)
+      if (options_.has("all") || own == 0 || each.config_source == own) entries.push_back(each);
+    std::sort(entries.begin(), entries.end(),
+              [](const auto& a, const auto& b) { return a.name < b.name; });
+    see(entries);
+    return {};
+  }
+
+  Status describe_resource(const ResourceKind& kind, const std::string& name) {
+    return with_configs(kind, name, [&](const Entries& entries) {
+      if (name.empty())
+        std::cout << "Default configs for " << type_ << " in the cluster are:\n";
+      else
+        std::cout << (options_.has("all") ? "All" : "Dynamic") << " configs for "
+                  << type_.substr(0, type_.size() - 1) << " " << name << " are:\n";
+      for (const auto& each : entries) {
+        std::vector<std::string> synonyms;
+        for (const auto& synonym : each.synonyms) {
+          const auto source = static_cast<size_t>(synonym.source);
+          synonyms.push_back(
+              std::string(source < std::size(kSources) ? kSources[source] : kSources[0]) + ":" +
+              std::string(synonym.name) + "=" + std::string(synonym.value.value_or("null")));
+        }
+        std::cout << "  " << each.name << "=" << each.value.value_or("null")
+                  << " sensitive=" << (each.is_sensitive ? "true" : "false") << " synonyms={"
+                  << joined(synonyms, ", ") << "}\n";
+      }
+    });
+  }
+
+  Status alter_resource(const ResourceKind& kind, const std::string& name, const Configs& added,
+                        const std::set<std::string>& removed) {
+    std::vector<std::string> unknown;
+    const Status described = with_configs(kind, name, [&](const Entries& entries) {
+      for (const std::string& each : removed)
+        if (std::none_of(entries.begin(), entries.end(),
+                         [&](const auto& entry) { return entry.name == each; }))
+          unknown.push_back(each);
+    });
+    if (!described) return described;
+    if (!unknown.empty()) return invalid_request("Invalid config(s): " + joined(unknown, ","));
+    constexpr int8_t kSet = 0, kDelete = 1;
+    std::vector<IncrementalAlterConfigsRequest::AlterConfigsResource::AlterableConfig> changes;
+    for (const auto& [key, value] : added) changes.push_back({key, kSet, value});
+    for (const std::string& key : removed) changes.push_back({key, kDelete, std::nullopt});
+    IncrementalAlterConfigsRequest::AlterConfigsResource resource{kind.code, name, changes};
+    IncrementalAlterConfigsRequest request;
+    request.resources = {&resource, 1};
+    const auto answer = call_for<IncrementalAlterConfigsResponse>(name, request);
+    if (!answer) return answer.error();
+    const auto& result = answer->message.responses.front();
+    return outcome_for(name, result.error_code, result.error_message);
+  }
+
+  Status describe_quotas_and_users() {
+    if (const Status described = with_quotas([](const auto& entry) {
+          std::vector<std::string> entity, values;
+          for (const QuotaKind& kind : kQuotas)  // users before clients
+            for (const auto& part : entry.entity)
+              if (part.entity_type == kind.code)
+                entity.push_back(part.entity_name ? std::string(kind.shown) + " '" +
+                                                        escape_controls(*part.entity_name) + "'"
+                                                  : "the default " + std::string(kind.shown));
+          for (const auto& value : entry.values)
+            values.push_back(std::string(value.key) + "=" + java_number(value.value));
+          std::sort(values.begin(), values.end());
+          std::cout << "Quota configs for " << joined(entity, ", ") << " are "
+                    << joined(values, ", ") << "\n";
+        });
+        !described)
+      return described;
+    const bool has_credentials =
+        entities_.size() == 1 && type_ == "users" && entities_.front().name != "";
+    return has_credentials ? describe_credentials() : Status();
+  }
+
+  template <class See>
+  Status with_quotas(See see) {
+    constexpr int8_t kExact = 0, kDefault = 1, kAny = 2;
+    std::vector<DescribeClientQuotasRequest::ComponentData> components;
+    for (const ConfigEntity& each : entities_) {
+      if (!each.name)
+        components.push_back({quota_kind(each.type).code, kAny, std::nullopt});
+      else if (each.name->empty())
+        components.push_back({quota_kind(each.type).code, kDefault, std::nullopt});
+      else
+        components.push_back({quota_kind(each.type).code, kExact, *each.name});
+    }
+    DescribeClientQuotasRequest request;
+    request.components = components;
+    request.strict = true;
+    const auto answer = call_for<DescribeClientQuotasResponse>("", request);
+    if (!answer) return answer.error();
+    if (const Status described =
+            outcome_of(answer->message.error_code, answer->message.error_message, "");
+        !described)
+      return described;
+    if (answer->message.entries)
+      for (const auto& entry : *answer->message.entries) see(entry);
+    return {};
+  }
+
+  Status describe_credentials() {
+    std::vector<DescribeUserScramCredentialsRequest::UserName> users;
+    if (entities_.front().name) users.push_back({*entities_.front().name});
+    DescribeUserScramCredentialsRequest request;
+    request.users = users;
+    const auto answer = client_.call_controller<DescribeUserScramCredentialsResponse>(
+        request, [](const DescribeUserScramCredentialsResponse& response) {
+          return response.error_code == ErrorCode::NOT_CONTROLLER;
+        });
+    if (!answer) return answer.error();
+    if (const Status described =
+            outcome_of(answer->message.error_code, answer->message.error_message, "");
+        !described)
+      return described;
+    for (const auto& user : answer->message.results) {
+      if (user.error_code == ErrorCode::RESOURCE_NOT_FOUND) continue;
+      if (const Status described = outcome_of(user.error_code, user.error_message, ""); !described)
+        return described;
+      std::vector<std::string> credentials;
+      for (const auto& each : user.credential_infos)
+        credentials.push_back(mechanism_numbered(each.mechanism) +
+                              "=iterations=" + std::to_string(each.iterations));
+      std::cout << "SCRAM credential configs for user-principal '" << escape_controls(user.user)
+                << "' are " << joined(credentials, ", ") << "\n";
+    }
+    return {};
+  }
+
+  // Values are not shown: a mistyped mechanism has a password.
+  Status check_quotas(const std::vector<std::string>& keys) const {
+    constexpr std::string_view kKnown[] = {"producer_byte_rate", "consumer_byte_rate",
+                                           "request_percentage", "controller_mutation_rate",
+                                           "connection_creation_rate"};
+    for (const std::string& key : keys)
+      if (std::find(std::begin(kKnown), std::end(kKnown), key) == std::end(kKnown))
+        return invalid_request(
+            "Only quota" + std::string(type_ == "users" ? " and SCRAM credential" : "") +
+            " configs can be changed for '" + type_ + "'. Unexpected config names: " + key +
+            ". There are " + joined(kKnown, ", ") +
+            (type_ == "users" ? ", SCRAM-SHA-256 and SCRAM-SHA-512" : ""));
+    return {};
+  }
+
+  Status alter_quotas_or_user(const Configs& added, const std::set<std::string>& removed) {
+    std::vector<std::string> credentials, quotas;
+    for (const auto& [key, value] : added)
+      (mechanism_number(key) ? credentials : quotas).push_back(key);
+    for (const std::string& key : removed)
+      (mechanism_number(key) ? credentials : quotas).push_back(key);
+    if (const Status known = check_quotas(quotas); !known) return known;
+    if (credentials.empty()) return alter_quotas(added, removed);
+    if (entities_.size() > 1 || type_ != "users")
+      return invalid_request("Only quota configs can be changed for '" + entities_.back().type +
+                             "', not " + joined(credentials, ", "));
+    if (entities_.front().name->empty())
+      return invalid_request(
+          "The use of --entity-default or --user-defaults is not allowed with User SCRAM "
+          "Credentials using --bootstrap-server.");
+    if (!quotas.empty())
+      return invalid_request(
+          "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using "
+          "--bootstrap-server.");
+    return alter_credentials(*entities_.front().name, added, removed);
+  }
+
+  Status alter_quotas(const Configs& added, const std::set<std::string>& removed) {
+    std::set<std::string, std::less<>> there;
+    if (const Status described = with_quotas([&](const auto& entry) {
+          for (const auto& value : entry.values) there.emplace(value.key);
+        });
+        !described)
+      return described;
+    std::vector<AlterClientQuotasRequest::EntryData::OpData> changes;
+    for (const auto& [key, value] : added) {
+      const std::optional<double> number = number_in<double>(value);
+      if (!number)
+        return invalid_request("Cannot parse quota configuration value for " + key + ": " + value);
+      changes.push_back({key, *number, false});
+    }
+    for (const std::string& key : removed) {
+      if (!there.contains(key)) return invalid_request("Invalid config(s): " + key);
+      changes.push_back({key, 0, true});
+    }
+    std::vector<AlterClientQuotasRequest::EntryData::EntityData> parts;
+    for (const ConfigEntity& each : entities_)
+      parts.push_back(
+          {quota_kind(each.type).code,
+           each.name->empty() ? std::nullopt : std::optional<std::string_view>(*each.name)});
+    AlterClientQuotasRequest::EntryData entry{parts, changes};
+    AlterClientQuotasRequest request;
+    request.entries = {&entry, 1};
+    const auto answer = client_.call_controller<AlterClientQuotasResponse>(
+        request, [](const AlterClientQuotasResponse& response) {
+          return response.entries.front().error_code == ErrorCode::NOT_CONTROLLER;
+        });
+    if (!answer) return answer.error();
+    return outcome_of(answer->message.entries.front().error_code,
+                      answer->message.entries.front().error_message, "");
+  }
+
+  Status alter_credentials(const std::string& user, const Configs& added,
+                           const std::set<std::string>& removed) {
+    std::vector<NewCredential> made;
+    for (const auto& [mechanism, words] : added) {
+      Result<NewCredential> credential = new_credential(mechanism, words);
+      if (!credential) return credential.error();
+      made.push_back(*std::move(credential));
+    }
+    std::vector<AlterUserScramCredentialsRequest::ScramCredentialUpsertion> upsertions;
+    for (const NewCredential& each : made)
+      upsertions.push_back({user, *mechanism_number(each.mechanism), each.iterations, each.salt,
+                            each.salted_password});
+    std::vector<AlterUserScramCredentialsRequest::ScramCredentialDeletion> deletions;
+    for (const std::string& mechanism : removed)
+      deletions.push_back({user, *mechanism_number(mechanism)});
+    AlterUserScramCredentialsRequest request;
+    request.upsertions = upsertions;
+    request.deletions = deletions;
+    const auto answer = client_.call_controller<AlterUserScramCredentialsResponse>(
+        request, [](const AlterUserScramCredentialsResponse& response) {
+          return response.results.front().error_code == ErrorCode::NOT_CONTROLLER;
+        });
+    if (!answer) return answer.error();
+    return outcome_of(answer->message.results.front().error_code,
+                      answer->message.results.front().error_message, "");
+  }
+
+  const Options& options_;
+  BlockingClient& client_;
+  const std::vector<ConfigEntity> entities_;
+  const std::string type_;
+};
+
+Result<Configs> added_configs(const Options& options) {
+  if (const auto text = options.text("add-config")) return parse_added_configs(*text);
+  const Result<Properties> properties = properties_of(options, "add-config-file", "");
+  if (!properties) return properties.error();
+  return Configs(properties->begin(), properties->end());
+}
+
+std::set<std::string> removed_configs(const Options& options) {
+  std::set<std::string> removed;
+  for (const std::string& text : options.texts("delete-config"))
+    for (const std::string_view each : between_commas(text)) removed.emplace(each);
+  return removed;
+}
+
+Status run(const Options& options) {
+  Result<std::vector<ConfigEntity>> entities = config_entities(options);
+  if (!entities) return entities.error();
+  const Result<Configs> added = added_configs(options);
+  if (!added) return added.error();
+  const std::set<std::string> removed = removed_configs(options);
+  if (const auto ensemble = options.text("zookeeper")) {
+    std::cout
+        << "Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.\n"
+           "Use --bootstrap-server instead to specify a broker to connect to.\n";
+    const Result<Properties> tls = properties_of(options, "zk-tls-config-file", "");
+    if (!tls) return tls.error();
+    return options.has("alter") ? alter_in_zookeeper(*ensemble, *tls, *entities, *added, removed)
+                                : describe_in_zookeeper(*ensemble, *tls, *entities);
+  }
+  const Result<Properties> properties = client_properties_of(options, "command-config", "");
+  if (!properties) return properties.error();
+  Result<BlockingClientSettings> settings =
+      client_settings(*options.text("bootstrap-server"), *properties, "kafka-configs");
+  if (!settings) return settings.error();
+  BlockingClient client(*std::move(settings), warn);
+  ConfigsTool tool(options, client, *std::move(entities));
+  return options.has("alter") ? tool.alter(*added, removed) : tool.describe();
+}
+
+int start(const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code = take_options(usage(), with_default_as_name(arguments), mistake_in, options))
+    return *code;
+  const Status done = run(options);
+  return done ? 0 : refuse(done.error());
+}
+
+}  // namespace
+}  // namespace kafka_configs_tool
+
+int kafka_configs(const std::vector<std::string>& arguments) {
+  return kafka_configs_tool::start(arguments);
+}
+
+}  // namespace quokka

@@ -1,0 +1,317 @@
+// kafka-console-consumer: prints the records of topics.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <iostream>
+
+#include "protocol/base/text_parts.h"
+#include "protocol/client/group_membership.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/interruption.h"
+#include "tools/cli/options.h"
+#include "tools/cli/record_formatter.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/cli/topic_filter.h"
+#include "tools/client/consumer_properties.h"
+#include "tools/client/record_consumer.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_console_consumer_tool {
+namespace {
+
+constexpr size_t kOutputBytes = 1 << 16;
+constexpr Duration kTopicsAge = Duration::seconds(30);
+constexpr int64_t kMillisMax = INT64_MAX / 4000;  // what the clock's microseconds have room for
+
+ToolUsage usage() {
+  return {"kafka-console-consumer",
+          "This tool helps to read data from Kafka topics and outputs it to standard output.",
+          {{"topic", Argument::TEXT, "The topic to consume."},
+           {"include", Argument::TEXT, "Regular expression of the topics to consume."},
+           {"whitelist", Argument::TEXT, "DEPRECATED: use --include."},
+           {"partition", Argument::INTEGER, "The partition to consume, from its end unless --offset is given."},
+           {"offset", Argument::TEXT, "The offset to begin at: a number, earliest or latest."},
+           {"bootstrap-server", Argument::TEXT, "REQUIRED: The servers to connect to: host:port, commas between several."},
+           {"from-beginning", Argument::NONE, "Begin with the earliest message instead of the latest."},
+           {"max-messages", Argument::INTEGER, "The number of messages to consume before exiting."},
+           {"timeout-ms", Argument::LONG, "Exit when no message comes for this time."},
+           {"isolation-level", Argument::TEXT, "read_uncommitted (default) or read_committed, which leaves out messages of aborted transactions."},
+           {"formatter", Argument::TEXT, "org.apache.kafka.tools.consumer.DefaultMessageFormatter, LoggingMessageFormatter or NoOpMessageFormatter."},
+           {"property", Argument::TEXTS,
+            "key=value for the formatter: print.timestamp print.key print.offset print.partition print.headers print.value "
+            "key.separator line.separator headers.separator null.literal key.deserializer value.deserializer headers.deserializer. "
+            "May be repeated."},
+           {"formatter-config", Argument::TEXT, "Properties file for the formatter."},
+           {"key-deserializer", Argument::TEXT, "Class name of the deserializer of keys."},
+           {"value-deserializer", Argument::TEXT, "Class name of the deserializer of values."},
+           {"skip-message-on-error", Argument::NONE, "Go on after a message that cannot be shown."},
+           {"consumer-property", Argument::TEXTS, "key=value for the consumer. May be repeated."},
+           {"consumer.config", Argument::TEXT, "Properties file for the consumer."},
+           {"group", Argument::TEXT,
+            "The consumer group: its members share the partitions, and go on where it was. Without one all partitions are read."},
+           {"enable-systest-events", Argument::NONE, "Print shutdown_complete at the end."},
+           {"zookeeper", Argument::TEXT, "Refused: consumers read from brokers, named by --bootstrap-server."}}};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  if (options.has("zookeeper")) return "--zookeeper is not supported: name brokers with --bootstrap-server";
+  const bool pattern = options.has("include") || options.has("whitelist");
+  if (options.has("topic") == pattern) {
+    return std::string("Exactly one of --include/--topic is required. ") +
+           (options.has("whitelist") ? "--whitelist is DEPRECATED use --include instead; ignored if --include specified." : "");
+  }
+  if (options.has("partition")) {
+    if (!options.has("topic")) return "The topic is required when partition is specified.";
+    if (options.has("from-beginning") && options.has("offset")) return "Options from-beginning and offset cannot be specified together.";
+    if (options.has("group")) return "Options group and partition cannot be specified together.";
+  } else if (options.has("offset")) {
+    return "The partition is required when offset is specified.";
+  }
+  if (!options.has("bootstrap-server")) return "Missing required argument \"[bootstrap-server]\"";
+  return std::nullopt;
+}
+
+// Where the partition named by --partition begins; `offset` is set for a number. Without --offset that is the end, whatever the properties say.
+Result<StartAt> begin_of(const Options& options, std::optional<Offset>& offset) {
+  const std::string word = options.text_or("offset", options.has("from-beginning") ? "earliest" : "latest");
+  std::string lower = word;
+  std::ranges::transform(lower, lower.begin(), [](char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c | 0x20 : c); });
+  if (lower == "earliest") return StartAt::EARLIEST;
+  if (lower == "latest") return StartAt::LATEST;
+  const auto number = number_in(word);
+  if (!number || *number < 0) {
+    return invalid_config("The provided offset value '" + word + "' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.");
+  }
+  offset = Offset(*number);
+  return StartAt::LATEST;
+}
+
+// The properties and what options say instead.
+Result<Properties> consumer_properties(const Options& options) {
+  auto properties = client_properties_of(options, "consumer.config", "consumer-property");
+  if (!properties.ok()) return properties.error();
+  if (const auto isolation = options.text("isolation-level")) (*properties)["isolation.level"] = *isolation;
+  if (!options.has("from-beginning")) return properties;
+  const std::string& reset = properties->try_emplace("auto.offset.reset", "earliest").first->second;
+  if (reset != "earliest") {
+    return invalid_config("Can't simultaneously specify --from-beginning and 'auto.offset.reset=" + reset + "', please remove one option");
+  }
+  return properties;
+}
+
+// The group of --group and of the properties, which must be the same one where both name one; nullopt: none is named, or one partition is read.
+Result<std::optional<GroupMembershipSettings>> group_settings(const Options& options, const Properties& properties) {
+  std::string group = options.text_or("group", "");
+  const auto named = properties.find("group.id");
+  if (named != properties.end() && !named->second.empty()) {
+    if (!group.empty() && group != named->second) {
+      return invalid_config(
+          "The group ids provided in different places (directly using '--group', via '--consumer-property', or via '--consumer.config') do "
+          "not match. Detected group ids: '" +
+          group + "', '" + named->second + "'");
+    }
+    group = named->second;
+  }
+  if (options.has("group") && group.empty()) return invalid_config("--group names no group");
+  if (group.empty() || options.has("partition")) return std::optional<GroupMembershipSettings>();
+  auto settings = membership_settings(group, properties);
+  if (!settings.ok()) return settings.error();
+  return std::optional(std::move(*settings));
+}
+
+Result<RecordFormatter> formatter_of(const Options& options) {
+  auto properties = properties_of(options, "formatter-config", "");
+  if (!properties.ok()) return properties.error();
+  for (const auto& [option, key] : {std::pair{"key-deserializer", "key.deserializer"}, std::pair{"value-deserializer", "value.deserializer"}}) {
+    if (const auto value = options.text(option); value && !value->empty()) (*properties)[key] = *value;
+  }
+  add_arguments(*properties, options.texts("property"));
+  return RecordFormatter::configured(options.text_or("formatter", "org.apache.kafka.tools.consumer.DefaultMessageFormatter"), *properties);
+}
+
+// Standard output in large pieces.
+class Output {
+ public:
+  std::string text;
+
+  Status flush() {
+    const char* at = text.data();
+    size_t left = text.size();
+    while (left > 0) {
+      const ssize_t written = ::write(STDOUT_FILENO, at, left);
+      if (written < 0 && errno == EINTR) continue;
+      if (written < 0) return invalid_config(std::string("Unable to write to standard out, closing consumer: ") + std::strerror(errno));
+      at += written;
+      left -= static_cast<size_t>(written);
+    }
+    text.clear();
+    return {};
+  }
+};
+
+// Which topics are read, when they are not named one by one.
+struct Include {
+  TopicFilter filter;
+  bool exclude_internal = true;
+};
+
+class ConsoleConsumer {
+ public:
+  // `member`: nullptr without a group.
+  ConsoleConsumer(const Options& options, RecordFormatter formatter, BlockingClient& client, RecordConsumer& consumer, GroupMembership* member)
+      : limit_(options.number("max-messages").value_or(-1)),
+        timeout_ms_(options.number("timeout-ms").value_or(-1)),
+        skips_errors_(options.has("skip-message-on-error")),
+        formatter_(std::move(formatter)),
+        client_(client),
+        consumer_(consumer),
+        member_(member) {}
+
+  int64_t count() const { return count_; }
+
+  Status run(const std::optional<Include>& include) {
+    MonoTime give_up = end_of_patience(), look_again = client_.now();
+    while (interrupted == 0 && !has_all()) {
+      if (include && client_.now() >= look_again) {
+        if (Status status = subscribe(*include); !status.ok()) return status;
+        look_again = client_.now() + kTopicsAge;
+      }
+      const int64_t before = count_;
+      Status failure;
+      const Duration wait = std::clamp(give_up - client_.now(), Duration{}, kInterruptDelay);
+      if (Status joined = member_ != nullptr ? member_->poll(wait) : Status(); !joined.ok()) return joined;
+      const Status status = consumer_.poll(wait, [&](const TopicPartition& partition, const FetchedRecord& record) {
+        failure = on_record(partition, record);
+        return failure.ok() && interrupted == 0 && !has_all();
+      });
+      if (Status written = output_.flush(); !written.ok()) return written;
+      if (!failure.ok()) return failure;
+      if (!status.ok()) return status;
+      if (count_ > before) give_up = end_of_patience();
+      if (client_.now() >= give_up) {
+        std::cerr << "No message came within --timeout-ms " << timeout_ms_ << ".\n";
+        // A cluster that was not there is not an empty topic.
+        return member_ != nullptr && !member_->reached().ok() ? member_->reached() : consumer_.reached();
+      }
+    }
+    return {};
+  }
+
+ private:
+  MonoTime end_of_patience() const { return timeout_ms_ < 0 ? MonoTime{INT64_MAX} : client_.now() + Duration::millis(std::min(timeout_ms_, kMillisMax)); }
+  bool has_all() const { return limit_ != -1 && count_ >= limit_; }
+
+  Status subscribe(const Include& include) {
+    const auto metadata = client_.persist([this] { return client_.metadata(std::nullopt, false); });
+    if (!metadata.ok()) return metadata.error();
+    Result<std::set<std::string>> topics = include.filter.topics_in(metadata->message, include.exclude_internal);
+    if (!topics.ok()) return topics.error();
+    if (member_ != nullptr) {
+      member_->subscribe(*std::move(topics));
+    } else {
+      for (const std::string& topic : *topics) consumer_.subscribe(topic);
+    }
+    return {};
+  }
+
+  Status on_record(const TopicPartition& partition, const FetchedRecord& record) {
+    ++count_;
+    const size_t before = output_.text.size();
+    if (Status status = formatter_.format({partition.topic, partition.partition, record.timestamp_type, record.record}, output_.text); !status.ok()) {
+      output_.text.resize(before);
+      const std::string what = partition.str() + " offset " + std::to_string(record.record.offset.value) + ": " + status.error().message;
+      if (!skips_errors_) return Error{status.code(), what};
+      std::cerr << "ERROR Error processing message, skipping this message: " << what << "\n";
+    }
+    return output_.text.size() < kOutputBytes ? Status() : output_.flush();
+  }
+
+  const int64_t limit_;
+  const int64_t timeout_ms_;
+  const bool skips_errors_;
+  RecordFormatter formatter_;
+  BlockingClient& client_;
+  RecordConsumer& consumer_;
+  GroupMembership* const member_;
+  Output output_;
+  int64_t count_ = 0;
+};
+
+Result<std::optional<Include>> include_of(const Options& options, const Properties& properties) {
+  if (options.has("topic")) return std::optional<Include>();
+  auto filter = TopicFilter::of_regex(options.text("include").value_or(options.text_or("whitelist", "")));
+  if (!filter.ok()) return filter.error();
+  Include include{std::move(*filter)};
+  set_flag(properties, "exclude.internal.topics", include.exclude_internal);
+  return std::optional(std::move(include));
+}
+
+// What the command line and the files it names ask for.
+struct Plan {
+  ConsumerSettings settings;
+  StartAt begin = StartAt::LATEST;  // of the partition that --partition names
+  std::optional<Offset> offset;     // the same, as a number
+  RecordFormatter formatter;
+  std::optional<Include> include;
+  BlockingClientSettings cluster;
+  std::optional<GroupMembershipSettings> group;
+};
+
+Result<Plan> plan_of(const Options& options) {
+  const auto properties = consumer_properties(options);
+  if (!properties.ok()) return properties.error();
+  std::optional<Offset> offset;
+  const auto begin = begin_of(options, offset);
+  if (!begin.ok()) return begin.error();
+  const auto settings = consumer_settings(*properties);
+  if (!settings.ok()) return settings.error();
+  auto group = group_settings(options, *properties);
+  if (!group.ok()) return group.error();
+  auto formatter = formatter_of(options);
+  if (!formatter.ok()) return formatter.error();
+  auto include = include_of(options, *properties);
+  if (!include.ok()) return include.error();
+  auto cluster = client_settings(*options.text("bootstrap-server"), *properties, "console-consumer");
+  if (!cluster.ok()) return cluster.error();
+  return Plan{*settings, *begin, offset, std::move(*formatter), std::move(*include), std::move(*cluster), std::move(*group)};
+}
+
+int run(const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
+  auto plan = plan_of(options);
+  if (!plan.ok()) return refuse(plan.error());
+  catch_interruptions();
+  BlockingClient client(std::move(plan->cluster), warn);
+  RecordConsumer consumer(client, plan->settings, warn);
+  std::optional<GroupMembership> member;
+  if (plan->group) {
+    member.emplace(client, *plan->group,
+                   GroupMembership::Reader{[&consumer] { return consumer.positions(); }, [&consumer](const auto& partitions) { consumer.read_only(partitions); }}, warn);
+    if (options.has("topic")) member->subscribe({*options.text("topic")});
+  } else if (const auto partition = options.number("partition")) {
+    consumer.assign({*options.text("topic"), PartitionIndex(static_cast<int32_t>(*partition))}, plan->begin, plan->offset);
+  } else if (options.has("topic")) {
+    consumer.subscribe(*options.text("topic"));
+  }
+  ConsoleConsumer console(options, std::move(plan->formatter), client, consumer, member ? &*member : nullptr);
+  Status status = console.run(plan->include);
+  if (member) {
+    const Status left = member->leave(status.ok());  // only what was written out is committed
+    if (status.ok()) status = left;
+  }
+  const int code = status.ok() ? 0 : refuse(status.error());
+  std::cerr << "Processed a total of " << console.count() << " messages\n";
+  if (options.has("enable-systest-events")) std::cout << "shutdown_complete\n" << std::flush;
+  return exit_code_after(code);
+}
+
+}  // namespace
+}  // namespace kafka_console_consumer_tool
+
+int kafka_console_consumer(const std::vector<std::string>& arguments) { return kafka_console_consumer_tool::run(arguments); }
+
+}  // namespace quokka

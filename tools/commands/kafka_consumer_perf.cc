@@ -1,0 +1,142 @@
+// kafka-consumer-perf-test: reads many records, and tells how many a second.
+#include <cstdio>
+#include <iostream>
+
+#include "tools/cli/client_tool.h"
+#include "tools/cli/local_time.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/client/consumer_properties.h"
+#include "tools/client/record_consumer.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_consumer_perf_test_tool {
+namespace {
+
+constexpr double kMebibyte = 1 << 20;
+constexpr Duration kPoll = Duration::millis(100);
+
+ToolUsage usage() {
+  return {
+      "kafka-consumer-perf-test",
+      "This tool is used to verify the consumer performance.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"topic", Argument::TEXT, "REQUIRED: The topic to consume from."},
+       {"messages", Argument::LONG, "REQUIRED: The number of messages to consume."},
+       {"consumer.config", Argument::TEXT, "Property file with settings of the connection."},
+       {"from-latest", Argument::NONE, "Begin with new messages, not with the first of the log."},
+       {"timeout", Argument::LONG, "In ms: how long to wait for the next message. Default: 10000."},
+       {"fetch-size", Argument::INTEGER,
+        "Bytes of a partition in one answer, at most. Default: 1048576."},
+       {"show-detailed-stats", Argument::NONE, "Print a line for each interval."},
+       {"reporting-interval", Argument::LONG, "The interval in ms. Default: 5000."},
+       {"hide-header", Argument::NONE, "Leave out the names of the columns."},
+       {"group", Argument::TEXT,
+        "Accepted for old scripts: all partitions are read, and no offsets are committed."},
+       {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
+       {"print-metrics", Argument::NONE, "Accepted for old scripts."},
+       {"date-format", Argument::TEXT, "Accepted for old scripts."},
+       {"socket-buffer-size", Argument::INTEGER, "Accepted for old scripts."},
+       {"threads", Argument::INTEGER, "Accepted for old scripts."},
+       {"num-fetch-threads", Argument::INTEGER, "Accepted for old scripts."}}};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  for (const char* needed : {"topic", "messages"})
+    if (!options.has(needed)) return "Missing required argument \"[" + std::string(needed) + "]\"";
+  if (const auto size = options.number("fetch-size"); size && *size < 1)
+    return "--fetch-size must be at least 1";
+  if (const auto interval = options.number("reporting-interval"); interval && *interval < 1)
+    return "Reporting interval must be greater than 0.";
+  return std::nullopt;
+}
+
+struct Read {
+  int64_t messages = 0, bytes = 0;
+};
+
+// One line of numbers: all that was read, and the rates of `part` in so long.
+void print(const std::string& begin, const Read& all, const Read& part, Duration took) {
+  const double seconds = std::max(1e-3, static_cast<double>(took.us) / 1e6);
+  const double rate = static_cast<double>(part.bytes) / kMebibyte / seconds,
+               messages = static_cast<double>(part.messages) / seconds;
+  std::printf("%s, %.4f, %.4f, %lld, %.4f, 0, %lld, %.4f, %.4f\n", begin.c_str(),
+              static_cast<double>(all.bytes) / kMebibyte, rate,
+              static_cast<long long>(all.messages), messages,
+              static_cast<long long>(took.to_millis()), rate, messages);
+  std::fflush(stdout);
+}
+
+Status run(const Options& options, BlockingClient& client) {
+  const bool is_detailed = options.has("show-detailed-stats");
+  if (!options.has("hide-header"))
+    std::puts(is_detailed ? "time, threadId, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, "
+                            "nMsg.sec, rebalance.time.ms, fetch.time.ms, "
+                            "fetch.MB.sec, fetch.nMsg.sec"
+                          : "start.time, end.time, data.consumed.in.MB, MB.sec, "
+                            "data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, "
+                            "fetch.MB.sec, fetch.nMsg.sec");
+  const Result<Properties> properties = client_properties_of(options, "consumer.config", "");
+  if (!properties) return properties.error();
+  Result<ConsumerSettings> given = consumer_settings(*properties);
+  if (!given) return given.error();
+  ConsumerSettings& settings = *given;
+  settings.check_crcs = false;
+  settings.reset = options.has("from-latest") ? StartAt::LATEST : StartAt::EARLIEST;
+  settings.partition_bytes_max =
+      static_cast<int32_t>(options.number("fetch-size").value_or(1 << 20));
+  RecordConsumer consumer(client, settings, warn);
+  consumer.subscribe(*options.text("topic"));
+  const int64_t wanted = *options.number("messages");
+  const Duration patience = Duration::millis(options.number("timeout").value_or(10000)),
+                 interval = Duration::millis(options.number("reporting-interval").value_or(5000));
+  const WallTime begin = client.wall_now();
+  const MonoTime started = client.now();
+  MonoTime last = started, reported = started;
+  Read all, part;
+  while (all.messages < wanted && client.now() < last + patience) {
+    const int64_t before = all.messages;
+    const Status polled =
+        consumer.poll(kPoll, [&](const TopicPartition&, const FetchedRecord& fetched) {
+          const auto bytes =
+              static_cast<int64_t>((fetched.record.key ? fetched.record.key->size() : 0) +
+                                   (fetched.record.value ? fetched.record.value->size() : 0));
+          all.bytes += bytes, part.bytes += bytes;
+          ++all.messages, ++part.messages;
+          return all.messages < wanted;
+        });
+    if (!polled) return polled;
+    const MonoTime now = client.now();
+    if (all.messages > before) last = now;
+    if (now < reported + interval) continue;
+    if (is_detailed)
+      print(local_time_with_millis(client.wall_now(), ':') + ", 0", all, part, now - reported);
+    reported = now;
+    part = {};
+  }
+  if (all.messages < wanted)
+    std::printf(
+        "WARNING: Exiting before consuming the expected number of messages: timeout (%lld ms) "
+        "exceeded. You can use the --timeout option to increase "
+        "the timeout.\n",
+        static_cast<long long>(patience.to_millis()));
+  if (!is_detailed)
+    print(
+        local_time_with_millis(begin, ':') + ", " + local_time_with_millis(client.wall_now(), ':'),
+        all, all, client.now() - started);
+  return {};
+}
+
+int start(const std::vector<std::string>& arguments) {
+  return run_client_tool({usage(), mistake_in, run, "consumer.config"}, arguments);
+}
+
+}  // namespace
+}  // namespace kafka_consumer_perf_test_tool
+
+int kafka_consumer_perf_test(const std::vector<std::string>& arguments) {
+  return kafka_consumer_perf_test_tool::start(arguments);
+}
+
+}  // namespace quokka

@@ -1,0 +1,175 @@
+// kafka-leader-election: elects leaders: the preferred ones, or where there is none a replica that
+// was not in sync.
+#include <algorithm>
+#include <iostream>
+#include <set>
+
+#include "protocol/base/text_parts.h"
+#include "protocol/client/by_topic.h"
+#include "protocol/messages/elect_leaders.h"
+#include "tools/cli/client_tool.h"
+#include "tools/cli/old_zookeeper.h"
+#include "tools/cli/partition_list.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_leader_election_tool {
+namespace {
+
+constexpr int32_t kServerTimeoutMs = 30000;
+constexpr std::string_view kTypes[] = {"PREFERRED", "UNCLEAN"};  // by their numbers
+
+ToolUsage usage() {
+  return {
+      "kafka-leader-election",
+      "This tool attempts to elect a new leader for a set of topic partitions. The type of "
+      "elections supported are preferred replicas and "
+      "unclean replicas.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"admin.config", Argument::TEXT, "Property file with settings of the connection."},
+       {"election-type", Argument::TEXT,
+        "REQUIRED: preferred, or unclean where no in-sync replica is left, which loses records."},
+       {"all-topic-partitions", Argument::NONE,
+        "All partitions that need it. One of these three is REQUIRED."},
+       {"topic", Argument::TEXT, "One partition of this topic, with --partition."},
+       {"partition", Argument::INTEGER, "The number of the partition."},
+       {"path-to-json-file", Argument::TEXT,
+        "The partitions in a file: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}"}}};
+}
+
+std::optional<int8_t> type_in(const Options& options) {
+  std::string text = options.text_or("election-type", "");
+  std::transform(text.begin(), text.end(), text.begin(),
+                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  const auto found = std::find(std::begin(kTypes), std::end(kTypes), text);
+  return found == std::end(kTypes) ? std::nullopt
+                                   : std::optional(static_cast<int8_t>(found - std::begin(kTypes)));
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  if (!options.has("election-type")) return "Missing required option(s): election-type";
+  if (!type_in(options))
+    return "--election-type " + *options.text("election-type") +
+           ": it must be preferred or unclean";
+  if (options.has("topic") + options.has("all-topic-partitions") +
+          options.has("path-to-json-file") !=
+      1)
+    return "One and only one of the following options is required: topic, all-topic-partitions, "
+           "path-to-json-file";
+  if (options.has("topic") != options.has("partition"))
+    return "--topic and --partition are needed together";
+  return std::nullopt;
+}
+
+Status run(const Options& options, BlockingClient& client) {
+  std::vector<TopicPartition> partitions;
+  if (options.has("topic"))
+    partitions.push_back({*options.text("topic"),
+                          PartitionIndex(static_cast<int32_t>(*options.number("partition")))});
+  if (const auto path = options.text("path-to-json-file")) {
+    const Result<std::string> json = text_of_file("path-to-json-file", *path);
+    if (!json) return json.error();
+    const auto listed = parse_partition_list(*json, false);
+    if (!listed) return invalid_request(*path + ": " + listed.error().message);
+    for (const auto& [partition, offset] : *listed) partitions.push_back(partition);
+  }
+  using Topic = ElectLeadersRequest::TopicPartitions;
+  ByTopic<Topic, PartitionIndex> wanted(partitions, &Topic::topic, &Topic::partitions,
+                                        [](const TopicPartition& each) { return each.partition; });
+  ElectLeadersRequest request;
+  request.election_type = *type_in(options);
+  request.timeout_ms = kServerTimeoutMs;
+  if (options.has("all-topic-partitions"))
+    request.topic_partitions = std::nullopt;
+  else
+    request.topic_partitions = Array(wanted.topics);
+  const auto answer = client.call_controller<ElectLeadersResponse>(
+      request, [](const ElectLeadersResponse& response) {
+        return response.error_code == ErrorCode::NOT_CONTROLLER;
+      });
+  if (!answer) return answer.error();
+  if (const Status done =
+          outcome_of(answer->message.error_code, std::nullopt, "no leader was elected");
+      !done)
+    return done;
+
+  const std::string type(kTypes[*type_in(options)]);
+  std::vector<std::string> elected, not_needed, failed;
+  for (const auto& topic : answer->message.replica_election_results) {
+    for (const auto& result : topic.partition_result) {
+      const std::string partition =
+          std::string(topic.topic) + "-" + std::to_string(result.partition_id.value);
+      if (result.error_code == ErrorCode::NONE)
+        elected.push_back(partition);
+      else if (result.error_code == ErrorCode::ELECTION_NOT_NEEDED)
+        not_needed.push_back(partition);
+      else
+        failed.push_back(
+            "Error completing leader election (" + type + ") for partition: " +
+            outcome_of(result.error_code, result.error_message, partition).error().message);
+    }
+  }
+  if (!elected.empty())
+    std::cout << "Successfully completed leader election (" << type << ") for partitions "
+              << joined(elected, ", ") << "\n";
+  if (!not_needed.empty())
+    std::cout << "Valid replica already elected for partitions " << joined(not_needed, ", ")
+              << "\n";
+  for (const std::string& each : failed) std::cout << each << "\n";
+  if (!failed.empty())
+    return invalid_request(std::to_string(failed.size()) + " replica(s) could not be elected");
+  return {};
+}
+
+int start(const std::vector<std::string>& arguments) {
+  return run_client_tool({usage(), mistake_in, run, "admin.config"}, arguments);
+}
+
+ToolUsage usage_of_preferred() {
+  return {
+      "kafka-preferred-replica-election",
+      "The name that kafka-leader-election had before Kafka 2.4: makes preferred replicas the "
+      "leaders of their partitions.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"zookeeper", Argument::TEXT,
+        "DEPRECATED: use --bootstrap-server. The ensemble in which the brokers are registered."},
+       {"admin.config", Argument::TEXT, "Property file with settings of the connection."},
+       {"path-to-json-file", Argument::TEXT,
+        "The partitions in a file: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}. "
+        "Default: all partitions."}}};
+}
+
+int start_preferred(const std::vector<std::string>& arguments) {
+  Options options;
+  const auto mistake = [](const Options& given) {
+    const bool has_servers = given.has("bootstrap-server") || given.has("zookeeper");
+    return has_servers
+               ? std::nullopt
+               : std::optional<std::string>("Missing required argument \"[bootstrap-server]\"");
+  };
+  if (const auto code = take_options(usage_of_preferred(), arguments, mistake, options))
+    return *code;
+  const Result<std::string> servers = servers_of(options);
+  if (!servers) return refuse(servers.error());
+  std::vector<std::string> words{"--election-type", "preferred", "--bootstrap-server", *servers};
+  for (const char* option : {"admin.config", "path-to-json-file"})
+    if (const auto value = options.text(option))
+      words.insert(words.end(), {"--" + std::string(option), *value});
+  if (!options.has("path-to-json-file")) words.emplace_back("--all-topic-partitions");
+  return start(words);
+}
+
+}  // namespace
+}  // namespace kafka_leader_election_tool
+
+int kafka_leader_election(const std::vector<std::string>& arguments) {
+  return kafka_leader_election_tool::start(arguments);
+}
+int kafka_preferred_replica_election(const std::vector<std::string>& arguments) {
+  return kafka_leader_election_tool::start_preferred(arguments);
+}
+
+}  // namespace quokka

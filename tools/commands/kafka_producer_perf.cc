@@ -1,0 +1,231 @@
+// kafka-producer-perf-test: sends many records, and tells how many a second and how long they took.
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+#include <random>
+
+#include "protocol/base/text_parts.h"
+#include "tools/bench/latencies.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/options.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/client/pipelined_producer.h"
+#include "tools/client/producer_properties.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_producer_perf_test_tool {
+namespace {
+
+constexpr Duration kReportInterval = Duration::seconds(5);
+constexpr double kMebibyte = 1 << 20;
+constexpr size_t kRecordOverhead = 100;  // counted for each record, so that empty ones are sent too
+
+ToolUsage usage() {
+  return {
+      "kafka-producer-perf-test",
+      "This tool is used to verify the producer performance.",
+      {{"topic", Argument::TEXT, "REQUIRED: produce messages to this topic"},
+       {"num-records", Argument::LONG, "REQUIRED: number of messages to produce"},
+       {"throughput", Argument::TEXT,
+        "REQUIRED: messages a second at most; -1: as many as there can be"},
+       {"record-size", Argument::INTEGER, "Bytes of a message. One of these three is REQUIRED."},
+       {"payload-file", Argument::TEXT, "A file whose lines are sent, in any order."},
+       {"payload-monotonic", Argument::NONE, "Messages are 0, 1, 2 ..."},
+       {"payload-delimiter", Argument::TEXT,
+        "What separates the messages of --payload-file. Default: the end of a line."},
+       {"producer-props", Argument::TEXTS,
+        "bootstrap.servers=host:port and other settings: acks, batch.size, linger.ms, "
+        "compression.type, buffer.memory ..."},
+       {"producer.config", Argument::TEXT, "Property file with such settings."},
+       {"bootstrap-server", Argument::TEXT, "The same as --producer-props bootstrap.servers=..."},
+       {"print-metrics", Argument::NONE, "Accepted for old scripts."}},
+      {},
+      true};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  for (const char* needed : {"topic", "num-records", "throughput"})
+    if (!options.has(needed)) return "argument --" + std::string(needed) + " is required";
+  if (options.has("record-size") + options.has("payload-file") + options.has("payload-monotonic") !=
+      1)
+    return "one of the arguments --record-size --payload-file --payload-monotonic is required";
+  if (*options.number("num-records") < 1) return "--num-records must be at least 1";
+  if (const auto size = options.number("record-size"); size && (*size < 0 || *size > (1 << 30)))
+    return "--record-size must be from 0 to 1073741824";
+  if (!number_in<double>(*options.text("throughput")))
+    return "--throughput " + *options.text("throughput") + " is no number";
+  if (!options.has("producer-props") && !options.has("producer.config") &&
+      !options.has("bootstrap-server"))
+    return "Either --producer-props or --producer.config must be specified.";
+  return std::nullopt;
+}
+
+// --producer-props takes all words up to the next option.
+std::vector<std::string> with_repeated_option(const std::vector<std::string>& arguments) {
+  std::vector<std::string> words;
+  bool is_in_list = false, is_first = false;
+  for (const std::string& word : arguments) {
+    if (word.starts_with("--"))
+      is_in_list = is_first = word == "--producer-props";
+    else if (is_in_list && !std::exchange(is_first, false))
+      words.emplace_back("--producer-props");
+    words.push_back(word);
+  }
+  return words;
+}
+
+// What is sent.
+class Payloads {
+ public:
+  static Result<Payloads> make(const Options& options) {
+    Payloads payloads;
+    if (const auto size = options.number("record-size")) {
+      payloads.record_.resize(static_cast<size_t>(*size));
+      payloads.is_random_ = true;
+    }
+    if (const auto path = options.text("payload-file")) {
+      const Result<std::string> text = text_of_file("payload-file", *path);
+      if (!text) return text.error();
+      const std::string given = options.text_or("payload-delimiter", "\\n"),
+                        delimiter = given == "\\n" ? "\n" : given;
+      if (text->empty() || delimiter.empty())
+        return invalid_request("--payload-file " + *path +
+                               ": File does not exist or empty file provided.");
+      for (size_t at = 0; at < text->size();) {
+        const size_t end = std::min(text->find(delimiter, at), text->size());
+        payloads.lines_.push_back(text->substr(at, end - at));
+        at = end + delimiter.size();
+      }
+      std::cout << "Number of messages read: " << payloads.lines_.size() << "\n";
+    }
+    return payloads;
+  }
+
+  // Valid until the next.
+  Bytes next(int64_t number) {
+    if (!lines_.empty()) return bytes_of(lines_[random_() % lines_.size()]);
+    if (is_random_)
+      for (char& c : record_) c = static_cast<char>('A' + (random_() >> 8) % 26);
+    else
+      record_ = std::to_string(number);
+    return bytes_of(record_);
+  }
+
+ private:
+  std::vector<std::string> lines_;
+  std::string record_;
+  bool is_random_ = false;
+  std::minstd_rand random_{1};
+};
+
+struct Numbers {
+  MonoTime begin;
+  int64_t records = 0, bytes = 0, total_us = 0, max_us = 0;
+
+  void add(Duration took, size_t size) {
+    ++records;
+    bytes += static_cast<int64_t>(size);
+    total_us += took.us;
+    max_us = std::max(max_us, took.us);
+  }
+  double seconds(MonoTime now) const {
+    return std::max(1e-3, static_cast<double>((now - begin).us) / 1e6);
+  }
+  double average_ms() const {
+    return records == 0 ? 0 : static_cast<double>(total_us) / 1e3 / static_cast<double>(records);
+  }
+};
+
+Status run(const Options& options) {
+  Result<Properties> properties =
+      client_properties_of(options, "producer.config", "producer-props");
+  if (!properties) return properties.error();
+  if (const auto servers = options.text("bootstrap-server"))
+    (*properties)["bootstrap.servers"] = *servers;
+  if (!properties->contains("bootstrap.servers"))
+    return invalid_request("--producer-props bootstrap.servers=host:port is missing");
+  const Result<PipelinedProducerSettings> settings = pipelined_producer_settings(*properties);
+  if (!settings) return settings.error();
+  Result<BlockingClientSettings> cluster =
+      client_settings(properties->at("bootstrap.servers"), *properties, "perf-producer-client");
+  if (!cluster) return cluster.error();
+  Result<Payloads> payloads = Payloads::make(options);
+  if (!payloads) return payloads.error();
+
+  BlockingClient client(*std::move(cluster), warn);
+  Numbers all{client.now()}, window{client.now()};
+  Latencies latencies;
+  int64_t failed = 0;
+  const auto on_done = [&](const Status& status, const PipelinedProducer::SentRecord& record) {
+    if (!status) {
+      if (failed++ == 0) warn("a message was not delivered: " + status.error().message);
+      return;
+    }
+    all.add(record.took, record.bytes);
+    window.add(record.took, record.bytes);
+    latencies.add(record.took);
+    const MonoTime now = client.now();
+    if (now < window.begin + kReportInterval) return;
+    const double seconds = window.seconds(now);
+    std::printf(
+        "%lld records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max "
+        "latency.\n",
+        static_cast<long long>(window.records), static_cast<double>(window.records) / seconds,
+        static_cast<double>(window.bytes) / kMebibyte / seconds, window.average_ms(),
+        static_cast<double>(window.max_us) / 1e3);
+    std::fflush(stdout);
+    window = Numbers{now};
+  };
+  PipelinedProducer producer(client, *options.text("topic"), *settings, on_done);
+  if (const Status opened = producer.open(); !opened) return opened;
+  const double throughput = *number_in<double>(*options.text("throughput"));
+  all.begin = window.begin = client.now();
+  const int64_t count = *options.number("num-records");
+  size_t added_bytes = 0;
+  for (int64_t i = 0; i < count; ++i) {
+    const Bytes payload = payloads->next(i);
+    producer.add(payload);
+    added_bytes += payload.size() + kRecordOverhead;
+    const MonoTime due = throughput > 0
+                             ? all.begin + Duration::micros(static_cast<int64_t>(
+                                               static_cast<double>(i + 1) / throughput * 1e6))
+                             : MonoTime();
+    if (const MonoTime now = client.now(); due > now)
+      producer.work(due - now);
+    else if (added_bytes >= settings->batch_bytes)
+      added_bytes = 0, producer.work({});
+  }
+  producer.flush();
+  const double seconds = all.seconds(client.now());
+  const auto millis = [&](double share) {
+    return static_cast<long long>(latencies.percentile(share).to_millis());
+  };
+  std::printf(
+      "%lld records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max latency, "
+      "%lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms "
+      "99.9th.\n",
+      static_cast<long long>(all.records), static_cast<double>(all.records) / seconds,
+      static_cast<double>(all.bytes) / kMebibyte / seconds, all.average_ms(),
+      static_cast<double>(all.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99),
+      millis(0.999));
+  if (failed > 0) return invalid_request(std::to_string(failed) + " messages were not delivered");
+  return {};
+}
+
+int start(const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code = take_options(usage(), with_repeated_option(arguments), mistake_in, options))
+    return *code;
+  const Status done = run(options);
+  return done ? 0 : refuse(done.error());
+}
+
+}  // namespace
+}  // namespace kafka_producer_perf_test_tool
+
+int kafka_producer_perf_test(const std::vector<std::string>& arguments) {
+  return kafka_producer_perf_test_tool::start(arguments);
+}
+
+}  // namespace quokka

@@ -1,0 +1,625 @@
+// kafka-reassign-partitions: moves partitions to other brokers and directories.
+#include <algorithm>
+#include <iostream>
+#include <random>
+
+#include "coord/topics/placement.h"
+#include "protocol/base/text_parts.h"
+#include "protocol/client/by_topic.h"
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/alter_replica_log_dirs.h"
+#include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/list_partition_reassignments.h"
+#include "tools/cli/client_tool.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/commands/reassignment_plan.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_reassign_partitions_tool {
+namespace {
+
+constexpr int64_t kMoveTimeoutMs = 10000;
+constexpr Duration kMoveRetry = Duration::millis(100);
+constexpr const char* kRates[] = {"leader.replication.throttled.rate",
+                                  "follower.replication.throttled.rate"};
+constexpr const char* kDirectoryRate = "replica.alter.log.dirs.io.max.bytes.per.second";
+constexpr const char *kLeaderReplicas = "leader.replication.throttled.replicas",
+                     *kFollowerReplicas = "follower.replication.throttled.replicas";
+
+ToolUsage usage() {
+  return {
+      "kafka-reassign-partitions",
+      "This tool helps to move topic partitions between replicas.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"zookeeper", Argument::TEXT,
+        "DEPRECATED: use --bootstrap-server. The ensemble in which the brokers are registered."},
+       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+       {"generate", Argument::NONE, "Propose a plan, which is not carried out."},
+       {"execute", Argument::NONE, "Start the moves of a plan."},
+       {"verify", Argument::NONE,
+        "Show how far they are. When all is done, their throttles are removed."},
+       {"cancel", Argument::NONE, "Stop the moves of a plan that go on."},
+       {"list", Argument::NONE, "List all moves that go on."},
+       {"reassignment-json-file", Argument::TEXT,
+        "The plan: "
+        "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"replicas\":[1,2]}],\"version\":1}"},
+       {"topics-to-move-json-file", Argument::TEXT,
+        "For --generate: {\"topics\":[{\"topic\":\"foo\"}],\"version\":1}"},
+       {"broker-list", Argument::TEXT,
+        "For --generate: the brokers to spread them over, by id: 0,1,2"},
+       {"disable-rack-aware", Argument::NONE, "For --generate: do not look at racks."},
+       {"throttle", Argument::LONG, "Bytes per second that brokers copy at most for the moves."},
+       {"replica-alter-log-dirs-throttle", Argument::LONG,
+        "The same for moves between the directories of a broker."},
+       {"additional", Argument::NONE,
+        "For --execute: although other moves go on. Also changes their throttle."},
+       {"preserve-throttles", Argument::NONE,
+        "For --verify and --cancel: leave throttles as they are."},
+       {"timeout", Argument::LONG,
+        "For --execute, in ms: how long a move to a directory may need to start. Default: "
+        "10000."}}};
+}
+
+struct Action {
+  const char* name;
+  std::vector<std::string> needed, allowed;
+};
+const std::vector<Action> kActions = {
+    {"generate", {"topics-to-move-json-file", "broker-list"}, {"disable-rack-aware"}},
+    {"execute",
+     {"reassignment-json-file"},
+     {"additional", "throttle", "replica-alter-log-dirs-throttle", "timeout"}},
+    {"verify", {"reassignment-json-file"}, {"preserve-throttles"}},
+    {"cancel", {"reassignment-json-file"}, {"preserve-throttles", "timeout"}},
+    {"list", {}, {}}};
+
+std::optional<std::string> mistake_in(const Options& options) {
+  const auto is_given = [&](const Action& action) { return options.has(action.name); };
+  if (std::count_if(kActions.begin(), kActions.end(), is_given) != 1)
+    return "Command must include exactly one action: --generate, --execute, --verify, --cancel, "
+           "--list";
+  if (!options.has("bootstrap-server") && !options.has("zookeeper"))
+    return "Please specify --bootstrap-server";
+  const Action& action = *std::find_if(kActions.begin(), kActions.end(), is_given);
+  for (const std::string& each : action.needed)
+    if (!options.has(each)) return "Missing required argument \"[" + each + "]\"";
+  for (const OptionSpec& each : usage().options) {
+    const bool fits = each.name == action.name || each.name == "bootstrap-server" ||
+                      each.name == "zookeeper" || each.name == "command-config" ||
+                      std::count(action.needed.begin(), action.needed.end(), each.name) > 0 ||
+                      std::count(action.allowed.begin(), action.allowed.end(), each.name) > 0;
+    if (!fits && options.has(each.name))
+      return "Option \"[" + each.name + "]\" can't be used with action \"[" + action.name + "]\"";
+  }
+  const std::string brokers = options.text_or("broker-list", "");
+  for (const std::string_view each : between_commas(brokers))
+    if (!number_in<int32_t>(each))
+      return "--broker-list " + brokers + ": '" + std::string(each) + "' is no broker id";
+  return std::nullopt;
+}
+
+std::string text(const std::vector<BrokerId>& brokers) {
+  std::vector<std::string> ids;
+  for (const BrokerId broker : brokers) ids.push_back(std::to_string(broker.value));
+  return joined(ids, ",");
+}
+std::string text(const std::set<BrokerId>& brokers) {
+  return text(std::vector<BrokerId>(brokers.begin(), brokers.end()));
+}
+const char* plural(size_t count) { return count == 1 ? "" : "s"; }
+
+struct OngoingMove {
+  std::vector<BrokerId> replicas, adding, removing;
+};
+
+class ReassignTool {
+ public:
+  ReassignTool(const Options& options, BlockingClient& client)
+      : options_(options), client_(client) {}
+
+  Status run() {
+    if (options_.has("generate")) return generate();
+    if (options_.has("list")) return list();
+    const Result<std::string> json =
+        text_of_file("reassignment-json-file", *options_.text("reassignment-json-file"));
+    if (!json) return json.error();
+    const Result<ReassignmentPlan> plan = parse_reassignment_plan(*json);
+    if (!plan)
+      return invalid_request(*options_.text("reassignment-json-file") + ": " +
+                             plan.error().message);
+    if (options_.has("execute")) return execute(*plan);
+    return options_.has("verify") ? verify(*plan) : cancel(*plan);
+  }
+
+ private:
+  // Those that go on, of the whole cluster.
+  Result<std::map<TopicPartition, OngoingMove>> ongoing() {
+    ListPartitionReassignmentsRequest request;
+    request.topics = std::nullopt;
+    const auto answer = client_.call_controller<ListPartitionReassignmentsResponse>(
+        request, [](const ListPartitionReassignmentsResponse& response) {
+          return response.error_code == ErrorCode::NOT_CONTROLLER;
+        });
+    if (!answer) return answer.error();
+    if (const Status listed =
+            outcome_of(answer->message.error_code, answer->message.error_message, "");
+        !listed)
+      return listed.error();
+    std::map<TopicPartition, OngoingMove> moves;
+    const auto copy = [](const Array<BrokerId>& brokers) {
+      return std::vector<BrokerId>(brokers.begin(), brokers.end());
+    };
+    for (const auto& topic : answer->message.topics)
+      for (const auto& each : topic.partitions)
+        moves[{std::string(topic.name), each.partition_index}] = {
+            copy(each.replicas), copy(each.adding_replicas), copy(each.removing_replicas)};
+    return moves;
+  }
+
+  // Where the partitions of these topics are. UNKNOWN_TOPIC_OR_PARTITION names a topic that is not
+  // there, unless it may be missing.
+  Result<ReplicaAssignments> current(const std::set<std::string>& topics,
+                                     bool may_be_missing = false) {
+    const auto metadata = client_.persist([&] {
+      return client_.metadata(std::vector<std::string>(topics.begin(), topics.end()), false);
+    });
+    if (!metadata) return metadata.error();
+    ReplicaAssignments found;
+    for (const auto& topic : metadata->message.topics) {
+      const std::string topic_name(topic.name.value_or(""));
+      if (topic.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION && !may_be_missing)
+        return Error{topic.error_code, "Topic " + topic_name + " not found."};
+      for (const auto& partition : topic.partitions)
+        found[{topic_name, partition.partition_index}] = {partition.replica_nodes.begin(),
+                                                          partition.replica_nodes.end()};
+    }
+    return found;
+  }
+  static std::set<std::string> topics_of(const ReplicaAssignments& assignments) {
+    std::set<std::string> topics;
+    for (const auto& [partition, replicas] : assignments) topics.insert(partition.topic);
+    return topics;
+  }
+
+  Result<std::vector<BrokerRack>> brokers() {
+    const auto metadata =
+        client_.persist([&] { return client_.metadata(std::vector<std::string>(), false); });
+    if (!metadata) return metadata.error();
+    std::vector<BrokerRack> all;
+    for (const auto& broker : metadata->message.brokers)
+      all.push_back(
+          {broker.node_id, broker.rack ? std::optional(std::string(*broker.rack)) : std::nullopt});
+    std::sort(all.begin(), all.end(),
+              [](const BrokerRack& a, const BrokerRack& b) { return a.id < b.id; });
+    return all;
+  }
+
+  Status generate() {
+    const Result<std::string> json =
+        text_of_file("topics-to-move-json-file", *options_.text("topics-to-move-json-file"));
+    if (!json) return json.error();
+    const Result<std::set<std::string>> topics = parse_topics_to_move(*json);
+    if (!topics)
+      return invalid_request(*options_.text("topics-to-move-json-file") + ": " +
+                             topics.error().message);
+    std::set<BrokerId> wanted;
+    const std::string list = *options_.text("broker-list");
+    for (const std::string_view each : between_commas(list))
+      if (!wanted.insert(BrokerId(*number_in<int32_t>(each))).second)
+        return invalid_request("Broker list contains duplicate entries: " + std::string(each));
+    const Result<ReplicaAssignments> now = current(*topics);
+    if (!now) return now.error();
+    Result<std::vector<BrokerRack>> there = brokers();
+    if (!there) return there.error();
+    for (const BrokerId broker : wanted)
+      if (std::none_of(there->begin(), there->end(),
+                       [&](const BrokerRack& each) { return each.id == broker; }))
+        warn("broker " + std::to_string(broker.value) +
+             " of --broker-list does not run, and gets nothing");
+    std::erase_if(*there, [&](const BrokerRack& broker) { return !wanted.contains(broker.id); });
+    if (options_.has("disable-rack-aware"))
+      for (BrokerRack& broker : *there) broker.rack.reset();
+    ReplicaAssignments proposed;
+    std::random_device random;
+    for (const std::string& topic : *topics) {
+      const auto first = now->lower_bound({topic, PartitionIndex(0)});
+      const auto count = std::count_if(now->begin(), now->end(),
+                                       [&](const auto& each) { return each.first.topic == topic; });
+      const Result<znodes::ReplicaLists> placed =
+          place_replicas(*there, static_cast<int32_t>(count),
+                         static_cast<int32_t>(first->second.size()), {random(), random()});
+      if (!placed)
+        return placed.code() == ErrorCode::UNKNOWN_SERVER_ERROR
+                   ? invalid_request(
+                         "Not all brokers have rack information. Add --disable-rack-aware in "
+                         "command "
+                         "line to make replica assignment without rack information.")
+                   : placed.error();
+      for (const auto& [index, replicas] : *placed) proposed[{topic, index}] = replicas;
+    }
+    std::cout << "Current partition replica assignment\n"
+              << text_of(*now) << "\n\nProposed partition reassignment configuration\n"
+              << text_of(proposed) << "\n";
+    return {};
+  }
+
+  Status list() {
+    const auto moves = ongoing();
+    if (!moves) return moves.error();
+    std::cout << (moves->empty() ? "No partition reassignments found.\n"
+                                 : "Current partition reassignments:\n");
+    for (const auto& [partition, move] : *moves)
+      std::cout << partition << ": replicas: " << text(move.replicas) << "."
+                << (move.adding.empty() ? "" : " adding: " + text(move.adding) + ".")
+                << (move.removing.empty() ? "" : " removing: " + text(move.removing) + ".") << "\n";
+    return {};
+  }
+
+  Status execute(const ReassignmentPlan& plan) {
+    const auto moves = ongoing();
+    if (!moves) return moves.error();
+    if (!moves->empty() && !options_.has("additional"))
+      return invalid_request(
+          "Cannot execute because there is an existing partition assignment.  Use --additional to "
+          "override this and create a new partition "
+          "assignment in "
+          "addition to the existing one. The --additional flag can also be used to change the "
+          "throttle by resubmitting the current reassignment.");
+    const Result<std::vector<BrokerRack>> there = brokers();
+    if (!there) return there.error();
+    Result<ReplicaAssignments> now = current(topics_of(plan.replicas));
+    if (!now) return now.error();
+    for (const auto& [partition, replicas] : plan.replicas) {
+      if (!now->contains(partition))
+        return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                     "Unable to find partition: " + partition.str()};
+      for (const BrokerId broker : replicas)
+        if (std::none_of(there->begin(), there->end(),
+                         [&](const BrokerRack& each) { return each.id == broker; }))
+          return invalid_request("Unknown broker id " + std::to_string(broker.value));
+    }
+    std::erase_if(*now, [&](const auto& each) { return !plan.replicas.contains(each.first); });
+    std::cout << "Current partition replica assignment\n\n"
+              << text_of(*now)
+              << "\n\nSave this to use as the --reassignment-json-file option during rollback\n"
+              << std::flush;
+    if (const Status throttled = throttle(plan, *moves, *now); !throttled) return throttled;
+
+    std::map<TopicPartition, std::optional<std::vector<BrokerId>>> wanted;
+    for (const auto& [partition, replicas] : plan.replicas) wanted[partition] = replicas;
+    if (const Status started = reassign(wanted, "Error reassigning partition(s):"); !started)
+      return started;
+    std::vector<std::string> names;
+    for (const auto& [partition, replicas] : plan.replicas) names.push_back(partition.str());
+    std::cout << "Successfully started partition reassignment" << plural(names.size()) << " for "
+              << joined(names, ",") << "\n"
+              << std::flush;
+    return move_directories(plan.directories);
+  }
+
+  Status throttle(const ReassignmentPlan& plan, const std::map<TopicPartition, OngoingMove>& moves,
+                  const ReplicaAssignments& now) {
+    const auto rate_in = [this](const char* option) {
+      const std::optional<int64_t> given = options_.number(option);
+      return given && *given >= 0 ? given : std::nullopt;  // -1 stands for no throttle
+    };
+    const auto rate = rate_in("throttle"),
+               directory_rate = rate_in("replica-alter-log-dirs-throttle");
+    if (!rate && !directory_rate) return {};
+    std::cout << "Warning: You must run --verify periodically, until the reassignment completes, "
+                 "to ensure the throttle is removed.\n";
+    if (rate) {
+      Moves under_way;
+      for (const auto& [partition, move] : moves) {
+        Move& known = under_way[partition];
+        known.sources.insert(move.replicas.begin(), move.replicas.end());
+        for (const BrokerId broker : move.adding) known.sources.erase(broker);
+        known.destinations.insert(move.adding.begin(), move.adding.end());
+      }
+      const Moves all = moves_of(std::move(under_way), plan.replicas, now);
+      for (const auto& [topic, replicas] : throttled_replicas(all))
+        if (const Status set = set_configs(
+                kTopic, topic,
+                {{kLeaderReplicas, replicas.leaders}, {kFollowerReplicas, replicas.followers}});
+            !set)
+          return set;
+      std::set<BrokerId> involved;
+      for (const auto& [partition, move] : all) {
+        involved.insert(move.sources.begin(), move.sources.end());
+        involved.insert(move.destinations.begin(), move.destinations.end());
+      }
+      for (const BrokerId broker : involved)
+        if (const Status set = set_configs(
+                kBroker, std::to_string(broker.value),
+                {{kRates[0], std::to_string(*rate)}, {kRates[1], std::to_string(*rate)}});
+            !set)
+          return set;
+      std::cout << "The inter-broker throttle limit was set to " << *rate << " B/s\n";
+    }
+    if (directory_rate) {
+      std::set<BrokerId> involved;
+      for (const auto& [replica, directory] : plan.directories) involved.insert(replica.broker);
+      for (const BrokerId broker : involved)
+        if (const Status set = set_configs(kBroker, std::to_string(broker.value),
+                                           {{kDirectoryRate, std::to_string(*directory_rate)}});
+            !set)
+          return set;
+      std::cout << "The replica-alter-dir throttle limit was set to " << *directory_rate
+                << " B/s\n";
+    }
+    return {};
+  }
+
+  static constexpr int8_t kTopic = 2, kBroker = 4;
+  using Changes = std::map<std::string, std::optional<std::string>>;  // nullopt removes
+
+  Status set_configs(int8_t type, const std::string& name, const Changes& changes) {
+    constexpr int8_t kSet = 0, kDelete = 1;
+    std::vector<IncrementalAlterConfigsRequest::AlterConfigsResource::AlterableConfig> entries;
+    for (const auto& [key, value] : changes)
+      entries.push_back({key, value ? kSet : kDelete,
+                         value ? std::optional<std::string_view>(*value) : std::nullopt});
+    IncrementalAlterConfigsRequest::AlterConfigsResource resource{type, name, entries};
+    IncrementalAlterConfigsRequest request;
+    request.resources = {&resource, 1};
+    const auto answer = client_.persist([&]() -> Result<Answer<IncrementalAlterConfigsResponse>> {
+      const Result<BlockingConnection*> broker =
+          type == kBroker ? client_.broker(BrokerId(*number_in<int32_t>(name)))
+                          : client_.any_broker();
+      if (!broker) return broker.error();
+      return (*broker)->call<IncrementalAlterConfigsResponse>(request,
+                                                              client_.settings().request_timeout);
+    });
+    if (!answer) return answer.error();
+    const auto& result = answer->message.responses.front();
+    return outcome_of(result.error_code, result.error_message,
+                      (type == kTopic ? "topic " : "broker ") + name);
+  }
+
+  // nullopt cancels.
+  Status reassign(const std::map<TopicPartition, std::optional<std::vector<BrokerId>>>& wanted,
+                  const std::string& failure) {
+    using Topic = AlterPartitionReassignmentsRequest::ReassignableTopic;
+    std::vector<TopicPartition> names;
+    for (const auto& [partition, replicas] : wanted) names.push_back(partition);
+    ByTopic<Topic, Topic::ReassignablePartition> topics(
+        names, &Topic::name, &Topic::partitions, [&](const TopicPartition& each) {
+          const std::optional<std::vector<BrokerId>>& replicas = wanted.at(each);
+          return Topic::ReassignablePartition{
+              each.partition, replicas ? std::optional<Array<BrokerId>>(*replicas) : std::nullopt};
+        });
+    AlterPartitionReassignmentsRequest request;
+    request.topics = topics.topics;
+    const auto answer = client_.call_controller<AlterPartitionReassignmentsResponse>(
+        request, [](const AlterPartitionReassignmentsResponse& response) {
+          return response.error_code == ErrorCode::NOT_CONTROLLER;
+        });
+    if (!answer) return answer.error();
+    if (const Status done =
+            outcome_of(answer->message.error_code, answer->message.error_message, failure);
+        !done)
+      return done;
+    std::string errors;
+    for (const auto& topic : answer->message.responses)
+      for (const auto& partition : topic.partitions)
+        if (partition.error_code != ErrorCode::NONE)
+          errors += "\n" + outcome_of(partition.error_code, partition.error_message,
+                                      std::string(topic.name) + "-" +
+                                          std::to_string(partition.partition_index.value))
+                               .error()
+                               .message;
+    return errors.empty() ? Status() : invalid_request(failure + errors);
+  }
+
+  // A replica that comes to a broker first has no directory to leave: it is tried again until the
+  // time is over.
+  Status move_directories(std::map<Replica, std::string> waiting) {
+    const MonoTime end =
+        client_.now() + Duration::millis(options_.number("timeout").value_or(kMoveTimeoutMs));
+    while (!waiting.empty()) {
+      std::string problem;
+      for (auto next = waiting.begin(); next != waiting.end();) {
+        const auto& [replica, directory] = *next;
+        const Status moved = move_directory(replica, directory);
+        if (moved) {
+          std::cout << "Successfully started moving log directory to " << directory
+                    << " for replica " << replica.partition << " with broker "
+                    << replica.broker.value << " \n";
+          next = waiting.erase(next);
+        } else {
+          problem = replica.str() + ": " + moved.error().message;
+          ++next;
+        }
+      }
+      if (waiting.empty()) break;
+      if (client_.now() >= end)
+        return invalid_request("Timed out before log directory move" +
+                               std::string(plural(waiting.size())) +
+                               " could be started. The last problem: " + problem);
+      client_.pause(kMoveRetry);
+    }
+    return {};
+  }
+
+  Status move_directory(const Replica& replica, const std::string& directory) {
+    PartitionIndex index = replica.partition.partition;
+    AlterReplicaLogDirsRequest::AlterReplicaLogDir::AlterReplicaLogDirTopic topic{
+        replica.partition.topic, {&index, 1}};
+    AlterReplicaLogDirsRequest::AlterReplicaLogDir wanted{directory, {&topic, 1}};
+    AlterReplicaLogDirsRequest request;
+    request.dirs = {&wanted, 1};
+    const Result<BlockingConnection*> broker = client_.broker(replica.broker);
+    if (!broker) return broker.error();
+    const auto answer =
+        (*broker)->call<AlterReplicaLogDirsResponse>(request, client_.settings().request_timeout);
+    if (!answer) return answer.error();
+    return outcome_of(answer->message.results.front().partitions.front().error_code, std::nullopt,
+                      "");
+  }
+
+  struct Directories {
+    std::string current, future;
+  };
+
+  // Where the replicas lie now, and where they are moved to.
+  Result<std::map<Replica, Directories>> directories_of(
+      const std::map<Replica, std::string>& replicas) {
+    std::map<Replica, Directories> found;
+    std::set<BrokerId> asked;
+    for (const auto& [replica, directory] : replicas) asked.insert(replica.broker);
+    for (const BrokerId id : asked) {
+      DescribeLogDirsRequest request;
+      request.topics = std::nullopt;
+      const Result<BlockingConnection*> broker = client_.broker(id);
+      if (!broker) return broker.error();
+      const auto answer =
+          (*broker)->call<DescribeLogDirsResponse>(request, client_.settings().request_timeout);
+      if (!answer) return answer.error();
+      for (const auto& directory : answer->message.results)
+        for (const auto& topic : directory.topics)
+          for (const auto& partition : topic.partitions) {
+            Directories& of_replica =
+                found[{id, {std::string(topic.name), partition.partition_index}}];
+            (partition.is_future_key ? of_replica.future : of_replica.current) =
+                std::string(directory.log_dir);
+          }
+    }
+    return found;
+  }
+
+  Status verify(const ReassignmentPlan& plan) {
+    const auto moves = ongoing();
+    if (!moves) return moves.error();
+    const Result<ReplicaAssignments> now = current(topics_of(plan.replicas), true);
+    if (!now) return now.error();
+    std::cout << "Status of partition reassignment:\n";
+    for (const auto& [partition, replicas] : plan.replicas) {
+      const auto there = now->find(partition);
+      const std::vector<BrokerId> holding =
+          there == now->end() ? std::vector<BrokerId>() : there->second;
+      if (moves->contains(partition))
+        std::cout << "Reassignment of partition " << partition << " is still in progress.\n";
+      else if (holding == replicas)
+        std::cout << "Reassignment of partition " << partition << " is completed.\n";
+      else
+        std::cout << "There is no active reassignment of partition " << partition
+                  << ", but replica set is " << text(holding) << " rather than " << text(replicas)
+                  << ".\n";
+    }
+    const Result<bool> moving = verify_directories(plan.directories);
+    if (!moving) return moving.error();
+    if (!moves->empty() || *moving || options_.has("preserve-throttles")) return {};
+    std::cout << "\n";
+    return clear_throttles(plan);
+  }
+
+  // Whether any move goes on.
+  Result<bool> verify_directories(const std::map<Replica, std::string>& wanted) {
+    const auto found = directories_of(wanted);
+    if (!found) return found.error();
+    bool is_moving = false;
+    for (const auto& [replica, directory] : wanted) {
+      const std::string place =
+          replica.partition.str() + " on broker " + std::to_string(replica.broker.value);
+      const auto at = found->find(replica);
+      if (at == found->end()) {
+        std::cout << "Partition " << replica.partition
+                  << " cannot be found in any live log directory on broker " << replica.broker.value
+                  << ".\n";
+      } else if (at->second.future.empty()) {
+        if (at->second.current == directory)
+          std::cout << "Reassignment of replica " << replica.str() << " completed successfully.\n";
+        else
+          std::cout << "Partition " << place << " is not being moved from log dir "
+                    << at->second.current << " to " << directory << ".\n";
+      } else {
+        is_moving = true;
+        if (at->second.future == directory)
+          std::cout << "Reassignment of replica " << replica.str() << " is still in progress.\n";
+        else
+          std::cout << "Partition " << place << " is being moved to log dir " << at->second.future
+                    << " instead of " << directory << ".\n";
+      }
+    }
+    return is_moving;
+  }
+
+  Status clear_throttles(const ReassignmentPlan& plan) {
+    const Result<std::vector<BrokerRack>> there = brokers();
+    if (!there) return there.error();
+    std::set<BrokerId> ids;
+    for (const BrokerRack& broker : *there) ids.insert(broker.id);
+    std::cout << "Clearing broker-level throttles on broker" << plural(ids.size()) << " "
+              << text(ids) << "\n";
+    for (const BrokerId broker : ids)
+      if (const Status cleared = set_configs(kBroker, std::to_string(broker.value),
+                                             {{kRates[0], std::nullopt},
+                                              {kRates[1], std::nullopt},
+                                              {kDirectoryRate, std::nullopt}});
+          !cleared)
+        return cleared;
+    const std::set<std::string> topics = topics_of(plan.replicas);
+    std::cout << "Clearing topic-level throttles on topic" << plural(topics.size()) << " "
+              << joined(topics, ",") << "\n";
+    for (const std::string& topic : topics) {
+      const Status cleared = set_configs(
+          kTopic, topic, {{kLeaderReplicas, std::nullopt}, {kFollowerReplicas, std::nullopt}});
+      if (!cleared && cleared.code() != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+        return cleared;  // deleted meanwhile
+    }
+    return {};
+  }
+
+  Status cancel(const ReassignmentPlan& plan) {
+    const auto moves = ongoing();
+    if (!moves) return moves.error();
+    std::map<TopicPartition, std::optional<std::vector<BrokerId>>> cancelled;
+    std::vector<std::string> names;
+    for (const auto& [partition, replicas] : plan.replicas) {
+      if (!moves->contains(partition)) continue;
+      cancelled[partition] = std::nullopt;
+      names.push_back(partition.str());
+    }
+    if (cancelled.empty()) {
+      std::cout << "None of the specified partition reassignments are active.\n";
+    } else {
+      if (const Status done = reassign(cancelled, "Error cancelling partition reassignments for:");
+          !done)
+        return done;
+      std::cout << "Successfully cancelled partition reassignment" << plural(names.size())
+                << " for: " << joined(names, ",") << "\n";
+    }
+    const auto found = directories_of(plan.directories);
+    if (!found) return found.error();
+    std::map<Replica, std::string> back;  // a move to where the replica lies ends the one under way
+    for (const auto& [replica, directory] : plan.directories)
+      if (const auto at = found->find(replica); at != found->end() && !at->second.future.empty())
+        back[replica] = at->second.current;
+    if (back.empty()) std::cout << "None of the specified partition moves are active.\n";
+    if (const Status moved = move_directories(back); !moved) return moved;
+    return options_.has("preserve-throttles") ? Status() : clear_throttles(plan);
+  }
+
+  const Options& options_;
+  BlockingClient& client_;
+};
+
+Status run(const Options& options, BlockingClient& client) {
+  return ReassignTool(options, client).run();
+}
+
+int start(const std::vector<std::string>& arguments) {
+  return run_client_tool({usage(), mistake_in, run}, arguments);
+}
+
+}  // namespace
+}  // namespace kafka_reassign_partitions_tool
+
+int kafka_reassign_partitions(const std::vector<std::string>& arguments) {
+  return kafka_reassign_partitions_tool::start(arguments);
+}
+
+}  // namespace quokka

@@ -1,0 +1,240 @@
+// kafka-verifiable-consumer: reads as a member of a group and prints what happens, for programs
+// that test clusters.
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <iostream>
+#include <map>
+#include <set>
+
+#include "protocol/base/text_encoding.h"
+#include "protocol/client/group_membership.h"
+#include "protocol/client/group_offsets.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/event_line.h"
+#include "tools/cli/interruption.h"
+#include "tools/cli/old_zookeeper.h"
+#include "tools/cli/options.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/client/consumer_properties.h"
+#include "tools/client/record_consumer.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_verifiable_consumer_tool {
+namespace {
+
+ToolUsage usage() {
+  return {
+      "kafka-verifiable-consumer",
+      "This tool consumes messages from a specific topic and prints what happens as lines of JSON: "
+      "rebalances, received messages, committed "
+      "offsets.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The servers to connect to: host:port, commas between several."},
+       {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
+       {"topic", Argument::TEXT, "REQUIRED: Consume messages from this topic."},
+       {"group-id", Argument::TEXT, "REQUIRED: The consumer group."},
+       {"group-instance-id", Argument::TEXT,
+        "Makes the consumer a static member, which is expected back after it ends."},
+       {"group-protocol", Argument::TEXT, "Only classic is built in, the default."},
+       {"group-remote-assignor", Argument::TEXT,
+        "Accepted and not needed with the classic protocol."},
+       {"max-messages", Argument::INTEGER,
+        "Consume this many messages. Default: -1, until the tool is ended."},
+       {"session-timeout", Argument::INTEGER,
+        "In ms: how long the group waits for a silent member. Default: 30000."},
+       {"verbose", Argument::NONE, "Print each message."},
+       {"enable-autocommit", Argument::NONE,
+        "Commit now and then, not after each batch of messages."},
+       {"reset-policy", Argument::TEXT,
+        "Where to begin without a committed offset: earliest (default), latest or none."},
+       {"assignment-strategy", Argument::TEXT,
+        "org.apache.kafka.clients.consumer.RangeAssignor (default) or CooperativeStickyAssignor."},
+       {"consumer.config", Argument::TEXT,
+        "Property file with settings of the consumer. Options come before it."}},
+      {},
+      true};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  for (const char* needed : {"topic", "group-id"})
+    if (options.text_or(needed, "").empty())
+      return "Missing required argument \"[" + std::string(needed) + "]\"";
+  if (!options.has("bootstrap-server") && !options.has("broker-list"))
+    return "Missing required argument \"[bootstrap-server]\"";
+  const std::string protocol = options.text_or("group-protocol", "classic");
+  if (protocol != "classic" && protocol != "CLASSIC")
+    return "--group-protocol " + protocol + ": only classic is built in";
+  return std::nullopt;
+}
+
+boost::json::object json_of(const TopicPartition& partition) {
+  return {{"topic", partition.topic}, {"partition", partition.partition.value}};
+}
+boost::json::value json_of(const std::optional<Bytes>& text) {
+  if (!text) return nullptr;
+  return boost::json::string(
+      readable_utf8({reinterpret_cast<const char*>(text->data()), text->size()}));
+}
+
+class VerifiableConsumer {
+ public:
+  VerifiableConsumer(const Options& options, BlockingClient& client,
+                     const ConsumerSettings& reading, const GroupMembershipSettings& membership)
+      : group_(membership.group),
+        is_verbose_(options.has("verbose")),
+        commits_(!membership.auto_commit),
+        client_(client),
+        consumer_(client, reading, warn),
+        member_(client, membership,
+                {[this] { return consumer_.positions(); },
+                 [this](const auto& partitions) {
+                   consumer_.read_only(partitions);
+                   partitions_.clear();
+                   for (const auto& [partition, position] : partitions)
+                     partitions_.insert(partition);
+                 }},
+                warn) {
+    member_.subscribe({*options.text("topic")});
+  }
+
+  Status run(int64_t count) {
+    print_event(client_.wall_now(), "startup_complete");
+    Status status;
+    while (status && interrupted == 0 && consumed_ < count) {
+      std::cout << std::flush;
+      status = member_.poll(kInterruptDelay);
+      print_changes();
+      if (status) status = read(count);
+    }
+    const Status left = member_.leave(status.ok());
+    print_changes();
+    print_event(client_.wall_now(), "shutdown_complete");
+    std::cout << std::flush;
+    return status ? left : status;
+  }
+
+ private:
+  struct Range {
+    int64_t count = 0;
+    Offset first, last;
+  };
+
+  // The generation is another one after each rebalance, also if it brought the same partitions.
+  void print_changes() {
+    const int32_t generation = member_.is_member() ? member_.committer().generation : -1;
+    if (generation == told_generation_) return;
+    if (told_generation_ >= 0) print_partitions("partitions_revoked", told_);
+    if (generation >= 0) print_partitions("partitions_assigned", partitions_);
+    told_generation_ = generation;
+    told_ = partitions_;
+  }
+  void print_partitions(const char* event, const std::set<TopicPartition>& partitions) const {
+    boost::json::array all;
+    for (const TopicPartition& each : partitions) all.push_back(json_of(each));
+    print_event(client_.wall_now(), event, {{"partitions", std::move(all)}});
+  }
+
+  Status read(int64_t count) {
+    std::map<TopicPartition, Range> ranges;
+    const int64_t before = consumed_;
+    const Status polled = consumer_.poll(
+        kInterruptDelay, [&](const TopicPartition& partition, const FetchedRecord& fetched) {
+          Range& range = ranges[partition];
+          if (range.count++ == 0) range.first = fetched.record.offset;
+          range.last = fetched.record.offset;
+          if (is_verbose_) print_record(partition, fetched.record);
+          return ++consumed_ < count;
+        });
+    if (!polled || ranges.empty()) return polled;
+    boost::json::array summaries;
+    OffsetsByPartition offsets;
+    for (const auto& [partition, range] : ranges) {
+      boost::json::object summary = json_of(partition);
+      summary["count"] = range.count;
+      summary["minOffset"] = range.first.value;
+      summary["maxOffset"] = range.last.value;
+      summaries.push_back(std::move(summary));
+      offsets[partition] = Offset(range.last.value + 1);
+    }
+    print_event(client_.wall_now(), "records_consumed",
+                {{"count", consumed_ - before}, {"partitions", std::move(summaries)}});
+    if (commits_) commit(offsets);
+    return {};
+  }
+
+  void print_record(const TopicPartition& partition, const RecordView& record) const {
+    print_event(client_.wall_now(), "record_data",
+                {{"key", json_of(record.key)},
+                 {"value", json_of(record.value)},
+                 {"topic", partition.topic},
+                 {"partition", partition.partition.value},
+                 {"offset", record.offset.value}});
+  }
+
+  // A member that has to join again hears that from its heartbeats, too.
+  void commit(const OffsetsByPartition& offsets) {
+    const Status committed = commit_offsets(client_, group_, offsets, member_.committer());
+    boost::json::array all;
+    for (const auto& [partition, offset] : offsets) {
+      boost::json::object each = json_of(partition);
+      each["offset"] = offset.value;
+      all.push_back(std::move(each));
+    }
+    boost::json::object event{{"offsets", std::move(all)}};
+    if (!committed) event["error"] = committed.error().message;
+    event["success"] = committed.ok();
+    print_event(client_.wall_now(), "offsets_committed", event);
+  }
+
+  const std::string group_;
+  const bool is_verbose_, commits_;
+  BlockingClient& client_;
+  RecordConsumer consumer_;
+  std::set<TopicPartition> partitions_, told_;  // assigned now, and in the last event
+  int32_t told_generation_ = -1;                // -1: the last event was no assignment
+  GroupMembership member_;
+  int64_t consumed_ = 0;
+};
+
+Status run(const Options& options) {
+  Result<Properties> properties = client_properties_of(options, "consumer.config", "");
+  if (!properties) return properties.error();
+  (*properties)["auto.offset.reset"] = options.text_or("reset-policy", "earliest");
+  (*properties)["session.timeout.ms"] = options.text_or("session-timeout", "30000");
+  (*properties)["enable.auto.commit"] = options.has("enable-autocommit") ? "true" : "false";
+  (*properties)["partition.assignment.strategy"] = options.text_or("assignment-strategy", "range");
+  if (const auto instance = options.text("group-instance-id"))
+    (*properties)["group.instance.id"] = *instance;
+  const Result<ConsumerSettings> reading = consumer_settings(*properties);
+  if (!reading) return reading.error();
+  const Result<GroupMembershipSettings> membership =
+      membership_settings(*options.text("group-id"), *properties);
+  if (!membership) return membership.error();
+  const Result<std::string> servers = servers_of(options);
+  if (!servers) return servers.error();
+  Result<BlockingClientSettings> cluster =
+      client_settings(*servers, *properties, "verifiable-consumer");
+  if (!cluster) return cluster.error();
+  catch_interruptions();
+  BlockingClient client(*std::move(cluster), warn);
+  const int64_t count = options.number("max-messages").value_or(-1);
+  return VerifiableConsumer(options, client, *reading, *membership)
+      .run(count < 0 ? INT64_MAX : count);
+}
+
+int start(const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
+  const Status done = run(options);
+  return exit_code_after(done ? 0 : refuse(done.error()));
+}
+
+}  // namespace
+}  // namespace kafka_verifiable_consumer_tool
+
+int kafka_verifiable_consumer(const std::vector<std::string>& arguments) {
+  return kafka_verifiable_consumer_tool::start(arguments);
+}
+
+}  // namespace quokka

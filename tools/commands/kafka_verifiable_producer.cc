@@ -1,0 +1,181 @@
+// kafka-verifiable-producer: writes 0, 1, 2 ... and prints what became of each, for programs that
+// test clusters.
+#include <algorithm>
+#include <boost/json/object.hpp>
+#include <iostream>
+
+#include "protocol/base/java_real.h"
+#include "tools/cli/client_settings.h"
+#include "tools/cli/event_line.h"
+#include "tools/cli/interruption.h"
+#include "tools/cli/old_zookeeper.h"
+#include "tools/cli/options.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/client/pipelined_producer.h"
+#include "tools/client/producer_properties.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kafka_verifiable_producer_tool {
+namespace {
+
+constexpr int64_t kRecordsAtOnce = 1000;  // between two looks at the network
+constexpr const char* kBufferBytes = "1048576";
+
+ToolUsage usage() {
+  return {"kafka-verifiable-producer",
+          "This tool produces increasing integers to the specified topic and prints a line of JSON "
+          "for each: whether it was acknowledged.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The servers to connect to: host:port, commas between several."},
+           {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
+           {"topic", Argument::TEXT, "REQUIRED: Produce messages to this topic."},
+           {"max-messages", Argument::INTEGER,
+            "Produce this many messages. Default: -1, until the tool is ended."},
+           {"throughput", Argument::INTEGER,
+            "Messages a second at most. Default: -1, as many as there can be."},
+           {"acks", Argument::INTEGER,
+            "Who must have a message: -1 (default) all in-sync replicas, 1 the leader, 0 nobody."},
+           {"producer.config", Argument::TEXT,
+            "Property file with settings of the producer. Without retries there, no message is "
+            "sent twice."},
+           {"message-create-time", Argument::LONG,
+            "The creation time of the first message, in ms since 1970; later messages follow the "
+            "clock."},
+           {"value-prefix", Argument::INTEGER, "A number before each value, with a dot between."},
+           {"repeating-keys", Argument::INTEGER,
+            "Messages have the keys 0, 1 ... up to this number, exclusive, and then 0 again."}},
+          {},
+          true};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  if (!options.has("topic")) return "Missing required argument \"[topic]\"";
+  if (!options.has("bootstrap-server") && !options.has("broker-list"))
+    return "Missing required argument \"[bootstrap-server]\"";
+  if (const auto acks = options.number("acks"); acks && (*acks < -1 || *acks > 1))
+    return "--acks must be -1, 0 or 1";
+  if (const auto keys = options.number("repeating-keys"); keys && *keys < 1)
+    return "--repeating-keys must be at least 1";
+  return std::nullopt;
+}
+
+// Keys and values follow from the number of a record, so none is kept until it is acknowledged.
+class VerifiableProducer {
+ public:
+  VerifiableProducer(const Options& options, BlockingClient& client,
+                     const PipelinedProducerSettings& settings)
+      : topic_(*options.text("topic")),
+        throughput_(options.number("throughput").value_or(-1)),
+        prefix_(options.has("value-prefix") ? *options.text("value-prefix") + "." : ""),
+        keys_(options.number("repeating-keys").value_or(0)),
+        created_ms_(options.number("message-create-time").value_or(-1)),
+        client_(client),
+        producer_(client, topic_, settings,
+                  [this](const Status& status, const PipelinedProducer::SentRecord& record) {
+                    on_done(status, record);
+                  }) {}
+
+  Status run(int64_t count) {
+    if (const Status opened = producer_.open(); !opened) return opened;
+    const MonoTime begin = client_.now();
+    const WallTime started = client_.wall_now();
+    print_event(started, "startup_complete");
+    for (; sent_ < count && interrupted == 0; ++sent_) {
+      const std::string key = std::to_string(keys_ > 0 ? sent_ % keys_ : 0),
+                        value = value_of(sent_);
+      const WallTime now = client_.wall_now();
+      producer_.add(bytes_of(value), keys_ > 0 ? std::optional(bytes_of(key)) : std::nullopt,
+                    created_ms_ >= 0 ? WallTime{created_ms_ + now.ms - started.ms} : now);
+      pace(begin);
+    }
+    producer_.flush();
+    print_event(client_.wall_now(), "shutdown_complete");
+    const double seconds = std::max(1e-3, static_cast<double>((client_.now() - begin).us) / 1e6);
+    // Numbers stand here as Java writes them, for scripts that do not parse JSON.
+    std::cout << R"({"timestamp":)" << client_.wall_now().ms << R"(,"name":"tool_data","sent":)"
+              << sent_ << R"(,"acked":)" << acked_ << R"(,"target_throughput":)" << throughput_
+              << R"(,"avg_throughput":)" << java_real(static_cast<double>(acked_) / seconds)
+              << "}\n"
+              << std::flush;
+    if (acked_ < sent_)
+      return invalid_request(std::to_string(sent_ - acked_) + " messages were not acknowledged");
+    return {};
+  }
+
+ private:
+  std::string value_of(int64_t number) const { return prefix_ + std::to_string(number); }
+
+  // Sends what is due, and waits until the next record is.
+  void pace(MonoTime begin) {
+    if (throughput_ <= 0) {
+      if (sent_ % kRecordsAtOnce == 0) producer_.work({}), std::cout << std::flush;
+      return;
+    }
+    const MonoTime due = begin + Duration::micros((sent_ + 1) * 1'000'000 / throughput_);
+    for (MonoTime now = client_.now(); now < due && interrupted == 0; now = client_.now()) {
+      producer_.work(std::min(due - now, kInterruptDelay));
+      std::cout << std::flush;
+    }
+  }
+
+  void on_done(const Status& status, const PipelinedProducer::SentRecord& record) {
+    boost::json::object event{{"key", nullptr}, {"value", value_of(record.number)}};
+    if (keys_ > 0) event["key"] = std::to_string(record.number % keys_);
+    if (status) {
+      ++acked_;
+      event["offset"] = record.offset.value;
+      event["topic"] = topic_;
+      event["partition"] = record.partition.value;
+      return print_event(client_.wall_now(), "producer_send_success", event);
+    }
+    event["topic"] = topic_;
+    event["exception"] = name(status.code());
+    event["message"] = status.error().message;
+    print_event(client_.wall_now(), "producer_send_error", event);
+  }
+
+  const std::string topic_;
+  const int64_t throughput_;
+  const std::string prefix_;
+  const int64_t keys_;        // 0: records have none
+  const int64_t created_ms_;  // --message-create-time; negative: the current time
+  BlockingClient& client_;
+  PipelinedProducer producer_;
+  int64_t sent_ = 0, acked_ = 0;
+};
+
+Status run(const Options& options) {
+  Result<Properties> properties = client_properties_of(options, "producer.config", "");
+  if (!properties) return properties.error();
+  properties->try_emplace("acks", options.text_or("acks", "-1"));
+  properties->try_emplace("retries", "0");
+  properties->try_emplace("buffer.memory", kBufferBytes);
+  const Result<PipelinedProducerSettings> settings = pipelined_producer_settings(*properties);
+  if (!settings) return settings.error();
+  const Result<std::string> servers = servers_of(options);
+  if (!servers) return servers.error();
+  Result<BlockingClientSettings> cluster =
+      client_settings(*servers, *properties, "verifiable-producer");
+  if (!cluster) return cluster.error();
+  catch_interruptions();
+  BlockingClient client(*std::move(cluster), warn);
+  const int64_t count = options.number("max-messages").value_or(-1);
+  return VerifiableProducer(options, client, *settings).run(count < 0 ? INT64_MAX : count);
+}
+
+int start(const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
+  const Status done = run(options);
+  return exit_code_after(done ? 0 : refuse(done.error()));
+}
+
+}  // namespace
+}  // namespace kafka_verifiable_producer_tool
+
+int kafka_verifiable_producer(const std::vector<std::string>& arguments) {
+  return kafka_verifiable_producer_tool::start(arguments);
+}
+
+}  // namespace quokka

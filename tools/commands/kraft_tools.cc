@@ -1,0 +1,97 @@
+// Kafka's tools for clusters without ZooKeeper: what of them makes sense here, and a clear answer
+// to the rest.
+#include <algorithm>
+#include <iostream>
+#include <random>
+
+#include "protocol/base/uuid.h"
+#include "tools/cli/client_tool.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace kraft_tools {
+namespace {
+
+std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
+
+ToolUsage quorum_usage() {
+  return {"kafka-metadata-quorum",
+          "Describes the quorum of clusters without ZooKeeper. Of others, it says which broker is "
+          "the controller.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The servers to connect to: host:port, commas between several."},
+           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+           {"status", Argument::NONE, "Accepted for old scripts."},
+           {"replication", Argument::NONE, "Accepted for old scripts."},
+           {"human-readable", Argument::NONE, "Accepted for old scripts."}},
+          {"describe"}};
+}
+
+Status name_controller(const Options&, BlockingClient& client) {
+  const auto metadata =
+      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  if (!metadata) return metadata.error();
+  const auto& brokers = metadata->message.brokers;
+  const BrokerId id = metadata->message.controller_id;
+  const auto controller = std::find_if(brokers.begin(), brokers.end(),
+                                       [id](const auto& broker) { return broker.node_id == id; });
+  const std::string who = controller == brokers.end()
+                              ? "It has no controller at the moment."
+                              : "Its controller is broker " + std::to_string(id.value) + " (" +
+                                    std::string(controller->host) + ":" +
+                                    std::to_string(controller->port) + ").";
+  return invalid_request("This cluster is coordinated by ZooKeeper and has no metadata quorum. " +
+                         who);
+}
+
+int start_quorum(const std::vector<std::string>& given) {
+  std::vector<std::string> arguments = given;
+  take_command(arguments, quorum_usage());
+  return run_client_tool({quorum_usage(), no_mistake, name_controller}, arguments);
+}
+
+ToolUsage storage_usage() {
+  return {"kafka-storage",
+          "Prints a new id for a cluster: random-uuid. The other commands are for clusters without "
+          "ZooKeeper.",
+          {{"config", Argument::TEXT, "Accepted for old scripts."},
+           {"cluster-id", Argument::TEXT, "Accepted for old scripts."},
+           {"ignore-formatted", Argument::NONE, "Accepted for old scripts."}},
+          {"random-uuid", "info", "format"}};
+}
+
+Uuid random_uuid() {
+  std::random_device device;
+  const auto bits = [&device] { return uint64_t{device()} << 32 | device(); };
+  Uuid id;
+  do id = Uuid::from_random(bits(), bits());
+  while (id.is_reserved() || id.str().starts_with("-"));
+  return id;
+}
+
+int start_storage(const std::vector<std::string>& given) {
+  std::vector<std::string> arguments = given;
+  const std::string command = take_command(arguments, storage_usage());
+  if (command == "random-uuid") {
+    std::cout << random_uuid().str() << "\n";
+    return 0;
+  }
+  if (!command.empty())
+    return refuse(invalid_request("Brokers that ZooKeeper coordinates need no kafka-storage " +
+                                  command + ": they make their log.dirs when they start."));
+  Options options;
+  if (const auto code = take_options(storage_usage(), arguments, no_mistake, options)) return *code;
+  return refuse_usage(storage_usage(), "A command is missing: random-uuid");
+}
+
+}  // namespace
+}  // namespace kraft_tools
+
+int kafka_metadata_quorum(const std::vector<std::string>& arguments) {
+  return kraft_tools::start_quorum(arguments);
+}
+int kafka_storage(const std::vector<std::string>& arguments) {
+  return kraft_tools::start_storage(arguments);
+}
+
+}  // namespace quokka
