@@ -74,11 +74,13 @@ sources_in = $(subst |, ,$(1))
 object_of = $(OUT)/$(basename $(firstword $(call sources_in,$(1))))$(if $(findstring |,$(1)),..$(notdir $(basename $(lastword $(call sources_in,$(1)))))).o
 objects = $(foreach batch,$(call batches,$(1)),$(call object_of,$(batch)))
 BATCHES := $(call batches,$(LIBRARY_SOURCES)) $(call batches,$(TESTS))
-library_of = $(call objects,$(filter $(1)/%,$(LIBRARY_SOURCES)))
+# Fakes and harnesses lie in folders named testing/. They have a library of their own, which no program of the product links.
+FAKES := $(foreach source,$(LIBRARY_SOURCES),$(if $(findstring /testing/,$(source)),$(source)))
+library_of = $(call objects,$(if $(filter testing,$(1)),$(FAKES),$(filter-out $(FAKES),$(filter $(1)/%,$(LIBRARY_SOURCES)))))
 # Whole archives are not needed: every program is linked from these in the direction of the rooms.
-ROOMS := integration-tests tools broker coord protocol
+ROOMS := integration-tests testing tools broker coord protocol
 archives = $(foreach r,$(1),$(if $(call library_of,$(r)),$(OUT)/lib$(r).a))
-ARCHIVES := $(call archives,tools broker coord protocol)
+ARCHIVES := $(call archives,testing tools broker coord protocol)
 
 PROGRAMS := $(patsubst broker/main.cc,$(OUT)/quokka-broker,$(patsubst tools/main.cc,$(OUT)/quokka-tools,$(filter broker/main.cc tools/main.cc,$(MAINS))))
 
@@ -95,7 +97,7 @@ BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 .SECONDEXPANSION:
 .SECONDARY:
 
-all: $(PROGRAMS) $(ARCHIVES)
+all: $(PROGRAMS)
 
 # What most sources include of the libraries is parsed once: for tests, and with other flags for the rest. g++ finds x.h.gch when x.h is
 # included, and clang takes the file itself.
@@ -169,7 +171,7 @@ $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS)
 rooms_of_protocol := protocol
 rooms_of_coord := coord protocol
 rooms_of_broker := broker coord protocol
-archives_under = $(patsubst %,$(OUT)/lib%.a,$(rooms_of_$(firstword $(subst /, ,$(1)))))
+archives_under = $(patsubst %,$(OUT)/lib%.a,testing $(rooms_of_$(firstword $(subst /, ,$(1)))))
 $(FUZZ_PROGRAMS): $(OUT)/%: $(OUT)/%.o $$(call archives_under,$$*)
 	$(LINK) $(LIBS) -fsanitize=fuzzer
 $(BENCH_PROGRAMS): $(OUT)/%: $(OUT)/%.o $(ARCHIVES)
@@ -181,17 +183,17 @@ $(filter $(OUT)/integration-tests/%,$(BENCH_PROGRAMS)): BENCH_LIBS := -lrdkafka+
 ROOM ?=
 unit-programs: $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 unit-test: unit-programs
-	@scripts/run-tests.sh -j "$$(nproc)" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
+	@scripts/dev/run-tests.sh -j "$$(nproc)" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 # Those of mixed/ need a tree of Apache Kafka. `GTEST_FILTER='*Killed*' make mixed-test RUNS=2`: 24 kills, twice 6 in each of two clusters.
 MIXED_TEST := $(OUT)/integration-tests/mixed/integration-tests
 integration-programs: all $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 install-test: all $(PORTABLE_PROGRAMS)
 	@integration-tests/promises/install-test.sh
 integration-test: integration-programs
-	@scripts/run-tests.sh $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
+	@scripts/dev/run-tests.sh $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 mixed-test: all $(MIXED_TEST)
 	@if why=$$(integration-tests/mixed/lay-out-kafka.sh build/kafka-tree); \
-	then QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/run-tests.sh $(MIXED_TEST); \
+	then QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run-tests.sh $(MIXED_TEST); \
 	else echo "mixed-test skipped: $$why"; fi
 
 # `make simulation SEEDS=1-100`: whole clusters in one thread, from seeds, in two processes. TRACE=1 tells what happens,
@@ -199,7 +201,7 @@ mixed-test: all $(MIXED_TEST)
 SEEDS ?= 1-20
 SIMULATE := $(OUT)/integration-tests/simulation/simulate
 SIMULATION := $(OUT)/integration-tests/simulation/main.o $(call objects,$(filter integration-tests/simulation/%,$(LIBRARY_SOURCES)))
-$(SIMULATE): $(SIMULATION) $(call archives,tools broker coord protocol)
+$(SIMULATE): $(SIMULATION) $(ARCHIVES)
 	$(LINK) $(LIBS)
 simulation: $(SIMULATE)
 	@$< $(SEEDS) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
@@ -222,9 +224,9 @@ check:
 	@scripts/check.sh --no-install
 
 tidy:
-	@CPPFLAGS="$(CPPFLAGS)" scripts/tidy.sh
+	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh
 format:
-	@CPPFLAGS="$(CPPFLAGS)" scripts/tidy.sh --fix
+	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh --fix
 # For tidy.sh: the sources that are compiled together, on a line.
 batches:
 	@printf '%s\n' $(foreach batch,$(BATCHES),'$(batch)')
@@ -237,8 +239,8 @@ thread-safety:
 
 fuzz:
 	+@$(MAKE) --no-print-directory VARIANT=asan fuzz-programs
-	@scripts/fuzz-seeds.py build/asan/protocol/messages/messages_fuzz_seeds
-	@scripts/run-fuzzers.sh $(FUZZ_SECONDS) $(FUZZ_SEED) $(patsubst %.cc,build/asan/%,$(FUZZERS))
+	@scripts/dev/fuzz-seeds.py build/asan/protocol/messages/messages_fuzz_seeds
+	@scripts/dev/run-fuzzers.sh $(FUZZ_SECONDS) $(FUZZ_SEED) $(patsubst %.cc,build/asan/%,$(FUZZERS))
 fuzz-programs: $(FUZZ_PROGRAMS)
 
 bench: $(BENCH_PROGRAMS) all
@@ -246,7 +248,7 @@ bench: $(BENCH_PROGRAMS) all
 	@scripts/bench.py
 
 # What belongs to the tree stays there.
-USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh scripts/tidy.sh scripts/run-%.sh,$(wildcard scripts/*.sh))
+USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh scripts/dev/tidy.sh scripts/run-%.sh,$(wildcard scripts/*.sh))
 BIN := $(DESTDIR)$(PREFIX)/bin
 SHARED := $(DESTDIR)$(PREFIX)/share/quokka
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
@@ -279,4 +281,5 @@ tar: all $(PORTABLE_PROGRAMS)
 clean:
 	rm -rf build
 
+-include $(PRECOMPILED:.gch=.d) $(TEST_PRECOMPILED:.gch=.d)
 -include $(patsubst %.o,%.d,$(foreach batch,$(BATCHES),$(call object_of,$(batch))) $(patsubst %.cc,$(OUT)/%.o,$(MAINS) $(FUZZERS) $(BENCHES)))

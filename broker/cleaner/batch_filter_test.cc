@@ -1,8 +1,8 @@
 #include "broker/cleaner/batch_filter.h"
 
-#include "broker/cleaner/test_cleaner.h"
+#include "broker/cleaner/testing/test_cleaner.h"
 #include "protocol/records/conversion.h"
-#include "protocol/records/test_records.h"
+#include "protocol/records/testing/test_records.h"
 
 namespace quokka {
 namespace {

@@ -2,9 +2,9 @@
 // each key, in segments that do not overlap, and can be cleaned again.
 #include <set>
 
-#include "broker/cleaner/test_cleaner.h"
-#include "broker/disk/disk_death.h"
-#include "protocol/base/schedules.h"
+#include "broker/cleaner/testing/test_cleaner.h"
+#include "broker/disk/testing/disk_death.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "broker/cleaner/test_cleaner.h"
+#include "broker/cleaner/testing/test_cleaner.h"
 #include "broker/log/checkpoints.h"
 
 namespace quokka {

@@ -1,7 +1,7 @@
 // The cleaner as a broker runs it: what it chooses and when, failures and their pauses, the throttle, the stop, the checkpoint.
 #include "broker/cleaner/log_cleaner.h"
 
-#include "broker/cleaner/test_cleaner.h"
+#include "broker/cleaner/testing/test_cleaner.h"
 
 namespace quokka::log_cleaner_test {
 namespace {

@@ -14,8 +14,8 @@
 #include <random>
 #include <set>
 
-#include "broker/disk/memory_disk.h"
 #include "broker/disk/posix_disk.h"
+#include "broker/disk/testing/memory_disk.h"
 
 namespace quokka {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/group/group_core_harness.h"
-#include "protocol/base/manual_loop.h"
+#include "broker/group/testing/group_core_harness.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {

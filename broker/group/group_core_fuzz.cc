@@ -5,9 +5,9 @@
 #include <set>
 #include <variant>
 
-#include "broker/group/fake_topics.h"
 #include "broker/group/group_core.h"
 #include "broker/group/group_records.h"
+#include "broker/group/testing/fake_topics.h"
 #include "protocol/base/check.h"
 #include "protocol/base/choices.h"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <random>
 
-#include "broker/group/group_core_harness.h"
-#include "protocol/base/schedules.h"
+#include "broker/group/testing/group_core_harness.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka {
 namespace {

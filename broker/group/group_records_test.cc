@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/records/test_records.h"
+#include "protocol/records/testing/test_records.h"
 
 namespace quokka {
 namespace {

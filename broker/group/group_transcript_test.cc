@@ -1,8 +1,8 @@
-// Plays testdata/*.txt: what the coordinator does about each command (protocol/base/transcripts.h).
+// Plays testdata/*.txt: what the coordinator does about each command (protocol/base/testing/transcripts.h).
 #include <gtest/gtest.h>
 
-#include "broker/group/group_core_harness.h"
-#include "protocol/base/transcripts.h"
+#include "broker/group/testing/group_core_harness.h"
+#include "protocol/base/testing/transcripts.h"
 
 namespace quokka {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <optional>
 
-#include "coord/session/fake_zookeeper.h"
-#include "protocol/base/manual_loop.h"
+#include "coord/session/testing/fake_zookeeper.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

@@ -7,9 +7,9 @@
 #include <set>
 #include <sstream>
 
-#include "broker/handlers/broker_for_test.h"
 #include "broker/handlers/dispatch.h"
-#include "protocol/base/log_capture.h"
+#include "broker/handlers/testing/broker_for_test.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/every_message.h"
 
 namespace quokka {

@@ -9,7 +9,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/request/partition_outcomes.h"
+#include "broker/topics/partition_outcomes.h"
 #include "coord/controller/runner.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 

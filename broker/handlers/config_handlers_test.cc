@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/config/loggers.h"
-#include "broker/handlers/broker_for_test.h"
 #include "broker/handlers/dispatch.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_configs.h"
 #include "protocol/messages/create_acls.h"

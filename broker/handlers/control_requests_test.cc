@@ -1,7 +1,7 @@
 // What a broker makes of the controller's requests: which it refuses, and what it remembers of those that fail.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "coord/znodes/paths.h"
 #include "protocol/messages/leader_and_isr.h"
 #include "protocol/messages/stop_replica.h"

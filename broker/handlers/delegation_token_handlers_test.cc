@@ -1,8 +1,8 @@
 // Who may make, see and change delegation tokens, against an in-memory ZooKeeper.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
-#include "protocol/base/log_capture.h"
+#include "broker/handlers/testing/broker_for_test.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/describe_delegation_token.h"
 #include "protocol/messages/expire_delegation_token.h"

@@ -2,7 +2,7 @@
 // Describe or ClusterAction on the cluster.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace quokka {

@@ -1,7 +1,7 @@
 // What a broker tells others for their dashboards.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/messages/describe_log_dirs.h"
 
 namespace quokka::describe_log_dirs_test {

@@ -11,7 +11,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/request/partition_outcomes.h"
+#include "broker/topics/partition_outcomes.h"
 #include "coord/controller/runner.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/elect_leaders.h"

@@ -1,9 +1,9 @@
 // The handlers of groups and committed offsets: over a real partition in memory, a controller and an in-memory ZooKeeper.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "coord/topics/topic_writer.h"
-#include "protocol/base/log_capture.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/add_offsets_to_txn.h"
 #include "protocol/messages/consumer_group_describe.h"

@@ -1,7 +1,7 @@
 // The handlers of reassignments and elections against a controller over an in-memory ZooKeeper.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/list_partition_reassignments.h"

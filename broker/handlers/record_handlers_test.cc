@@ -1,8 +1,8 @@
 // Produce, Fetch and ListOffsets at a broker that leads one partition.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
 #include "broker/handlers/dispatch.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/produce.h"

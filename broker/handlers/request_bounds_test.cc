@@ -4,7 +4,7 @@
 #include <array>
 
 #include "broker/group/gathered_groups.h"
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "broker/request/named_partitions.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/describe_configs.h"

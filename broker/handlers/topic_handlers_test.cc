@@ -1,7 +1,7 @@
 // The handlers of topics and settings against a controller over an in-memory ZooKeeper.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/controlled_shutdown.h"

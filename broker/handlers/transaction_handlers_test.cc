@@ -1,7 +1,7 @@
 // The partition's side of transactions at a broker that leads one: markers, what read_committed sees, producers, verification.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
+#include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/messages/describe_producers.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"

@@ -1,9 +1,9 @@
 // Tests of request fields that a client chooses and that must not gain it anything.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/broker_for_test.h"
 #include "broker/handlers/quota_exemption.h"
-#include "protocol/base/log_capture.h"
+#include "broker/handlers/testing/broker_for_test.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/fetch.h"

@@ -8,8 +8,8 @@
 #include <random>
 
 #include "broker/journal/coordinator_partition.h"
-#include "protocol/base/log_capture.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/log_capture.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/conversion.h"

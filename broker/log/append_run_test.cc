@@ -1,7 +1,7 @@
 // Tests that a leader appends several batches with one write.
 #include <gtest/gtest.h>
 
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka::log_test {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "broker/log/log_metrics.h"
 #include "broker/log/log_names.h"
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "broker/disk/disk_death.h"
-#include "broker/log/test_log.h"
+#include "broker/disk/testing/disk_death.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka {
 namespace log_moves {

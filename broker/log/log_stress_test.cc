@@ -2,7 +2,7 @@
 #include <atomic>
 #include <thread>
 
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka {
 namespace {

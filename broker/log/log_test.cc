@@ -1,7 +1,7 @@
 // Appends, reads, rolls, truncation and retention of one log.
 #include "broker/log/log.h"
 
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka::log_test {
 namespace {

@@ -6,7 +6,7 @@
 #include "broker/log/checkpoints.h"
 #include "broker/log/log.h"
 #include "broker/log/log_names.h"
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 #include "broker/producer/producer_snapshot.h"
 
 namespace quokka {

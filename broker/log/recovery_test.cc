@@ -3,7 +3,7 @@
 
 #include "broker/log/log.h"
 #include "broker/log/log_names.h"
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 #include "broker/producer/producer_snapshot.h"
 #include "protocol/records/conversion.h"
 

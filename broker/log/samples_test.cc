@@ -3,7 +3,7 @@
 #include <set>
 
 #include "broker/log/checkpoints.h"
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 #include "broker/producer/producer_snapshot.h"
 #include "protocol/records/compression.h"
 

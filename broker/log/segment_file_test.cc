@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "broker/log/log_names.h"
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka::segment_file_test {
 namespace {

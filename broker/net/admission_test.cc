@@ -1,8 +1,8 @@
 // Requests that wait because the broker does not know its cluster yet (Server::start).
 #include <gtest/gtest.h>
 
-#include "broker/net/test_peer.h"
-#include "protocol/base/log_capture.h"
+#include "broker/net/testing/test_peer.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/net/test_peer.h"
+#include "broker/net/testing/test_peer.h"
 
 namespace quokka {
 namespace {

@@ -1,7 +1,7 @@
 // The project's clients against the project's server, over real sockets.
 #include <gtest/gtest.h>
 
-#include "broker/net/test_peer.h"
+#include "broker/net/testing/test_peer.h"
 #include "protocol/client/client_connection.h"
 #include "protocol/client/tcp_streams.h"
 

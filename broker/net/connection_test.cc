@@ -4,8 +4,8 @@
 #include <chrono>
 #include <random>
 
-#include "broker/net/test_peer.h"
-#include "protocol/base/log_capture.h"
+#include "broker/net/testing/test_peer.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka {
 namespace {

@@ -6,7 +6,7 @@
 #include <random>
 
 #include "broker/net/response_writer.h"
-#include "broker/net/test_peer.h"
+#include "broker/net/testing/test_peer.h"
 
 namespace quokka {
 namespace {

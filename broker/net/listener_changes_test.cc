@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "broker/net/test_peer.h"
+#include "broker/net/testing/test_peer.h"
 
 namespace quokka {
 namespace {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "broker/net/test_peer.h"
+#include "broker/net/testing/test_peer.h"
 #include "broker/security/principal_mapping.h"
 #include "broker/security/sasl_server.h"
 #include "protocol/client/client_connection.h"

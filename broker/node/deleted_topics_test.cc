@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "coord/session/fake_zookeeper.h"
-#include "protocol/base/manual_loop.h"
+#include "coord/session/testing/fake_zookeeper.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

@@ -6,12 +6,12 @@
 #include <map>
 #include <optional>
 
-#include "broker/disk/memory_disk.h"
-#include "broker/handlers/call_for_test.h"
-#include "coord/session/fake_zookeeper.h"
+#include "broker/disk/testing/memory_disk.h"
+#include "broker/request/testing/call_for_test.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/config.h"
-#include "protocol/base/log_capture.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/log_capture.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/messages/update_metadata.h"
 #include "protocol/security/password_encoder.h"
 

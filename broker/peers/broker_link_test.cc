@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/peers/scripted_leader.h"
+#include "broker/peers/testing/scripted_leader.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/list_offsets.h"
 

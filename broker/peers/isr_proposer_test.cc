@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/peers/scripted_leader.h"
-#include "broker/replica/partition_for_test.h"
-#include "coord/session/fake_zookeeper.h"
+#include "broker/peers/testing/scripted_leader.h"
+#include "broker/replica/testing/partition_for_test.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/paths.h"
 #include "protocol/messages/alter_partition.h"
 

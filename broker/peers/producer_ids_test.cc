@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka::producer_ids_test {
 namespace {

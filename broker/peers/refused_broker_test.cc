@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/base/log_capture.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka {
 namespace {

@@ -5,9 +5,9 @@
 #include <random>
 #include <set>
 
-#include "broker/peers/scripted_leader.h"
-#include "broker/replica/partition_for_test.h"
-#include "protocol/base/log_capture.h"
+#include "broker/peers/testing/scripted_leader.h"
+#include "broker/replica/testing/partition_for_test.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 

@@ -1,6 +1,6 @@
 // AlterReplicaLogDirs as the replica sees it: it moves while it leads or follows, and is created
 // where it was wanted. Disks that fail.
-#include "broker/replica/partition_for_test.h"
+#include "broker/replica/testing/partition_for_test.h"
 
 namespace quokka::testing {
 namespace {

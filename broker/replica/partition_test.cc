@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/log/producer_batches.h"
-#include "broker/replica/partition_for_test.h"
+#include "broker/replica/testing/partition_for_test.h"
 
 namespace quokka {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "broker/replica/follower.h"
 #include "broker/replica/leader.h"
-#include "protocol/base/schedules.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka::replica_cores_test {
 namespace {

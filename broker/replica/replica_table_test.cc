@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/replica/partition_for_test.h"
+#include "broker/replica/testing/partition_for_test.h"
 
 namespace quokka::testing {
 namespace {

@@ -1,6 +1,6 @@
-#include "broker/replica/replication_model.h"
+#include "broker/replica/testing/replication_model.h"
 
-#include "protocol/base/schedules.h"
+#include "protocol/base/testing/schedules.h"
 
 #include <gtest/gtest.h>
 

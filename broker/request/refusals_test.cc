@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

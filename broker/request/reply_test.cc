@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/handlers/call_for_test.h"
+#include "broker/request/testing/call_for_test.h"
 #include "protocol/messages/metadata.h"
 
 namespace quokka {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/security/token_issuer_for_test.h"
+#include "broker/security/testing/token_issuer_for_test.h"
 
 namespace quokka::test {
 namespace {

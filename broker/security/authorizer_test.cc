@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/request/refusals.h"
-#include "protocol/base/log_capture.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/log_capture.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/messages/api_table.h"
 
 namespace quokka::test {

@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "protocol/base/log_capture.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka::test {
 namespace {

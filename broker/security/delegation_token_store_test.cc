@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "coord/session/fake_zookeeper.h"
-#include "protocol/base/log_capture.h"
-#include "protocol/base/manual_loop.h"
+#include "coord/session/testing/fake_zookeeper.h"
+#include "protocol/base/testing/log_capture.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/security/crypto.h"
 
 namespace quokka {

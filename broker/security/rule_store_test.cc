@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "broker/security/access_names.h"
-#include "coord/session/fake_zookeeper.h"
-#include "protocol/base/log_capture.h"
-#include "protocol/base/manual_loop.h"
+#include "coord/session/testing/fake_zookeeper.h"
+#include "protocol/base/testing/log_capture.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "broker/security/token_issuer_for_test.h"
+#include "broker/security/testing/token_issuer_for_test.h"
 
 namespace quokka::test {
 namespace {

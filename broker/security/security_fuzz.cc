@@ -15,7 +15,7 @@
 #include "broker/security/kerberos_names.h"
 #include "broker/security/principal_mapping.h"
 #include "broker/security/sasl_server.h"
-#include "broker/security/token_issuer_for_test.h"
+#include "broker/security/testing/token_issuer_for_test.h"
 #include "coord/znodes/acl.h"
 #include "protocol/base/check.h"
 #include "protocol/base/choices.h"

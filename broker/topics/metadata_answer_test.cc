@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/handlers/call_for_test.h"
+#include "broker/request/testing/call_for_test.h"
 #include "broker/security/authorized_operations.h"
 
 namespace quokka::metadata_answer_test {

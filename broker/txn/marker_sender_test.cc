@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "broker/peers/scripted_leader.h"
+#include "broker/peers/testing/scripted_leader.h"
 
 namespace quokka {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <random>
 
-#include "broker/txn/transaction_core_harness.h"
+#include "broker/txn/testing/transaction_core_harness.h"
 
 namespace quokka {
 namespace {

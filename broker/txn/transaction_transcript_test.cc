@@ -1,8 +1,8 @@
-// Plays testdata/*.txt: what the coordinator of transactions does about each command (protocol/base/transcripts.h says how they are written).
+// Plays testdata/*.txt: what the coordinator of transactions does about each command (protocol/base/testing/transcripts.h says how they are written).
 #include <gtest/gtest.h>
 
-#include "broker/txn/transaction_core_harness.h"
-#include "protocol/base/transcripts.h"
+#include "broker/txn/testing/transaction_core_harness.h"
+#include "protocol/base/testing/transcripts.h"
 
 namespace quokka {
 namespace {

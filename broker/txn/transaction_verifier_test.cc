@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/log/test_log.h"
-#include "broker/peers/scripted_leader.h"
+#include "broker/log/testing/test_log.h"
+#include "broker/peers/testing/scripted_leader.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 

@@ -3,9 +3,9 @@
 #include "coord/configs/change_notifications.h"
 #include "coord/configs/config_store.h"
 #include "coord/configs/config_writer.h"
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/controller.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "coord/controller/core_harness.h"
+#include "coord/controller/testing/core_harness.h"
 
-#include "protocol/base/schedules.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "coord/controller/core_harness.h"
-#include "protocol/base/schedules.h"
+#include "coord/controller/testing/core_harness.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka {
 namespace {

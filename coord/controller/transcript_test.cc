@@ -1,8 +1,8 @@
-// Plays testdata/*.txt: what the controller does about each command (protocol/base/transcripts.h).
+// Plays testdata/*.txt: what the controller does about each command (protocol/base/testing/transcripts.h).
 #include <gtest/gtest.h>
 
-#include "coord/controller/core_harness.h"
-#include "protocol/base/transcripts.h"
+#include "coord/controller/testing/core_harness.h"
+#include "protocol/base/testing/transcripts.h"
 
 namespace quokka {
 namespace {

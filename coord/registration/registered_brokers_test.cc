@@ -2,11 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/paths.h"
-#include "protocol/base/log_capture.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/log_capture.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

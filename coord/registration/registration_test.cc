@@ -5,9 +5,9 @@
 #include "coord/registration/cluster_admission.h"
 #include "coord/registration/cluster_setup.h"
 #include "coord/registration/sole_replicas.h"
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/paths.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

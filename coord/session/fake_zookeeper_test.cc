@@ -1,11 +1,11 @@
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 
 #include <gtest/gtest.h>
 
 #include <deque>
 
-#include "coord/session/session_contract.h"
-#include "protocol/base/manual_loop.h"
+#include "coord/session/testing/session_contract.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/controller.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
 namespace {

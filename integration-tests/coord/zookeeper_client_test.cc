@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "coord/session/session_contract.h"
+#include "coord/session/testing/session_contract.h"
 #include "integration-tests/coord/real_sessions.h"
 
 namespace quokka {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/disk/memory_disk.h"
+#include "broker/disk/testing/memory_disk.h"
 #include "broker/node/node.h"
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "integration-tests/simulation/broker_server.h"
 #include "integration-tests/simulation/network.h"
 

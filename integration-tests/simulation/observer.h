@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "broker/replica/partition.h"
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/topic.h"
 #include "integration-tests/simulation/broker_machine.h"
 #include "integration-tests/simulation/client.h"

@@ -14,7 +14,7 @@
 #include "integration-tests/simulation/groups.h"
 #include "integration-tests/simulation/observer.h"
 #include "integration-tests/simulation/transactions.h"
-#include "protocol/base/log_capture.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka::simulation {
 

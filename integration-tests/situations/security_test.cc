@@ -5,7 +5,7 @@
 #include <fstream>
 #include <string>
 
-#include "broker/security/token_issuer_for_test.h"
+#include "broker/security/testing/token_issuer_for_test.h"
 #include "integration-tests/clients/secure_clients.h"
 #include "integration-tests/cluster/local_cluster.h"
 

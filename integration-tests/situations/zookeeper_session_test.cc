@@ -9,7 +9,7 @@
 #include <map>
 #include <mutex>
 
-#include "coord/session/session_contract.h"
+#include "coord/session/testing/session_contract.h"
 #include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"

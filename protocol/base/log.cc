@@ -16,7 +16,6 @@
 #include <vector>
 
 #include "protocol/base/audit_log.h"
-#include "protocol/base/log_capture.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/untrusted_text.h"
 
@@ -64,7 +63,7 @@ struct Log {
   std::shared_ptr<spdlog::logger> audit GUARDED_BY(mutex);  // nullptr without a directory
   LogLevel level GUARDED_BY(mutex) = LogLevel::warn;
   std::map<std::string, LogLevel, std::less<>> levels GUARDED_BY(mutex);
-  LogCapture* capture GUARDED_BY(mutex) = nullptr;
+  std::function<void(std::string)> capture GUARDED_BY(mutex);
 
   struct Limited {
     int64_t last_us = 0;
@@ -159,7 +158,7 @@ void log_audit(LogLevel level, std::string_view text) {
   Log& log = the_log();
   {
     MutexLock lock(log.mutex);
-    if (log.capture) return log.capture->take(std::move(line));
+    if (log.capture) return log.capture(std::move(line));
     logger = log.audit ? log.audit : log.logger;
   }
   logger->log(spdlog_level(level), spdlog::string_view_t(line));
@@ -212,7 +211,7 @@ void log_line(LogLevel level, LogPlace place, std::string_view text) {
   {
     MutexLock lock(log.mutex);
     if (log.capture) {
-      log.capture->take(std::move(line));
+      log.capture(std::move(line));
       return;
     }
     logger = log.logger;
@@ -244,40 +243,12 @@ void log_line_after(LogLevel level, LogPlace place, int64_t left_out, std::strin
 
 }  // namespace detail
 
-LogCapture::LogCapture(LogLevel level) : before_(log_level()) {
+void divert_log(std::function<void(std::string)> receiver, LogLevel level) {
   Log& log = the_log();
   MutexLock lock(log.mutex);
-  log.capture = this;
+  log.capture = std::move(receiver);
   log.level = level;
   set_floor(log);
-}
-
-LogCapture::~LogCapture() {
-  Log& log = the_log();
-  MutexLock lock(log.mutex);
-  log.capture = nullptr;
-  log.level = before_;
-  set_floor(log);
-}
-
-void LogCapture::take(std::string line) {
-  MutexLock lock(mutex_);
-  lines_.push_back(std::move(line));
-}
-
-std::vector<std::string> LogCapture::lines() const {
-  MutexLock lock(mutex_);
-  return lines_;
-}
-
-std::vector<std::string> LogCapture::drain() {
-  MutexLock lock(mutex_);
-  return std::exchange(lines_, {});
-}
-
-bool LogCapture::contains(std::string_view text) const {
-  MutexLock lock(mutex_);
-  return std::any_of(lines_.begin(), lines_.end(), [&](const std::string& line) { return line.find(text) != std::string::npos; });
 }
 
 }  // namespace quokka

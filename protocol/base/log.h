@@ -13,6 +13,7 @@
 #include <fmt/core.h>
 
 #include <atomic>
+#include <functional>
 #include <cstdint>
 #include <iosfwd>
 #include <optional>
@@ -50,6 +51,10 @@ void set_log_level(LogLevel level);
 void set_log_level(std::string_view component, LogLevel level);
 void clear_log_level(std::string_view component);
 LogLevel log_level(std::string_view component = {});
+
+// Sends every line of at least `level` to `receiver` instead of the log's files. An empty receiver
+// restores the files. The receiver runs under the log's lock, so it must not log.
+void divert_log(std::function<void(std::string)> receiver, LogLevel level);
 
 namespace detail {
 

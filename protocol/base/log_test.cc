@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "protocol/base/ids.h"
-#include "protocol/base/log_capture.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka {
 namespace {

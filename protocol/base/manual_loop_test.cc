@@ -1,4 +1,4 @@
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 
 #include <gtest/gtest.h>
 

@@ -25,3 +25,14 @@
 #include <vector>
 
 #include <fmt/format.h>
+
+#include "protocol/base/bytes.h"
+#include "protocol/base/function.h"
+#include "protocol/base/ids.h"
+#include "protocol/base/log.h"
+#include "protocol/base/loop.h"
+#include "protocol/base/mutex.h"
+#include "protocol/base/result.h"
+#include "protocol/base/time.h"
+#include "protocol/base/topic_name.h"
+#include "protocol/base/uuid.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "protocol/base/audit_log.h"
-#include "protocol/base/log_capture.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/base/text_encoding.h"
 
 namespace quokka {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/client/scripted_broker.h"
+#include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/init_producer_id.h"
 
 namespace quokka {

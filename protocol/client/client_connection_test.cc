@@ -7,7 +7,7 @@
 #include <deque>
 #include <map>
 
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/headers.h"

@@ -6,7 +6,7 @@
 #include <atomic>
 #include <deque>
 
-#include "protocol/client/scripted_broker.h"
+#include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/leave_group.h"
 #include "protocol/messages/offset_commit.h"

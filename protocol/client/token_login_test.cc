@@ -7,7 +7,7 @@
 #include <fstream>
 #include <map>
 
-#include "protocol/client/web_server_for_test.h"
+#include "protocol/client/testing/web_server_for_test.h"
 #include "protocol/security/crypto.h"
 
 namespace quokka::test {

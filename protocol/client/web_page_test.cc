@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/client/web_server_for_test.h"
+#include "protocol/client/testing/web_server_for_test.h"
 
 namespace quokka::test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "protocol/records/control_record.h"
 #include "protocol/records/legacy.h"
-#include "protocol/records/test_records.h"
+#include "protocol/records/testing/test_records.h"
 
 namespace quokka {
 namespace {

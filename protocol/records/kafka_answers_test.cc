@@ -1,7 +1,7 @@
 // Twelve hundred produce requests, most of them with invalid batches, against the answers that a Kafka 3.9.1 broker gave to them.
 #include <gtest/gtest.h>
 
-#include "protocol/records/test_records.h"
+#include "protocol/records/testing/test_records.h"
 #include "protocol/records/validate.h"
 
 namespace quokka {

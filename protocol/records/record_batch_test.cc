@@ -5,7 +5,7 @@
 #include "protocol/records/compression.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/legacy.h"
-#include "protocol/records/test_records.h"
+#include "protocol/records/testing/test_records.h"
 
 namespace quokka::record_batch_test {
 namespace {

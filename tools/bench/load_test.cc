@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "protocol/client/scripted_broker.h"
+#include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"

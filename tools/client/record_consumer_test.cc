@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <future>
 
-#include "protocol/client/scripted_broker.h"
+#include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/records/batch_builder.h"
 

@@ -4,7 +4,7 @@
 
 #include <deque>
 
-#include "protocol/client/scripted_broker.h"
+#include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/produce.h"
 #include "tools/client/partitioner.h"

@@ -2,7 +2,7 @@
 
 #include <random>
 
-#include "broker/group/consumer/consumer_harness.h"
+#include "broker/group/consumer/testing/consumer_harness.h"
 
 namespace quokka {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/group/group_records.h"
-#include "protocol/records/test_records.h"
+#include "protocol/records/testing/test_records.h"
 
 namespace quokka {
 namespace {

@@ -1,8 +1,8 @@
-// Plays testdata/*.txt: what the coordinator does about heartbeats of the consumer protocol (protocol/base/transcripts.h).
+// Plays testdata/*.txt: what the coordinator does about heartbeats of the consumer protocol (protocol/base/testing/transcripts.h).
 #include <gtest/gtest.h>
 
-#include "broker/group/consumer/consumer_harness.h"
-#include "protocol/base/transcripts.h"
+#include "broker/group/consumer/testing/consumer_harness.h"
+#include "protocol/base/testing/transcripts.h"
 
 namespace quokka {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <random>
 
-#include "broker/group/consumer/consumer_harness.h"
+#include "broker/group/consumer/testing/consumer_harness.h"
 #include "protocol/records/stored/consumer_protocol.h"
 #include "protocol/records/stored/versioned.h"
 

@@ -2,7 +2,7 @@
 // mended.
 #include <gtest/gtest.h>
 
-#include "coord/controller/runner/runner_harness.h"
+#include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/znodes/admin.h"
 
 namespace quokka {

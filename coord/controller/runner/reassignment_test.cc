@@ -1,7 +1,7 @@
 // Reassignments and elections through the runner: over an in-memory ZooKeeper, with brokers that answer control requests.
 #include <gtest/gtest.h>
 
-#include "coord/controller/runner/runner_harness.h"
+#include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/znodes/admin.h"
 
 namespace quokka::reassignment_test {

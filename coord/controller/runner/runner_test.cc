@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "coord/controller/runner/cluster_reader.h"
-#include "coord/controller/runner/runner_harness.h"
+#include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/znodes/admin.h"
 #include "coord/znodes/controller.h"
-#include "protocol/base/schedules.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka::runner_test {
 namespace {

@@ -4,7 +4,7 @@
 # Checks the structure of the whole tree (tidy.py), and files that are not in older-files.txt also with the tools of their languages: clang-format,
 # clang-tidy, ruff, mypy and shellcheck. With --fix they are formatted first. The last line is "tidy: ok", or the exit status is not 0.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 command -v python3 > /dev/null || { echo "tidy: python3 is needed: apt-get install python3-minimal" >&2; exit 1; }
 PATH=$PWD/build/python-tools/bin:$PATH
 failed=0 missing=""
@@ -46,10 +46,10 @@ scripts=$(newer_files '*.sh' .ci/run)
 
 if [ "${1:-}" = --fix ]; then
   check "$sources" 100 clang-format-14 -i
-  check "$python" 100 ruff check --quiet --fix-only --config scripts/ruff.toml
-  check "$python" 100 ruff format --quiet --config scripts/ruff.toml
+  check "$python" 100 ruff check --quiet --fix-only --config .ruff.toml
+  check "$python" 100 ruff format --quiet --config .ruff.toml
 fi
-python3 scripts/tidy.py || failed=1
+python3 scripts/dev/tidy.py || failed=1
 check "$sources" 100 clang-format-14 --dry-run --Werror
 # Seconds for each file, so only for what changed. Most of them go into what the files include, so those that are compiled together are looked at
 # together: all but the last are included in it.
@@ -71,10 +71,10 @@ check "$tidied" 1 bash -c '
   for source in "${sources[@]:0:${#sources[@]}-1}"; do flags+=(--extra-arg=-include "--extra-arg=$source"); done
   # Its standard error counts warnings in headers of others.
   command -v clang-tidy-14 > /dev/null || exit 0
-  exec clang-tidy-14 --quiet --config-file=scripts/clang-tidy.yaml --header-filter="$tidy_headers" --extra-arg=-std=c++20 "${flags[@]}" "${sources[-1]}" 2> /dev/null
+  exec clang-tidy-14 --quiet --config-file=.clang-tidy --header-filter="$tidy_headers" --extra-arg=-std=c++20 "${flags[@]}" "${sources[-1]}" 2> /dev/null
 ' tidy
-check "$python" 100 ruff check --quiet --config scripts/ruff.toml
-check "$python" 100 ruff format --quiet --check --config scripts/ruff.toml
+check "$python" 100 ruff check --quiet --config .ruff.toml
+check "$python" 100 ruff format --quiet --check --config .ruff.toml
 check "$python_without_tests" 1000 mypy --strict --no-error-summary --cache-dir build/mypy
 check "$scripts" 100 shellcheck -x
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/client/stream.h"
 #include "protocol/messages/api_table.h"
 #include "protocol/messages/headers.h"

@@ -42,9 +42,15 @@ INCLUDES = {
     "broker/journal": BROKER_REPLICA + ["broker/replica"],
     "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal"],
     "broker/txn": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
-    "broker/handlers": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
+    "broker/fetch": BROKER_REPLICA + ["broker/replica", "broker/quota"],
+
+    "broker/topics": BROKER_REPLICA + ["broker/security"],
+
+    "broker/control": BROKER_REPLICA + ["broker/replica", "broker/group", "broker/txn"],
+
+    "broker/handlers": BROKER_REPLICA + ["broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
     "broker/insight": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers"],
-    "broker/node": BROKER_REPLICA + ["broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
+    "broker/node": BROKER_REPLICA + ["broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
     "tools": ["protocol/*", "coord/*", "tools/*"],
     "integration-tests": ["protocol/*", "coord/*", "broker/*", "tools/*", "integration-tests/*"],
@@ -53,7 +59,7 @@ INCLUDES = {
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
 PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/(?!problem_messages)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.|broker/insight/(group|lag)_causes\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
-PURE_FORBIDDEN_BASE = ("protocol/base/loop.h", "protocol/base/log_capture.h")
+PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)
 PURE_FORBIDDEN_STD = {"thread", "fstream", "iostream", "filesystem", "random", "chrono", "condition_variable", "future", "mutex"}
 
 # Libraries and the places that may include them.
@@ -69,7 +75,7 @@ LIBRARIES = [
 ]
 
 TOP_LEVEL = {
-    ".ci", ".clang-format", ".gitattributes", ".gitignore", "LICENSE", "Makefile", "README.md", "broker", "config", "coord",
+    ".ci", ".clang-format", ".clang-tidy", ".ruff.toml", ".gitattributes", ".gitignore", "LICENSE", "Makefile", "README.md", "broker", "config", "coord",
     "docs", "integration-tests", "protocol", "scripts", "tools",
 }
 FORBIDDEN_NAMES = {"manager", "helper", "helpers", "util", "utils", "common", "impl", "data", "info", "process"}
@@ -122,7 +128,7 @@ def may_include(file, target):
 
 
 def is_test(file):
-    return re.search(r"_(test|fuzz|bench)\.cc$|_(testing|harness|fixture)\.(h|cc)$", file) is not None or file.startswith("integration-tests/")
+    return re.search(r"_(test|fuzz|bench)\.cc$|_(testing|harness|fixture)\.(h|cc)$", file) is not None or file.startswith("integration-tests/") or "/testing/" in file
 
 
 def check_names(tree, file):
@@ -171,6 +177,8 @@ def check_includes(tree, file, number, line):
             tree.say(file, number, f'there is no "{path}"')
         return
     tree.includes.setdefault(file, []).append((number, path))
+    if not is_test(file) and "/testing/" in path:
+        tree.say(file, number, f'"{path}" is for tests: the product does not include it')
     if not is_test(file) and not may_include(file, path):
         tree.say(file, number, f'{folder_of(file)} may not include "{path}"')
     if PURE.match(file) and not is_test(file):

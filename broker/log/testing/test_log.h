@@ -9,10 +9,10 @@
 #include <fstream>
 #include <sstream>
 
-#include "broker/disk/memory_disk.h"
 #include "broker/disk/posix_disk.h"
+#include "broker/disk/testing/memory_disk.h"
 #include "broker/log/log_directories.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/control_record.h"
 

@@ -8,7 +8,7 @@
 
 #include "broker/cleaner/cleaning.h"
 #include "broker/cleaner/log_cleaner.h"
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 
 namespace quokka::testing {
 

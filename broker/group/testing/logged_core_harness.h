@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/group/fake_topics.h"
 #include "broker/group/group_core.h"
 #include "broker/group/group_records.h"
+#include "broker/group/testing/fake_topics.h"
 
 namespace quokka {
 

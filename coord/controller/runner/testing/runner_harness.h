@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
-#include "coord/controller/runner/control_requests.h"
 #include "coord/controller/runner.h"
-#include "coord/session/fake_zookeeper.h"
+#include "coord/controller/runner/control_requests.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/messages/leader_and_isr.h"
 #include "protocol/messages/stop_replica.h"
 #include "protocol/messages/update_metadata.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/log/test_log.h"
+#include "broker/log/testing/test_log.h"
 #include "broker/replica/replica_table.h"
 
 namespace quokka::testing {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/group/logged_core_harness.h"
+#include "broker/group/testing/logged_core_harness.h"
 
 namespace quokka {
 

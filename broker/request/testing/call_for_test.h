@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/request/call.h"
-#include "protocol/base/manual_loop.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 

@@ -1,4 +1,4 @@
-#include "broker/disk/memory_content.h"
+#include "broker/disk/testing/memory_content.h"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
-#include "broker/disk/memory_disk.h"
+#include "broker/disk/testing/memory_disk.h"
 
 #include <algorithm>
 #include <atomic>
 #include <set>
 
-#include "broker/disk/memory_content.h"
+#include "broker/disk/testing/memory_content.h"
 
 namespace quokka {
 

@@ -1,4 +1,4 @@
-#include "coord/session/fake_zookeeper.h"
+#include "coord/session/testing/fake_zookeeper.h"
 
 #include <algorithm>
 #include <cstdio>

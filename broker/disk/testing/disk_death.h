@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/disk/memory_disk.h"
+#include "broker/disk/testing/memory_disk.h"
 
 namespace quokka::testing {
 
