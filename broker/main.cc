@@ -132,7 +132,7 @@ int main(int argc, char** argv) {
   hide_secret_arguments({argv + 1, argv + argc});
   if (!command_line) return refuse(command_line.error().message + "\n" + command_line_usage());
   if (command_line->help) {
-    std::puts(command_line_usage().c_str());
+    std::puts(command_line_help().c_str());
     return 0;
   }
   if (command_line->version) {

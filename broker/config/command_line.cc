@@ -17,11 +17,9 @@ namespace po = boost::program_options;
 
 po::options_description options() {
   po::options_description all("Options");
-  all.add_options()("override", po::value<std::vector<std::string>>()->value_name("key=value"),
-                    "a key that beats the properties file; may be repeated")(
-      "override-from-env", po::value<std::vector<std::string>>()->value_name("key=VARIABLE"),
-      "the same with the value of an environment variable, which `ps` does not show; --override beats it")("help", "this text")("version", "the version, and nothing else")(
-      "config-reference", "the page docs/configuration-reference.md");
+  all.add_options()("override", po::value<std::vector<std::string>>())(
+      "override-from-env", po::value<std::vector<std::string>>());
+  for (const char* flag : {"help", "version", "config-reference"}) all.add_options()(flag, "");
   return all;
 }
 
@@ -41,6 +39,34 @@ Result<std::vector<std::string>> overrides_from_environment(const std::vector<st
 
 std::string command_line_usage() {
   return "USAGE: kafka-server-start.sh [-daemon] server.properties [--override key=value]* [--override-from-env key=VARIABLE]*";
+}
+
+std::string command_line_help() {
+  return R"(USAGE: quokka-broker server.properties [--override key=value]...
+                     [--override-from-env key=VARIABLE]...
+
+Runs a Kafka-compatible broker in the foreground. kafka-server-start.sh takes the same arguments,
+and its option -daemon runs the broker in the background.
+
+Options:
+  --override key=value              Override a config in the properties file.
+  --override-from-env key=VARIABLE  Override a config with the value of an environment variable,
+                                    which `ps` does not show. --override takes precedence.
+  --config-reference                Print every config key with its default and meaning.
+  --version                         Print the version.
+  --help                            Print this help.
+
+Environment variables:
+  LOG_DIR                Write server.log to this directory.
+  QUOKKA_LOG_LEVEL       TRACE, DEBUG, INFO (the default), WARN, ERROR or OFF.
+  QUOKKA_LOG_CONSOLE=no  Do not log to standard output.
+  KAFKA_OPTS             Kafka's JVM options. The -D options for JAAS, Kerberos and TLS apply.
+
+Signals:
+  SIGTERM, SIGINT        Perform a controlled shutdown.
+  SIGHUP                 Reload the properties file.
+
+The exit status is 0 after a shutdown, and 1 after an invalid config or a fatal error.)";
 }
 
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {

@@ -13,12 +13,15 @@ namespace quokka {
 struct CommandLine {
   bool help = false;
   bool version = false;
-  bool config_reference = false;  // print docs/configuration-reference.md; not in the usage, since it is for developers
+  bool config_reference = false;  // print docs/configuration-reference.md
   std::string properties_path;
   std::vector<std::string> overrides;  // key=value
 };
 
+// One line, for error messages.
 std::string command_line_usage();
+// The output of --help.
+std::string command_line_help();
 
 // `server.properties [--override key=value]...`, as Kafka's. INVALID_CONFIG says what is wrong in one line.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);

@@ -27,6 +27,12 @@ TEST(CommandLineTest, MistakesAreSaidInOneLineWithTheUsage) {
   EXPECT_TRUE(parse_command_line({"--config-reference"})->config_reference);
 }
 
+TEST(CommandLineTest, HelpExplainsEveryOptionAndVariable) {
+  for (const char* name : {"--override ", "--override-from-env ", "--config-reference", "--version",
+                           "--help", "LOG_DIR", "QUOKKA_LOG_LEVEL", "QUOKKA_LOG_CONSOLE"})
+    EXPECT_NE(command_line_help().find(std::string("\n  ") + name), std::string::npos) << name;
+}
+
 std::map<std::string, std::string> variables;
 const char* lookup(const char* name) {
   auto at = variables.find(name);
