@@ -1,5 +1,9 @@
 #include "broker/config/config_reference.h"
 
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
 #include "broker/config/broker_keys.h"
 #include "broker/config/keys/key_tables.h"
 #include "protocol/security/jvm_security.h"
@@ -10,30 +14,48 @@ namespace {
 constexpr std::string_view kIntroduction =
     R"(# Configuration reference
 
-Every key of Apache Kafka 3.9 and Quokka's own. [Configuration](configuration.md) explains files, precedence and what refuses a start.
+This page lists every broker and topic config of Apache Kafka 3.9, Quokka's own keys, the
+[authorizer's keys](#authorization), [quotas](#client-quotas) and [JVM options](#jvm-options).
+[Configuration](configuration.md) explains files, precedence and validation. The page is generated
+by `quokka-broker --config-reference`.
 
-**Change** says whether a key may change while a broker runs:
+The column **dynamic** shows whether `kafka-configs.sh` can set a key as a dynamic config:
 
-| | |
+| dynamic | meaning |
 |---|---|
-| no | only in the properties file |
-| yes | also in ZooKeeper, for all brokers or for one |
-| per broker | also in ZooKeeper, for one broker |
-| per listener | also in ZooKeeper, for one broker, with the prefix `listener.name.<listener>.` |
-| only | only in ZooKeeper, for all brokers or for one |
+| no | The key can be set only in `server.properties`. |
+| cluster-wide | The key can also be set for all brokers or for one broker. |
+| per broker | The key can also be set for one broker. |
+| per listener | The key can also be set for one broker, with the prefix `listener.name.<listener>.` |
+| dynamic only | The key is cluster-wide and has no effect in `server.properties`. |
 
-**Quokka** says what the broker does with the value:
+With a listener prefix, `ssl.*` and `sasl.*` keys that are marked "no" are dynamic per broker too.
 
-| | |
+The column **status** shows what Quokka does with the value:
+
+| status | meaning |
 |---|---|
-| yes | acts upon it; a change that is allowed takes effect at once |
-| at start | acts upon it; a change in ZooKeeper takes effect when the broker starts again |
-| not yet | accepts it without effect, which the log says |
-| refused | does not start with another value than the default |
-| built-in only | names a Java class or provider. The broker does not start if a listener would use another value than those listed |
-| not needed | accepts it; it tunes a part of Kafka that Quokka does not have |
-| KRaft | accepts it; it has no effect in a cluster with ZooKeeper |
+| obeyed | The key works. A dynamic change applies immediately. |
+| obeyed at restart | The key works. A dynamic change applies at the next start. |
+| built-in only | The key selects a Java class, provider or format. The listed values work. Any other value fails startup if a listener would use it. |
+| no effect | The feature is not implemented. The broker logs that it ignores the key. |
+| no effect (not needed) | The key tunes a part of Kafka's implementation that Quokka does not have. |
+| no effect (KRaft) | Kafka ignores the key in ZooKeeper mode too. |
+| rejected | Only the default is accepted. Any other value fails startup or the config change. |
+
+Where Quokka's default differs from Kafka's, the column **default** shows both. DescribeConfigs
+reports Kafka's.
 )";
+
+// Keys that behave differently when unset than when set to Kafka's default, which DescribeConfigs
+// reports. The second text is what applies while the key is unset.
+constexpr std::pair<std::string_view, std::string_view> kOwnDefaults[] = {
+    {"group.coordinator.rebalance.protocols", "`classic,consumer`"},
+    {"log.flush.offset.checkpoint.interval.ms", "every flush"},
+    {"replica.socket.receive.buffer.bytes", "`-1`"},
+    {"ssl.allow.dn.changes", "`true`"},
+    {"ssl.allow.san.changes", "`true`"},
+    {"zookeeper.max.in.flight.requests", "`256`"}};
 
 std::string type_text(ConfigType type) {
   switch (type) {
@@ -85,13 +107,13 @@ std::string_view change_text(UpdateMode mode) {
     case UpdateMode::read_only:
       return "no";
     case UpdateMode::cluster_wide:
-      return "yes";
+      return "cluster-wide";
     case UpdateMode::per_broker:
       return "per broker";
     case UpdateMode::per_listener:
       return "per listener";
     case UpdateMode::dynamic_only:
-      return "only";
+      return "dynamic only";
   }
   return {};
 }
@@ -100,84 +122,149 @@ std::string_view effect_text(const ConfigKey& key) {
   switch (effect_of(key).kind) {
     case KeyEffect::Kind::at_start:
     case KeyEffect::Kind::on_loading:
-      return key.update == UpdateMode::read_only ? "yes" : "at start";
+      return key.update == UpdateMode::read_only ? "obeyed" : "obeyed at restart";
     case KeyEffect::Kind::at_once:
     case KeyEffect::Kind::topic_default:
-      return "yes";
+      return "obeyed";
     case KeyEffect::Kind::none:
-      return "not yet";
+      return "no effect";
     case KeyEffect::Kind::refused:
-      return "refused";
+      return "rejected";
     case KeyEffect::Kind::built_in_only:
       return "built-in only";
     case KeyEffect::Kind::not_needed:
-      return "not needed";
+      return "no effect (not needed)";
     case KeyEffect::Kind::kraft_only:
-      return "KRaft";
+      return "no effect (KRaft)";
   }
   return {};
 }
 
 std::string default_text(const ConfigKey& key) {
   if (key.default_value == nullptr) return {};
-  return *key.default_value == '\0' ? "empty" : "`" + std::string(key.default_value) + "`";
+  const std::string kafkas =
+      *key.default_value == '\0' ? "empty" : "`" + std::string(key.default_value) + "`";
+  for (const auto& [name, own] : kOwnDefaults)
+    if (name == key.name) return std::string(own) + " (Kafka: " + kafkas + ")";
+  return kafkas;
+}
+
+// The number of Kafka's broker keys whose status begins with one of `statuses`.
+std::string count_of_keys(std::initializer_list<std::string_view> statuses) {
+  return std::to_string(std::ranges::count_if(broker_keys(), [&](const ConfigKey& key) {
+    return std::ranges::any_of(
+        statuses, [&](std::string_view status) { return effect_text(key).starts_with(status); });
+  }));
+}
+
+std::string status_summary() {
+  return "\nOf Kafka's " + std::to_string(broker_keys().size()) + " broker keys, " +
+         count_of_keys({"obeyed", "built-in only"}) + " are obeyed (" +
+         count_of_keys({"built-in only"}) + " of them with built-in values only) and " +
+         count_of_keys({"rejected"}) + " are rejected.\nThe other " + count_of_keys({"no effect"}) +
+         " have no effect. Of those, " + count_of_keys({"no effect (KRaft)"}) +
+         " are for KRaft and " + count_of_keys({"no effect (not needed)"}) + " are not needed.\n";
+}
+
+// Markdown would take <listener> for an HTML tag and hide it.
+std::string with_escaped_tags(std::string_view sentence) {
+  std::string text;
+  for (const char c : sentence) text += c == '<' ? std::string("\\<") : std::string(1, c);
+  return text;
 }
 
 std::string table_of(const KeyTable& table) {
   // Topic settings may always change, and stand in the topic's znode.
   const bool of_topics = &table == &kTopicKeys;
   std::string text = "\n## " + std::string(table.subject) + "\n\n";
-  text += of_topics ? "A topic that does not set a key takes the value of the broker key. All may change at any time.\n\n" : "";
-  text += of_topics ? "| key | default | allowed | broker key | Quokka | meaning |\n" : "| key | default | allowed | change | Quokka | meaning |\n";
+  if (of_topics)
+    text += "All topic configs are dynamic. A topic that does not set a key inherits the value of "
+            "the broker key.\n\n";
+  text += of_topics ? "| key | default | allowed | broker key | status | meaning |\n"
+                    : "| key | default | allowed | dynamic | status | meaning |\n";
   text += "|---|---|---|---|---|---|\n";
   for (const ConfigKey& key : table.keys) {
     const std::string broker_key = *key.counterpart == '\0' ? std::string() : "`" + std::string(key.counterpart) + "`";
     text += "| `" + std::string(key.name) + "` | " + default_text(key) + " | " + allowed_text(key) + " | " +
-            (of_topics ? broker_key : std::string(change_text(key.update))) + " | " + std::string(effect_text(key)) + " | " + key.documentation +
-            " |\n";
+            (of_topics ? broker_key : std::string(change_text(key.update))) + " | " + std::string(effect_text(key)) + " | " +
+            with_escaped_tags(key.documentation) + " |\n";
   }
   return text;
 }
 
+// This text and the next list keys that the broker reads but Kafka does not declare as configs.
 constexpr std::string_view kAuthorizerKeys = R"(
-## Authorizer
+## Authorization
 
-Kafka's `AclAuthorizer` reads these keys itself. They apply at the start, from the properties file only.
+These keys belong to the authorizer that `authorizer.class.name` enables. They are read at startup,
+from `server.properties` only. [Security](security.md#authorization-with-acls) explains ACLs.
 
-| key | default | Quokka | meaning |
+| key | default | status | meaning |
 |---|---|---|---|
-| `super.users` | | yes | Principals that may do everything, separated by semicolons. |
-| `allow.everyone.if.no.acl.found` | `false` | yes | Whether a resource without ACLs is open to everybody. |
-| `authorizer.zookeeper.url`, `authorizer.zookeeper.ssl.*` | the broker's | refused | A separate ZooKeeper connection for ACLs. |
-| other `authorizer.zookeeper.*` keys | the broker's | not needed | Timeouts of that connection. |
+| `super.users` | | obeyed | Principals that may do everything, separated by semicolons: `User:broker;User:admin`. |
+| `allow.everyone.if.no.acl.found` | `false` | obeyed | Whether a resource without ACLs is open to all principals. |
+| `authorizer.zookeeper.url`, `authorizer.zookeeper.ssl.*` | the broker's | rejected | A separate ZooKeeper connection for ACLs. |
+| other `authorizer.zookeeper.*` keys | the broker's | no effect | Timeouts of that connection. |
+)";
+
+constexpr std::string_view kOtherKeys = R"(
+## Client quotas
+
+Quotas are dynamic configs of users, client ids and IP addresses. Each applies per broker, and none
+is set by default. [Operations](operations.md#limit-clients) shows how to set them.
+
+| key | entity type | meaning |
+|---|---|---|
+| `producer_byte_rate` | `users`, `clients` | Maximum produce throughput in bytes per second. |
+| `consumer_byte_rate` | `users`, `clients` | Maximum fetch throughput in bytes per second. |
+| `request_percentage` | `users`, `clients` | Maximum request handling time. 100 equals one event loop. |
+| `controller_mutation_rate` | `users`, `clients` | Maximum number of partitions created or deleted per second. |
+| `connection_creation_rate` | `ips` | Maximum number of new connections per second. |
+
+## Other keys
+
+| key | default | status | meaning |
+|---|---|---|---|
+| `sasl.oauthbearer.header.urlencode` | `false` | obeyed | Whether the client id and secret are URL-encoded in token requests. It needs the prefix of the inter-broker listener. |
+| `config.providers`, `config.providers.*` | | rejected | Java classes that resolve `${...}` placeholders in values. |
+| `rsm.config.*`, `rlmm.config.*`, `kafka.metrics.*`, `metrics.*`, `log4j.*` | | no effect | Configs of Java plugins. |
 )";
 
 std::string jvm_option_table() {
   std::string text = R"(
 ## JVM options
 
-These `-D` options restrict access to Kafka. The broker reads them from [the variables that reach Kafka's JVM](configuration.md#environment-variables).
-The first row that matches applies. A refused option stops the start if the broker uses the feature that it restricts.
+These `-D` options affect Kafka's security, so Quokka reads them from the same
+[environment variables](configuration.md#environment-variables). The first matching row applies.
+A rejected option fails startup if the broker uses the feature that the option restricts.
 
-| option | Quokka | meaning |
+| option | status | meaning |
 |---|---|---|
 )";
   for (const JvmOption& option : jvm_options()) {
-    std::string effect = option.effect == JvmOption::Effect::obeyed ? "yes" : option.effect == JvmOption::Effect::rejected ? "refused" : "not needed";
+    std::string effect = option.effect == JvmOption::Effect::obeyed     ? "obeyed"
+                         : option.effect == JvmOption::Effect::rejected ? "rejected"
+                                                                        : "no effect (not needed)";
     if (!option.harmless_value.empty()) effect += ", unless `" + std::string(option.harmless_value) + "`";
     text += "| `" + std::string(option.name) + "` | " + effect + " | " + std::string(option.meaning) + " |\n";
   }
-  return text;
+  // coord/session/zookeeper_security.cc checks this option itself.
+  return text + "| `zookeeper.server.principal` | rejected | The Kerberos principal is built from "
+                "zookeeper.sasl.client.username and the server's host name. |\n";
 }
 
 }  // namespace
 
 std::string config_reference() {
   std::string page(kIntroduction);
+  page += status_summary();
   page += table_of(kTopicKeys);
-  for (const KeyTable* table : kKafkasBrokerKeys) page += table_of(*table);
+  for (const KeyTable* table : kKafkasBrokerKeys) {
+    page += table_of(*table);
+    if (table == &kSecurityKeys) page += kAuthorizerKeys;
+  }
   page += table_of(kQuokkaKeys);
-  page += kAuthorizerKeys;
+  page += kOtherKeys;
   page += jvm_option_table();
   return page;
 }

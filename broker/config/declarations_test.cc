@@ -131,5 +131,52 @@ TEST(DeclarationsTest, TheReferencePageIsMadeFromThem) {
       << "the page is stale: build/release/quokka-broker --config-reference > docs/configuration-reference.md";
 }
 
+// The string literals in `source` that have the form of a config key, such as "super.users".
+std::set<std::string> key_literals_in(const std::string& source) {
+  std::set<std::string> keys;
+  for (size_t at = source.find('"'); at != std::string::npos; at = source.find('"', at + 1)) {
+    const size_t end = source.find_first_not_of("abcdefghijklmnopqrstuvwxyz._", at + 1);
+    if (end == std::string::npos || source[end] != '"') continue;
+    const std::string text = source.substr(at + 1, end - at - 1);
+    const bool is_key = text.find('.') != std::string::npos || text.ends_with("_rate");
+    if (is_key && text.front() != '.' && text.back() != '.') keys.insert(text);
+  }
+  return keys;
+}
+
+// A key that is read without a declaration does not reach the page by itself.
+TEST(DeclarationsTest, TheReferencePageListsEveryKeyThatTheBrokerReads) {
+  const std::string page = config_reference();
+  std::set<std::string> read;
+  for (const char* folder : {"broker/config", "broker/security", "broker/quota"}) {
+    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+      const std::string path = entry.path().string();
+      if (!path.ends_with(".cc") || path.ends_with("_test.cc") || path.ends_with("_fuzz.cc"))
+        continue;
+      if (path.ends_with("/loggers.cc")) continue;  // Logger names look like keys.
+      for (const std::string& key : key_literals_in(contents(path))) {
+        read.insert(key);
+        // Some names are assembled from parts, as in "group.consumer." + "session.timeout" + ".ms".
+        const bool is_part = page.find("." + key + ".ms`") != std::string::npos;
+        EXPECT_TRUE(is_part || page.find("`" + key + "`") != std::string::npos)
+            << path << " reads " << key << ": declare it, or list it in config_reference.cc";
+      }
+    }
+  }
+  EXPECT_TRUE(read.contains("super.users")) << "the search for keys is broken";
+}
+
+TEST(DeclarationsTest, TheDocumentedDefaultOfRebalanceProtocolsIsTheOneInEffect) {
+  const std::string page = config_reference(), key = "group.coordinator.rebalance.protocols";
+  const std::string row = "| `" + key + "` | `";
+  ASSERT_NE(page.find(row), std::string::npos);
+  const size_t begin = page.find(row) + row.size();
+  ConfigSources sources;
+  sources.fixed = {{"zookeeper.connect", "localhost:2181"}};
+  const bool if_unset = make_broker_config(sources).value().consumer_protocol;
+  sources.fixed[key] = page.substr(begin, page.find('`', begin) - begin);
+  EXPECT_EQ(make_broker_config(sources).value().consumer_protocol, if_unset);
+}
+
 }  // namespace
 }  // namespace quokka

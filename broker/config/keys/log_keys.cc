@@ -10,97 +10,127 @@ using enum ShownMode;
 
 constexpr ConfigKey kLogRows[] = {
     {"auto.create.topics.enable", boolean, "true", read_only, any_value, at_start(FIELD(BrokerConfig, auto_create_topics_enable)),
-     "Whether a request for the metadata of a missing topic creates it."},
+     "Whether a Metadata request for an unknown topic creates the topic."},
     {"compression.gzip.level", int32, "-1", cluster_wide, between(1, 9).or_equal(-1), topic_default,
-     "Default for topics: gzip level used where the broker compresses; -1: the library's default.", "compression.gzip.level"},
+     "Default for topics. Compression level if compression.type is gzip. -1 selects zlib's "
+     "default.", "compression.gzip.level"},
     {"compression.lz4.level", int32, "9", cluster_wide, between(1, 17), topic_default,
-     "Default for topics: LZ4 level used where the broker compresses.", "compression.lz4.level"},
+     "Default for topics. Compression level if compression.type is lz4.", "compression.lz4.level"},
     {"compression.type", text, "producer", cluster_wide, one_of(kCompressionTypes), topic_default,
-     "Default for topics: codec of stored batches; producer: as they came.", "compression.type"},
+     "Default for topics. Codec of stored batches. With producer, batches are stored as they "
+     "arrive, which costs the least CPU.", "compression.type"},
     {"compression.zstd.level", int32, "3", cluster_wide, between(-131072, 22), topic_default,
-     "Default for topics: Zstandard level used where the broker compresses.", "compression.zstd.level"},
-    {"create.topic.policy.class.name", class_name, nullptr, read_only, any_value, refused(kNoClasses), "Class that accepts or rejects new topics."},
+     "Default for topics. Compression level if compression.type is zstd.",
+     "compression.zstd.level"},
+    {"create.topic.policy.class.name", class_name, nullptr, read_only, any_value, refused(kNoClasses),
+     "Java class that validates new topics."},
     {"default.replication.factor", int32, "1", read_only, any_value, at_start(FIELD(BrokerConfig, default_replication_factor)),
-     "Replication factor of topics created automatically or without one."},
+     "Replication factor of auto-created topics, and of topics that are created without one."},
     {"delete.topic.enable", boolean, "true", read_only, any_value, at_start(FIELD(BrokerConfig, delete_topic_enable)),
      "Whether topics may be deleted."},
     {"log.cleanup.policy", list, "delete", cluster_wide, one_of(kCleanupPolicies), topic_default,
-     "Default of cleanup.policy: what happens to old segments: delete removes them by age and size, compact keeps the last record of each key.",
-     "cleanup.policy"},
+     "Default of the topic config cleanup.policy. With delete, retention removes segments by age "
+     "and size. With compact, compaction keeps the latest record of each key.", "cleanup.policy"},
     {"log.dir", text, "/tmp/kafka-logs", read_only, any_value, at_start(COMPUTED(BrokerConfig, log_dirs)),
-     "One data directory, used if log.dirs is not set."},
+     "Log directory to use if log.dirs is not set."},
     {"log.dirs", text, nullptr, read_only, any_value, at_start(COMPUTED(BrokerConfig, log_dirs)),
-     "Data directories, separated by commas; unset: log.dir."},
+     "Comma-separated log directories, usually one per disk (JBOD). Defaults to log.dir."},
     {"log.flush.interval.messages", int64, "9223372036854775807", cluster_wide, at_least(1), topic_default,
-     "Default of flush.messages: records after which the log is flushed to disk; 1: every batch is on disk before it is acknowledged.",
-     "flush.messages"},
+     "Default of the topic config flush.messages. Number of records after which the log is "
+     "flushed (fsync). With 1, a batch is acknowledged only after its fsync. With larger values "
+     "the fsync runs in the background.", "flush.messages"},
     {"log.flush.interval.ms", int64, nullptr, cluster_wide, any_value, topic_default,
-     "Default of flush.ms: time after which unflushed records are flushed to disk.", "flush.ms"},
+     "Default of the topic config flush.ms. Time after which appended records are flushed "
+     "(fsync) in the background. Quokka also flushes every log about once a second.", "flush.ms"},
     {"log.flush.offset.checkpoint.interval.ms", int32, "60000", read_only, at_least(0),
      at_start(COMPUTED(BrokerConfig, log_flush_offset_checkpoint_interval_ms)),
-     "Interval at which recovery points are written to disk. Quokka writes them with every flush unless it is set."},
+     "How often recovery points are checkpointed. If the key is not set, Quokka checkpoints them "
+     "after every flush."},
     {"log.flush.scheduler.interval.ms", int64, "9223372036854775807", read_only, any_value,
-     at_start(FIELD(BrokerConfig, log_flush_scheduler_interval_ms)), "Interval of the check whether a log is due for a flush.", "flush.ms"},
+     at_start(FIELD(BrokerConfig, log_flush_scheduler_interval_ms)),
+     "How often the broker looks for logs that are due for a flush. Quokka looks at least once a "
+     "second. It is also the default of log.flush.interval.ms.", "flush.ms"},
     {"log.flush.start.offset.checkpoint.interval.ms", int32, "60000", read_only, at_least(0),
-     at_start(FIELD(BrokerConfig, log_flush_start_offset_checkpoint_interval_ms)), "Interval at which log start offsets are written to disk."},
+     at_start(FIELD(BrokerConfig, log_flush_start_offset_checkpoint_interval_ms)),
+     "How often log start offsets are checkpointed."},
     {"log.index.interval.bytes", int32, "4096", cluster_wide, at_least(0), topic_default,
-     "Default of index.interval.bytes: bytes of log between two entries of the offset index.", "index.interval.bytes"},
+     "Default of the topic config index.interval.bytes. Number of log bytes between two entries "
+     "of the offset index.", "index.interval.bytes"},
     {"log.index.size.max.bytes", int32, "10485760", cluster_wide, at_least(4), topic_default,
-     "Default of segment.index.bytes: largest offset index; a full one begins a new segment.", "segment.index.bytes"},
+     "Default of the topic config segment.index.bytes. Maximum size of a segment's index. The "
+     "log rolls a new segment when an index is full.", "segment.index.bytes"},
     {"log.initial.task.delay.ms", int64, "30000", read_only, at_least(0), at_start(FIELD(BrokerConfig, log_initial_task_delay_ms)),
-     "Delay of retention, flushing and checkpoints after the start.", "", when_set},
+     "Delay between startup and the first retention check.", "", when_set},
     {"log.message.downconversion.enable", boolean, "true", cluster_wide, any_value, topic_default,
-     "Default of message.downconversion.enable: whether records are converted for old consumers.", "message.downconversion.enable"},
+     "Default of the topic config message.downconversion.enable. Whether records are converted "
+     "for consumers that need record format 0 or 1. Such fetches are not zero-copy.",
+     "message.downconversion.enable"},
     {"log.message.format.version", text, "3.0-IV1", read_only, protocol_version, topic_default,
-     "Record format of former releases. Records have format 2 since Kafka 3.0.", "message.format.version"},
+     "Default of the topic config message.format.version. Record format version. Records are "
+     "always stored in format 2, as in Kafka 3.", "message.format.version"},
     {"log.message.timestamp.after.max.ms", int64, "9223372036854775807", cluster_wide, at_least(0), topic_default,
-     "Default of message.timestamp.after.max.ms: how far a record's timestamp may lie after the broker's clock.", "message.timestamp.after.max.ms"},
+     "Default of the topic config message.timestamp.after.max.ms. How far a record's timestamp "
+     "may be ahead of the broker's clock.", "message.timestamp.after.max.ms"},
     {"log.message.timestamp.before.max.ms", int64, "9223372036854775807", cluster_wide, at_least(0), topic_default,
-     "Default of message.timestamp.before.max.ms: how far a record's timestamp may lie before the broker's clock.",
-     "message.timestamp.before.max.ms"},
+     "Default of the topic config message.timestamp.before.max.ms. How far a record's timestamp "
+     "may be behind the broker's clock.", "message.timestamp.before.max.ms"},
     {"log.message.timestamp.difference.max.ms", int64, "9223372036854775807", cluster_wide, at_least(0), topic_default,
-     "Former key that limits a record's timestamp in both directions.", "message.timestamp.difference.max.ms"},
+     "Default of the topic config message.timestamp.difference.max.ms. How far a record's "
+     "timestamp may differ from the broker's clock in either direction. Deprecated.",
+     "message.timestamp.difference.max.ms"},
     {"log.message.timestamp.type", text, "CreateTime", cluster_wide, one_of(kTimestampTypes), topic_default,
-     "Default of message.timestamp.type: whether records keep the producer's time or get the broker's.", "message.timestamp.type"},
+     "Default of the topic config message.timestamp.type. Whether records keep the producer's "
+     "timestamp (CreateTime) or get the broker's (LogAppendTime).", "message.timestamp.type"},
     {"log.preallocate", boolean, "false", cluster_wide, any_value, topic_default,
-     "Default of preallocate: whether a new segment's file gets its full size at once.", "preallocate"},
+     "Default of the topic config preallocate. Whether disk space for a whole segment is "
+     "allocated when the segment is created.", "preallocate"},
     {"log.retention.bytes", int64, "-1", cluster_wide, any_value, topic_default,
-     "Default of retention.bytes: size of a partition above which old segments are deleted; -1: no limit.", "retention.bytes"},
+     "Default of the topic config retention.bytes. Partition size above which the oldest "
+     "segments are deleted. -1 means no limit.", "retention.bytes"},
     {"log.retention.check.interval.ms", int64, "300000", read_only, at_least(1), at_start(FIELD(BrokerConfig, log_retention_check_interval_ms)),
-     "Interval of the check for segments whose retention is over."},
+     "How often retention looks for segments to delete."},
     {"log.retention.hours", int32, "168", read_only, any_value, topic_default,
-     "Retention in hours, used if neither log.retention.ms nor log.retention.minutes is set.", "retention.ms"},
-    {"log.retention.minutes", int32, nullptr, read_only, any_value, topic_default, "Retention in minutes, used if log.retention.ms is not set.",
-     "retention.ms"},
+     "Retention time in hours. Applies if neither log.retention.ms nor log.retention.minutes is "
+     "set.", "retention.ms"},
+    {"log.retention.minutes", int32, nullptr, read_only, any_value, topic_default,
+     "Retention time in minutes. Applies if log.retention.ms is not set.", "retention.ms"},
     {"log.retention.ms", int64, nullptr, cluster_wide, any_value, topic_default,
-     "Default of retention.ms: age after which segments are deleted; -1: no limit.", "retention.ms"},
+     "Default of the topic config retention.ms. Age at which segments are deleted. -1 means no "
+     "limit.", "retention.ms"},
     {"log.roll.hours", int32, "168", read_only, at_least(1), topic_default,
-     "Age in hours at which a new segment begins, used if log.roll.ms is not set.", "segment.ms"},
+     "Segment age in hours at which a log rolls. Applies if log.roll.ms is not set.", "segment.ms"},
     {"log.roll.jitter.hours", int32, "0", read_only, at_least(0), topic_default,
-     "Random part of the segment age in hours, used if log.roll.jitter.ms is not set.", "segment.jitter.ms"},
+     "Roll jitter in hours. Applies if log.roll.jitter.ms is not set.", "segment.jitter.ms"},
     {"log.roll.jitter.ms", int64, nullptr, cluster_wide, any_value, topic_default,
-     "Default of segment.jitter.ms: random part taken from segment.ms, so that segments do not all roll at once.", "segment.jitter.ms"},
-    {"log.roll.ms", int64, nullptr, cluster_wide, any_value, topic_default, "Default of segment.ms: age at which a new segment begins.",
+     "Default of the topic config segment.jitter.ms. Maximum random time subtracted from "
+     "segment.ms, so that partitions do not all roll at once.", "segment.jitter.ms"},
+    {"log.roll.ms", int64, nullptr, cluster_wide, any_value, topic_default,
+     "Default of the topic config segment.ms. Age at which the log rolls a new segment.",
      "segment.ms"},
     {"log.segment.bytes", int32, "1073741824", cluster_wide, at_least(14), topic_default,
-     "Default of segment.bytes: size at which a new segment begins.", "segment.bytes"},
+     "Default of the topic config segment.bytes. Size at which the log rolls a new segment.",
+     "segment.bytes"},
     {"log.segment.delete.delay.ms", int64, "60000", cluster_wide, at_least(0), topic_default,
-     "Default of file.delete.delay.ms: delay before a segment's files are removed from disk.", "file.delete.delay.ms"},
+     "Default of the topic config file.delete.delay.ms. Delay before the files of a deleted "
+     "segment are removed from disk.", "file.delete.delay.ms"},
     {"message.max.bytes", int32, "1048588", cluster_wide, at_least(0), topic_default,
-     "Default of max.message.bytes: largest batch that is taken, compressed, with its header.", "max.message.bytes"},
+     "Default of the topic config max.message.bytes. Maximum size of a record batch, after "
+     "compression and including its header.", "max.message.bytes"},
     {"min.insync.replicas", int32, "1", cluster_wide, at_least(1), topic_default,
-     "Default for topics: in-sync replicas that a write with acks=all needs.", "min.insync.replicas"},
+     "Default for topics. Minimum ISR size, including the leader, for a produce request with "
+     "acks=all to succeed.", "min.insync.replicas"},
     {"num.partitions", int32, "1", read_only, at_least(1), at_start(FIELD(BrokerConfig, num_partitions)),
-     "Partitions of topics created automatically or without a count."},
+     "Number of partitions of auto-created topics, and of topics that are created without one."},
     {"num.recovery.threads.per.data.dir", int32, "1", cluster_wide, at_least(1), at_start(FIELD(BrokerConfig, num_recovery_threads_per_data_dir)),
-     "Logs of a data directory that are read from the disk at a time when the broker starts after a crash."},
+     "Number of logs per log directory that are recovered in parallel at startup."},
     {"unclean.leader.election.enable", boolean, "false", cluster_wide, any_value, at_once(FIELD(BrokerConfig, unclean_leader_election_enable)),
-     "Default for topics: whether a replica that is not in sync may lead when no other is left; acknowledged records may be lost.",
+     "Default for topics. Whether a replica outside the ISR may become leader when no in-sync "
+     "replica is available. Acknowledged records may then be lost.",
      "unclean.leader.election.enable"},
 };
 
 }  // namespace
 
-constinit const KeyTable kLogKeys = {"Logs", kLogRows};
+constinit const KeyTable kLogKeys = {"Logs and topic defaults", kLogRows};
 
 }  // namespace quokka
