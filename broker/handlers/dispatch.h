@@ -5,8 +5,8 @@
 #include <set>
 #include <span>
 
-#include "broker/handlers/services.h"
 #include "broker/request/call.h"
+#include "broker/subsystem/services.h"
 #include "protocol/messages/api_table.h"
 
 namespace quokka {

@@ -6,9 +6,9 @@
 
 #include <utility>
 
-#include "broker/handlers/services.h"
 #include "broker/request/reply.h"
 #include "broker/security/authorizer.h"
+#include "broker/subsystem/services.h"
 
 namespace quokka {
 

@@ -9,7 +9,7 @@
 
 #include "broker/config/configuration.h"
 #include "broker/config/listeners.h"
-#include "broker/node/ports.h"
+#include "broker/subsystem/ports.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/result.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "broker/config/broker_config.h"
-#include "broker/node/ports.h"
+#include "broker/subsystem/ports.h"
 #include "protocol/base/function.h"
 #include "protocol/base/result.h"
 

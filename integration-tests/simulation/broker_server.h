@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/net/server_settings.h"
-#include "broker/node/ports.h"
+#include "broker/subsystem/ports.h"
 #include "integration-tests/simulation/network.h"
 
 namespace quokka::simulation {
