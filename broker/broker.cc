@@ -11,23 +11,20 @@
 #include "broker/admin/admin_endpoint.h"
 #include "broker/admin/metrics_page.h"
 #include "broker/config/config_key.h"
+#include "broker/connection_limit_updater.h"
 #include "broker/dashboard/dashboard.h"
 #include "broker/disk/posix_disk.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
 #include "broker/insight_pages.h"
 #include "broker/metrics/traffic.h"
-#include "broker/net/host_addresses.h"
 #include "broker/net/server.h"
 #include "broker/node/node.h"
-#include "broker/quota/client_quotas.h"
 #include "broker/security/current_security.h"
 #include "broker/start_summary.h"
 #include "coord/causes/setting_causes.h"
 #include "coord/session/zookeeper_client.h"
-#include "protocol/base/ip_address.h"
 #include "protocol/base/log.h"
-#include "protocol/base/serial.h"
 #include "protocol/client/sasl_streams.h"
 #include "protocol/client/tcp_streams.h"
 
@@ -37,18 +34,6 @@ namespace {
 
 // Of connections that have still to send answers.
 constexpr Duration kStopDeadline = Duration::seconds(10), kStopExpected = Duration::seconds(1);
-
-ConnectionSettings connection_settings(const BrokerConfig& config, const HostAddresses& hosts) {
-  ConnectionSettings settings;
-  settings.all = {config.max_connections, config.max_connection_creation_rate};
-  settings.listeners = config.listener_limits;
-  const ClientQuotas::Windows windows = ClientQuotas::windows_of(config);
-  settings.rate_window = windows.average;
-  settings.delay_max = windows.sample;
-  settings.per_ip = config.max_connections_per_ip;
-  settings.per_ip_overrides = hosts.by_address(config.max_connections_per_ip_overrides);
-  return settings;
-}
 
 // Without any security, the brokers' own listener is all that keeps clients from sending the requests of brokers. With an authorizer, the operation
 // ClusterAction decides. While a cluster moves to a listener with TLS or SASL, broker by broker, both listeners are in use.
@@ -82,7 +67,7 @@ std::vector<ListenerSettings> listener_settings(const Listeners& listeners, cons
   return all;
 }
 
-ServerSettings server_settings(const BrokerConfig& config, const HostAddresses& hosts) {
+ServerSettings server_settings(const BrokerConfig& config, ConnectionSettings limits) {
   ServerSettings settings;
   settings.socket_listen_backlog_size = config.socket_listen_backlog_size;
   settings.socket_send_buffer_bytes = config.socket_send_buffer_bytes;
@@ -90,7 +75,7 @@ ServerSettings server_settings(const BrokerConfig& config, const HostAddresses& 
   settings.socket_request_max_bytes = config.socket_request_max_bytes;
   settings.queued_max_request_bytes = config.queued_max_request_bytes;
   settings.connections_max_idle = Duration::millis(config.connections_max_idle_ms);
-  settings.connections = connection_settings(config, hosts);
+  settings.connections = std::move(limits);
   settings.unauthenticated_connections_max = config.quokka_connections_unauthenticated_max;
   if (config.quokka_requests_in_flight_max > 0) settings.requests_in_flight_max = static_cast<size_t>(config.quokka_requests_in_flight_max);
   if (config.quokka_connection_bytes_max > 0) settings.connection_bytes_max = static_cast<size_t>(config.quokka_connection_bytes_max);
@@ -115,11 +100,13 @@ struct Broker::Parts final : public CallSource {
   }
   void close_removed_listeners() override { server->close_removed_listeners(kStopDeadline); }
   void follow_security() override;
-  Status try_security(const ConfigSources& wanted) override;
+  Status try_security(const ConfigSnapshot& wanted) override;
   void start() override { server->start(keys_served_first()); }
   void admit_clients() override { server->admit_all(); }
   void reconfigure(const BrokerConfig& now) override;
-  void limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) override;
+  void limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) override {
+    connection_limits.set_creation_rate(address, per_second, *server);
+  }
   void stop(Task done) override;
   NodePorts node_ports();
   // The streams with the login of brokers, if they need one.
@@ -131,14 +118,13 @@ struct Broker::Parts final : public CallSource {
   // What the ports are made by.
   const BrokerConfig config;
   CurrentSecurity security;
-  HostAddresses limited_hosts;
   bool started = false, stopped = false;
   MonoTime exec_at;
 
   SystemRandom random;
   PosixDisk disk;
   ThreadPool pool;
-  Serial host_lookups{pool};
+  ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
   EventLoop coordination{"zookeeper"};
   std::vector<std::unique_ptr<TcpStreams>> loop_streams;
@@ -232,8 +218,8 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 }
 
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
-  if (const Status resolved = limited_hosts.resolve(node.config().max_connections_per_ip_overrides); !resolved) return resolved.error();
-  server = std::make_unique<Server>(server_settings(node.config(), limited_hosts), handled_keys(),
+  if (const Status resolved = connection_limits.resolve_hosts(node.config()); !resolved) return resolved.error();
+  server = std::make_unique<Server>(server_settings(node.config(), connection_limits.limits(node.config())), handled_keys(),
                                     Server::Ports{loops, pool, handler, metrics, &node.refusals()});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
@@ -249,7 +235,7 @@ Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& lis
 }
 
 Result<std::vector<ListenerEndpoint>> Broker::Parts::set_listeners(const Listeners& listeners) {
-  Result<SecurityByListener> secured = security.of(listeners, node.settings(), node.credentials());
+  Result<SecurityByListener> secured = security.of(listeners, node.current_config()->sources, node.credentials());
   if (!secured) return secured.error();
   Result<std::vector<uint16_t>> bound = server->set_listeners(listener_settings(listeners, *secured, config.has_authorizer));
   if (!bound) return bound.error();
@@ -271,36 +257,19 @@ void Broker::Parts::reconfigure(const BrokerConfig& now) {
   pool.resize(std::max(2, now.background_threads));
   if (!server) return;
   server->use_loops(now.num_network_threads + now.num_io_threads);
-  server->set_connection_limits(connection_settings(now, limited_hosts));
+  server->set_connection_limits(connection_limits.limits(now));
 }
 
 // These two run on the pool after or before each change of the configs, so they also resolve the hosts that connection limits name.
 void Broker::Parts::follow_security() {
-  const ConfigSources sources = node.settings();
-  security.follow(sources, coordination.wall_now());
-  const Result<BrokerConfig> now = make_broker_config(sources);
-  if (!now) return;
-  limited_hosts.retain(now->max_connections_per_ip_overrides);
-  if (const Status resolved = limited_hosts.resolve(now->max_connections_per_ip_overrides); !resolved) log_error("{}", resolved.error().message);
-  server->set_connection_limits(connection_settings(*now, limited_hosts));
+  const ConfigSnapshotPtr now = node.current_config();
+  security.follow(now->sources, coordination.wall_now());
+  connection_limits.apply(now->config, *server);
 }
 
-Status Broker::Parts::try_security(const ConfigSources& wanted) {
-  const Result<BrokerConfig> next = make_broker_config(wanted);
-  if (!next) return next.error();
-  if (Status resolved = limited_hosts.resolve(next->max_connections_per_ip_overrides); !resolved) return resolved;
-  return security.try_out(wanted, coordination.wall_now());
-}
-
-void Broker::Parts::limit_connections_of(const std::optional<std::string>& address, std::optional<int32_t> per_second) {
-  if (!address) return server->set_ip_connection_rate(std::nullopt, per_second);
-  if (const std::optional<std::string> numeric = canonical_ip_address(*address)) return server->set_ip_connection_rate(numeric, per_second);
-  // Kafka accepts a host name as the entity of this quota. Resolving it blocks, so it runs on the pool.
-  host_lookups.run([this, host = *address, per_second] {
-    const Result<std::string> found = address_of_host(host);
-    if (!found) return log_error("Ignoring connection_creation_rate of {}, because that host cannot be resolved: {}", host, found.error().message);
-    server->set_ip_connection_rate(*found, per_second);
-  });
+Status Broker::Parts::try_security(const ConfigSnapshot& wanted) {
+  if (Status resolved = connection_limits.resolve_hosts(wanted.config); !resolved) return resolved;
+  return security.try_out(wanted.sources, coordination.wall_now());
 }
 
 Status Broker::Parts::start_admin() {
@@ -321,7 +290,7 @@ Status Broker::Parts::start_admin() {
   settings.host = config.quokka_admin_host;
   settings.port = static_cast<uint16_t>(config.quokka_admin_port);
   if (config.quokka_admin_tls) {
-    const Result<AdminSecurity> secured = security.open_admin(node.settings());
+    const Result<AdminSecurity> secured = security.open_admin(node.current_config()->sources);
     if (!secured) return secured.error();
     settings.tls = secured->tls;
   }

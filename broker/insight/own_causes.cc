@@ -168,7 +168,7 @@ void OwnCauses::look_at_log(const Partition& partition, bool is_asked, OfPartiti
   const auto add = [&found](std::optional<Problem> problem) {
     if (problem) found.problems.push_back(*std::move(problem));
   };
-  if (auto facts = cleaning_facts(partition.log(), ports_.cleaner.get(), is_asked && leads))
+  if (auto facts = cleaning_facts(partition.log(), ports_.cleaner, is_asked && leads))
     add(quokka::explain(*facts, is_asked));
   if (!leads) return;
   if (const auto facts =

@@ -39,7 +39,7 @@ class OwnCauses {
     ReplicaTable& replicas;
     GroupCoordinator& groups;
     ControllerRunner& controller;
-    const std::unique_ptr<LogCleaner>& cleaner;  // nullptr unless log.cleaner.enable
+    const LogCleaner* cleaner;  // nullptr unless log.cleaner.enable
     ClientQuotas& quotas;
     const Refusals& refusals;
     Duration retention_check_interval;  // log.retention.check.interval.ms

@@ -57,10 +57,10 @@ void ListenerChanges::try_out(const ConfigSnapshot& wanted, Function<void(Status
   if (changes)
     if (Status kept = check_protocols_stay(open_, wanted.config.listeners); !kept)
       return done(std::move(kept));
-  queue_.run([this, changes, listeners = wanted.config.listeners, sources = wanted.sources,
-              done = std::move(done)]() mutable {
-    Status possible = ports_.calls.try_security(sources);
-    if (possible && changes) possible = ports_.calls.try_listeners(listeners, sources);
+  queue_.run([this, changes, wanted, done = std::move(done)]() mutable {
+    Status possible = ports_.calls.try_security(wanted);
+    if (possible && changes)
+      possible = ports_.calls.try_listeners(wanted.config.listeners, wanted.sources);
     ports_.loop.post([done = std::move(done), possible = std::move(possible)]() mutable {
       done(std::move(possible));
     });

@@ -6,21 +6,30 @@
 #include <memory>
 #include <string>
 
-#include "broker/config/broker_config.h"
+#include "broker/config/configuration.h"
 #include "broker/subsystem/ports.h"
 #include "protocol/base/function.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
 
-class ControllerRunner;
+class ConfigSubsystem;
+class ControllerSubsystem;
+class CoordinationSubsystem;
 class Credentials;
+class Dispatch;
 class Insight;
+class ListenerSubsystem;
+class NodeContext;
 class Refusals;
 class ReplicaTable;
+class SecuritySubsystem;
+class StorageSubsystem;
+class SubsystemList;
 class Traffic;
 class ViewHolder;
 
+// Only orders its subsystems (broker/subsystem/subsystem.h), which own all parts.
 class Node {
  public:
   // The ports outlive it. Its loops run neither while it is constructed nor while it is destroyed. Destroying it without stop() is what a crash does:
@@ -49,7 +58,7 @@ class Node {
   const BrokerConfig& config() const;
   const std::string& cluster_id() const;
   // Any thread. The settings in force, with those that are stored in ZooKeeper once these are known.
-  ConfigSources settings() const;
+  ConfigSnapshotPtr current_config() const;
   // Of users, followed in ZooKeeper. They guard themselves.
   const Credentials& credentials() const;
 
@@ -58,14 +67,29 @@ class Node {
 
   // For whoever looks on. nullptr until the start has come so far; they guard themselves.
   const ReplicaTable* replicas() const;
-  const ControllerRunner* controller() const;
-  Insight* insight();
+  Insight* insight() { return insight_; }
   Refusals& refusals();
   Traffic* traffic();
 
  private:
-  struct Parts;
-  std::unique_ptr<Parts> parts_;
+  void add_serving_subsystems();
+  void run_start(Function<void(Status)> started);
+  void tick();
+  void stop_serving(Task done);
+  void stop_and_close(Task done);
+
+  const std::unique_ptr<NodeContext> context_;
+  const std::unique_ptr<SubsystemList> subsystems_;
+  // The subsystems that have steps of their own in the start or the stop.
+  StorageSubsystem& storage_;
+  CoordinationSubsystem& coordination_;
+  ListenerSubsystem& listeners_;
+  ConfigSubsystem& configs_;
+  SecuritySubsystem& security_;
+  ControllerSubsystem* controller_ = nullptr;
+
+  Insight* insight_ = nullptr;
+  std::unique_ptr<Dispatch> dispatch_;
 };
 
 }  // namespace quokka

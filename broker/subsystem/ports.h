@@ -20,6 +20,7 @@
 namespace quokka {
 
 struct BrokerConfig;
+struct ConfigSnapshot;
 struct ConfigSources;
 
 // Where calls come from: the listeners and their connections.
@@ -40,7 +41,7 @@ class CallSource {
   // The settings may have changed: certificates and logins of new connections follow them.
   virtual void follow_security() {}
   // Whether follow_security() would succeed if the settings were `wanted`.
-  virtual Status try_security(const ConfigSources& /*wanted*/) { return {}; }
+  virtual Status try_security(const ConfigSnapshot& /*wanted*/) { return {}; }
   // Any thread. From now on brokers' calls come, and ApiVersions; those of clients wait for admit_clients(), within limits.
   virtual void start() = 0;
   virtual void admit_clients() = 0;

@@ -1,10 +1,12 @@
-// The parts of the broker that request handlers work with, found by their type. A handler names those that it uses as its parameters (handler.h).
+// The parts that subsystems offer to request handlers and to each other, found by their type. A
+// handler names those that it uses as its parameters (broker/handlers/handler.h).
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <string>
 
+#include "protocol/base/check.h"
 #include "protocol/base/ids.h"
 
 namespace quokka {
@@ -14,6 +16,7 @@ class ClientQuotas;
 class ConfigStore;
 class Configuration;
 class ControlRequests;
+class ControllerChannel;
 class ControllerRunner;
 class DelegationTokenStore;
 class Explainer;
@@ -23,6 +26,7 @@ class LogDirectories;
 class Loop;
 class Pool;
 class ProducerIds;
+class Refusals;
 class ReplicaTable;
 class ReplicationThrottle;
 class RuleStore;
@@ -47,32 +51,58 @@ struct ConsumerProtocol {
 };
 
 template <class Part>
-struct Held {
-  Part* part;
-};
-template <class... Parts>
-struct HeldParts : Held<Parts>... {
-  HeldParts(Parts*... parts) : Held<Parts>{parts}... {}
+class ServiceSlot {
+ protected:
+  void fill(Part& part) { part_ = &part; }
+  Part* part_ = nullptr;
 };
 
-// Put together by broker/node. The parts outlive every call.
-class Services {
+// Holds a pointer to one object of each listed type, and owns none of them. It is filled on the
+// coordination loop before the listeners open. Afterwards any thread may read it.
+template <class... Listed>
+class ServiceTable : private ServiceSlot<Listed>... {
  public:
-  // The Loop is that of everything that talks to ZooKeeper: ZookeeperSession and ConfigStore are called on it.
-  using Parts = HeldParts<const BrokerIdentity, const FinalizedFeatures, const ConsumerProtocol, const Configuration, TopicConfigs, ReplicaTable,
-                          LogDirectories, ViewHolder, FetchSessions, ProducerIds, GroupCoordinator, TransactionCoordinator, TransactionVerifier,
-                          ControllerRunner, ControlRequests, TopicCreator, Loop, ZookeeperSession, ConfigStore, ReplicationThrottle, ClientQuotas,
-                          Pool, Traffic, ScratchPool, const Authorizer, RuleStore, DelegationTokenStore, Explainer>;
-
-  explicit Services(const Parts& parts) : parts_(parts) {}
-
-  template <class Part>
-  Part& get() const {
-    return *static_cast<const Held<Part>&>(parts_).part;
+  // Each object fills the slot of its type or of its base class. It must outlive every request.
+  template <class... Provided>
+  void provide(Provided&... parts) {
+    (fill(parts), ...);
   }
 
+  // nullptr until the part is provided.
+  template <class Part>
+  Part* find() const {
+    return ServiceSlot<Part>::part_;
+  }
+  template <class Part>
+  Part& get() const {
+    QUOKKA_CHECK(find<Part>() != nullptr, "no subsystem has provided this part yet");
+    return *find<Part>();
+  }
+  bool is_complete() const { return (... && (find<Listed>() != nullptr)); }
+
  private:
-  const Parts parts_;
+  using ServiceSlot<Listed>::fill...;
 };
+
+// The Loop is the coordination loop: ZookeeperSession and ConfigStore are called on it.
+class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfigs, ViewHolder,
+                                     // storage
+                                     LogDirectories,
+                                     // coordination and configs
+                                     ZookeeperSession, const BrokerIdentity, const FinalizedFeatures,
+                                     const ConsumerProtocol, ConfigStore,
+                                     // security and quotas
+                                     const Authorizer, RuleStore, DelegationTokenStore, Refusals,
+                                     ClientQuotas,
+                                     // replication and the controller
+                                     ReplicaTable, ReplicationThrottle, ControlRequests,
+                                     ControllerChannel, ControllerRunner,
+                                     // coordinators
+                                     GroupCoordinator, TransactionCoordinator, TransactionVerifier,
+                                     ProducerIds,
+                                     // requests
+                                     FetchSessions, TopicCreator, Traffic, ScratchPool,
+                                     // diagnosis
+                                     Explainer> {};
 
 }  // namespace quokka

@@ -48,9 +48,10 @@ INCLUDES = {
 
     "broker/control": BROKER_REPLICA + ["broker/replica", "broker/group", "broker/txn"],
 
-    "broker/handlers": BROKER_REPLICA + ["broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
-    "broker/insight": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers"],
-    "broker/node": BROKER_REPLICA + ["broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
+    "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
+    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
+    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers"],
+    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
     "tools": ["protocol/*", "coord/*", "tools/*"],
     "integration-tests": ["protocol/*", "coord/*", "broker/*", "tools/*", "integration-tests/*"],

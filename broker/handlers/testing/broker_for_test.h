@@ -109,34 +109,13 @@ struct BrokerForTest {
     rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
     token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->config),
                                                          DelegationTokenStore::Ports{*n.session, loop, random, tokens});
-    services = std::make_unique<Services>(Services::Parts{&identity,
-                                                          &features,
-                                                          &consumer_protocol,
-                                                          &configuration,
-                                                          &topic_configs,
-                                                          replicas.get(),
-                                                          directories.get(),
-                                                          &n.view,
-                                                          &fetch_sessions,
-                                                          producer_ids.get(),
-                                                          groups.get(),
-                                                          transactions.get(),
-                                                          verifier.get(),
-                                                          &n.runner,
-                                                          control_requests.get(),
-                                                          topic_creator.get(),
-                                                          &loop,
-                                                          n.session.get(),
-                                                          configs.get(),
-                                                          &leader_throttle,
-                                                          &quotas,
-                                                          &pool,
-                                                          &traffic,
-                                                          &scratches,
-                                                          authorizer.get(),
-                                                          rules.get(),
-                                                          token_store.get(),
-                                                          &explainer});
+    services = std::make_unique<Services>();
+    services->provide(loop, pool, configuration, topic_configs, n.view, *directories);
+    services->provide(*n.session, identity, features, consumer_protocol, *configs);
+    services->provide(*authorizer, *rules, *token_store, quotas);
+    services->provide(*replicas, leader_throttle, *control_requests, n.runner);
+    services->provide(*groups, *transactions, *verifier, *producer_ids);
+    services->provide(fetch_sessions, *topic_creator, traffic, scratches, explainer);
   }
 
   void set_properties(Properties properties) {

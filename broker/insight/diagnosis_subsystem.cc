@@ -1,0 +1,33 @@
+#include "broker/insight/diagnosis_subsystem.h"
+
+namespace quokka {
+namespace {
+
+OwnCauses::Ports local_fact_sources(NodeContext& context, const LogCleaner* cleaner) {
+  const Services& services = context.services();
+  return {context.loop(),
+          context.pool(),
+          context.view(),
+          services.get<ZookeeperSession>(),
+          services.get<ReplicaTable>(),
+          services.get<GroupCoordinator>(),
+          services.get<ControllerRunner>(),
+          cleaner,
+          services.get<ClientQuotas>(),
+          services.get<Refusals>(),
+          Duration::millis(context.config().log_retention_check_interval_ms)};
+}
+
+}  // namespace
+
+DiagnosisSubsystem::DiagnosisSubsystem(NodeContext& context, const LogCleaner* cleaner)
+    : insight_(context.self(), context.link_settings("insight", Insight::kPatience),
+               {context.loop(), context.streams(), context.view(),
+                context.services().get<ZookeeperSession>(), context.topic_configs(),
+                context.services().get<Traffic>()},
+               local_fact_sources(context, cleaner)) {
+  context.services().provide(insight_);
+  context.metrics().collect([this](MetricSink& sink) { insight_.collect(sink); });
+}
+
+}  // namespace quokka

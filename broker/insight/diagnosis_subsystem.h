@@ -1,0 +1,25 @@
+// The subsystem that explains what is wrong with the cluster.
+#pragma once
+
+#include "broker/insight/insight.h"
+#include "broker/subsystem/node_context.h"
+
+namespace quokka {
+
+// Owns Insight, which gathers facts from the parts of the other subsystems, so it is added after
+// them. The node owns it and calls it on the coordination loop.
+class DiagnosisSubsystem final : public Subsystem {
+ public:
+  // `cleaner` is nullptr if log.cleaner.enable is false.
+  DiagnosisSubsystem(NodeContext& context, const LogCleaner* cleaner);
+
+  // Any thread.
+  Insight& insight() { return insight_; }
+
+  void tick() override { insight_.tick(); }
+
+ private:
+  Insight insight_;
+};
+
+}  // namespace quokka

@@ -1,0 +1,185 @@
+#include "broker/node/config_subsystem.h"
+
+#include <algorithm>
+
+#include "broker/config/config_key.h"
+#include "broker/node/deleted_topics.h"
+#include "broker/node/listener_subsystem.h"
+#include "broker/security/stored_passwords.h"
+#include "coord/configs/config_writer.h"
+#include "protocol/base/log.h"
+
+namespace quokka {
+
+ConfigSubsystem::ConfigSubsystem(NodeContext& context, Subsystem& all, ListenerSubsystem& listeners)
+    : context_(context), all_(all), listeners_(listeners) {
+  context.configuration().on_change(
+      [this](const ConfigSnapshotPtr& now) { all_.reconfigure(now->config); });
+}
+
+void ConfigSubsystem::load(StepDone done) {
+  store_ =
+      std::make_unique<ConfigStore>(context_.services().get<ZookeeperSession>(), context_.loop());
+  context_.services().provide(*store_);
+  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
+    if (!found) return done(found.error());
+    const auto stored = [&](const std::string& broker) {
+      const auto at =
+          found->find(znodes::ConfigEntity{znodes::ConfigType::brokers, broker, {}}.path());
+      return at == found->end() ? std::optional(Properties()) : at->second;
+    };
+    stored_.cluster_default = stored(std::string(znodes::kDefaultEntity));
+    const std::optional<Properties> own = stored(std::to_string(context_.self().value));
+    decode_own_configs(own);
+    if (own && StoredPasswords(context_.config()).renewed(*own)) reencode_passwords();
+    if (Status status = apply_at_start(); !status) return done(std::move(status));
+    load_topic_configs(std::move(done));
+  };
+  store_->load(znodes::ConfigType::brokers, std::move(apply));
+}
+
+void ConfigSubsystem::load_topic_configs(StepDone done) {
+  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
+    if (!found) return done(found.error());
+    for (auto& [path, overrides] : *found) {
+      const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
+      if (!entity) continue;
+      if (overrides) {
+        context_.topic_configs().set(entity->entity, *std::move(overrides));
+      } else {
+        context_.topic_configs().set_unreadable(entity->entity);
+      }
+    }
+    done({});
+  };
+  store_->load(znodes::ConfigType::topics, std::move(apply));
+}
+
+void ConfigSubsystem::decode_own_configs(const std::optional<Properties>& stored) {
+  stored_.broker = std::nullopt;
+  stored_.unreadable.clear();
+  if (!stored) return;
+  OpenedSettings opened = StoredPasswords(context_.config()).open(*stored);
+  stored_.broker = std::move(opened.settings);
+  stored_.unreadable = std::move(opened.unreadable);
+}
+
+// Encodes the passwords that still use password.encoder.old.secret with the new secret. Configs can
+// only be written while there is a controller, so this retries until there is one.
+void ConfigSubsystem::reencode_passwords() {
+  const znodes::ConfigEntity own{znodes::ConfigType::brokers, std::to_string(context_.self().value),
+                                 std::nullopt};
+  const auto edit = [passwords = StoredPasswords(context_.config())](
+                        const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+    if (!now) return now.error();
+    return passwords.renewed(*now).value_or(*now);
+  };
+  const auto on_written = [this, path = own.path()](const Status& written) {
+    if (context_.is_stopping()) return;
+    if (written.code() == ErrorCode::STALE_CONTROLLER_EPOCH) {
+      context_.loop().call_after(Duration::seconds(1), [this] {
+        if (!context_.is_stopping()) reencode_passwords();
+      });
+    } else if (written) {
+      log_info(
+          "Encoded the passwords in znode /config/{} with the new password.encoder.secret. Remove "
+          "password.encoder.old.secret from server.properties",
+          path);
+    } else {
+      log_warn(
+          "The passwords in znode /config/{} are still encoded with password.encoder.old.secret, "
+          "which the next start needs again: {}",
+          path, written.error().message);
+    }
+  };
+  change_config(context_.services().get<ZookeeperSession>(), own, edit, false, on_written);
+}
+
+// Keeps the values that the start has completed.
+Result<BrokerConfig> ConfigSubsystem::config_from(const ConfigSources& sources) const {
+  Result<BrokerConfig> config = make_broker_config(sources);
+  if (!config) return config;
+  config->broker_id = context_.config().broker_id;
+  config->zookeeper_connect = context_.config().zookeeper_connect;
+  return config;
+}
+
+Status ConfigSubsystem::apply_at_start() {
+  Configuration& configuration = context_.configuration();
+  Result<SettingsInForce> merged =
+      stored_settings_at_start(configuration.get()->sources.fixed, context_.self(), stored_);
+  if (!merged) return merged.error();
+  Result<BrokerConfig> config = config_from(merged->sources);
+  if (!config) return config.error();
+  context_.edit_config() = *std::move(config);
+  configuration.set({std::move(merged->sources), context_.config()});
+  log_new_remarks(std::move(merged->remarks));
+  return {};
+}
+
+void ConfigSubsystem::watch(StepDone done) { store_->start(*this, std::move(done)); }
+
+void ConfigSubsystem::on_config(const znodes::ConfigEntity& entity,
+                                const znodes::ConfigMap& config) {
+  all_.on_entity_config(entity, config);
+  if (entity.type == znodes::ConfigType::topics &&
+      context_.topic_configs().set(entity.entity, config))
+    all_.reconfigure_topic(entity.entity, config);
+  if (entity.type != znodes::ConfigType::brokers) return;
+  if (entity.entity == znodes::kDefaultEntity) {
+    stored_.cluster_default = config;
+  } else if (entity.entity == std::to_string(context_.self().value)) {
+    decode_own_configs(config);
+  } else {
+    return;
+  }
+  apply_while_running(context_.configuration().get()->sources);
+}
+
+void ConfigSubsystem::reread(const Properties& file) {
+  ConfigSources known = context_.configuration().get()->sources;
+  const RereadProperties changes = reread_properties(known.fixed, file);
+  for (const std::string& name : changes.changed) log_info("{} changed in server.properties", name);
+  for (const std::string& name : changes.postponed)
+    log_warn("The change of {} in server.properties takes effect when this broker starts again",
+             name);
+  for (const std::string& name : changes.unknown)
+    for (const std::string& warning : remarks_on({{name, ""}}).warnings)
+      log_warn("server.properties: {}", warning);
+  if (changes.changed.empty() && changes.postponed.empty())
+    log_info("server.properties was read again, and nothing changed");
+  known.fixed = changes.in_force;
+  apply_while_running(known);
+}
+
+void ConfigSubsystem::apply_while_running(const ConfigSources& known) {
+  SettingsInForce merged = stored_settings_while_running(known, context_.self(), stored_);
+  log_new_remarks(std::move(merged.remarks));
+  Result<BrokerConfig> config = config_from(merged.sources);
+  if (!config) return log_error("Ignoring changed settings of brokers: {}", config.error().message);
+  const ConfigSnapshotPtr before = context_.configuration().get();
+  // New listeners enter the snapshot only when they are open.
+  const Listeners wanted = std::exchange(config->listeners, before->config.listeners);
+  if (merged.sources != before->sources) {
+    if (merged.sources.fixed == before->sources.fixed)
+      log_info("The settings of brokers that are stored in ZooKeeper changed");
+    context_.configuration().set({std::move(merged.sources), *std::move(config)});
+  }
+  // This runs even if nothing changed, because an address that was in use may be free by now.
+  listeners_.follow(wanted);
+}
+
+// Every change validates all dynamic configs again, and would otherwise repeat the same warnings.
+void ConfigSubsystem::log_new_remarks(std::vector<std::string> remarks) {
+  for (const std::string& remark : remarks)
+    if (std::ranges::find(logged_remarks_, remark) == logged_remarks_.end()) log_warn("{}", remark);
+  logged_remarks_ = std::move(remarks);
+}
+
+void ConfigSubsystem::tick() {
+  if (!deleted_topics_check_.is_due(context_.loop().now())) return;
+  forget_configs_of_deleted_topics(*context_.view().get(),
+                                   context_.services().get<ReplicaTable>().all(), *store_);
+}
+
+}  // namespace quokka

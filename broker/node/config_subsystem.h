@@ -1,0 +1,55 @@
+// The subsystem that keeps the configs in force up to date.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/config/stored_settings.h"
+#include "broker/subsystem/node_context.h"
+#include "coord/configs/config_store.h"
+
+namespace quokka {
+
+class ListenerSubsystem;
+
+// Reads the dynamic configs from ZooKeeper, merges them with server.properties, and publishes the
+// result in the context's Configuration and TopicConfigs. It does not know what a config means: the
+// other subsystems react in their hooks. The node owns it and calls it on the coordination loop.
+class ConfigSubsystem final : public Subsystem, private ConfigListener {
+ public:
+  // `all` receives reconfigure(), reconfigure_topic() and on_entity_config().
+  ConfigSubsystem(NodeContext& context, Subsystem& all, ListenerSubsystem& listeners);
+
+  // The steps of the start, in this order.
+  // Needs the ZooKeeper session and the broker id. Reads the configs of brokers and topics, so that
+  // they are in force before logs are loaded and other parts are built.
+  void load(StepDone done);
+  // Reads the configs of all entities, reports each one, and follows changes from then on.
+  void watch(StepDone done);
+
+  // Applies a server.properties file that was read again.
+  void reread(const Properties& file);
+  void tick() override;
+
+ private:
+  void on_config(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config) override;
+  void load_topic_configs(StepDone done);
+  void decode_own_configs(const std::optional<Properties>& stored);
+  void reencode_passwords();
+  Status apply_at_start();
+  void apply_while_running(const ConfigSources& known);
+  Result<BrokerConfig> config_from(const ConfigSources& sources) const;
+  void log_new_remarks(std::vector<std::string> remarks);
+
+  NodeContext& context_;
+  Subsystem& all_;
+  ListenerSubsystem& listeners_;
+  std::unique_ptr<ConfigStore> store_;
+  StoredSettings stored_;
+  std::vector<std::string> logged_remarks_;
+  TickInterval deleted_topics_check_{Duration::seconds(30)};
+};
+
+}  // namespace quokka

@@ -1,0 +1,78 @@
+#include "broker/node/controller_subsystem.h"
+
+#include "broker/config/protocol_version.h"
+#include "broker/replica/replica_table.h"
+#include "protocol/base/text_parts.h"
+
+namespace quokka {
+namespace {
+
+ControllerPeers::Settings controller_peer_settings(const NodeContext& context) {
+  const LinkSettings link =
+      context.link_settings("", Duration::millis(context.config().controller_socket_timeout_ms));
+  return {"controller-" + std::to_string(context.self().value),
+          link.request_timeout,
+          Duration::millis(100),
+          link.connect_timeout,
+          link.connect_timeout_max,
+          link.user};
+}
+
+RunnerConfig runner_config(const BrokerConfig& config) {
+  RunnerConfig runner;
+  runner.controller.id = config.broker_id;
+  runner.controller.auto_leader_rebalance = config.auto_leader_rebalance_enable;
+  runner.controller.leader_imbalance_percent = config.leader_imbalance_per_broker_percentage;
+  runner.controller.leader_imbalance_check =
+      Duration::seconds(config.leader_imbalance_check_interval_seconds);
+  runner.controller.delete_topics = config.delete_topic_enable;
+  runner.inter_broker_listener = config.listeners.inter_broker;
+  runner.versions = inter_broker_versions(config.inter_broker_protocol_version);
+  return runner;
+}
+
+RunnerDefaults runner_defaults(const Configuration& configuration, ReplicaTable& replicas) {
+  RunnerDefaults defaults;
+  defaults.unclean_leader_election_enable = [&configuration] {
+    return configuration.get()->config.unclean_leader_election_enable;
+  };
+  defaults.topic_id_of_logs = [&replicas](const TopicAssignment& topic) {
+    std::vector<PartitionIndex> partitions;
+    for (const auto& [index, assignment] : topic.partitions) partitions.push_back(index);
+    return replicas.topic_id_of_logs(topic.name, topic.created, partitions);
+  };
+  return defaults;
+}
+
+}  // namespace
+
+ControllerSubsystem::ControllerSubsystem(NodeContext& context)
+    : metrics_(context.metrics()),
+      peers_(context.loop(), context.streams(), controller_peer_settings(context)),
+      runner_(runner_config(context.config()),
+              runner_defaults(context.configuration(), context.services().get<ReplicaTable>()),
+              {context.loop(), context.services().get<ZookeeperSession>(), peers_,
+               context.ports().random, context.view()}) {
+  runner_.on_refused([&context](const std::string& reason) { context.fail(reason); });
+  runner_.on_brokers_dealt_with([this](Duration took) { metrics_.on_brokers_dealt_with(took); });
+  context.services().provide(runner_);
+  context.metrics().gauge("kafka_controller_KafkaController", "ActiveControllerCount", {},
+                          [this] { return runner_.is_active() ? 1.0 : 0.0; });
+}
+
+void ControllerSubsystem::tick() {
+  runner_.counts([this](ControllerCounts counts) { metrics_.set(counts); });
+}
+
+void ControllerSubsystem::reconfigure(const BrokerConfig& config) {
+  if (config.unclean_leader_election_enable) runner_.unclean_election_enabled(std::nullopt);
+}
+
+void ControllerSubsystem::reconfigure_topic(const std::string& topic,
+                                            const znodes::ConfigMap& overrides) {
+  const auto unclean = overrides.find("unclean.leader.election.enable");
+  if (unclean != overrides.end() && boolean_in(unclean->second) == true)
+    runner_.unclean_election_enabled(topic);
+}
+
+}  // namespace quokka

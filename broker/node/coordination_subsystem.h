@@ -1,0 +1,72 @@
+// The subsystem that makes this broker a member of a cluster.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "broker/log/log_directories.h"
+#include "broker/node/feature_epoch.h"
+#include "broker/subsystem/node_context.h"
+#include "coord/registration/broker_registration.h"
+#include "coord/registration/registered_brokers.h"
+
+namespace quokka {
+
+// Owns the ZooKeeper session, the cluster id, the broker's registration, and the watches on the
+// features of the cluster. The node owns it and calls it on the coordination loop.
+class CoordinationSubsystem final : public Subsystem {
+ public:
+  // `all` receives on_registered() and on_registration_lost().
+  CoordinationSubsystem(NodeContext& context, Subsystem& all);
+
+  // The steps of the start, in this order.
+  // Connects to ZooKeeper, settles the cluster id and the broker id, and waits until no other
+  // session holds that id. `on_disk` is the identity of the log directories, and must outlive this.
+  void join(const LogDirectories::Identity& on_disk, StepDone done);
+  // Creates /brokers/ids/<id> with the advertised listeners.
+  void register_broker(StepDone done);
+  // Waits up to a second for /feature, which the controller of a new cluster creates at about this
+  // time, so that the first ApiVersions response already has its version.
+  void await_features(StepDone done);
+
+  // Replaces the listeners in the registration. Does nothing unless there is a registration.
+  void advertise(const std::vector<ListenerEndpoint>& advertised, Function<void(Status)> done);
+  // The last step of a stop. Closing the session ends the registration.
+  void close(Task done);
+
+  // Any thread, after join().
+  const std::string& cluster_id() const { return identity_.cluster_id; }
+  // Any thread. False also while ZooKeeper has been unreachable for the session timeout.
+  bool is_registered() const { return is_registered_.load(); }
+
+ private:
+  void create_chroot(StepDone done);
+  void connect(const LogDirectories::Identity& on_disk, StepDone done);
+  void settle_cluster_id(const LogDirectories::Identity& on_disk, StepDone done);
+  void confirm_cluster_id(const std::string& on_disk, StepDone done);
+  void settle_broker_id(const LogDirectories::Identity& on_disk, StepDone done);
+  void claim_broker_id(StepDone done);
+  StepDone with_connection_timeout(std::string message, StepDone done);
+  znodes::Broker registration_of(const std::vector<ListenerEndpoint>& advertised) const;
+
+  NodeContext& context_;
+  Subsystem& all_;
+  BrokerIdentity identity_;
+  std::atomic<bool> is_registered_{false};
+  std::atomic<int64_t> features_epoch_{-1};
+  std::atomic<bool> consumer_protocol_offered_{false};
+  const FinalizedFeatures finalized_features_{features_epoch_};
+  const ConsumerProtocol consumer_protocol_{consumer_protocol_offered_};
+
+  std::unique_ptr<ZookeeperSession> root_session_;  // exists only while the chroot is created
+  std::unique_ptr<ZookeeperSession> session_;
+  std::unique_ptr<BrokerRegistration> registration_;
+  std::unique_ptr<FeatureEpoch> features_;
+  std::unique_ptr<RegisteredBrokers> registered_brokers_;
+  bool features_known_ = false;
+  StepDone on_features_known_;
+};
+
+}  // namespace quokka

@@ -1,0 +1,172 @@
+#include "broker/node/coordinator_subsystem.h"
+
+#include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
+
+#include "broker/config/protocol_version.h"
+#include "broker/control/coordinator_events.h"
+#include "broker/peers/controller_channel.h"
+#include "protocol/messages/allocate_producer_ids.h"
+
+namespace quokka {
+namespace {
+
+// Config validation has already rejected other words.
+MigrationPolicy migration_policy(const std::string& text) {
+  if (boost::iequals(text, "upgrade")) return MigrationPolicy::UPGRADE;
+  if (boost::iequals(text, "downgrade")) return MigrationPolicy::DOWNGRADE;
+  if (boost::iequals(text, "bidirectional")) return MigrationPolicy::BIDIRECTIONAL;
+  return MigrationPolicy::DISABLED;
+}
+
+GroupCoordinator::Settings group_settings(const BrokerConfig& config) {
+  GroupCoordinator::Settings settings;
+  settings.groups.session_timeout_min_ms = config.group_min_session_timeout_ms;
+  settings.groups.session_timeout_max_ms = config.group_max_session_timeout_ms;
+  settings.groups.initial_rebalance_delay_ms = config.group_initial_rebalance_delay_ms;
+  settings.groups.members_max = static_cast<size_t>(config.group_max_size);
+  settings.groups.offset_metadata_bytes_max = config.offset_metadata_max_bytes;
+  settings.groups.offset_retention_ms = int64_t{config.offsets_retention_minutes} * 60'000;
+  settings.groups.consumer = {
+      config.group_consumer_session_timeout_ms, config.group_consumer_heartbeat_interval_ms,
+      static_cast<size_t>(config.group_consumer_max_size), config.group_consumer_assignors,
+      migration_policy(config.group_consumer_migration_policy)};
+  settings.journal.load_bytes_max =
+      static_cast<size_t>(std::min(config.offsets_load_buffer_size, 1 << 20));
+  settings.journal.write_timeout = Duration::millis(config.offsets_commit_timeout_ms);
+  settings.journal.compression.codec =
+      static_cast<CompressionCodec>(config.offsets_topic_compression_codec);
+  settings.journal.answer_when_committed = config.offsets_commit_required_acks == -1;
+  settings.retention_check = Duration::millis(config.offsets_retention_check_interval_ms);
+  return settings;
+}
+
+TransactionCoordinator::Settings transaction_settings(const BrokerConfig& config) {
+  TransactionCoordinator::Settings settings;
+  settings.transactions.timeout_max_ms = config.transaction_max_timeout_ms;
+  settings.transactions.id_expiration_ms = config.transactional_id_expiration_ms;
+  settings.journal.load_bytes_max =
+      static_cast<size_t>(std::min(config.transaction_state_log_load_buffer_size, 1 << 20));
+  settings.journal.write_timeout = Duration::millis(config.request_timeout_ms);
+  settings.time_out_check =
+      Duration::millis(config.transaction_abort_timed_out_transaction_cleanup_interval_ms);
+  settings.expiry_check =
+      Duration::millis(config.transaction_remove_expired_transaction_cleanup_interval_ms);
+  return settings;
+}
+
+Duration inter_broker_timeout(const NodeContext& context) {
+  return Duration::millis(context.config().request_timeout_ms);
+}
+
+MarkerSender::Settings marker_settings(const NodeContext& context) {
+  MarkerSender::Settings settings;
+  settings.link = context.link_settings("txn-marker-sender", inter_broker_timeout(context));
+  return settings;
+}
+
+TransactionVerifier::Settings verifier_settings(const NodeContext& context) {
+  const BrokerConfig& config = context.config();
+  TransactionVerifier::Settings settings;
+  settings.self = context.self();
+  settings.enabled = config.transaction_partition_verification_enable;
+  settings.known_to_all_brokers =
+      inter_broker_versions(config.inter_broker_protocol_version).verifies_transactions;
+  settings.link = context.link_settings("txn-verification", inter_broker_timeout(context));
+  return settings;
+}
+
+std::vector<Loop*> shard_loops(const NodeContext& context) {
+  std::vector<Loop*> loops;
+  for (const LoopWithStreams& each : context.ports().loops) loops.push_back(&each.loop);
+  return loops;
+}
+
+CoordinatorTopic::Read assignment_reader(NodeContext& context) {
+  return coordinator_topic_reader(context.services().get<ZookeeperSession>(), context.loop());
+}
+
+}  // namespace
+
+CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
+    : context_(context),
+      group_metrics_(context.metrics()),
+      producer_ids_(
+          [this](BlockAllocated done) {
+            context_.loop().post([this, done = std::move(done)]() mutable {
+              allocate_producer_ids(std::move(done));
+            });
+          },
+          context.loop()),
+      journal_logs_(context.services().get<ReplicaTable>(), context.loop()),
+      group_topic_(kGroupMetadataTopic, context.view(), assignment_reader(context)),
+      transaction_topic_(kTransactionStateTopic, context.view(), assignment_reader(context)),
+      groups_(group_settings(context.config()),
+              {shard_loops(context), context.pool(), journal_logs_, context.view(), group_topic_,
+               context.ports().random,
+               topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop())}),
+      marker_sender_(context.loop(), context.streams(), context.view(), marker_settings(context)),
+      transactions_(transaction_settings(context.config()), {shard_loops(context),
+                                                             context.pool(),
+                                                             journal_logs_,
+                                                             transaction_topic_,
+                                                             {producer_ids_, marker_sender_}}),
+      verifier_(verifier_settings(context),
+                {context.loop(), context.streams(), context.view(), transactions_}) {
+  context.services().provide(groups_, transactions_, verifier_, producer_ids_);
+}
+
+// Errors do not end the start. A partition count that cannot be read now is read on first use, and
+// no client is sent to a wrong coordinator in the meantime.
+void CoordinatorSubsystem::prepare(StepDone done) {
+  group_topic_.learn_at_start([this, done = std::move(done)](const Status&) mutable {
+    transaction_topic_.learn_at_start(
+        [done = std::move(done)](const Status&) mutable { done({}); });
+  });
+}
+
+void CoordinatorSubsystem::start() {
+  groups_.start();
+  transactions_.start();
+}
+
+void CoordinatorSubsystem::tick() {
+  if (!group_count_.is_due(context_.loop().now())) return;
+  groups_.list(
+      [this](ErrorCode, std::vector<GroupOverview> all) { group_metrics_.set(std::move(all)); });
+}
+
+void CoordinatorSubsystem::reconfigure(const BrokerConfig& config) {
+  verifier_.enable(config.transaction_partition_verification_enable);
+}
+
+// Otherwise the coordinators would keep responding from memory while other brokers take over.
+void CoordinatorSubsystem::on_replicas_offline(const std::vector<TopicPartition>& partitions) {
+  for (const TopicPartition& each : partitions)
+    tell_coordinators_of_stop(groups_, transactions_, each.topic, each.partition, LeaderEpoch(-1));
+}
+
+// Members that wait for a rebalance must be sent to the next coordinator before their connections
+// are closed.
+void CoordinatorSubsystem::drain(Task done) {
+  groups_.stop([this, done = std::move(done)]() mutable {
+    transactions_.stop(
+        [this, done = std::move(done)]() mutable { context_.loop().post(std::move(done)); });
+  });
+}
+
+void CoordinatorSubsystem::allocate_producer_ids(BlockAllocated done) {
+  AllocateProducerIdsRequest request;
+  request.broker_id = context_.self();
+  request.broker_epoch = BrokerEpoch(context_.broker_epoch().load());
+  context_.services().get<ControllerChannel>().ask<AllocateProducerIdsResponse>(
+      request, 0, [done = std::move(done)](auto answer) mutable {
+        if (!answer) return done(answer.error());
+        const auto& response = answer->message;
+        if (response.error_code != ErrorCode::NONE)
+          return done(Error{response.error_code, "the controller allocated no producer ids"});
+        done(ProducerIdBlock{response.producer_id_start, response.producer_id_len});
+      });
+}
+
+}  // namespace quokka

@@ -1,0 +1,44 @@
+// The subsystem that coordinates groups and transactions.
+#pragma once
+
+#include "broker/group/group_coordinator.h"
+#include "broker/journal/partition_journal_log.h"
+#include "broker/node/group_metrics.h"
+#include "broker/subsystem/node_context.h"
+#include "broker/txn/transaction_coordinator.h"
+#include "broker/txn/transaction_verifier.h"
+
+namespace quokka {
+
+// Owns the group coordinator and the transaction coordinator, their access to the internal topics,
+// and the supply of producer ids. The node owns it and calls it on the coordination loop.
+class CoordinatorSubsystem final : public Subsystem {
+ public:
+  // Needs the parts of ReplicationSubsystem.
+  explicit CoordinatorSubsystem(NodeContext& context);
+
+  void prepare(StepDone done) override;
+  void start() override;
+  void tick() override;
+  void reconfigure(const BrokerConfig& config) override;
+  void on_replicas_offline(const std::vector<TopicPartition>& partitions) override;
+  void drain(Task done) override;
+
+ private:
+  using BlockAllocated = Function<void(Result<ProducerIdBlock>)>;
+  void allocate_producer_ids(BlockAllocated done);
+
+  NodeContext& context_;
+  GroupMetrics group_metrics_;
+  ProducerIds producer_ids_;
+  PartitionJournalLogs journal_logs_;
+  CoordinatorTopic group_topic_;
+  CoordinatorTopic transaction_topic_;
+  GroupCoordinator groups_;
+  MarkerSender marker_sender_;
+  TransactionCoordinator transactions_;
+  TransactionVerifier verifier_;
+  TickInterval group_count_{Duration::seconds(10)};
+};
+
+}  // namespace quokka

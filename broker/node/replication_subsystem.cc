@@ -1,0 +1,183 @@
+#include "broker/node/replication_subsystem.h"
+
+#include <algorithm>
+#include <map>
+
+#include "broker/config/protocol_version.h"
+#include "broker/node/shutdown_takers.h"
+#include "protocol/base/log.h"
+#include "protocol/messages/controlled_shutdown.h"
+
+namespace quokka {
+namespace {
+
+constexpr Duration kShutdownRetryInterval = Duration::millis(200);
+constexpr int64_t kShutdownBackoffMaxMs = 3600'000;
+
+ReplicaFetchers::Settings fetcher_settings(const NodeContext& context) {
+  const BrokerConfig& config = context.config();
+  ReplicaFetchers::Settings settings;
+  settings.self = context.self();
+  settings.versions = inter_broker_versions(config.inter_broker_protocol_version);
+  settings.link =
+      context.link_settings("fetcher", Duration::millis(config.replica_socket_timeout_ms));
+  settings.fetchers_per_source = config.num_replica_fetchers;
+  settings.wait_max = Duration::millis(config.replica_fetch_wait_max_ms);
+  settings.bytes_min = config.replica_fetch_min_bytes;
+  settings.response_bytes_max = config.replica_fetch_response_max_bytes;
+  settings.partition_bytes_max = config.replica_fetch_max_bytes;
+  settings.backoff = Duration::millis(config.replica_fetch_backoff_ms);
+  return settings;
+}
+
+std::vector<ReplicaFetchers::Lane> fetcher_lanes(const NodePorts& ports) {
+  std::vector<ReplicaFetchers::Lane> lanes;
+  for (const LoopWithStreams& each : ports.loops) lanes.push_back({each.loop, each.streams});
+  return lanes;
+}
+
+// The partitions that this broker still leads after a ControlledShutdown request.
+Result<std::vector<TopicPartition>> remaining_partitions(
+    const Result<Answer<ControlledShutdownResponse>>& answer) {
+  if (!answer) return answer.error();
+  const ControlledShutdownResponse& response = answer->message;
+  if (response.error_code != ErrorCode::NONE)
+    return Error{response.error_code, std::string(name(response.error_code))};
+  std::vector<TopicPartition> remaining;
+  for (const auto& each : response.remaining_partitions)
+    remaining.push_back({std::string(each.topic_name), each.partition_index});
+  return remaining;
+}
+
+}  // namespace
+
+ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
+    : context_(context),
+      control_queue_(context.pool()),
+      control_requests_({control_queue_, context.pool(), context.loop(),
+                         context.services().get<ZookeeperSession>(), context.broker_epoch()}),
+      throttles_(context.configuration().get()->config, context.self(), context.topic_configs()),
+      controller_channel_(context.loop(), context.streams(), context.view(),
+                          context.link_settings(
+                              "controller", Duration::millis(context.config().request_timeout_ms))),
+      isr_proposer_(
+          context.self(), context.broker_epoch(), context.loop(), controller_channel_,
+          context.services().get<ZookeeperSession>(),
+          inter_broker_versions(context.config().inter_broker_protocol_version).alter_partition),
+      fetchers_(fetcher_settings(context),
+                {fetcher_lanes(context.ports()), context.pool(), context.view(),
+                 context.broker_epoch(), throttles_.follower()}),
+      replicas_(
+          context.self(), Duration::millis(context.config().replica_lag_time_max_ms),
+          {context.services().get<LogDirectories>(), isr_proposer_, fetchers_, context.loop(),
+           context.metrics()},
+          [this](const std::string& topic) { return context_.topic_configs().settings_of(topic); }),
+      lag_check_(Duration::millis(context.config().replica_lag_time_max_ms / 2)) {
+  context.services().provide(replicas_, throttles_.leader(), control_requests_,
+                             controller_channel_);
+  context.metrics().collect([this](MetricSink& sink) {
+    throttles_.collect(sink, context_.loop().now());
+    replicas_.collect(sink);
+  });
+}
+
+void ReplicationSubsystem::tick() {
+  if (lag_check_.is_due(context_.loop().now()))
+    context_.pool().run([this] { replicas_.on_tick(); });
+}
+
+// Log configs change in the queue that also creates replicas, so that a replica which is being
+// created cannot keep the old ones.
+void ReplicationSubsystem::reconfigure(const BrokerConfig& config) {
+  throttles_.set_rates(config);
+  fetchers_.resize(config.num_replica_fetchers);
+  control_queue_.run([this] {
+    std::map<std::string, LogConfigPtr> by_topic;
+    for (const PartitionPtr& partition : replicas_.all()) {
+      LogConfigPtr& wanted = by_topic[partition->name().topic];
+      if (!wanted) wanted = context_.topic_configs().settings_of(partition->name().topic);
+      if (*partition->config() != *wanted) partition->set_config(wanted);
+    }
+  });
+}
+
+void ReplicationSubsystem::reconfigure_topic(const std::string& topic, const znodes::ConfigMap&) {
+  control_queue_.run(
+      [this, topic] { replicas_.reconfigure(topic, context_.topic_configs().settings_of(topic)); });
+}
+
+void ReplicationSubsystem::on_registration_lost(BrokerEpoch epoch) {
+  replicas_.on_registration_lost(epoch);
+}
+
+void ReplicationSubsystem::on_replicas_offline(const std::vector<TopicPartition>& partitions) {
+  replicas_.on_directory_offline(partitions);
+}
+
+// controlled.shutdown.max.retries and controlled.shutdown.retry.backoff.ms only set the deadline.
+// Retries are more frequent, because brokers leave and controllers change within a second.
+void ReplicationSubsystem::drain(Task done) {
+  const BrokerConfig& config = context_.config();
+  if (!config.controlled_shutdown_enable) return done();
+  const int retries = std::max(0, config.controlled_shutdown_max_retries - 1);
+  const int64_t backoff_ms =
+      std::min(config.controlled_shutdown_retry_backoff_ms, kShutdownBackoffMaxMs);
+  request_controlled_shutdown(context_.loop().now() + Duration::millis(backoff_ms * retries),
+                              std::move(done));
+}
+
+void ReplicationSubsystem::request_controlled_shutdown(MonoTime deadline, Task done) {
+  ControlledShutdownRequest request;
+  request.broker_id = context_.self();
+  request.broker_epoch = BrokerEpoch(context_.broker_epoch().load());
+  if (request.broker_epoch.value < 0) return done();
+  controller_channel_.ask<ControlledShutdownResponse>(
+      request, 3, [this, deadline, done = std::move(done)](auto answer) mutable {
+        if (!should_retry_shutdown(remaining_partitions(answer), deadline)) return done();
+        context_.loop().call_after(kShutdownRetryInterval,
+                                   [this, deadline, done = std::move(done)]() mutable {
+                                     request_controlled_shutdown(deadline, std::move(done));
+                                   });
+      });
+}
+
+// Also logs the result of the attempt.
+bool ReplicationSubsystem::should_retry_shutdown(
+    const Result<std::vector<TopicPartition>>& remaining, MonoTime deadline) const {
+  const ClusterViewPtr view = context_.view().get();
+  if (remaining && remaining->empty()) {
+    log_info("Controlled shutdown succeeded: all leaderships were moved to other brokers");
+    return false;
+  }
+  if (remaining && !has_takers(*view, context_.self(), *remaining)) {
+    log_info(
+        "Controlled shutdown: {} partitions remain to be moved, but no other live broker has a "
+        "replica of them",
+        remaining->size());
+    return false;
+  }
+  if (!remaining && !has_others(*view, context_.self())) return false;
+  if (context_.loop().now() >= deadline) {
+    log_warn(
+        "Controlled shutdown failed: stopping with leaderships that could not be moved{}. They "
+        "fail over when the "
+        "ZooKeeper session ends",
+        remaining ? "" : ": " + remaining.error().message);
+    return false;
+  }
+  if (remaining) {
+    log_info_every(Duration::seconds(5), "Controlled shutdown: {} partitions remain to be moved",
+                   remaining->size());
+  } else {
+    log_info_every(Duration::seconds(5), "Retrying controlled shutdown: {}",
+                   remaining.error().message);
+  }
+  return true;
+}
+
+void ReplicationSubsystem::stop(Task done) {
+  fetchers_.stop(
+      [this, done = std::move(done)]() mutable { context_.loop().post(std::move(done)); });
+}
+
+}  // namespace quokka

@@ -1,0 +1,29 @@
+// The subsystem for state that request handlers share.
+#pragma once
+
+#include "broker/fetch/fetch_sessions.h"
+#include "broker/metrics/traffic.h"
+#include "broker/request/scratch_pool.h"
+#include "broker/subsystem/node_context.h"
+#include "broker/topics/topic_creation.h"
+
+namespace quokka {
+
+// Owns the parts that exist only to serve clients' requests: fetch sessions, traffic meters,
+// scratch buffers and topic creation. The node owns it and calls it on the coordination loop.
+class RequestSubsystem final : public Subsystem {
+ public:
+  explicit RequestSubsystem(NodeContext& context);
+
+  void tick() override;
+
+ private:
+  NodeContext& context_;
+  Traffic traffic_;
+  FetchSessions fetch_sessions_;
+  ScratchPool scratches_;
+  TopicCreator topic_creator_;
+  TickInterval deleted_topics_check_{Duration::seconds(30)};
+};
+
+}  // namespace quokka

@@ -1,0 +1,205 @@
+#include "broker/node/storage_subsystem.h"
+
+#include <algorithm>
+
+#include "broker/control/control_requests.h"
+#include "broker/log/log_metrics.h"
+#include "coord/registration/sole_replicas.h"
+#include "coord/znodes/admin.h"
+#include "coord/znodes/paths.h"
+#include "protocol/base/log.h"
+
+namespace quokka {
+namespace {
+
+LogDirectories::Settings log_settings(const BrokerConfig& config) {
+  LogDirectories::Settings settings;
+  settings.log_dirs = config.log_dirs;
+  settings.recovery_threads_per_directory = config.num_recovery_threads_per_data_dir;
+  if (config.num_replica_alter_log_dirs_threads)
+    settings.move_threads = *config.num_replica_alter_log_dirs_threads;
+  settings.recovery_point_interval =
+      Duration::millis(config.log_flush_offset_checkpoint_interval_ms.value_or(0));
+  settings.high_watermark_interval =
+      Duration::millis(config.replica_high_watermark_checkpoint_interval_ms);
+  settings.log_start_interval =
+      Duration::millis(config.log_flush_start_offset_checkpoint_interval_ms);
+  settings.retention_interval = Duration::millis(config.log_retention_check_interval_ms);
+  settings.producer_expiry_interval =
+      Duration::millis(config.producer_id_expiration_check_interval_ms);
+  settings.initial_delay = Duration::millis(config.log_initial_task_delay_ms);
+  settings.flush_check_interval = Duration::millis(std::clamp<int64_t>(
+      config.log_flush_scheduler_interval_ms, 10, settings.flush_interval.to_millis()));
+  return settings;
+}
+
+LogCleaner::Settings cleaner_settings(const BrokerConfig& config) {
+  LogCleaner::Settings settings;
+  const int32_t threads = std::max(1, config.log_cleaner_threads);
+  settings.threads = threads;
+  settings.cleaning.map_bytes_max =
+      static_cast<size_t>(config.log_cleaner_dedupe_buffer_size / threads);
+  settings.cleaning.map_load = config.log_cleaner_io_buffer_load_factor;
+  // Each thread uses half of its share for reading and half for writing.
+  settings.cleaning.buffer_bytes =
+      static_cast<size_t>(std::max(config.log_cleaner_io_buffer_size / threads / 2, 4096));
+  settings.bytes_per_second = config.log_cleaner_io_max_bytes_per_second;
+  settings.backoff = Duration::millis(config.log_cleaner_backoff_ms);
+  return settings;
+}
+
+// Logs ten lines for a directory that needs recovery, and one for a clean one.
+void log_load_progress(const LogDirectories::Progress& progress) {
+  const auto tenths = [&](size_t partitions) {
+    return partitions * 10 / progress.partitions_total;
+  };
+  const size_t loaded = progress.partitions_done;
+  if (loaded == progress.partitions_total ||
+      (progress.recovery.recovered && tenths(loaded) > tenths(loaded - 1)))
+    log_info("Loading logs in {}: {} of {} partitions loaded", progress.directory, loaded,
+             progress.partitions_total);
+  for (const std::string& note : progress.recovery.notes) log_warn("{}", note);
+}
+
+}  // namespace
+
+StorageSubsystem::StorageSubsystem(NodeContext& context, Subsystem& all)
+    : context_(context),
+      all_(all),
+      directories_(context.ports().disk, context.pool(), context.loop(), context.ports().random,
+                   log_settings(context.config())) {
+  context.services().provide(directories_);
+}
+
+void StorageSubsystem::open(StepDone done) {
+  auto check = [this, done = std::move(done)](Result<LogDirectories::Identity> found) mutable {
+    if (!found) return done(found.error());
+    identity_ = *std::move(found);
+    const BrokerId configured = context_.config().broker_id;
+    if (!identity_.broker_id || configured.value < 0 || *identity_.broker_id == configured)
+      return done({});
+    done(Error{ErrorCode::INVALID_CONFIG,
+               "broker.id is " + std::to_string(configured.value) +
+                   ", but log.dirs store broker.id " + std::to_string(identity_.broker_id->value) +
+                   " in meta.properties: correct broker.id or log.dirs"});
+  };
+  context_.on_pool([this] { return directories_.open(); }, std::move(check));
+}
+
+void StorageSubsystem::detect_missing_disks(StepDone done) {
+  if (!identity_.has_empty_directory) return done({});
+  auto expect = [this, done = std::move(done)](Result<std::vector<TopicPartition>> found) mutable {
+    if (!found) return done(found.error());
+    context_.on_pool(
+        [this, partitions = *std::move(found)] { return directories_.expect_logs(partitions); },
+        std::move(done));
+  };
+  find_sole_replicas(context_.services().get<ZookeeperSession>(), context_.self(),
+                     std::move(expect));
+}
+
+void StorageSubsystem::bind_identity(const std::string& cluster_id, StepDone done) {
+  context_.on_pool(
+      [this, cluster_id] { return directories_.bind_identity(cluster_id, context_.self()); },
+      std::move(done));
+}
+
+void StorageSubsystem::load(StepDone done) {
+  is_loading_ = true;
+  // A dynamic config may have changed the number since the constructor ran.
+  directories_.set_recovery_threads(context_.config().num_recovery_threads_per_data_dir);
+  directories_.load(
+      [this](const std::string& topic) { return context_.topic_configs().settings_of(topic); },
+      log_load_progress,
+      [this, done = std::move(done)](Result<LogDirectories::LoadReport> report) mutable {
+        is_loading_ = false;
+        if (!report) return done(report.error());
+        on_loaded(*report);
+        done({});
+      });
+}
+
+void StorageSubsystem::on_loaded(const LogDirectories::LoadReport& report) {
+  for (const std::string& note : report.notes) log_info("{}", note);
+  for (const auto& failed : report.offline)
+    log_error("Not serving replicas: log directory {} is offline: {}", failed.directory,
+              failed.reason);
+  for (const auto& log : report.offline_logs)
+    log_error("Partition {} is offline on this broker: {}", log.partition, log.reason);
+  if (context_.config().log_cleaner_enable) {
+    const NodePorts& ports = context_.ports();
+    cleaner_ = std::make_unique<LogCleaner>(
+        cleaner_settings(context_.config()),
+        LogCleaner::Ports{ports.disk, directories_, ports.pool, context_.loop(), ports.random});
+  }
+  context_.metrics().collect([this](MetricSink& sink) { collect(sink); });
+}
+
+void StorageSubsystem::collect(MetricSink& sink) {
+  if (cleaner_) cleaner_->collect(sink);
+  directories_.moves().collect(sink);
+  collect_log_metrics(directories_.logs(), sink);
+  double offline = 0;
+  for (const DirectoryHealthPtr& directory : directories_.directories()) {
+    offline += directory->offline() ? 1 : 0;
+    sink.gauge("kafka_log_LogManager", "LogDirectoryOffline", {{"logDirectory", directory->path()}},
+               directory->offline() ? 1 : 0);
+  }
+  sink.gauge("kafka_log_LogManager", "OfflineLogDirectoryCount", {}, offline);
+}
+
+void StorageSubsystem::start() {
+  directories_.start(
+      [this](const LogDirectories::Failed& failed) { on_directory_offline(failed); });
+  if (cleaner_) cleaner_->start();
+}
+
+void StorageSubsystem::reconfigure(const BrokerConfig& config) {
+  if (cleaner_) cleaner_->reconfigure(cleaner_settings(config));
+  directories_.moves().set_rate(config.replica_alter_log_dirs_io_max_bytes_per_second);
+}
+
+void StorageSubsystem::on_directory_offline(const LogDirectories::Failed& failed) {
+  log_error(
+      "Stopped serving replicas: log directory {} is offline until the next start: {}. Correct the "
+      "cause, then restart this broker",
+      failed.directory, failed.reason);
+  context_.services().get<ControlRequests>().run(
+      [this, partitions = failed.partitions] { all_.on_replicas_offline(partitions); });
+  notify_controller();
+  if (std::ranges::all_of(directories_.directories(),
+                          [](const auto& health) { return health->offline(); }))
+    context_.fail("all log directories are offline");
+}
+
+// The controller then asks for the state of this broker's replicas and moves leaderships away.
+void StorageSubsystem::notify_controller() {
+  context_.services().get<ZookeeperSession>().create(
+      znodes::log_dir_event_prefix(), znodes::encode_log_dir_event(context_.self()),
+      CreateMode::persistent_sequential, [this](ZkOutcome outcome, const std::string&) {
+        // A duplicate notification is harmless, but a lost one prevents the failover.
+        if (outcome == ZkOutcome::connection_loss) return notify_controller();
+        if (outcome != ZkOutcome::ok)
+          log_warn(
+              "The controller was not told of the failed log directory: {}. If its partitions do "
+              "not fail over, restart this broker",
+              outcome);
+      });
+}
+
+void StorageSubsystem::stop(Task done) {
+  directories_.stop();
+  if (!cleaner_) return done();
+  cleaner_->stop(std::move(done));
+}
+
+void StorageSubsystem::close(Task done) {
+  // Pool threads still work on logs that are loading. The next start recovers those logs.
+  if (is_loading_) return done();
+  context_.pool().run([this, done = std::move(done)]() mutable {
+    directories_.close();
+    context_.loop().post(std::move(done));
+  });
+}
+
+}  // namespace quokka

@@ -1,0 +1,56 @@
+// The subsystem that keeps logs on disk.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "broker/cleaner/log_cleaner.h"
+#include "broker/log/log_directories.h"
+#include "broker/subsystem/node_context.h"
+
+namespace quokka {
+
+// Owns the log directories and the log cleaner. When a directory fails, it notifies the other
+// subsystems and the controller. The node owns it and calls it on the coordination loop.
+class StorageSubsystem final : public Subsystem {
+ public:
+  // `all` receives on_replicas_offline().
+  StorageSubsystem(NodeContext& context, Subsystem& all);
+
+  // The steps of the start, in this order.
+  // Locks the directories and reads meta.properties.
+  void open(StepDone done);
+  // Needs the ZooKeeper session. An empty directory may be the mount point of a missing disk, so it
+  // goes offline if partitions that only this broker holds are in no other directory.
+  void detect_missing_disks(StepDone done);
+  // Writes meta.properties where it is missing.
+  void bind_identity(const std::string& cluster_id, StepDone done);
+  // Needs the topic configs. Loads and recovers all logs, and creates the cleaner.
+  void load(StepDone done);
+
+  // Valid after open().
+  const LogDirectories::Identity& identity() const { return identity_; }
+  // nullptr before load() has ended, or if log.cleaner.enable is false.
+  const LogCleaner* cleaner() const { return cleaner_.get(); }
+
+  void start() override;
+  void reconfigure(const BrokerConfig& config) override;
+  void stop(Task done) override;
+  // Called after all subsystems have stopped. Flushes the logs and marks the shutdown as clean.
+  void close(Task done);
+
+ private:
+  void on_loaded(const LogDirectories::LoadReport& report);
+  void collect(MetricSink& sink);
+  void on_directory_offline(const LogDirectories::Failed& failed);
+  void notify_controller();
+
+  NodeContext& context_;
+  Subsystem& all_;
+  LogDirectories directories_;
+  LogDirectories::Identity identity_;
+  std::unique_ptr<LogCleaner> cleaner_;
+  bool is_loading_ = false;
+};
+
+}  // namespace quokka

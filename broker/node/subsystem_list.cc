@@ -1,0 +1,59 @@
+#include "broker/node/subsystem_list.h"
+
+namespace quokka {
+
+// A vector does not promise an order of destruction.
+SubsystemList::~SubsystemList() {
+  while (!subsystems_.empty()) subsystems_.pop_back();
+}
+
+void SubsystemList::prepare(StepDone done) {
+  std::vector<NodeContext::Step> steps;
+  for (const auto& each : subsystems_)
+    steps.emplace_back([&subsystem = *each](StepDone next) { subsystem.prepare(std::move(next)); });
+  context_.run_steps(std::move(steps), std::move(done));
+}
+
+void SubsystemList::start() {
+  for (const auto& each : subsystems_) each->start();
+}
+
+void SubsystemList::tick() {
+  for (const auto& each : subsystems_) each->tick();
+}
+
+void SubsystemList::reconfigure(const BrokerConfig& config) {
+  for (const auto& each : subsystems_) each->reconfigure(config);
+}
+
+void SubsystemList::reconfigure_topic(const std::string& topic,
+                                      const znodes::ConfigMap& overrides) {
+  for (const auto& each : subsystems_) each->reconfigure_topic(topic, overrides);
+}
+
+void SubsystemList::on_entity_config(const znodes::ConfigEntity& entity,
+                                     const znodes::ConfigMap& config) {
+  for (const auto& each : subsystems_) each->on_entity_config(entity, config);
+}
+
+void SubsystemList::on_registered() {
+  for (const auto& each : subsystems_) each->on_registered();
+}
+
+void SubsystemList::on_registration_lost(BrokerEpoch epoch) {
+  for (const auto& each : subsystems_) each->on_registration_lost(epoch);
+}
+
+void SubsystemList::on_replicas_offline(const std::vector<TopicPartition>& partitions) {
+  for (const auto& each : subsystems_) each->on_replicas_offline(partitions);
+}
+
+void SubsystemList::run_stop_phase(void (Subsystem::*phase)(Task), size_t next, Task done) {
+  if (next == subsystems_.size()) return done();
+  Subsystem& subsystem = *subsystems_[next];
+  (subsystem.*phase)([this, phase, next, done = std::move(done)]() mutable {
+    run_stop_phase(phase, next + 1, std::move(done));
+  });
+}
+
+}  // namespace quokka
