@@ -255,7 +255,7 @@ def main():
     tree = Tree()
     for file in tree.files:
         check_names(tree, file)
-        if "/testdata/" in file or file == "LICENSE":
+        if "/testdata/" in file or file == "LICENSE" or re.fullmatch(r"docs/images/.*\.png", file):
             continue
         try:
             with open(file, encoding="utf-8") as opened:

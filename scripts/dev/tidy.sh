@@ -50,6 +50,7 @@ if [ "${1:-}" = --fix ]; then
   check "$python" 100 ruff format --quiet --config .ruff.toml
 fi
 python3 scripts/dev/tidy.py || failed=1
+python3 scripts/dev/check_links.py || failed=1
 check "$sources" 100 clang-format-14 --dry-run --Werror
 # Seconds for each file, so only for what changed. Most of them go into what the files include, so those that are compiled together are looked at
 # together: all but the last are included in it.
