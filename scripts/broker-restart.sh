@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 # USAGE: broker-restart.sh [--wait SECONDS] [UNIT]...
 #
-# Restarts brokers that run as systemd services, one after another: those named, or all of this machine. It waits until no partition would lose
-# its leader or fall below min.insync.replicas, which the broker tells at /health/safe-to-stop, and after the restart until the broker is
-# ready. A broker that cannot be stopped safely within SECONDS (600) goes on running, and the exit status is 1.
+# Restarts the named systemd units one at a time, or all running brokers on this machine. It waits
+# until /health/safe-to-stop reports that no partition would lose its leader or fall below
+# min.insync.replicas, restarts the broker, and waits until it is ready.
+#
+#   --wait SECONDS  Timeout of each wait (default: 600). A broker that is not safe to stop by then
+#                   keeps running, and the exit status is 1.
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

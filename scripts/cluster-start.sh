@@ -1,10 +1,18 @@
 #!/usr/bin/env bash
 # USAGE: cluster-start.sh [--dir DIR] [--brokers N] [--zookeepers N] [--broker-port P] [--zookeeper-port P]
 #
-# Starts a cluster on this machine in the background, on loopback only: three ZooKeeper servers on ports 2181-2183 and three brokers on ports
-# 9092-9094, and waits until it is complete. What runs already is left running, and a cluster that was stopped starts as it was; a larger
-# --brokers adds some. Data, configuration (made at the first start, yours from then on) and process ids are below DIR (default: cluster/ in the
-# tree, or QUOKKA_CLUSTER_DIR), logs below LOG_DIR (default: DIR/logs). cluster-stop.sh stops it; the data stays.
+# Starts a local cluster in the background, on loopback only, and waits until it is ready. For an
+# existing cluster, it starts the servers that are not running. cluster-stop.sh stops the cluster.
+#
+#   --dir DIR           Directory for data, configs and process ids (default: QUOKKA_CLUSTER_DIR,
+#                       or cluster/ in the source tree, or ~/quokka-cluster).
+#   --brokers N         Number of brokers (default: 3). A larger number adds brokers to a cluster.
+#   --zookeepers N      Number of ZooKeeper servers (default: 3). It cannot be changed later.
+#   --broker-port P     Port of the first broker (default: 9092). Its HTTP port is P + 552.
+#   --zookeeper-port P  Client port of the first ZooKeeper server (default: 2181).
+#
+# The first start writes the config files, and later starts keep your edits. Server logs go to
+# LOG_DIR (default: DIR/logs).
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 # shellcheck source=scripts/locate.sh

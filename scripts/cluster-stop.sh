@@ -1,8 +1,12 @@
 #!/usr/bin/env bash
 # USAGE: cluster-stop.sh [--dir DIR] [--kill]
 #
-# Stops the cluster that cluster-start.sh started in DIR: the brokers, which hand over and flush first, then the ZooKeeper servers. With
-# --kill they are killed at once, as a power cut would, for trying that out. The data stays.
+# Stops the cluster that cluster-start.sh started: first the brokers, with a controlled shutdown,
+# and then the ZooKeeper servers. The data is kept.
+#
+#   --dir DIR  Directory of the cluster, as given to cluster-start.sh.
+#   --kill     Send SIGKILL to simulate a process crash. Unlike a power failure, this loses no
+#              writes, because the page cache survives.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 # shellcheck source=scripts/locate.sh

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # USAGE: installed-kafka.sh SCRIPT [ARGUMENT]...
 #
-# Runs a script of an installed Apache Kafka, such as connect-standalone.sh: one that needs Kafka's Java code, which Quokka does not contain.
-# Links with the names of such scripts lead here. Kafka is searched for in KAFKA_HOME, in PATH, and in /opt, /usr/local, /usr/share, /usr/lib and
-# the home directory, in folders whose names begin with kafka.
+# Runs a script of an installed Apache Kafka. This is for programs that need Kafka's Java code,
+# such as connect-standalone.sh; Quokka's scripts with those names are links to this one.
+#
+# If KAFKA_HOME is set, it must name the installation. Otherwise the script searches PATH, and then
+# kafka*/bin in /opt, /usr/local, /usr/share, /usr/lib and the home directory.
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

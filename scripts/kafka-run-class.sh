@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # USAGE: kafka-run-class.sh CLASS [OPTION]...
 #
-# Runs the tool that has this class name in Kafka, such as kafka.tools.GetOffsetShell or org.apache.kafka.tools.TopicCommand.
+# Runs a tool by its Kafka class name, such as org.apache.kafka.tools.TopicCommand. A class that
+# Quokka does not implement is passed on to an installed Apache Kafka (see installed-kafka.sh).
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

@@ -1,8 +1,12 @@
 #!/usr/bin/env bash
 # USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]* [--override-from-env property=VARIABLE]*
 #
-# Runs a broker: in the foreground, logging to the console (and to LOG_DIR/server.log if LOG_DIR is set), or with -daemon in the background,
-# logging to server.log in LOG_DIR (default: logs/ beside scripts/). SIGTERM and Ctrl-C stop it cleanly.
+# Starts a broker. It logs to the console, and also to LOG_DIR/server.log if LOG_DIR is set. SIGTERM
+# or Ctrl-C starts a controlled shutdown, and SIGHUP reloads server.properties.
+#
+#   -daemon              Run in the background and log to LOG_DIR (default: logs/ next to scripts/).
+#   --override           Set a config key for this start.
+#   --override-from-env  Set a config key from an environment variable, which ps does not show.
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # USAGE: kafka-server-stop.sh [--node-id=ID]
 #
-# Sends SIGNAL (default TERM, a clean stop) to every broker of this machine, or to the one with that broker.id. Does not wait.
+# Starts a controlled shutdown of every broker on this machine, or of the one with this broker.id,
+# and returns without waiting. The variable SIGNAL selects a signal other than TERM.
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

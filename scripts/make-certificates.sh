@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes certificates for trying TLS, signed by an authority of your own that it makes first. For production, ask your company's authority instead.
+# Creates a test CA and certificates signed by it. In production, use your organization's CA.
 #
 #   make-certificates.sh --dir certificates localhost 127.0.0.1 broker-1.example.com
 #   make-certificates.sh --dir certificates --client alice
@@ -9,8 +9,12 @@ PROGRAM=$(basename "$0")
 usage="USAGE: $PROGRAM [--dir DIR] [--days N] NAME...
        $PROGRAM [--dir DIR] [--days N] --client USER
 
-The first form makes DIR/broker.pem, with a key and a certificate for all these host names and addresses. The second makes DIR/USER.pem for a client.
-DIR/authority.pem, made once, is what the others trust. DIR is 'certificates' unless given; a certificate is valid for 365 days."
+Creates certificates for testing TLS and mTLS. The first form writes DIR/broker.pem, a keystore
+for the given host names and IP addresses. The second writes DIR/USER.pem, a client's keystore.
+The first run also creates the CA. Use its certificate, DIR/authority.pem, as the truststore.
+
+  --dir DIR  Output directory (default: certificates).
+  --days N   Validity of the certificate in days (default: 365)."
 
 fail() {
   echo "$PROGRAM: $*" >&2

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # USAGE: quickstart.sh [OPTION VALUE ...]
 #
-# From a bare Debian 12 or 13 to a running cluster: installs the missing packages (as root or with sudo), builds a release unless one is built or
-# installed, starts three ZooKeeper servers and three brokers on this machine (cluster-start.sh), writes some lines to a topic and reads them
-# back. Running it again does no harm. Options are those of cluster-start.sh: --broker-port P and --zookeeper-port P where 9092 or 2181 are taken.
+# Takes a bare Debian 12 or 13 to a running cluster. It installs missing packages (as root or with
+# sudo), builds Quokka unless it is already built or installed, and starts three ZooKeeper servers
+# and three brokers. Then it produces 100 records and consumes them. It is safe to run again.
+#
+# The options are those of cluster-start.sh, such as --broker-port P and --zookeeper-port P.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 cd "$here/.."
@@ -15,7 +17,11 @@ base=$PWD
 . scripts/cluster.sh
 
 case ${1:-} in
-  -h | --help) exec scripts/cluster-start.sh --help ;;
+  -h | --help)
+    sed -n '2,/^[^#]/s/^# \{0,1\}//p' scripts/quickstart.sh
+    echo
+    exec scripts/cluster-start.sh --help
+    ;;
 esac
 
 # True if there are programs of an earlier build and no source has changed since.

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties
 #
-# Runs a ZooKeeper server (Debian's package zookeeper): in the foreground, logging to the console, or with -daemon in the background,
-# logging to zookeeper.out in LOG_DIR (default: logs/ beside scripts/).
+# Starts a ZooKeeper server from Debian's zookeeper package, or from ZOOKEEPER_JAR. It logs to the
+# console. With -daemon it runs in the background and logs to zookeeper.out in LOG_DIR (default:
+# logs/ next to scripts/).
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [-zk-tls-config-file file] [command [args...]]
 #
-# ZooKeeper's own command line: one command, or without one a prompt. Commands: ls, get, set, create, delete, deleteall, stat, getAcl, ...
+# Runs one command in ZooKeeper's command-line client, or opens a prompt if no command is given.
+# Commands include ls, get, set, create, delete, deleteall, stat and getAcl.
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"
 
+print_help_if_asked "${1:-}"
 if [ $# -lt 1 ]; then
   sed -n '2s/^# //p' "$0" >&2
   exit 1
