@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "broker/admin/admin_endpoint.h"
-#include "broker/dashboard/cluster_summary.h"
 #include "broker/insight/broker_figures.h"
+#include "coord/causes/cluster_summary.h"
 #include "protocol/base/function.h"
 #include "protocol/base/mutex.h"
 

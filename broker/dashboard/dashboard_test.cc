@@ -6,7 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "broker/dashboard/assets.h"
-#include "broker/dashboard/cluster_summary.h"
+#include "coord/causes/cluster_summary.h"
 #include "coord/znodes/config.h"
 
 namespace quokka {

@@ -17,26 +17,6 @@ constexpr int16_t kListGroups = 4, kDescribeGroups = 5, kConsumerGroupDescribe =
 
 }  // namespace
 
-std::optional<int64_t> GroupLag::records() const {
-  if (is_unknown()) return std::nullopt;
-  int64_t sum = 0;
-  for (const TopicLag& each : topics) {
-    if (!each.records) return std::nullopt;
-    sum += *each.records;
-  }
-  return sum;
-}
-
-std::optional<double> GroupLag::seconds() const {
-  if (is_unknown()) return std::nullopt;
-  double longest = 0;
-  for (const TopicLag& each : topics) {
-    if (!each.seconds) return std::nullopt;
-    longest = std::max(longest, *each.seconds);
-  }
-  return longest;
-}
-
 void GroupLags::look(Ports ports, const std::vector<BrokerId>& coordinators, Duration patience,
                      Done done) {
   const auto self = std::make_shared<GroupLags>(ports, patience, std::move(done));

@@ -15,32 +15,11 @@
 #include "broker/insight/unread_records.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
+#include "coord/causes/lag_causes.h"
 #include "protocol/base/function.h"
 #include "protocol/messages/offset_fetch.h"
 
 namespace quokka {
-
-struct TopicLag {
-  std::string topic;
-  std::optional<int64_t> records;  // nullopt: a leader did not tell the end of a partition
-  std::optional<double>
-      seconds;  // age of the oldest record that is not read; 0 without any; nullopt: not known
-};
-
-struct GroupLag {
-  std::string group;
-  std::string state;     // Kafka's name: "Stable"
-  std::string protocol;  // the assignor that the members agreed on
-  size_t members = 0;
-  BrokerId coordinator;
-  std::vector<TopicLag> topics;  // of those with committed offsets, by name
-
-  // It has members, and none of them has committed an offset yet.
-  bool is_unknown() const { return topics.empty() && members > 0; }
-  // Of all topics: the sum, and the age of the oldest record. nullopt: not known.
-  std::optional<int64_t> records() const;
-  std::optional<double> seconds() const;
-};
 
 // One look at the groups of some coordinators. It keeps itself alive until it has told the result.
 // The loop's own thread only.

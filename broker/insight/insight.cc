@@ -6,7 +6,8 @@
 
 #include "broker/config/topic_configs.h"
 #include "broker/insight/ask_broker.h"
-#include "broker/insight/lag_causes.h"
+#include "coord/causes/broker_causes.h"
+#include "coord/causes/lag_causes.h"
 #include "coord/causes/partition_causes.h"
 #include "coord/causes/problem_messages.h"
 #include "coord/session/zookeeper_session.h"
@@ -19,73 +20,14 @@ namespace {
 constexpr int16_t kDescribeCluster = 0;  // of Apache Kafka 2.8 and later
 constexpr Duration kProblemsKept = Duration::seconds(2), kGroupsKept = Duration::seconds(5);
 constexpr Duration kOwnGroupsEvery = Duration::seconds(15), kScrapedWithin = Duration::seconds(180);
-constexpr Duration kClocksDiffer = Duration::seconds(2);
 // How long ZooKeeper may take to tell since when partitions are offline.
 constexpr Duration kTimesPatience = Duration::millis(400);
 constexpr size_t kTimesReadMax = 100, kSeriesMax = 10'000;
-
-std::string broker_text(BrokerId id) { return "broker " + std::to_string(id.value); }
 
 Problems the_worst_of(Problems problems) {
   put_in_order(problems);
   problems.resize(std::min(problems.size(), Insight::kProblemsMax));
   return problems;
-}
-
-Problem explain_silence(BrokerId broker, const Error& error) {
-  return {"broker-silent",
-          Severity::warning,
-          broker_text(broker),
-          std::nullopt,
-          "The broker is registered in ZooKeeper, but did not answer within " +
-              duration_text(Insight::kPatience) + ": " + error.message + ".",
-          "Look into its log. It may hang, or the network between the brokers may be interrupted."};
-}
-
-std::optional<Problem> compare_clocks(BrokerId broker, int64_t ahead_ms, BrokerId self) {
-  if (std::abs(ahead_ms) < kClocksDiffer.to_millis()) return std::nullopt;
-  return Problem{"clock",
-                 Severity::warning,
-                 broker_text(broker),
-                 std::nullopt,
-                 "The clock of " + broker_text(broker) + " is " +
-                     duration_text(Duration::millis(std::abs(ahead_ms))) +
-                     (ahead_ms > 0 ? " ahead of" : " behind") + " that of " + broker_text(self) +
-                     ".",
-                 "Synchronize the clocks of the brokers (NTP): retention, offsets by time and "
-                 "tokens go by them."};
-}
-
-// `all_have_told`: every broker that may coordinate groups has said what it knows.
-Problem nothing_known(const Question& question, const ClusterView& view, bool all_have_told) {
-  Problem problem{"nothing-wrong",
-                  Severity::notice,
-                  "",
-                  std::nullopt,
-                  "No broker knows of anything that is wrong with it.",
-                  ""};
-  if (question.group) {
-    problem.subject = "group " + *question.group;
-    if (all_have_told) {
-      problem.kind = "group-missing";
-      problem.cause =
-          "It does not exist: no consumer with this group.id has joined it or committed offsets, "
-          "or its offsets have expired.";
-      problem.advice = "kafka-consumer-groups.sh --list shows all groups.";
-    }
-  }
-  if (question.client) problem.subject = "client " + *question.client;
-  if (!question.topic) return problem;
-  problem.subject =
-      *question.topic + (question.partition ? "-" + std::to_string(question.partition->value) : "");
-  const TopicView* topic = view.topic(*question.topic);
-  if (topic == nullptr ||
-      (question.partition && topic->partition(*question.partition) == nullptr)) {
-    problem.kind = "topic-missing";
-    problem.cause = "It does not exist.";
-    problem.advice = "kafka-topics.sh --describe shows all topics and their partitions.";
-  }
-  return problem;
 }
 
 }  // namespace
@@ -159,7 +101,7 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
     const bool all_have_told = std::ranges::all_of(
         view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
     if (worst.empty() && !question.is_about_everything())
-      worst.push_back(nothing_known(question, *view, all_have_told));
+      worst.push_back(explain_no_findings(question, *view, all_have_told));
     done(std::move(worst));
   };
   const auto gathering = Gathering::begin(
@@ -201,7 +143,8 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       links_, broker, request, kDescribeCluster, kPatience, gathering,
       [this, broker, answers,
        asked_at = ports_.loop.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
-        if (!answer) return answers.found->push_back(explain_silence(broker, answer.error()));
+        if (!answer)
+          return answers.found->push_back(explain_silence(broker, kPatience, answer.error()));
         const DescribeClusterResponse& response = answer->message;
         if (response.wall_ms < 0) return;
         answers.told->insert(broker);

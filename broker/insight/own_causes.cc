@@ -7,7 +7,7 @@
 #include "broker/group/consumer/classic_words.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/group/view_topics.h"
-#include "broker/insight/group_causes.h"
+#include "broker/insight/group_facts.h"
 #include "broker/insight/log_facts.h"
 #include "broker/insight/transaction_names.h"
 #include "broker/insight/unread_records.h"
@@ -15,6 +15,7 @@
 #include "broker/quota/client_quotas.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/refusals.h"
+#include "coord/causes/broker_causes.h"
 #include "coord/causes/client_causes.h"
 #include "coord/causes/partition_causes.h"
 #include "coord/causes/setting_causes.h"
@@ -90,12 +91,7 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
                      })]() mutable { take(look_at_partitions(question)); });
   }
   if (question.is_about_everything() && !ports_.session.is_connected())
-    found->push_back({"zookeeper-unreachable", Severity::error,
-                      "broker " + std::to_string(self_.value), std::nullopt,
-                      "It has no connection to ZooKeeper. Leaders go on, but no new ones are "
-                      "elected, and no topic or setting can be changed.",
-                      "Start the servers that zookeeper.connect names, or open the way to them. "
-                      "The broker connects again by itself."});
+    found->push_back(explain_lost_zookeeper(self_));
   if (!question.topic && !question.client) add_groups(question, found, gathering);
   if (!question.topic && !question.group) add_clients(question, *found);
   if (ports_.controller.is_active()) {
@@ -230,14 +226,15 @@ void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found
     auto take = gathering->expect<Result<ConsumerGroupDescription>>(
         [name = group.group, is_asked,
          tell](const Result<ConsumerGroupDescription>& described) mutable {
-          if (described) tell(quokka::explain(name, *described, is_asked), *described);
+          if (described) tell(quokka::explain(group_facts(name, *described), is_asked), *described);
         });
     return ports_.groups.describe_consumer_group(group.group, std::move(take));
   }
   auto take = gathering->expect<Result<GroupDescription>>(
       [name = group.group, is_asked, tell,
        now = ports_.loop.wall_now()](const Result<GroupDescription>& described) mutable {
-        if (described) tell(quokka::explain(name, *described, now, is_asked), *described);
+        if (described)
+          tell(quokka::explain(group_facts(name, *described), now, is_asked), *described);
       });
   ports_.groups.describe(group.group, std::move(take));
 }

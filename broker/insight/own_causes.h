@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "broker/group/group_values.h"
-#include "broker/insight/lag_causes.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
+#include "coord/causes/lag_causes.h"
 #include "coord/causes/log_causes.h"
 #include "coord/causes/problem.h"
 

@@ -1,6 +1,7 @@
 // Facts go in, sentences that name the right brokers and reasons come out.
 #include <gtest/gtest.h>
 
+#include "coord/causes/broker_causes.h"
 #include "coord/causes/partition_causes.h"
 #include "coord/causes/problem_text.h"
 #include "coord/causes/stop_safety.h"
@@ -166,6 +167,14 @@ TEST(Problems, AreReadable) {
   EXPECT_EQ(brokers_text({kOne, kTwo, kThree}), "brokers 1, 2 and 3");
   EXPECT_EQ(list_text({"a", "b", "c"}, 2), "a, b and 1 other");
   EXPECT_EQ(duration_text(Duration::seconds(3 * 86400)), "3 days");
+}
+
+TEST(BrokerCauses, ALogDirectoryIsReportedWhenItFailedOrIsNearlyFull) {
+  EXPECT_EQ(explain(LogDirectoryFacts{kOne, "/a", true, -1, -1}).value().kind, "disk-failed");
+  EXPECT_EQ(explain(LogDirectoryFacts{kOne, "/a", false, 100 << 20, 9 << 20}).value().cause,
+            "Log directory /a of broker 1 has 9 MiB left of 100 MiB.");
+  EXPECT_FALSE(explain(LogDirectoryFacts{kOne, "/a", false, 100 << 20, 11 << 20}));
+  EXPECT_FALSE(explain(LogDirectoryFacts{kOne, "/a", false, -1, -1})) << "the sizes are unknown";
 }
 
 }  // namespace

@@ -58,8 +58,9 @@ INCLUDES = {
 }
 
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/(?!problem_messages)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.|broker/insight/(group|lag)_causes\.)")
+PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
+PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
 PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)
 PURE_FORBIDDEN_STD = {"thread", "fstream", "iostream", "filesystem", "random", "chrono", "condition_variable", "future", "mutex"}
 
@@ -182,7 +183,7 @@ def check_includes(tree, file, number, line):
         tree.say(file, number, f'"{path}" is for tests: the product does not include it')
     if not is_test(file) and not may_include(file, path):
         tree.say(file, number, f'{folder_of(file)} may not include "{path}"')
-    if PURE.match(file) and not is_test(file):
+    if PURE.match(file) and not is_test(file) and (file, path) not in PURE_EXTRA_INCLUDES:
         if path in PURE_FORBIDDEN_BASE or not (path.startswith(PURE_INCLUDES) or PURE.match(path) or folder_of(path) == folder_of(file)):
             tree.say(file, number, f'"{path}" in a core: cores include protocol/base, protocol/records, coord/znodes, coord/view only')
 

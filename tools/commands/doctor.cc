@@ -5,6 +5,7 @@
 #include <iostream>
 #include <set>
 
+#include "coord/causes/broker_causes.h"
 #include "coord/causes/partition_causes.h"
 #include "coord/causes/problem_text.h"
 #include "coord/causes/setting_causes.h"
@@ -23,7 +24,6 @@ namespace {
 
 constexpr int8_t kTopicResource = 2, kBrokerResource = 4;
 constexpr size_t kTopicsAtOnce = 500;
-constexpr double kFreeShareMin = 0.1;
 
 ToolUsage usage() {
   return {"doctor",
@@ -44,13 +44,7 @@ class Examination {
     const auto metadata = client_.persist([&] { return client_.metadata(std::nullopt, false); });
     if (!metadata) return metadata.error();
     view_ = view_of(metadata->message);
-    if (!view_->is_live(view_->controller()))
-      add({"no-controller",
-           Severity::error,
-           "cluster",
-           {},
-           "No broker is the controller: leaders are not elected, and topics are not created.",
-           "Check that ZooKeeper runs and that the brokers reach it."});
+    if (!view_->is_live(view_->controller())) add(explain_missing_controller());
     look_at_addresses(metadata->message);
     look_at_settings();
     look_at_topics();
@@ -64,7 +58,6 @@ class Examination {
 
  private:
   void add(Problem problem) { problems_.push_back(std::move(problem)); }
-  static std::string broker_text(BrokerId id) { return "broker " + std::to_string(id.value); }
 
   static ClusterViewPtr view_of(const MetadataResponse& metadata) {
     ClusterUpdate update;
@@ -99,15 +92,7 @@ class Examination {
         look_at_disks(each.node_id, **connection);
         continue;
       }
-      add({"unreachable",
-           Severity::error,
-           broker_text(each.node_id),
-           {},
-           "Clients are told to connect to " + std::string(each.host) + ":" +
-               std::to_string(each.port) + " (advertised.listeners), which fails from here: " +
-               connection.error().message + ".",
-           "Set advertised.listeners of the broker to a name and port that clients can reach, or "
-           "open the way to it."});
+      add(explain_unreachable(each.node_id, each.host, each.port, connection.error()));
     }
   }
 
@@ -118,27 +103,10 @@ class Examination {
         broker.call<DescribeLogDirsResponse>(request, client_.settings().request_timeout);
     if (!answer) return;
     for (const auto& each : answer->message.results) {
-      const std::string directory =
-          "Log directory " + std::string(each.log_dir) + " of " + broker_text(id);
-      if (each.error_code != ErrorCode::NONE) {
-        add({"disk-failed",
-             Severity::error,
-             broker_text(id) + " " + std::string(each.log_dir),
-             {},
-             directory + " has failed: its replicas are offline.",
-             "Replace the disk, then restart the broker."});
-      } else if (each.total_bytes > 0 &&
-                 static_cast<double>(each.usable_bytes) <
-                     kFreeShareMin * static_cast<double>(each.total_bytes)) {
-        add({"disk-space",
-             Severity::warning,
-             broker_text(id) + " " + std::string(each.log_dir),
-             {},
-             directory + " has " + std::to_string(each.usable_bytes >> 20) + " MiB left of " +
-                 std::to_string(each.total_bytes >> 20) + " MiB.",
-             "Lower retention.ms or retention.bytes of large topics, move partitions to other "
-             "brokers, or enlarge the disk."});
-      }
+      const LogDirectoryFacts facts{id, std::string(each.log_dir),
+                                    each.error_code != ErrorCode::NONE, each.total_bytes,
+                                    each.usable_bytes};
+      if (std::optional<Problem> problem = quokka::explain(facts)) add(*std::move(problem));
     }
   }
 

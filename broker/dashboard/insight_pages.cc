@@ -1,4 +1,4 @@
-#include "broker/insight_pages.h"
+#include "broker/dashboard/insight_pages.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -21,7 +21,7 @@ constexpr size_t kPartitionsNamedMax = 1000;
 AdminAnswer text_answer(int status, std::string body) {
   return {status, "text/plain; charset=utf-8", std::move(body)};
 }
-AdminAnswer json_answer(const json::object& body) {
+AdminAnswer json_line_answer(const json::object& body) {
   return {200, "application/json", json::serialize(body) + "\n"};
 }
 
@@ -99,7 +99,7 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
   pages["/api/problems"] = [&insight](const std::string&) {
     const auto late = std::make_shared<LateAnswer>();
     insight.explain({}, ExplainScope::cluster, [late](const Problems& problems) {
-      late->set(json_answer(json_of(problems)));
+      late->set(json_line_answer(json_of(problems)));
     });
     return AdminAnswer{.body = "", .late = late};
   };
@@ -108,7 +108,7 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
     insight.groups([late](const std::vector<GroupLag>& groups, Duration age) {
       json::array all;
       for (const GroupLag& each : groups) all.push_back(json_of(each));
-      late->set(json_answer({{"groups", std::move(all)}, {"age_ms", age.to_millis()}}));
+      late->set(json_line_answer({{"groups", std::move(all)}, {"age_ms", age.to_millis()}}));
     });
     return AdminAnswer{.body = "", .late = late};
   };

@@ -1,4 +1,4 @@
-#include "broker/insight/group_causes.h"
+#include "broker/insight/group_facts.h"
 
 #include <gtest/gtest.h>
 
@@ -22,7 +22,8 @@ TEST(GroupCauses, TellWhyAGroupRebalancesAndForWhomItWaits) {
   group.state = GroupState::PREPARING_REBALANCE;
   group.members = {{"a-1", {}, "a", "/10.0.0.1", "", "", false},
                    {"b-2", {}, "b", "/10.0.0.2", "", "", true}};
-  const std::optional<Problem> problem = explain("billing", group, WallTime{2000}, false);
+  const std::optional<Problem> problem =
+      explain(group_facts("billing", group), WallTime{2000}, false);
   ASSERT_TRUE(problem);
   EXPECT_EQ(problem->kind, "group-rebalancing");
   EXPECT_EQ(problem->since, WallTime{1000});
@@ -30,23 +31,24 @@ TEST(GroupCauses, TellWhyAGroupRebalancesAndForWhomItWaits) {
   EXPECT_TRUE(tells(problem->cause, "join again: b-2 at /10.0.0.2.")) << problem->cause;
   EXPECT_TRUE(tells(problem->advice, "session.timeout.ms")) << problem->advice;
   EXPECT_EQ(problem->severity, Severity::notice);
-  EXPECT_EQ(explain("billing", group, WallTime{100'000}, false)->severity, Severity::warning)
+  EXPECT_EQ(explain(group_facts("billing", group), WallTime{100'000}, false)->severity,
+            Severity::warning)
       << "it takes long";
 }
 
 TEST(GroupCauses, OneRebalanceIsNoTroubleAndManyAre) {
   const RebalanceNote joined{WallTime{1000}, "new member c joined", WallTime{1500}, 1, 1};
-  EXPECT_FALSE(explain("g", group_with_rebalances({joined}), WallTime{2000}, false));
+  EXPECT_FALSE(explain(group_facts("g", group_with_rebalances({joined})), WallTime{2000}, false));
   const std::optional<Problem> asked =
-      explain("g", group_with_rebalances({joined}), WallTime{2000}, true);
+      explain(group_facts("g", group_with_rebalances({joined})), WallTime{2000}, true);
   ASSERT_TRUE(asked);
   EXPECT_EQ(asked->kind, "group-rebalanced");
   const std::vector<RebalanceNote> many(kRebalancesMany, joined);
   const std::optional<Problem> often =
-      explain("g", group_with_rebalances(many), WallTime{2000}, false);
+      explain(group_facts("g", group_with_rebalances(many)), WallTime{2000}, false);
   ASSERT_TRUE(often);
   EXPECT_EQ(often->kind, "group-rebalances-often");
-  EXPECT_FALSE(explain("g", group_with_rebalances(many),
+  EXPECT_FALSE(explain(group_facts("g", group_with_rebalances(many)),
                        WallTime{2000 + kRebalancesCounted.to_millis()}, false))
       << "that was long ago";
 }
@@ -63,12 +65,12 @@ TEST(GroupCauses, AMemberHasToGiveUpAPartition) {
   group.members[0].target[topic] = {PartitionIndex(0)};
   group.members[1].id = "new";
   group.members[1].epoch = 2;
-  const std::optional<Problem> problem = explain("g", group, false);
+  const std::optional<Problem> problem = explain(group_facts("g", group), false);
   ASSERT_TRUE(problem);
   EXPECT_TRUE(tells(problem->cause, "have still to give up partitions: old")) << problem->cause;
   group.members[0].assigned = group.members[0].target;
   group.members[0].epoch = 2;
-  EXPECT_FALSE(explain("g", group, false));
+  EXPECT_FALSE(explain(group_facts("g", group), false));
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "broker/insight/group_lags.h"
 #include "coord/causes/problem.h"
 
 namespace quokka {
@@ -36,6 +35,28 @@ inline constexpr Duration kCommitsExpected = Duration::seconds(30);
 
 // One problem for each cause. Empty if nothing is left to read.
 Problems explain_lag(const GroupReading& reading, WallTime now);
+
+struct TopicLag {
+  std::string topic;
+  std::optional<int64_t> records;  // nullopt: a leader did not tell the end of a partition
+  std::optional<double>
+      seconds;  // age of the oldest record that is not read; 0 without any; nullopt: not known
+};
+
+struct GroupLag {
+  std::string group;
+  std::string state;     // Kafka's name: "Stable"
+  std::string protocol;  // the assignor that the members agreed on
+  size_t members = 0;
+  BrokerId coordinator;
+  std::vector<TopicLag> topics;  // of those with committed offsets, by name
+
+  // It has members, and none of them has committed an offset yet.
+  bool is_unknown() const { return topics.empty() && members > 0; }
+  // Of all topics: the sum, and the age of the oldest record. nullopt: not known.
+  std::optional<int64_t> records() const;
+  std::optional<double> seconds() const;
+};
 
 // Names the groups with a record that has waited for them longer than this, the latest first. They
 // are notices: nobody can tell from outside whether an old record is late, or an old group is still

@@ -1,7 +1,7 @@
-#include "broker/dashboard/cluster_summary.h"
+#include "coord/causes/cluster_summary.h"
 
 #include <algorithm>
-#include <boost/algorithm/string/predicate.hpp>
+#include <cctype>
 #include <tuple>
 #include <utility>
 
@@ -47,9 +47,16 @@ ClusterSummary::ClusterSummary(ClusterViewPtr of) : view(std::move(of)) {
 }
 
 std::vector<const TopicSummary*> ClusterSummary::find(std::string_view search) const {
+  const auto matches = [search](std::string_view topic) {
+    const auto same = [](unsigned char a, unsigned char b) {
+      return std::tolower(a) == std::tolower(b);
+    };
+    return std::search(topic.begin(), topic.end(), search.begin(), search.end(), same) !=
+           topic.end();
+  };
   std::vector<const TopicSummary*> found;
   for (const TopicSummary& each : topics)
-    if (search.empty() || boost::icontains(each.topic->name, search)) found.push_back(&each);
+    if (search.empty() || matches(each.topic->name)) found.push_back(&each);
   return found;
 }
 

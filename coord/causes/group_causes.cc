@@ -1,4 +1,4 @@
-#include "broker/insight/group_causes.h"
+#include "coord/causes/group_causes.h"
 
 #include <algorithm>
 #include <vector>
@@ -24,28 +24,12 @@ std::string advice_for(const std::string& reason) {
 }
 
 // Of a rebalance that is under way: who has still to do something.
-std::string awaited_text(const GroupDescription& description) {
-  std::vector<std::string> awaited;
-  for (const GroupDescription::Member& each : description.members)
-    if (each.is_awaited) awaited.push_back(member_text(each.id, each.client_id, each.client_host));
-  if (awaited.empty()) return "";
-  const bool is_joining = description.state == GroupState::PREPARING_REBALANCE;
+std::string awaited_text(const ClassicGroupFacts& facts) {
+  if (facts.awaited.empty()) return "";
   return std::string(" It waits until ") +
-         (is_joining ? "these members join again: " : "these members ask for their assignment: ") +
-         list_text(awaited, 5) + ".";
-}
-
-bool has_member(const AssignedPartitions& partitions, const TopicId& topic, PartitionIndex index) {
-  const auto found = partitions.find(topic);
-  return found != partitions.end() && found->second.contains(index);
-}
-
-bool has_to_revoke(const ConsumerGroupDescription::Member& member) {
-  return std::ranges::any_of(member.assigned, [&member](const auto& topic) {
-    return std::ranges::any_of(topic.second, [&](PartitionIndex index) {
-      return !has_member(member.target, topic.first, index);
-    });
-  });
+         (facts.is_joining ? "these members join again: "
+                           : "these members ask for their assignment: ") +
+         list_text(facts.awaited, 5) + ".";
 }
 
 }  // namespace
@@ -55,10 +39,9 @@ std::string member_text(const std::string& id, const std::string& client_id,
   return id + (id.starts_with(client_id) ? "" : ", client id " + client_id) + " at " + host;
 }
 
-std::optional<Problem> explain(const std::string& group, const GroupDescription& description,
-                               WallTime now, bool is_asked) {
-  const std::vector<RebalanceNote>& notes = description.rebalances;
-  const std::string subject = "group " + group;
+std::optional<Problem> explain(const ClassicGroupFacts& facts, WallTime now, bool is_asked) {
+  const std::vector<ClassicGroupFacts::Rebalance>& notes = facts.rebalances;
+  const std::string subject = "group " + facts.group;
   if (notes.empty()) {
     if (!is_asked) return std::nullopt;
     return Problem{"group-stable",
@@ -66,12 +49,12 @@ std::optional<Problem> explain(const std::string& group, const GroupDescription&
                    subject,
                    std::nullopt,
                    "The group has not rebalanced since this broker coordinates it. Its state is " +
-                       std::string(name(description.state)) + ".",
+                       facts.state + ".",
                    ""};
   }
-  const RebalanceNote& last = notes.back();
-  const auto recent =
-      static_cast<size_t>(std::ranges::count_if(notes, [now](const RebalanceNote& each) {
+  const ClassicGroupFacts::Rebalance& last = notes.back();
+  const auto recent = static_cast<size_t>(
+      std::ranges::count_if(notes, [now](const ClassicGroupFacts::Rebalance& each) {
         return now.ms - each.began.ms <= kRebalancesCounted.to_millis();
       }));
   Problem problem{"group-rebalancing",
@@ -80,9 +63,8 @@ std::optional<Problem> explain(const std::string& group, const GroupDescription&
                   last.began,
                   "The last rebalance began because: " + last.reason + ".",
                   advice_for(last.reason)};
-  if (!last.ended) {
-    problem.cause =
-        "The group is rebalancing because: " + last.reason + "." + awaited_text(description);
+  if (!last.has_ended) {
+    problem.cause = "The group is rebalancing because: " + last.reason + "." + awaited_text(facts);
     if (now.ms - last.began.ms > Duration::seconds(60).to_millis())
       problem.severity = Severity::warning;
   }
@@ -94,44 +76,33 @@ std::optional<Problem> explain(const std::string& group, const GroupDescription&
     for (size_t i = 2; i <= std::min<size_t>(recent, 4); ++i)
       problem.cause += (i == 2 ? " " : "; ") + notes[notes.size() - i].reason;
     problem.cause += ".";
-  } else if (last.ended && !is_asked) {
+  } else if (last.has_ended && !is_asked) {
     return std::nullopt;
-  } else if (last.ended) {
+  } else if (last.has_ended) {
     problem.kind = "group-rebalanced";
   }
   return problem;
 }
 
-std::optional<Problem> explain(const std::string& group,
-                               const ConsumerGroupDescription& description, bool is_asked) {
-  std::vector<std::string> revoking, following;
-  for (const ConsumerGroupDescription::Member& each : description.members) {
-    const std::string who =
-        member_text(each.id, each.subscription.client_id, each.subscription.client_host);
-    if (has_to_revoke(each)) {
-      revoking.push_back(who);
-    } else if (each.epoch != description.assignment_epoch) {
-      following.push_back(who);
-    }
-  }
-  const bool is_settled = revoking.empty() && following.empty();
+std::optional<Problem> explain(const ConsumerGroupFacts& facts, bool is_asked) {
+  const bool is_settled = facts.revoking.empty() && facts.unconfirmed.empty();
   if (is_settled && !is_asked) return std::nullopt;
   Problem problem{is_settled ? "group-stable" : "group-rebalancing",
                   Severity::notice,
-                  "group " + group,
+                  "group " + facts.group,
                   std::nullopt,
                   "",
                   ""};
   if (is_settled)
-    problem.cause = "All members have their partitions. The state of the group is " +
-                    std::string(description.state) + ".";
-  if (!revoking.empty())
+    problem.cause =
+        "All members have their partitions. The state of the group is " + facts.state + ".";
+  if (!facts.revoking.empty())
     problem.cause = "The group is rebalancing: these members have still to give up partitions: " +
-                    list_text(revoking, 5) + ".";
-  if (!following.empty() && revoking.empty())
+                    list_text(facts.revoking, 5) + ".";
+  if (!facts.unconfirmed.empty() && facts.revoking.empty())
     problem.cause =
         "The group is rebalancing: these members have not confirmed their new assignment: " +
-        list_text(following, 5) + ".";
+        list_text(facts.unconfirmed, 5) + ".";
   if (!is_settled)
     problem.advice =
         "If this lasts, look into the logs of these consumers: they have to poll within "

@@ -1,4 +1,4 @@
-#include "broker/insight/lag_causes.h"
+#include "coord/causes/lag_causes.h"
 
 #include <algorithm>
 #include <cmath>
@@ -144,6 +144,26 @@ Problems explain_lag(const GroupReading& reading, WallTime now) {
     problems.back().severity = Severity::notice;
   }
   return problems;
+}
+
+std::optional<int64_t> GroupLag::records() const {
+  if (is_unknown()) return std::nullopt;
+  int64_t sum = 0;
+  for (const TopicLag& each : topics) {
+    if (!each.records) return std::nullopt;
+    sum += *each.records;
+  }
+  return sum;
+}
+
+std::optional<double> GroupLag::seconds() const {
+  if (is_unknown()) return std::nullopt;
+  double longest = 0;
+  for (const TopicLag& each : topics) {
+    if (!each.seconds) return std::nullopt;
+    longest = std::max(longest, *each.seconds);
+  }
+  return longest;
 }
 
 Problems find_late_groups(const std::vector<GroupLag>& groups) {

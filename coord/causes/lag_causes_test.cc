@@ -1,18 +1,18 @@
-#include "broker/insight/lag_causes.h"
+#include "coord/causes/lag_causes.h"
 
 #include <gtest/gtest.h>
 
 namespace quokka {
 namespace {
 
-constexpr WallTime kNow{1'000'000};
+constexpr WallTime kLagNow{1'000'000};
 
 // A partition with records from 10 to 110, of which 40 are left, the oldest for 10 s.
 PartitionLag lag_of(const std::string& member) {
   PartitionLag lag;
   lag.member = member;
   lag.committed = Offset(70);
-  lag.committed_at = WallTime{kNow.ms - 1000};
+  lag.committed_at = WallTime{kLagNow.ms - 1000};
   lag.start = Offset(10);
   lag.end = Offset(110);
   lag.oldest_s = 10;
@@ -22,7 +22,7 @@ PartitionLag lag_of(const std::string& member) {
 // Fails the test unless there is one problem, of this kind.
 Problem the_cause(const PartitionLag& lag, const char* kind, bool has_members = true) {
   const Problems problems =
-      explain_lag({"billing", has_members, false, {{{"orders", PartitionIndex(3)}, lag}}}, kNow);
+      explain_lag({"billing", has_members, false, {{{"orders", PartitionIndex(3)}, lag}}}, kLagNow);
   EXPECT_EQ(problems.size(), 1U);
   if (problems.empty()) return {};
   EXPECT_EQ(problems[0].kind, kind);
@@ -38,7 +38,7 @@ TEST(LagCauses, NobodyReads) {
 
 TEST(LagCauses, AMemberDoesNotCommit) {
   PartitionLag lag = lag_of("c-1 at /10.0.0.1");
-  lag.committed_at = WallTime{kNow.ms - kCommitsExpected.to_millis() - 1000};
+  lag.committed_at = WallTime{kLagNow.ms - kCommitsExpected.to_millis() - 1000};
   EXPECT_EQ(the_cause(lag, "group-does-not-commit").cause,
             "Members do not commit offsets, though there are records to read: orders-3 (40 records "
             "left; c-1 at /10.0.0.1 committed last at "
@@ -78,9 +78,9 @@ TEST(LagCauses, NothingIsLeftOrNotKnownYet) {
   PartitionLag lag = lag_of("c-1");
   lag.committed = lag.end;
   const TopicPartition name{"orders", PartitionIndex(3)};
-  EXPECT_TRUE(explain_lag({"billing", true, false, {{name, lag}}}, kNow).empty());
-  EXPECT_TRUE(explain_lag({"billing", false, false, {{name, lag}}}, kNow).empty());
-  EXPECT_TRUE(explain_lag({"billing", true, true, {{name, lag_of("")}}}, kNow).empty())
+  EXPECT_TRUE(explain_lag({"billing", true, false, {{name, lag}}}, kLagNow).empty());
+  EXPECT_TRUE(explain_lag({"billing", false, false, {{name, lag}}}, kLagNow).empty());
+  EXPECT_TRUE(explain_lag({"billing", true, true, {{name, lag_of("")}}}, kLagNow).empty())
       << "the group is rebalancing";
 }
 

@@ -1,5 +1,5 @@
 // Counts the brokers, topics and partitions of a cluster view, and sorts the topics: those with
-// offline partitions first, then under-replicated ones.
+// offline partitions first, then under-replicated ones. PURE.
 #pragma once
 
 #include <cstddef>
