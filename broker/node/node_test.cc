@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "broker/disk/testing/memory_disk.h"
+#include "broker/node/subsystem_list.h"
 #include "broker/request/testing/call_for_test.h"
 #include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/config.h"
@@ -453,6 +454,41 @@ TEST_F(NodeTest, WhileAnotherBrokerHasItsIdItHasNoEpoch) {
   loop.run_ready();
   EXPECT_GT(node->broker_epoch(), first);
   EXPECT_TRUE(stop());
+}
+
+// Ends its asynchronous hooks in a later turn of the loop.
+struct RecordedSubsystem final : Subsystem {
+  RecordedSubsystem(NodeContext& context, std::string label, std::vector<std::string>& all)
+      : loop(context.loop()), id(std::move(label)), events(all) {}
+  ~RecordedSubsystem() override { events.push_back("destroy " + id); }
+  void prepare(StepDone done) override {
+    events.push_back("prepare " + id);
+    loop.post([done = std::move(done)]() mutable { done({}); });
+  }
+  void stop(Task done) override {
+    events.push_back("stop " + id);
+    loop.post([this, done = std::move(done)]() mutable {
+      events.push_back("stopped " + id);
+      done();
+    });
+  }
+  Loop& loop;
+  const std::string id;
+  std::vector<std::string>& events;
+};
+
+TEST_F(NodeTest, AStopEndsThePreparationAndSubsystemsAreDestroyedInReverse) {
+  NodeContext context(config(), {{{loop, streams}}, {loop, streams}, pool, disk, random, {}, calls});
+  auto subsystems = std::make_unique<SubsystemList>(context);
+  subsystems->add<RecordedSubsystem>("a", steps);
+  subsystems->add<RecordedSubsystem>("b", steps);
+  subsystems->prepare([this](const Status&) { steps.push_back("prepared"); });
+  context.begin_stop();
+  subsystems->stop([this] { steps.push_back("all stopped"); });
+  loop.run_ready();
+  subsystems.reset();
+  EXPECT_EQ(steps, (std::vector<std::string>{"prepare a", "stop a", "stopped a", "stop b", "stopped b",
+                                             "all stopped", "destroy b", "destroy a"}));
 }
 
 }  // namespace
