@@ -46,13 +46,14 @@ bool FutureLog::end_work() {
   if (log_) update_view();
   MutexLock lock(mutex_);
   working_ = false;
+  work_ended_.notify_all();
   return given_up_ && log_;
 }
 
-bool FutureLog::stop_work() {
+void FutureLog::stop_work() {
   MutexLock lock(mutex_);
   stopped_ = true;
-  return !working_;
+  while (working_) work_ended_.wait(mutex_);
 }
 
 bool FutureLog::give_up() {

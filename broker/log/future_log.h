@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <condition_variable>
 #include <memory>
 #include <optional>
 
@@ -35,8 +36,8 @@ class FutureLog {
   bool begin_work() EXCLUDES(mutex_);
   // True if the copy was given up meanwhile, so that the caller has to remove its files.
   bool end_work() EXCLUDES(mutex_);
-  // Nobody begins to work on the log any more. False while somebody does.
-  bool stop_work() EXCLUDES(mutex_);
+  // Prevents further work on the log, and waits until the work in progress has ended.
+  void stop_work() EXCLUDES(mutex_);
   // The next three: for whoever works on the log, or has stopped the work.
   Log& log() { return *log_; }
   bool has_log() const { return log_ != nullptr; }
@@ -55,6 +56,7 @@ class FutureLog {
   std::shared_ptr<Log> log_;
 
   mutable Mutex mutex_;
+  std::condition_variable_any work_ended_;
   bool working_ GUARDED_BY(mutex_) = false;
   bool stopped_ GUARDED_BY(mutex_) = false;
   bool given_up_ GUARDED_BY(mutex_) = false;

@@ -193,7 +193,7 @@ void LogDirectories::stop() { scheduler_.stop(); }
 
 void LogDirectories::close() {
   // Before any log is closed: a copy could take its place.
-  for (const FutureLogPtr& future : logs_.futures()) LogTable::stop_work(*future);
+  for (const FutureLogPtr& future : logs_.futures()) future->stop_work();
   for (LogDirectory& directory : directories_) {
     if (directory.offline()) continue;
     if (guard_on("H59 c") && !directory.loaded()) {

@@ -747,6 +747,7 @@ void expect_to_await_flush(const PartitionLogPtr& log, const std::function<void(
     MutexLock lock(*log->mutex);
     log->log->end_flush(*std::move(flush), flushed);
   }
+  log->notify_flush_event();
   other.join();
 }
 

@@ -1,9 +1,7 @@
 #include "broker/log/log_table.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
-#include <thread>
 
 #include "broker/log/record_copy.h"
 #include "protocol/base/guard.h"
@@ -15,11 +13,8 @@ namespace {
 
 // Waits while another thread flushes the log. This thread belongs to the pool and may wait.
 void await_flush(const PartitionLogPtr& log) {
-  const auto is_flushing = [&log] {
-    MutexLock lock(*log->mutex);
-    return log->log->flushing();
-  };
-  while (is_flushing()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  MutexLock lock(*log->mutex);
+  while (log->log->flushing()) log->await_flush_event();
 }
 
 // Fences the log and waits for a flush that is running: it knows the directory by a name that is
@@ -53,16 +48,12 @@ bool run_flushes(Disk& disk, const LogDirectory& directory,
     PartitionLog& log = *begun[i].first;
     MutexLock lock(*log.mutex);
     if (!end(*log.log, std::move(begun[i].second), results[i])) all_good = false;
+    log.notify_flush_event();
   }
   return all_good;
 }
 
 }  // namespace
-
-void LogTable::stop_work(FutureLog& future) {
-  // As above.
-  while (!future.stop_work()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-}
 
 PartitionLogPtr LogTable::find(const TopicPartition& partition) const {
   MutexLock lock(mutex_);

@@ -134,8 +134,6 @@ class LogTable {
   // Forgets it, because it is the partition's log now or its directory is offline. Files stay.
   void forget_future(const FutureLogPtr& future) EXCLUDES(mutex_);
   void remove_files(FutureLog& future);
-  // Nobody works on the copy any more when this returns.
-  static void stop_work(FutureLog& future);
   // A log whose place was taken. Renames its directory at once and removes it after
   // file.delete.delay.ms, so that reads can end.
   Status remove_replaced(Log& log);

@@ -103,7 +103,7 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
                                                const std::optional<std::string>& wanted) {
   const FutureLogPtr future = find_future(partition);
   if (!future) return PartitionLogPtr();
-  stop_work(*future);
+  future->stop_work();
   const bool fits = future->has_log() && !future->health->offline() &&
                     (!wanted || *wanted == future->health->path());
   if (!fits || (topic && !future->log().set_topic(*topic))) {

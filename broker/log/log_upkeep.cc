@@ -1,8 +1,5 @@
 #include "broker/log/log_upkeep.h"
 
-#include <chrono>
-#include <thread>
-
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -39,6 +36,7 @@ Offset LogUpkeep::end_flush(Begun begun, const Status& status) {
     recovery_point = begun.log->log->recovery_point();
     on_flushed = begun.log->on_flushed;
   }
+  begun.log->notify_flush_event();
   if (on_flushed) on_flushed();
   return recovery_point;
 }
@@ -82,15 +80,9 @@ void LogUpkeep::flush_logs(const LogDirectory& directory,
 }
 
 void LogUpkeep::hold_flushes(const PartitionLogPtr& log) {
-  while (true) {
-    {
-      MutexLock lock(*log->mutex);
-      log->flushes_held = true;
-      if (!log->log->flushing()) return;
-    }
-    // Another thread flushes, and this one belongs to the pool and may wait for it.
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
+  MutexLock lock(*log->mutex);
+  log->flushes_held = true;
+  while (log->log->flushing()) log->await_flush_event();
 }
 
 void LogUpkeep::release_flushes(const PartitionLogPtr& log) {
@@ -100,6 +92,7 @@ void LogUpkeep::release_flushes(const PartitionLogPtr& log) {
     log->flushes_held = false;
     on_flushed = log->on_flushed;
   }
+  log->notify_flush_event();
   (void)flush(log);
   if (on_flushed)
     on_flushed();  // also if there was nothing to flush: another log may have taken the place of
@@ -115,15 +108,13 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
   };
   while (true) {
     if (auto flushed = flush(log); !flushed) return failed(flushed.error());
-    {
-      MutexLock lock(*log->mutex);
-      if (log->log->fully_flushed()) break;
-      if (log->log->fenced())
-        return Error{ErrorCode::KAFKA_STORAGE_ERROR,
-                     "the log of " + log->partition.str() + " is closed for changes"};
-    }
-    // The flush of the timer is running, and this thread belongs to the pool and may wait for it.
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    MutexLock lock(*log->mutex);
+    if (log->log->fully_flushed()) break;
+    if (log->log->fenced())
+      return Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                   "the log of " + log->partition.str() + " is closed for changes"};
+    // Another thread is flushing the log, or is moving it to another log directory.
+    if (log->log->flushing() || log->flushes_held) log->await_flush_event();
   }
   if (auto status =
           logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::recovery_point);

@@ -2,6 +2,7 @@
 // replica of the partition (broker/replica/partition.h) uses the same lock for its own state.
 #pragma once
 
+#include <condition_variable>
 #include <functional>
 #include <memory>
 
@@ -45,7 +46,14 @@ class PartitionLog {
     return std::exchange(log, std::move(by));
   }
 
+  // Pool. Releases the lock until a flush ends or flushes_held is cleared. It may return early, so
+  // the caller checks its condition again.
+  void await_flush_event() REQUIRES(*mutex) { flush_event_.wait(*mutex); }
+  // Must follow every Log::end_flush, and every reset of flushes_held.
+  void notify_flush_event() { flush_event_.notify_all(); }
+
  private:
+  std::condition_variable_any flush_event_;
   mutable Mutex health_mutex_;  // a leaf
   DirectoryHealthPtr health_ GUARDED_BY(health_mutex_);
 };

@@ -91,7 +91,7 @@ FORBIDDEN_CODE = [
     (re.compile(r"\bthread_local\b"), "no thread_local", None),
     (re.compile(r"\busing namespace\b(?! std::(string_view|chrono)?_?literals)"), "no using namespace", re.compile(r".*/main\.cc$")),
     (re.compile(r"\bsleep_for\b|\bsleep_until\b|\busleep\("), "wait for a condition with a deadline, do not sleep",
-     re.compile(r"^integration-tests/cluster/|^broker/log/log_(table|upkeep)\.cc$")),  # a flush on the pool
+     re.compile(r"^integration-tests/cluster/")),
 ]
 
 
