@@ -28,8 +28,6 @@ struct Parts {
 using TopicAnswer = DeleteRecordsResponse::DeleteRecordsTopicResult;
 using PartitionAnswer = TopicAnswer::DeleteRecordsPartitionResult;
 
-constexpr Duration kLookAgain = Duration::millis(10);
-
 class Deletion : public std::enable_shared_from_this<Deletion> {
  public:
   Deletion(const Parts& parts, CallPtr call, Decoded<DeleteRecordsRequest> decoded)
@@ -50,14 +48,35 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
       answer.low_watermark = Offset(-1);
       answer.error_code = begin(where.first, where.second, offset, *view, answer);
     }
-    look();
+    pending_ = waiting_.size();
+    for (Waiting& each : waiting_) look(each);
+    if (pending_ == 0 || loop_.now() >= deadline_) return finish();
+    timer_ = loop_.call_at(deadline_, [self = shared_from_this()] { self->finish(); });
   }
 
  private:
+  // Parked at one partition. It only posts to the loop of the request.
+  class Wakeup final : public FetchWaiter {
+   public:
+    Wakeup(std::weak_ptr<Deletion> deletion, Loop& loop, size_t index)
+        : deletion_(std::move(deletion)), loop_(loop), index_(index) {}
+    void wake() override {
+      loop_.post([weak = deletion_, index = index_] {
+        if (const auto deletion = weak.lock()) deletion->on_woken(index);
+      });
+    }
+
+   private:
+    const std::weak_ptr<Deletion> deletion_;  // its timer keeps it alive
+    Loop& loop_;
+    const size_t index_;  // in waiting_
+  };
+
   struct Waiting {
-    PartitionPtr partition;
+    PartitionPtr partition;  // nullptr once its result is final
     Offset target;
     PartitionAnswer* answer;
+    FetchWaiterPtr wakeup;
   };
 
   ErrorCode begin(std::string_view topic, PartitionIndex index, Offset before, const ClusterView& view, PartitionAnswer& answer) {
@@ -68,24 +87,37 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
     if (!partition) return missing_partition_error(parts_.replicas, view, topic, index);
     const Result<Offset> target = partition->delete_records(before);
     if (!target) return target.code();
-    waiting_.push_back({partition, *target, &answer});
+    auto wakeup = std::make_shared<Wakeup>(weak_from_this(), loop_, waiting_.size());
+    waiting_.push_back({partition, *target, &answer, std::move(wakeup)});
     return ErrorCode::NONE;
   }
 
-  // Followers tell their log start with every fetch.
-  void look() {
-    std::erase_if(waiting_, [](Waiting& each) {
-      const Result<Offset> low = each.partition->low_watermark();
-      if (low) each.answer->low_watermark = *low;
-      each.answer->error_code = low.code();
-      return !low || *low >= each.target;
-    });
-    if (waiting_.empty()) return answer();
-    if (loop_.now() >= deadline_) {
-      for (Waiting& each : waiting_) each.answer->error_code = ErrorCode::REQUEST_TIMED_OUT;
-      return answer();
+  // Followers report their log start offset with every fetch. Parks until the target is reached.
+  void look(Waiting& each) {
+    const Result<Offset> low = each.partition->low_watermark(each.target, each.wakeup);
+    if (low) each.answer->low_watermark = *low;
+    each.answer->error_code = low.code();
+    if (low && *low < each.target) return;
+    each.partition = nullptr;
+    --pending_;
+  }
+
+  void on_woken(size_t index) {
+    if (!call_ || !waiting_[index].partition) return;
+    look(waiting_[index]);
+    if (pending_ > 0) return;
+    loop_.cancel(timer_);
+    answer();
+  }
+
+  // A partition that times out reports the low watermark that it has reached by now.
+  void finish() {
+    for (Waiting& each : waiting_) {
+      each.wakeup = nullptr;
+      if (each.partition) look(each);
+      if (each.partition) each.answer->error_code = ErrorCode::REQUEST_TIMED_OUT;
     }
-    loop_.call_after(kLookAgain, [self = shared_from_this()] { self->look(); });
+    answer();
   }
 
   void answer() {
@@ -108,6 +140,8 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
   MonoTime deadline_;
   std::map<std::string_view, std::map<PartitionIndex, PartitionAnswer>> answers_;
   std::vector<Waiting> waiting_;
+  size_t pending_ = 0;  // entries of waiting_ without a final result
+  Loop::TimerId timer_ = 0;
 };
 
 void handle(CallPtr call, Decoded<DeleteRecordsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, const Authorizer& authorizer) {

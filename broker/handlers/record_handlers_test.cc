@@ -3,6 +3,7 @@
 
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "protocol/messages/delete_records.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/produce.h"
@@ -523,6 +524,43 @@ TEST_F(RecordHandlersTest, AFetchThatDivergesHasNoAbortedTransactions) {
   wish[0].fetch_offset = Offset(1);
   const auto read = fetch({topic("orders", wish)}, 1);
   EXPECT_NE(read->response.responses[0].partitions[0].aborted_transactions, std::nullopt);
+}
+
+TEST_F(RecordHandlersTest, DeleteRecordsRespondsWhenTheFollowerHasDeletedOrAtItsTimeout) {
+  ASSERT_EQ(produce("orders", Bytes(one_record())), ErrorCode::NONE);
+  lead({BrokerId(1), BrokerId(2)}, LeaderEpoch(1));
+  const PartitionPtr leader = broker_->replicas->find("orders", PartitionIndex(0));
+  const auto report_log_start = [&](int64_t log_start) {
+    Partition::Read read;
+    read.offset = Offset(1);
+    read.isolation = Isolation::log_end;
+    read.follower = Leader::FollowerFetch{BrokerId(2), {}, Offset(1), Offset(log_start), true};
+    ASSERT_TRUE(leader->read(read).ok());
+    cluster_.loop.run_ready();
+  };
+  report_log_start(0);
+  using Topic = DeleteRecordsRequest::DeleteRecordsTopic;
+  const std::vector<Topic::DeleteRecordsPartition> partitions{{PartitionIndex(0), Offset(1)}};
+  const std::vector<Topic> topics{{"orders", partitions}};
+  DeleteRecordsRequest request;
+  request.topics = topics;
+  request.timeout_ms = 100;
+  for (const bool times_out : {true, false}) {
+    CallUnderTest call(cluster_.loop, request, 2);
+    handle_delete_records(*broker_->services, call.take());
+    report_log_start(0);
+    ASSERT_FALSE(call.outcome().is_done());
+    if (times_out) {
+      cluster_.loop.advance(Duration::millis(100));
+    } else {
+      report_log_start(1);  // Time stands still, so no timer can cause the response.
+    }
+    ASSERT_TRUE(call.outcome().is_done());
+    const auto answer = call.answer<DeleteRecordsResponse>();
+    const auto& result = answer->response.topics[0].partitions[0];
+    EXPECT_EQ(result.error_code, times_out ? ErrorCode::REQUEST_TIMED_OUT : ErrorCode::NONE);
+    EXPECT_EQ(result.low_watermark, Offset(times_out ? 0 : 1));
+  }
 }
 
 TEST_F(RecordHandlersTest, OldClientsAreToldOfASegmentWhoseRecordsAreDeletedBesideTheEnd) {

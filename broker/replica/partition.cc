@@ -428,10 +428,16 @@ Result<Offset> Partition::delete_records(Offset before) {
   return target;
 }
 
-Result<Offset> Partition::low_watermark() const {
+Result<Offset> Partition::low_watermark(Offset target, const FetchWaiterPtr& waiter) {
   MutexLock lock(*log_->mutex);
   if (!leading_) return not_leader(name_);
-  return leading_->low_watermark(log_->log->log_start());
+  const Offset low = leading_->low_watermark(log_->log->log_start());
+  if (!waiter || low >= target) return low;
+  // The waiter of a request that has timed out is referenced only from here.
+  std::erase_if(parked_deletions_,
+                [](const ParkedDeletion& parked) { return parked.waiter.use_count() == 1; });
+  parked_deletions_.push_back({target, waiter});
+  return low;
 }
 
 // --- Follower
@@ -695,10 +701,20 @@ std::optional<Partition::Absences> Partition::absences() const {
 void Partition::collect(const Leader::Effects& effects, Afterwards& after) {
   if (effects.propose) after.proposal = effects.propose;
   if (effects.isr_update) surroundings_.meters.mark(*effects.isr_update);
+  if (!parked_deletions_.empty()) collect_deletions(after);
   if (!effects.high_watermark) return;
   log_->log->set_high_watermark(*effects.high_watermark);
   collect_acks(after);
   wake_all(parked_consumers_, after);
+}
+
+void Partition::collect_deletions(Afterwards& after) {
+  const Offset low = leading_->low_watermark(log_->log->log_start());
+  std::erase_if(parked_deletions_, [&](const ParkedDeletion& parked) {
+    if (low < parked.target) return false;
+    after.wakes.push_back(parked.waiter);
+    return true;
+  });
 }
 
 void Partition::collect_acks(Afterwards& after) {
@@ -752,6 +768,8 @@ void Partition::drop_parked(ErrorCode error, Afterwards& after) {
   parked_acks_.clear();
   for (ParkedAck& parked : parked_syncs_) after.acks.emplace_back(std::move(parked.on_committed), error);
   parked_syncs_.clear();
+  for (ParkedDeletion& parked : parked_deletions_) after.wakes.push_back(std::move(parked.waiter));
+  parked_deletions_.clear();
   wake_all(parked_consumers_, after);
   wake_all(parked_followers_, after);
 }

@@ -208,7 +208,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<EpochEnd> end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const EXCLUDES(*log_->mutex);
   // DeleteRecords: raises the log start; offset -1 is the high watermark. Returns the offset that low_watermark() must reach.
   Result<Offset> delete_records(Offset before) EXCLUDES(*log_->mutex);
-  Result<Offset> low_watermark() const EXCLUDES(*log_->mutex);
+  // While the result is below `target`, `waiter` is parked. It is woken once, when the target is
+  // reached or this broker stops leading.
+  Result<Offset> low_watermark(Offset target = {}, const FetchWaiterPtr& waiter = nullptr)
+      EXCLUDES(*log_->mutex);
 
   // --- Follower. The fetcher's thread.
   struct FetchFrom {
@@ -271,6 +274,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
     MonoTime give_up;
     OnCommitted on_committed;
   };
+  struct ParkedDeletion {
+    Offset target;  // of the low watermark
+    FetchWaiterPtr waiter;
+  };
   // What is to be done after unlocking.
   struct Afterwards {
     std::optional<IsrProposal> proposal;
@@ -291,6 +298,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<OffsetView> view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
   Offset end_for(Isolation isolation) const REQUIRES(*log_->mutex);
   void collect(const Leader::Effects& effects, Afterwards& after) REQUIRES(*log_->mutex);
+  void collect_deletions(Afterwards& after) REQUIRES(*log_->mutex);
   void collect_acks(Afterwards& after) REQUIRES(*log_->mutex);
   // Takes no memory while it is unused, unlike std::deque, which matters with many partitions.
   using ParkedAcks = boost::container::deque<ParkedAck>;
@@ -331,6 +339,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ParkedAcks parked_syncs_ GUARDED_BY(*log_->mutex);                       // for the device
   std::vector<FetchWaiterPtr> parked_consumers_ GUARDED_BY(*log_->mutex);  // for the high watermark or the last stable offset
   std::vector<FetchWaiterPtr> parked_followers_ GUARDED_BY(*log_->mutex);  // for the log end
+  std::vector<ParkedDeletion> parked_deletions_ GUARDED_BY(*log_->mutex);
 };
 
 using PartitionPtr = std::shared_ptr<Partition>;

@@ -238,6 +238,34 @@ TEST(PartitionTest, H19AReplicaOfADeadBrokerDoesNotHoldTheHighWatermark) {
   EXPECT_EQ(*broker.partition()->low_watermark(), Offset(2));
 }
 
+TEST(PartitionTest, ADeletionIsWokenByTheLastFollowerOrByTheLossOfLeadership) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo, kThree}), ErrorCode::NONE);
+  broker.table->on_live_brokers({{kOne, {}, {}}, {kTwo, {}, {}}, {kThree, {}, {}}});
+  const auto report_log_start = [&](BrokerId follower, int64_t log_start) {
+    Partition::Read read;
+    read.offset = Offset(2);
+    read.isolation = Isolation::log_end;
+    read.follower = Leader::FollowerFetch{follower, {}, Offset(2), Offset(log_start), true};
+    ASSERT_TRUE(broker.partition()->read(read).ok());
+  };
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(broker.produce().ok());
+  for (const BrokerId follower : {kTwo, kThree}) report_log_start(follower, 0);
+  ASSERT_TRUE(broker.partition()->delete_records(Offset(2)).ok());
+  const auto near = std::make_shared<testing::CountedWaiter>();
+  const auto far = std::make_shared<testing::CountedWaiter>();
+  EXPECT_EQ(*broker.partition()->low_watermark(Offset(1), near), Offset(0));
+  EXPECT_EQ(*broker.partition()->low_watermark(Offset(2), far), Offset(0));
+  report_log_start(kTwo, 2);
+  EXPECT_EQ(near->wakes, 0);
+  report_log_start(kThree, 1);
+  EXPECT_EQ(near->wakes, 1);
+  EXPECT_EQ(far->wakes, 0);
+  ASSERT_EQ(broker.become(kTwo, 1, {kTwo, kThree}), ErrorCode::NONE);
+  EXPECT_EQ(near->wakes, 1);
+  EXPECT_EQ(far->wakes, 1);
+}
+
 // --- Followers
 
 TEST(PartitionTest, H20AFollowerBehindTheLeadersStartBeginsThereWithItsHighWatermark) {
