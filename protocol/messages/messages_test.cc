@@ -182,9 +182,8 @@ class Filler final : public Codec {
   std::deque<std::string> kept_;
 };
 
-// The file holds the vectors of every message here and no others.
+// The file holds the vectors of every message here and no others. scripts/dev/message-vectors.py adds missing ones.
 TEST(MessageVectors, CoverEveryVersionOfEveryMessage) {
-  EXPECT_EQ(vectors().size(), 1208u);
   std::set<std::string> seen;
   for (const Vector& vector : vectors()) seen.insert(vector.name());
   size_t expected = 0;
@@ -197,6 +196,7 @@ TEST(MessageVectors, CoverEveryVersionOfEveryMessage) {
     }
   }
   EXPECT_EQ(seen.size(), expected);
+  EXPECT_EQ(vectors().size(), expected);
 }
 
 TEST(MessageVectors, AreReadAndWrittenAlike) {
@@ -266,7 +266,7 @@ TEST(ApiTable, AgreesWithTheMessages) {
     if (!request && !name.ends_with("Response")) continue;
     const std::string api = name.substr(0, name.size() - (request ? 7 : 8));
     const ApiEntry* entry = nullptr;
-    for (int16_t key = 0; key < 100; ++key) {
+    for (int16_t key = 0; key < 1000; ++key) {
       const ApiEntry* at = api_entry(key);
       if (at != nullptr && at->name == api) entry = at;
     }
@@ -276,7 +276,9 @@ TEST(ApiTable, AgreesWithTheMessages) {
     EXPECT_EQ(entry->flexible_from, kind.schema.flexible_from) << name;
     apis += request ? 1 : 0;
   }
-  EXPECT_EQ(apis, 62u);
+  size_t rows = 0;
+  for (int16_t key = 0; key < 1000; ++key) rows += api_entry(key) != nullptr ? 1 : 0;
+  EXPECT_EQ(apis, rows);
 }
 
 TEST(ApiTable, VersionsOfHeaders) {
