@@ -2,6 +2,8 @@
 // with its own error, and lists show nothing. The rule that an API needs opens it.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <cstring>
 #include <fstream>
 #include <functional>
 #include <set>
@@ -11,6 +13,8 @@
 #include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/every_message.h"
+#include "protocol/records/batch_builder.h"
+#include "protocol/wire/printer.h"
 
 namespace quokka {
 namespace {
@@ -98,6 +102,228 @@ TEST_F(AccessTest, EveryApiAsksForARight) {
     }
     EXPECT_TRUE(is_denied) << name(api.key) << " is served to a client without any right";
   }
+}
+
+struct SampleRequest {
+  std::string label;
+  int16_t version;
+  std::string body;
+};
+
+template <class Request>
+void add_sample(std::multimap<ApiKey, SampleRequest>& samples, std::string label,
+                const Request& request, int16_t version) {
+  samples.insert(
+      {Request::kApiKey, {std::move(label), version, flatten(*encode(request, version))}});
+}
+
+void add_config_samples(std::multimap<ApiKey, SampleRequest>& samples) {
+  const auto add = [&](auto request) {
+    std::vector<std::remove_cvref_t<decltype(request.resources[0])>> resources(2);
+    resources[0].resource_type = 2;
+    resources[0].resource_name = kTopicName;
+    resources[1].resource_type = 4;
+    request.resources = resources;
+    add_sample(samples, " of a topic and all brokers", request, 1);
+  };
+  add(DescribeConfigsRequest());
+  add(AlterConfigsRequest());
+  add(IncrementalAlterConfigsRequest());
+}
+
+// Requests that reach checks which the values of the message vectors do not reach.
+std::multimap<ApiKey, SampleRequest> handmade_samples(const TopicId& topic_id) {
+  std::multimap<ApiKey, SampleRequest> samples;
+  add_config_samples(samples);
+
+  FindCoordinatorRequest find;
+  find.key = kTransaction;
+  find.key_type = 1;
+  add_sample(samples, " of a transaction", find, 3);
+
+  InitProducerIdRequest init;
+  init.transactional_id = std::nullopt;
+  add_sample(samples, " without a transactional id", init, 4);
+
+  std::vector<FetchRequest::FetchTopic::FetchPartition> partitions(1);
+  std::vector<FetchRequest::FetchTopic> fetched(1);
+  fetched[0].topic = kTopicName;
+  fetched[0].partitions = partitions;
+  FetchRequest fetch;
+  fetch.topics = fetched;
+  add_sample(samples, " of a consumer", fetch, 12);
+
+  std::vector<uint8_t> batch = [] {
+    BatchBuilder builder({});
+    builder.add(1, bytes_of("key"), bytes_of("value"));
+    return builder.build();
+  }();
+  batch[22] |= 0x10;  // the transactional bit of the attributes
+  std::vector<ProduceRequest::TopicProduceData::PartitionProduceData> batches(1);
+  batches[0].records.bytes = Bytes(batch);
+  std::vector<ProduceRequest::TopicProduceData> produced{{kTopicName, batches}};
+  ProduceRequest produce;
+  produce.transactional_id = kTransaction;
+  produce.acks = 1;
+  produce.topic_data = produced;
+  add_sample(samples, " in a transaction", produce, 9);
+
+  std::vector<DeleteTopicsRequest::DeleteTopicState> doomed{{std::nullopt, topic_id}};
+  DeleteTopicsRequest remove;
+  remove.topics = doomed;
+  add_sample(samples, " by id", remove, 6);
+
+  std::vector<MetadataRequest::MetadataRequestTopic> named{{topic_id, std::nullopt}};
+  MetadataRequest metadata;
+  metadata.topics = named;
+  add_sample(samples, " by id", metadata, 12);
+
+  DescribeLogDirsRequest history;
+  history.history_after_ms = 0;
+  add_sample(samples, " for the dashboard", history, 4);
+  return samples;
+}
+
+// The error codes of a response in wire order, each after a blank.
+std::string error_codes_in(ApiKey key, int16_t version, const std::string& body) {
+  static const std::map<std::string, std::pair<const MessageSchema*, const ElementType*>> kinds = {
+#define X(message) {#message, {&kSchemaOf<message>, &type_of<message>()}},
+      QUOKKA_EVERY_MESSAGE(X)
+#undef X
+  };
+  const auto [schema, type] = kinds.at(std::string(name(key)) + "Response");
+  Arena arena(1 << 20);
+  void* response =
+      std::memcpy(arena.allocate(type->size, type->alignment), type->defaults, type->size);
+  EXPECT_TRUE(decode_object(response, *type, *schema, bytes_of(body), version, arena));
+  const std::string text = print_object(response, *type, *schema, version);
+  constexpr std::string_view kField = "error_code=";
+  std::string codes;
+  for (size_t at = text.find(kField); at != std::string::npos; at = text.find(kField, at)) {
+    at += kField.size();
+    codes += " " + text.substr(at, text.find_first_of(",}", at) - at);
+  }
+  return codes;
+}
+
+// One line of the audit log.
+struct AuditedCheck {
+  bool is_allowed;
+  std::string operation, type, resource;
+};
+
+// Sends requests as a client that has no ACL at first, and grants what is denied step by step.
+class AclLadder {
+ public:
+  AclLadder()
+      : broker_(cluster_, cluster_.start(1),
+                {{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+                 {"super.users", "User:ANONYMOUS"}}) {
+    broker_.rules->start([](const Status& status) { EXPECT_TRUE(status); });
+    cluster_.loop.run_ready();
+    broker_.broker_epoch = cluster_.epoch(1).value;
+    topic_id_ = broker_.create_topic(kTopicName, 1);
+  }
+
+  const TopicId& topic_id() const { return topic_id_; }
+  // The operation and resource type of every check so far, as "Read Topic".
+  const std::set<std::string>& seen() const { return seen_; }
+
+  // Repeats the request, each time with the first denied permission granted, until none is denied.
+  // Returns the checks of each attempt and the error codes of each attempt with a denial.
+  std::string climb(ApiKey key, const SampleRequest& sample) {
+    std::string steps;
+    std::vector<Authorizer::Change> granted;
+    while (granted.size() < 10) {
+      broker_.authorizer->replace_all(granted);
+      log_.drain();
+      const auto outcome = std::make_shared<CallOutcome>();
+      auto call = std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(key),
+                                                sample.version, sample.body, outcome);
+      call->peer().principal = "User:nobody";
+      Dispatch(*broker_.services).on_call(std::move(call));
+      cluster_.loop.run_ready();
+      const std::vector<AuditedCheck> checks = audited_checks();
+      steps += " ";
+      for (const AuditedCheck& check : checks) {
+        steps += (check.is_allowed ? " +" : " -") + check.operation + ":" + check.type + ":" +
+                 check.resource;
+        seen_.insert(check.operation + " " + check.type);
+      }
+      const auto denied = std::ranges::find(checks, false, &AuditedCheck::is_allowed);
+      if (denied == checks.end()) {
+        return steps + (checks.empty() ? " no check\n" : "\n");
+      }
+      steps += " =>";
+      steps += outcome->body ? error_codes_in(key, sample.version, *outcome->body) : " no response";
+      steps += "\n";
+      grant(*denied, granted);
+    }
+    return steps + "  and more\n";
+  }
+
+ private:
+  std::vector<AuditedCheck> audited_checks() {
+    std::vector<AuditedCheck> checks;
+    for (const std::string& line : log_.drain()) {
+      if (line.find("Principal = User:nobody is ") == std::string::npos) continue;
+      const auto between = [&](std::string_view before, std::string_view after) {
+        const size_t begin = line.find(before) + before.size();
+        return line.substr(begin, line.find(after, begin) - begin);
+      };
+      checks.push_back({between("nobody is ", " ") == "Allowed", between("operation = ", " "),
+                        between("resource = ", ":"), between(":LITERAL:", " for request")});
+    }
+    return checks;
+  }
+
+  static void grant(const AuditedCheck& check, std::vector<Authorizer::Change>& granted) {
+    const ResourcePattern resource{*parse_resource_type(check.type), PatternKind::literal,
+                                   check.resource};
+    std::vector<AccessRule> acls;
+    for (const auto& [earlier, its_acls] : granted)
+      if (earlier == resource) acls = its_acls;
+    acls.push_back({"User:nobody", "*", *parse_operation(check.operation), Permission::allow});
+    granted.emplace_back(resource, acls);
+  }
+
+  LogCapture log_;
+  RunnerCluster cluster_;
+  BrokerForTest broker_;
+  TopicId topic_id_;
+  std::set<std::string> seen_;
+};
+
+// The steps of every version of an API. Neighbouring versions with equal steps share an entry.
+std::string climb_all_versions(AclLadder& ladder, ApiKey key) {
+  std::vector<std::pair<std::string, std::string>> entries;
+  for (const auto& [version, body] : full_requests(key)) {
+    std::string steps = ladder.climb(key, {"", version, body});
+    if (entries.empty() || entries.back().second != steps)
+      entries.emplace_back(" from v" + std::to_string(version), std::move(steps));
+  }
+  for (const auto& [sample_key, sample] : handmade_samples(ladder.topic_id()))
+    if (sample_key == key) entries.emplace_back(sample.label, ladder.climb(key, sample));
+  std::string text;
+  for (const auto& [label, steps] : entries) text += std::string(name(key)) + label + "\n" + steps;
+  return text;
+}
+
+// Pins which checks each API makes, their order, and the error codes of each denial. After an
+// intended change, run this test with QUOKKA_RECORD=1 and review the difference of the file.
+TEST(ApiAuthorization, ChecksAndDenialsAreAsRecorded) {
+  constexpr const char* kPath = "broker/handlers/testdata/authorization.txt";
+  std::string actual =
+      "# Written by access_test.cc. Each line is one attempt: its checks in order (+ allowed,\n"
+      "# - denied) and the error codes of the response. The next attempt has one more ACL.\n";
+  for (const HandledApi& api : handled_apis()) {
+    AclLadder ladder;
+    actual += climb_all_versions(ladder, api.key);
+  }
+  if (std::getenv("QUOKKA_RECORD") != nullptr) std::ofstream(kPath) << actual;
+  std::ostringstream recorded;
+  recorded << std::ifstream(kPath).rdbuf();
+  EXPECT_EQ(recorded.str(), actual);
 }
 
 TEST_F(AccessTest, RequestsOfBrokersNeedClusterAction) {
