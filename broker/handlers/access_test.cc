@@ -76,7 +76,7 @@ std::map<int16_t, std::string> full_requests(ApiKey key) {
   return bodies;
 }
 
-// An API that this finds needs an Access in its handler (broker/security/authorizer.h): whoever
+// An API that this finds needs a step in its row of handled_apis.cc: whoever
 // reaches the broker may use it. The exceptions tell everybody the same, list only what the client
 // may see, or look at whose a delegation token is; and the vectors of DescribeConfigs ask for a
 // kind of resource that does not exist.
@@ -218,7 +218,9 @@ class AclLadder {
   AclLadder()
       : broker_(cluster_, cluster_.start(1),
                 {{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
-                 {"super.users", "User:ANONYMOUS"}}) {
+                 {"super.users", "User:ANONYMOUS"},
+                 {"offsets.topic.replication.factor", "1"},
+                 {"transaction.state.log.replication.factor", "1"}}) {
     broker_.rules->start([](const Status& status) { EXPECT_TRUE(status); });
     cluster_.loop.run_ready();
     broker_.broker_epoch = cluster_.epoch(1).value;
@@ -309,6 +311,39 @@ std::string climb_all_versions(AclLadder& ladder, ApiKey key) {
   return text;
 }
 
+// Compares the checks that reached the audit log with the steps of the API's row.
+void expect_checks_of_row(const HandledApi& api, const std::set<std::string>& seen) {
+  std::set<std::string> declared;
+  for (const AccessStep& step : api.access.steps()) {
+    if (step.kind != AccessStep::Kind::before_handler && step.kind != AccessStep::Kind::in_handler)
+      continue;
+    const std::string check = fmt::format("{} {}", name(step.operation), name(step.type));
+    declared.insert(check);
+    EXPECT_TRUE(seen.contains(check))
+        << name(api.key) << " declares " << check << " and never checks it. Check it in the "
+        << "handler, or add a request that reaches the check to handmade_samples.";
+  }
+  if (api.access.find(AccessStep::Kind::special) == nullptr) {
+    EXPECT_EQ(seen, declared) << name(api.key);
+  }
+}
+
+TEST(ApiAuthorization, WhatThePolicyDoesNotDeclareIsDeniedEvenWithoutAnAuthorizer) {
+  ManualLoop loop;
+  const CallPtr call = CallUnderTest(loop, HeartbeatRequest(), 0).take();
+  static constexpr AccessPolicy kPolicy{before_handler(Operation::read, ResourceType::group),
+                                        in_handler(Operation::read, ResourceType::topic)};
+  const Access access(Authorizer(), *call, kPolicy);
+  EXPECT_TRUE(access.allows_topic(kTopicName));
+  EXPECT_EQ(access.check_request({kGroupName, std::nullopt}), ErrorCode::NONE);
+  EXPECT_EQ(access.check_request({}), ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  EXPECT_FALSE(access.allows_group(kGroupName));
+  EXPECT_FALSE(access.allows_cluster());
+  EXPECT_FALSE(access.shows(ResourceType::topic, kTopicName));
+  EXPECT_FALSE(access.allows_special(Operation::read, ResourceType::topic, kTopicName));
+  EXPECT_FALSE(access.allows_somewhere(Operation::read, ResourceType::topic));
+}
+
 // Pins which checks each API makes, their order, and the error codes of each denial. After an
 // intended change, run this test with QUOKKA_RECORD=1 and review the difference of the file.
 TEST(ApiAuthorization, ChecksAndDenialsAreAsRecorded) {
@@ -319,6 +354,7 @@ TEST(ApiAuthorization, ChecksAndDenialsAreAsRecorded) {
   for (const HandledApi& api : handled_apis()) {
     AclLadder ladder;
     actual += climb_all_versions(ladder, api.key);
+    expect_checks_of_row(api, ladder.seen());
   }
   if (std::getenv("QUOKKA_RECORD") != nullptr) std::ofstream(kPath) << actual;
   std::ostringstream recorded;

@@ -47,13 +47,9 @@ void answer_without_topic(const Parts& parts, CallPtr call, const std::string& t
 }
 
 void handle(CallPtr call, Decoded<AddOffsetsToTxnRequest> decoded, ViewHolder& view, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            TopicCreator& topic_creator, const Authorizer& authorizer) {
+            TopicCreator& topic_creator) {
   const Parts parts{view, groups, transactions, topic_creator};
   const AddOffsetsToTxnRequest& request = decoded.request;
-  const Access access(authorizer, *call);
-  if (!access.allows(Operation::write, ResourceType::transactional_id, request.transactional_id))
-    return answer(std::move(call), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-  if (!access.allows(Operation::read, ResourceType::group, request.group_id)) return answer(std::move(call), ErrorCode::GROUP_AUTHORIZATION_FAILED);
   const std::optional<PartitionIndex> partition = parts.groups.partition_of(request.group_id);
   if (!partition) return answer_without_topic(parts, std::move(call), std::string(request.transactional_id));
   const TopicPartition offsets{std::string(kGroupMetadataTopic), *partition};
@@ -64,6 +60,6 @@ void handle(CallPtr call, Decoded<AddOffsetsToTxnRequest> decoded, ViewHolder& v
 }  // namespace
 }  // namespace add_offsets_to_txn
 
-void handle_add_offsets_to_txn(Services& services, CallPtr call) { run_handler(&add_offsets_to_txn::handle, services, std::move(call)); }
+void handle_add_offsets_to_txn(Services& services, CallPtr call) { run_handler(&add_offsets_to_txn::handle, services, std::move(call), &deny<AddOffsetsToTxnResponse>); }
 
 }  // namespace quokka

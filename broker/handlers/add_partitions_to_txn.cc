@@ -78,7 +78,7 @@ std::vector<ErrorCode> check_partitions(const ClusterView& view, const std::vect
   std::vector<ErrorCode> errors;
   bool is_wrong = false;
   for (const auto& [topic, index] : partitions) {
-    const bool is_allowed = client == nullptr || (!is_internal_topic(topic) && client->allows(Operation::write, ResourceType::topic, topic));
+    const bool is_allowed = client == nullptr || (!is_internal_topic(topic) && client->allows_topic(topic));
     const bool is_known = view.partition(topic, index) != nullptr;
     is_wrong = is_wrong || !is_known || !is_allowed;
     errors.push_back(!is_allowed ? ErrorCode::TOPIC_AUTHORIZATION_FAILED
@@ -90,7 +90,7 @@ std::vector<ErrorCode> check_partitions(const ClusterView& view, const std::vect
 }
 
 void ask(const Parts& parts, const Asked::Transaction& transaction, TransactionalProducer producer, bool verify_only, const Access* client, Told told) {
-  if (client != nullptr && !client->allows(Operation::write, ResourceType::transactional_id, transaction.id))
+  if (client != nullptr && !client->allows_transactional_id(transaction.id))
     return told(std::vector<ErrorCode>(transaction.partitions.size(), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
   std::vector<ErrorCode> wrong = check_partitions(*parts.view.get(), transaction.partitions, client);
   if (!wrong.empty()) return told(std::move(wrong));
@@ -130,11 +130,10 @@ Asked::Transaction transaction_of(std::string_view id, const Topics& topics) {
 }
 
 void handle(CallPtr call, Decoded<AddPartitionsToTxnRequest> decoded, ViewHolder& view, TransactionCoordinator& transactions,
-            const Authorizer& authorizer) {
+            const Access& access) {
   const Parts parts{view, transactions};
   const AddPartitionsToTxnRequest& request = decoded.request;
-  const Access access(authorizer, *call);
-  const bool may_be_broker = call->version() < 4 || (call->peer().may_be_broker && access.allows_on_cluster(Operation::cluster_action));
+  const bool may_be_broker = call->version() < 4 || (call->peer().may_be_broker && access.allows_cluster());
   if (!may_be_broker || (call->version() >= 4 && request.transactions.empty())) {
     AddPartitionsToTxnResponse refusal;
     if (!may_be_broker) refusal.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;

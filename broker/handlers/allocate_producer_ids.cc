@@ -11,9 +11,7 @@ namespace quokka {
 namespace allocate_producer_ids {
 namespace {
 
-void handle(CallPtr call, Decoded<AllocateProducerIdsRequest> decoded, ControllerRunner& controller, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
-    return refuse<AllocateProducerIdsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+void handle(CallPtr call, Decoded<AllocateProducerIdsRequest> decoded, ControllerRunner& controller) {
   const AllocateProducerIdsRequest& request = decoded.request;
   controller.allocate_producer_ids(request.broker_id, request.broker_epoch, [answered = std::move(call)](Result<ProducerIdRange> range) mutable {
     AllocateProducerIdsResponse response;
@@ -29,6 +27,6 @@ void handle(CallPtr call, Decoded<AllocateProducerIdsRequest> decoded, Controlle
 }  // namespace
 }  // namespace allocate_producer_ids
 
-void handle_allocate_producer_ids(Services& services, CallPtr call) { run_handler(&allocate_producer_ids::handle, services, std::move(call)); }
+void handle_allocate_producer_ids(Services& services, CallPtr call) { run_handler(&allocate_producer_ids::handle, services, std::move(call), &deny<AllocateProducerIdsResponse>); }
 
 }  // namespace quokka

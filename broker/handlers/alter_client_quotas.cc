@@ -51,9 +51,7 @@ void answer(Request& request) {
   reply(std::move(request.call), response);
 }
 
-void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coordination,
-            ZookeeperSession& session, ConfigStore& configs, const Authorizer& authorizer) {
-  const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter_configs);
+std::shared_ptr<Request> request_of(CallPtr call, Decoded<AlterClientQuotasRequest> decoded) {
   auto request = std::make_shared<Request>(Request{std::move(call), std::move(decoded)});
   for (const auto& entry : request->decoded.request.entries) {
     QuotaEntity entity;
@@ -65,12 +63,19 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
     for (const auto& op : entry.ops)
       changes.push_back({std::string(op.key), op.remove ? std::nullopt : std::optional(op.value)});
   }
-  if (!is_allowed) {
-    for (auto& [entity, alteration] : request->alterations)
-      alteration.outcome =
-          Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
-    return answer(*request);
-  }
+  return request;
+}
+
+void respond_denied(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, ErrorCode error) {
+  const auto request = request_of(std::move(call), std::move(decoded));
+  for (auto& [entity, alteration] : request->alterations)
+    alteration.outcome = Error{error, "Cluster authorization failed."};
+  answer(*request);
+}
+
+void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coordination,
+            ZookeeperSession& session, ConfigStore& configs) {
+  const auto request = request_of(std::move(call), std::move(decoded));
   coordination.post([request, &coordination, &session, &configs] {
     const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
     for (auto& [entity, alteration] : request->alterations) {
@@ -104,7 +109,8 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
 }  // namespace alter_client_quotas
 
 void handle_alter_client_quotas(Services& services, CallPtr call) {
-  run_handler(&alter_client_quotas::handle, services, std::move(call));
+  run_handler(&alter_client_quotas::handle, services, std::move(call),
+              &alter_client_quotas::respond_denied);
 }
 
 }  // namespace quokka

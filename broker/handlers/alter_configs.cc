@@ -7,7 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/handlers/config_alteration.h"
+#include "broker/control/config_alteration.h"
+#include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "protocol/messages/alter_configs.h"
 
@@ -18,7 +19,7 @@ namespace {
 
 void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configuration& configuration,
             const BrokerIdentity& identity, ViewHolder& view, Loop& coordination,
-            ZookeeperSession& session, const Authorizer& authorizer) {
+            ZookeeperSession& session, const Access& access) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
     ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
@@ -30,8 +31,8 @@ void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configurat
     }
   }
   alter_configs_and_reply<AlterConfigsResponse>(
-      std::move(call), std::move(decoded), std::move(wanted),
-      {configuration, identity, view, coordination, session, authorizer});
+      std::move(call), std::move(decoded), std::move(wanted), access,
+      {configuration, identity, view, coordination, session});
 }
 
 }  // namespace

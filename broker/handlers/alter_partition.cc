@@ -66,9 +66,7 @@ void answer(CallPtr call, const AlterIsrAnswer& outcome, const TopicNames& names
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<AlterPartitionRequest> decoded, ControllerRunner& controller, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
-    return refuse<AlterPartitionResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+void handle(CallPtr call, Decoded<AlterPartitionRequest> decoded, ControllerRunner& controller) {
   using Asked = AlterPartitionRequest::TopicData;
   NamedMemory memory;
   memory.add_all(decoded.request.topics, &Asked::topic_name, &Asked::partitions);
@@ -90,6 +88,6 @@ void handle(CallPtr call, Decoded<AlterPartitionRequest> decoded, ControllerRunn
 }  // namespace
 }  // namespace alter_partition
 
-void handle_alter_partition(Services& services, CallPtr call) { run_handler(&alter_partition::handle, services, std::move(call)); }
+void handle_alter_partition(Services& services, CallPtr call) { run_handler(&alter_partition::handle, services, std::move(call), &deny<AlterPartitionResponse>); }
 
 }  // namespace quokka

@@ -52,9 +52,11 @@ void refuse_all(CallPtr call, const AlterPartitionReassignmentsRequest& request,
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ControllerRunner& controller, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::alter))
-    return refuse_all(std::move(call), decoded.request, ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+void respond_denied(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ErrorCode error) {
+  refuse_all(std::move(call), decoded.request, error);
+}
+
+void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ControllerRunner& controller) {
   using Asked = AlterPartitionReassignmentsRequest::ReassignableTopic;
   NamedMemory memory;
   memory.add_all(decoded.request.topics, &Asked::name, &Asked::partitions);
@@ -79,7 +81,7 @@ void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, C
 }  // namespace alter_partition_reassignments
 
 void handle_alter_partition_reassignments(Services& services, CallPtr call) {
-  run_handler(&alter_partition_reassignments::handle, services, std::move(call));
+  run_handler(&alter_partition_reassignments::handle, services, std::move(call), &alter_partition_reassignments::respond_denied);
 }
 
 }  // namespace quokka

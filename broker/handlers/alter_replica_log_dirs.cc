@@ -26,8 +26,10 @@ namespace {
 using TopicResult = AlterReplicaLogDirsResponse::AlterReplicaLogDirTopicResult;
 using PartitionResult = TopicResult::AlterReplicaLogDirPartitionResult;
 
-void run(CallPtr call, const AlterReplicaLogDirsRequest& request, ReplicaTable& replicas,
-         const ClusterView& view, bool is_allowed) {
+using MoveReplica = Function<ErrorCode(std::string_view topic, PartitionIndex partition,
+                                       std::string_view directory)>;
+
+void run(CallPtr call, const AlterReplicaLogDirsRequest& request, MoveReplica move_replica) {
   std::map<std::pair<std::string_view, PartitionIndex>, std::string_view> wishes;
   for (const auto& directory : request.dirs)
     for (const auto& topic : directory.topics)
@@ -36,11 +38,7 @@ void run(CallPtr call, const AlterReplicaLogDirsRequest& request, ReplicaTable& 
   std::map<std::string_view, std::vector<PartitionResult>> results;
   for (const auto& [replica, directory] : wishes) {
     const auto& [topic, partition] = replica;
-    const bool exists = view.partition(topic, partition) != nullptr;
-    const ErrorCode outcome =
-        is_allowed ? replicas.move({std::string(topic), partition}, std::string(directory), exists)
-                   : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-    results[topic].push_back({partition, outcome});
+    results[topic].push_back({partition, move_replica(topic, partition, directory)});
   }
   std::vector<TopicResult> topics;
   for (const auto& [name, partitions] : results) topics.push_back({name, partitions});
@@ -49,17 +47,31 @@ void run(CallPtr call, const AlterReplicaLogDirsRequest& request, ReplicaTable& 
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTable& replicas,
-            ControlRequests& control, ViewHolder& view, const Authorizer& authorizer) {
-  const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter);
+// Returns false if there is no room, and has then closed the connection.
+bool reserve_memory(CallPtr& call, const Decoded<AlterReplicaLogDirsRequest>& decoded) {
   using Topic = AlterReplicaLogDirsRequest::AlterReplicaLogDir::AlterReplicaLogDirTopic;
   NamedMemory memory;
   for (const auto& directory : decoded.request.dirs)
     memory.add_all(directory.topics, &Topic::name, &Topic::partitions);
-  if (!memory.reserve(call, decoded.arena.bytes_used())) return;
-  control.run([call = std::move(call), decoded = std::move(decoded), &replicas, &view,
-               is_allowed]() mutable {
-    run(std::move(call), decoded.request, replicas, *view.get(), is_allowed);
+  return memory.reserve(call, decoded.arena.bytes_used());
+}
+
+void respond_denied(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ErrorCode error) {
+  if (!reserve_memory(call, decoded)) return;
+  run(std::move(call), decoded.request,
+      [error](std::string_view, PartitionIndex, std::string_view) { return error; });
+}
+
+void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTable& replicas,
+            ControlRequests& control, ViewHolder& views) {
+  if (!reserve_memory(call, decoded)) return;
+  control.run([call = std::move(call), decoded = std::move(decoded), &replicas, &views]() mutable {
+    const ClusterViewPtr view = views.get();
+    run(std::move(call), decoded.request,
+        [&](std::string_view topic, PartitionIndex partition, std::string_view directory) {
+          const bool exists = view->partition(topic, partition) != nullptr;
+          return replicas.move({std::string(topic), partition}, std::string(directory), exists);
+        });
   });
 }
 
@@ -67,7 +79,8 @@ void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTa
 }  // namespace alter_replica_log_dirs
 
 void handle_alter_replica_log_dirs(Services& services, CallPtr call) {
-  run_handler(&alter_replica_log_dirs::handle, services, std::move(call));
+  run_handler(&alter_replica_log_dirs::handle, services, std::move(call),
+              &alter_replica_log_dirs::respond_denied);
 }
 
 }  // namespace quokka

@@ -106,10 +106,10 @@ Result<znodes::ConfigMap> settings_after(const OfUser& user, const Result<znodes
   return settings;
 }
 
-void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded,
-            const Authorizer& authorizer, ControllerRunner& controller, Loop& coordination,
-            ZookeeperSession& session, ConfigStore& configs) {
-  const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter);
+void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, const Access& access,
+            ControllerRunner& controller, Loop& coordination, ZookeeperSession& session,
+            ConfigStore& configs) {
+  const bool is_allowed = access.allows_cluster();
   auto request = std::make_shared<Request>(Request{std::move(call), {}});
   read(decoded.request, *request);
   const bool is_here = controller.is_active();

@@ -119,16 +119,15 @@ void answer(CallPtr call, const Gathered::Groups& groups, bool wants_operations,
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<ConsumerGroupDescribeRequest> decoded, ViewHolder& views, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<ConsumerGroupDescribeRequest> decoded, ViewHolder& views, GroupCoordinator& groups, const Access& access) {
   const ConsumerGroupDescribeRequest& request = decoded.request;
   Loop& loop = call->loop();
-  const Access access(authorizer, *call);
   auto done = [call = std::move(call), wants = request.include_authorized_operations, &views, access](const Gathered::Groups& found) mutable {
     answer(std::move(call), found, wants, *views.get(), access);
   };
   Gathered::gather(loop, request.group_ids, &bytes_in, std::move(done),
                    [&](const std::string& group, auto found) {
-                     if (!access.allows(Operation::describe, ResourceType::group, group)) return found(Error{ErrorCode::GROUP_AUTHORIZATION_FAILED, ""});
+                     if (!access.allows_group(group)) return found(Error{ErrorCode::GROUP_AUTHORIZATION_FAILED, ""});
                      groups.describe_consumer_group(group, std::move(found));
                    });
 }

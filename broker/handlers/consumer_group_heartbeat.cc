@@ -74,15 +74,16 @@ void refuse(CallPtr call, ErrorCode error, std::string why) {
 bool sees_topics(const ConsumerGroupHeartbeatRequest& request, const Access& access) {
   const auto& topics = request.subscribed_topic_names;
   return !topics || std::all_of(topics->begin(), topics->end(),
-                                [&](std::string_view topic) { return access.allows(Operation::describe, ResourceType::topic, topic); });
+                                [&](std::string_view topic) { return access.allows_topic(topic); });
+}
+
+void respond_denied(CallPtr call, Decoded<ConsumerGroupHeartbeatRequest>, ErrorCode error) {
+  refuse(std::move(call), error, {});
 }
 
 void handle(CallPtr call, Decoded<ConsumerGroupHeartbeatRequest> decoded, GroupCoordinator& groups, const ConsumerProtocol& consumer_protocol,
-            const Authorizer& authorizer) {
+            const Access& access) {
   const ConsumerGroupHeartbeatRequest& request = decoded.request;
-  const Access access(authorizer, *call);
-  if (!access.allows(Operation::read, ResourceType::group, request.group_id))
-    return refuse(std::move(call), ErrorCode::GROUP_AUTHORIZATION_FAILED, {});
   if (!sees_topics(request, access)) return refuse(std::move(call), ErrorCode::TOPIC_AUTHORIZATION_FAILED, {});
   if (request.subscribed_topic_regex && !request.subscribed_topic_regex->empty())
     return refuse(std::move(call), ErrorCode::INVALID_REQUEST, "a subscription by a regular expression that the server matches is not served: subscribe to topics by name.");
@@ -95,6 +96,6 @@ void handle(CallPtr call, Decoded<ConsumerGroupHeartbeatRequest> decoded, GroupC
 }  // namespace
 }  // namespace consumer_group_heartbeat
 
-void handle_consumer_group_heartbeat(Services& services, CallPtr call) { run_handler(&consumer_group_heartbeat::handle, services, std::move(call)); }
+void handle_consumer_group_heartbeat(Services& services, CallPtr call) { run_handler(&consumer_group_heartbeat::handle, services, std::move(call), &consumer_group_heartbeat::respond_denied); }
 
 }  // namespace quokka

@@ -14,9 +14,7 @@ namespace quokka {
 namespace controlled_shutdown {
 namespace {
 
-void handle(CallPtr call, Decoded<ControlledShutdownRequest> decoded, ControllerRunner& controller, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
-    return refuse<ControlledShutdownResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+void handle(CallPtr call, Decoded<ControlledShutdownRequest> decoded, ControllerRunner& controller) {
   const ControlledShutdownRequest& request = decoded.request;
   controller.controlled_shutdown(request.broker_id, request.broker_epoch, [answered = std::move(call)](ShutdownAnswer answer) mutable {
     ControlledShutdownResponse response;
@@ -32,6 +30,6 @@ void handle(CallPtr call, Decoded<ControlledShutdownRequest> decoded, Controller
 }  // namespace
 }  // namespace controlled_shutdown
 
-void handle_controlled_shutdown(Services& services, CallPtr call) { run_handler(&controlled_shutdown::handle, services, std::move(call)); }
+void handle_controlled_shutdown(Services& services, CallPtr call) { run_handler(&controlled_shutdown::handle, services, std::move(call), &deny<ControlledShutdownResponse>); }
 
 }  // namespace quokka

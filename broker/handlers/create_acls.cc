@@ -62,15 +62,15 @@ Status check(const Creation& wanted) {
   return {};
 }
 
-void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Authorizer& authorizer,
-            RuleStore& rules, Loop& coordination) {
+void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Access& access,
+            const Authorizer& authorizer, RuleStore& rules, Loop& coordination) {
   const auto& creations = decoded.request.creations;
   if (std::any_of(creations.begin(), creations.end(), [](const Creation& acl) {
         return acl.resource_type == 0 || acl.resource_pattern_type == 0 || acl.operation == 0 ||
                acl.permission_type == 0;
       }))
     return call->close("its CreateAcls contains unknown elements");
-  const bool is_allowed = Access(authorizer, *call).allows_on_cluster(Operation::alter);
+  const bool is_allowed = access.allows_cluster();
   auto request =
       std::make_shared<Request>(Request{std::move(call), std::vector<Status>(creations.size())});
   // What is added to each resource, and the places of its creations.

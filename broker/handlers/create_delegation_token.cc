@@ -69,17 +69,17 @@ ErrorCode check(const CreateDelegationTokenRequest& request, const Wish& wish, c
                 const Peer& peer) {
   if (!may_ask_for_delegation_tokens(peer)) return ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   if (wish.owner != wish.requester &&
-      !access.allows(Operation::create_tokens, ResourceType::user, wish.owner))
+      !access.allows_special(Operation::create_tokens, ResourceType::user, wish.owner))
     return ErrorCode::DELEGATION_TOKEN_AUTHORIZATION_FAILED;
   const bool are_users = std::all_of(request.renewers.begin(), request.renewers.end(),
                                      [](const auto& each) { return each.principal_type == kUser; });
   return are_users ? ErrorCode::NONE : ErrorCode::INVALID_PRINCIPAL_TYPE;
 }
 
-void handle(CallPtr call, Decoded<CreateDelegationTokenRequest> decoded,
-            const Authorizer& authorizer, DelegationTokenStore& store, Loop& coordination) {
+void handle(CallPtr call, Decoded<CreateDelegationTokenRequest> decoded, const Access& access,
+            DelegationTokenStore& store, Loop& coordination) {
   Wish wish = wish_of(decoded.request, call->peer().principal);
-  ErrorCode error = check(decoded.request, wish, Access(authorizer, *call), call->peer());
+  ErrorCode error = check(decoded.request, wish, access, call->peer());
   if (error == ErrorCode::NONE && !store.enabled())
     error = ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED;
   if (error != ErrorCode::NONE) return refuse(std::move(call), wish, error);

@@ -102,7 +102,7 @@ class Growth {
   static void check(const std::shared_ptr<Growth>& self, size_t i, Settle settle) {
     const std::string name(self->items_[i].topic->name);
     if (name.empty()) return settle({ErrorCode::UNKNOWN_SERVER_ERROR, ""});
-    if (!self->parts_.access.allows(Operation::alter, ResourceType::topic, name))
+    if (!self->parts_.access.allows_topic(name))
       return settle({ErrorCode::TOPIC_AUTHORIZATION_FAILED, "The topic authorization is failed."});
     if (!is_valid_topic_name(name)) return settle(does_not_exist(name));
     self->parts_.session.exists(znodes::delete_topic_path(name), Watch::no,
@@ -180,8 +180,8 @@ void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request)
 }
 
 void handle(CallPtr call, Decoded<CreatePartitionsRequest> decoded, ViewHolder& view, ControllerRunner& controller, Loop& coordination,
-            ZookeeperSession& session, ClientQuotas& quotas, const Authorizer& authorizer) {
-  const Parts parts{view, controller, coordination, session, Access(authorizer, *call)};
+            ZookeeperSession& session, ClientQuotas& quotas, const Access& access) {
+  const Parts parts{view, controller, coordination, session, access};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto growth = std::make_shared<Growth>(parts, quota, std::move(call), std::move(decoded));

@@ -107,14 +107,14 @@ class Creation {
     std::map<std::string_view, int> times;
     for (const Wanted& topic : topics()) ++times[topic.name];
     size_t partitions = 0;
-    const bool may_create_all = parts_.access.allows_on_cluster(Operation::create);
+    const bool may_create_all = parts_.access.allows_cluster();
     for (size_t i = 0; i < items_.size(); ++i) {
       const Wanted& topic = topics()[i];
       if (topic.name == kClusterMetadataTopic) {
         fail(i, {ErrorCode::INVALID_REQUEST, "Creation of internal topic __cluster_metadata is prohibited."});
       } else if (times[topic.name] > 1) {
         fail(i, {ErrorCode::INVALID_REQUEST, "Found multiple entries for this topic."});
-      } else if (!may_create_all && !parts_.access.allows(Operation::create, ResourceType::topic, topic.name)) {
+      } else if (!may_create_all && !parts_.access.allows_topic(topic.name)) {
         fail(i, {ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed."});
       } else if (partitions > kPartitionsOfRequestMax) {
         fail(i, {ErrorCode::INVALID_PARTITIONS, "The topics before this one have more than " + std::to_string(kPartitionsOfRequestMax) +
@@ -246,8 +246,8 @@ void answer_not_controller(CallPtr call, const CreateTopicsRequest& request) {
 }
 
 void handle(CallPtr call, Decoded<CreateTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,
-            Loop& coordination, Pool& pool, TopicCreator& topic_creator, ClientQuotas& quotas, const Authorizer& authorizer) {
-  const Parts parts{configuration.get(), view, controller, coordination, pool, topic_creator, Access(authorizer, *call)};
+            Loop& coordination, Pool& pool, TopicCreator& topic_creator, ClientQuotas& quotas, const Access& access) {
+  const Parts parts{configuration.get(), view, controller, coordination, pool, topic_creator, access};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto creation = std::make_shared<Creation>(parts, quota, std::move(call), std::move(decoded));

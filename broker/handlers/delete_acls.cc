@@ -66,8 +66,8 @@ void refuse_all(CallPtr call, size_t filters, ErrorCode error, std::string_view 
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Authorizer& authorizer,
-            RuleStore& rules, Loop& coordination) {
+void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Access& access,
+            const Authorizer& authorizer, RuleStore& rules, Loop& coordination) {
   std::vector<RuleFilter> filters;
   for (const auto& each : decoded.request.filters) {
     const std::optional<RuleFilter> filter = rule_filter(each);
@@ -77,7 +77,7 @@ void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Authorizer& 
   if (!authorizer.enabled())
     return refuse_all(std::move(call), filters.size(), ErrorCode::SECURITY_DISABLED,
                       "No Authorizer is configured.");
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::alter))
+  if (!access.allows_cluster())
     return refuse_all(std::move(call), filters.size(), ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
                       "Cluster authorization failed.");
   auto request = std::make_shared<Request>(Request{std::move(call), filters.size()});

@@ -29,14 +29,13 @@ void answer(Deletion& deletion) {
   reply(std::move(deletion.call), response);
 }
 
-void handle(CallPtr call, Decoded<DeleteGroupsRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<DeleteGroupsRequest> decoded, GroupCoordinator& groups, const Access& access) {
   const std::set<std::string> distinct(decoded.request.groups_names.begin(), decoded.request.groups_names.end());
   Loop& loop = call->loop();
-  const Access access(authorizer, *call);
   auto deletion = std::make_shared<Deletion>(Deletion{std::move(call), {distinct.begin(), distinct.end()}, std::vector<ErrorCode>(distinct.size())});
   const auto gathering = Gathering::begin(loop, [deletion] { answer(*deletion); });
   for (size_t i = 0; i < deletion->groups.size(); ++i) {
-    if (!access.allows(Operation::remove, ResourceType::group, deletion->groups[i])) {
+    if (!access.allows_group(deletion->groups[i])) {
       deletion->errors[i] = ErrorCode::GROUP_AUTHORIZATION_FAILED;
       continue;
     }

@@ -80,7 +80,7 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
   };
 
   ErrorCode begin(std::string_view topic, PartitionIndex index, Offset before, const ClusterView& view, PartitionAnswer& answer) {
-    if (!parts_.access.allows(Operation::remove, ResourceType::topic, topic)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    if (!parts_.access.allows_topic(topic)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
     if (view.partition(topic, index) == nullptr) return unknown_partition_error(view);
     if (is_internal_topic(topic)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
     const PartitionPtr partition = parts_.replicas.find(topic, index);
@@ -144,8 +144,8 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
   Loop::TimerId timer_ = 0;
 };
 
-void handle(CallPtr call, Decoded<DeleteRecordsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, const Authorizer& authorizer) {
-  const Parts parts{replicas, view, Access(authorizer, *call)};
+void handle(CallPtr call, Decoded<DeleteRecordsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, const Access& access) {
+  const Parts parts{replicas, view, access};
   std::make_shared<Deletion>(parts, std::move(call), std::move(decoded))->run();
 }
 

@@ -86,10 +86,10 @@ class Deletion {
       const TopicView* topic = view_->topic(result.topic_id);
       if (topic == nullptr) return ErrorCode::UNKNOWN_TOPIC_ID;
       // An id tells nothing, but its name does.
-      if (!parts_.access.allows(Operation::describe, ResourceType::topic, topic->name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+      if (!parts_.access.allows_special(Operation::describe, ResourceType::topic, topic->name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
       result.name = topic->name;
     }
-    if (!result.name || !parts_.access.allows(Operation::remove, ResourceType::topic, *result.name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    if (!result.name || !parts_.access.allows_topic(*result.name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
     return view_->topic(*result.name) == nullptr ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NONE;
   }
 
@@ -122,8 +122,8 @@ class Deletion {
 };
 
 void handle(CallPtr call, Decoded<DeleteTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,
-            Loop& coordination, ZookeeperSession& session, ClientQuotas& quotas, const Authorizer& authorizer) {
-  const Parts parts{configuration.get(), view, controller, coordination, session, Access(authorizer, *call)};
+            Loop& coordination, ZookeeperSession& session, ClientQuotas& quotas, const Access& access) {
+  const Parts parts{configuration.get(), view, controller, coordination, session, access};
   const int16_t version = call->version();
   const std::vector<Topic> topics = topics_of(decoded.request, version);
   if (!parts.controller.is_active()) return refuse_all(std::move(call), topics, ErrorCode::NOT_CONTROLLER);

@@ -18,11 +18,12 @@ namespace {
 
 using Resource = DescribeAclsResponse::DescribeAclsResource;
 
-void handle(CallPtr call, Decoded<DescribeAclsRequest> decoded, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<DescribeAclsRequest> decoded, const Access& access,
+            const Authorizer& authorizer) {
   const std::optional<RuleFilter> filter = rule_filter(decoded.request);
   if (!filter) return call->close("its DescribeAcls contains unknown elements");
   DescribeAclsResponse response;
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::describe)) {
+  if (!access.allows_cluster()) {
     response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     return reply(std::move(call), response);
   }

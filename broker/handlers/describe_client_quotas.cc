@@ -113,11 +113,14 @@ void take(Request& request, const Result<ConfigStore::Configs>& read) {
   }
 }
 
+void respond_denied(CallPtr call, Decoded<DescribeClientQuotasRequest>, ErrorCode error) {
+  Request request{std::move(call), false, {}, Error{error, "Cluster authorization failed."}};
+  answer(request);
+}
+
 void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& coordination,
-            ConfigStore& configs, const Authorizer& authorizer) {
+            ConfigStore& configs) {
   Result<Filter> filter = filter_of(decoded.request);
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::describe_configs))
-    filter = Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
   auto request = std::make_shared<Request>(
       Request{std::move(call), decoded.request.strict, filter ? *filter : Filter()});
   if (!filter) {
@@ -139,7 +142,8 @@ void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& co
 }  // namespace describe_client_quotas
 
 void handle_describe_client_quotas(Services& services, CallPtr call) {
-  run_handler(&describe_client_quotas::handle, services, std::move(call));
+  run_handler(&describe_client_quotas::handle, services, std::move(call),
+              &describe_client_quotas::respond_denied);
 }
 
 }  // namespace quokka

@@ -25,7 +25,7 @@ constexpr int8_t kBrokers = 1, kControllers = 2;
 struct Parts {
   const BrokerIdentity& identity;
   ViewHolder& views;
-  const Authorizer& authorizer;
+  const Access access;
 };
 
 void refuse_endpoint_type(CallPtr call, int8_t type) {
@@ -69,7 +69,7 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
   }
   response.cluster_id = parts.identity.cluster_id;
   response.brokers = brokers;
-  if (request.include_cluster_authorized_operations) response.cluster_authorized_operations = cluster_operations(Access(parts.authorizer, *call));
+  if (request.include_cluster_authorized_operations) response.cluster_authorized_operations = cluster_operations(parts.access);
   std::vector<ProblemAnswer> told;
   if (problems != nullptr) {
     told = answer_of(*problems);
@@ -79,12 +79,12 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<DescribeClusterRequest> decoded, const BrokerIdentity& identity, ViewHolder& views, const Authorizer& authorizer,
+void handle(CallPtr call, Decoded<DescribeClusterRequest> decoded, const BrokerIdentity& identity, ViewHolder& views, const Access& access,
             Explainer& explainer) {
   const DescribeClusterRequest& request = decoded.request;
   if (request.endpoint_type != kBrokers) return refuse_endpoint_type(std::move(call), request.endpoint_type);
-  const Parts parts{identity, views, authorizer};
-  if (!request.question || !may_ask_why(Access(authorizer, *call))) return answer(std::move(call), request, parts, nullptr);
+  const Parts parts{identity, views, access};
+  if (!request.question || !may_ask_why(access)) return answer(std::move(call), request, parts, nullptr);
   Result<Question> question = parse_question(*request.question);
   if (!question) {
     DescribeClusterResponse response;

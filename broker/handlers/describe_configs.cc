@@ -86,7 +86,7 @@ class Description {
       const Resource& resource = *d.asked_[i].resource;
       if (resource.resource_type != kTopic) continue;
       Told& told = d.told_[i];
-      if (!d.parts_.access.allows(Operation::describe_configs, ResourceType::topic, resource.resource_name)) {
+      if (!d.parts_.access.allows_topic(resource.resource_name)) {
         told.status = Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed."};
       } else if (const Status valid = validate_topic_name(resource.resource_name); !valid) {
         told.status = valid;
@@ -135,7 +135,7 @@ class Description {
   }
 
   void describe(const Resource& resource, Told& told) const {
-    if (resource.resource_type != kTopic && !parts_.access.allows_on_cluster(Operation::describe_configs)) {
+    if (resource.resource_type != kTopic && !parts_.access.allows_cluster()) {
       told.status = Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
       return;
     }
@@ -240,8 +240,8 @@ void refuse_all(CallPtr call, const DescribeConfigsRequest& request) {
 }
 
 void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view, Loop& coordination, ConfigStore& configs, Pool& pool, const Authorizer& authorizer) {
-  const Parts parts{configuration.get(), identity, view, coordination, configs, pool, Access(authorizer, *call)};
+            ViewHolder& view, Loop& coordination, ConfigStore& configs, Pool& pool, const Access& access) {
+  const Parts parts{configuration.get(), identity, view, coordination, configs, pool, access};
   const auto& resources = decoded.request.resources;
   if (!std::all_of(resources.begin(), resources.end(), [](const Resource& resource) { return is_known_type(resource.resource_type); }))
     return refuse_all(std::move(call), decoded.request);

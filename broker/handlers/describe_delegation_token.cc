@@ -56,8 +56,8 @@ Described described(int16_t version, const DelegationTokens::Token& token,
   return one;
 }
 
-void handle(CallPtr call, Decoded<DescribeDelegationTokenRequest> decoded,
-            const Authorizer& authorizer, DelegationTokenStore& store) {
+void handle(CallPtr call, Decoded<DescribeDelegationTokenRequest> decoded, const Access& access,
+            DelegationTokenStore& store) {
   if (!may_ask_for_delegation_tokens(call->peer()))
     return refuse<DescribeDelegationTokenResponse>(std::move(call),
                                                    ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
@@ -68,7 +68,6 @@ void handle(CallPtr call, Decoded<DescribeDelegationTokenRequest> decoded,
   if (decoded.request.owners)
     for (const auto& each : *decoded.request.owners)
       owners.insert(std::string(each.principal_type) + ":" + std::string(each.principal_name));
-  const Access access(authorizer, *call);
   std::vector<DelegationTokens::TokenPtr> tokens = store.tokens().all();
   std::erase_if(tokens, [&](const DelegationTokens::TokenPtr& token) {
     return (decoded.request.owners && !belongs_to(token->details, owners)) ||

@@ -81,15 +81,14 @@ void answer(CallPtr call, const Gathered::Groups& groups, Wanted wanted, const A
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<DescribeGroupsRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<DescribeGroupsRequest> decoded, GroupCoordinator& groups, const Access& access) {
   const DescribeGroupsRequest& request = decoded.request;
   Loop& loop = call->loop();
   const Wanted wanted{request.include_authorized_operations, request.include_rebalances};
-  const Access access(authorizer, *call);
   auto done = [call = std::move(call), wanted, access](const Gathered::Groups& found) mutable { answer(std::move(call), found, wanted, access); };
   Gathered::gather(loop, request.groups, &bytes_in, std::move(done),
                    [&](const std::string& group, auto found) {
-                     if (!access.allows(Operation::describe, ResourceType::group, group)) return found(Error{ErrorCode::GROUP_AUTHORIZATION_FAILED, ""});
+                     if (!access.allows_group(group)) return found(Error{ErrorCode::GROUP_AUTHORIZATION_FAILED, ""});
                      groups.describe(group, std::move(found));
                    });
 }

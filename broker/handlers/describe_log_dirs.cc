@@ -114,11 +114,10 @@ void tell_history(CallPtr call, WallTime after, Traffic& traffic) {
 }
 
 void handle(CallPtr call, Decoded<DescribeLogDirsRequest> decoded, ReplicaTable& replicas, LogDirectories& log_directories, Pool& pool,
-            const Authorizer& authorizer, Traffic& traffic) {
-  const Access access(authorizer, *call);
+            const Access& access, Traffic& traffic) {
   const bool asks_for_history = decoded.request.history_after_ms >= 0;
   // Other brokers ask too, and ClusterAction is the only operation that all of them are known to have.
-  if (!access.allows_on_cluster(Operation::describe) && !(asks_for_history && access.allows_on_cluster(Operation::cluster_action)))
+  if (!access.allows_cluster() && !(asks_for_history && access.allows_special(Operation::cluster_action, ResourceType::cluster, kClusterResource)))
     return refuse<DescribeLogDirsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   if (asks_for_history) return tell_history(std::move(call), {decoded.request.history_after_ms}, traffic);
   const Parts parts{replicas, log_directories, pool};

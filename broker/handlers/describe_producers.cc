@@ -22,7 +22,7 @@ namespace {
 constexpr size_t kProducersMax = 1'000'000;  // of one answer
 constexpr std::string_view kTooMany = "The partitions of this request have more than 1000000 producers; ask for fewer at once.";
 
-void handle(CallPtr call, Decoded<DescribeProducersRequest> decoded, ReplicaTable& replicas, ViewHolder& views, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<DescribeProducersRequest> decoded, ReplicaTable& replicas, ViewHolder& views, const Access& access) {
   using Topic = DescribeProducersResponse::TopicResponse;
   using Answer = Topic::PartitionResponse;
   const ClusterViewPtr view = views.get();
@@ -31,7 +31,6 @@ void handle(CallPtr call, Decoded<DescribeProducersRequest> decoded, ReplicaTabl
   std::deque<std::vector<Answer::ProducerState>> states;
   Places<std::string_view, PartitionIndex> places;
   size_t producers_told = 0;
-  const Access access(authorizer, *call);
   for (const auto& topic : decoded.request.topics) {
     auto& listed = answers.emplace_back();
     for (const PartitionIndex index : topic.partition_indexes) {
@@ -41,7 +40,7 @@ void handle(CallPtr call, Decoded<DescribeProducersRequest> decoded, ReplicaTabl
       const PartitionPtr partition = replicas.find(topic.name, index);
       if (!is_valid_topic_name(topic.name)) {
         answer.error_code = ErrorCode::INVALID_TOPIC_EXCEPTION;
-      } else if (!access.allows(Operation::read, ResourceType::topic, topic.name)) {
+      } else if (!access.allows_topic(topic.name)) {
         answer.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
       } else if (!partition) {
         answer.error_code = missing_partition_error(replicas, *view, topic.name, index);

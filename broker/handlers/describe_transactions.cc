@@ -55,8 +55,8 @@ void answer(Asked& asked) {
   reply(std::move(asked.call), response);
 }
 
-void handle(CallPtr call, Decoded<DescribeTransactionsRequest> decoded, TransactionCoordinator& transactions, const Authorizer& authorizer) {
-  auto asked = std::make_shared<Asked>(Asked{nullptr, {}, {}, Access(authorizer, *call)});
+void handle(CallPtr call, Decoded<DescribeTransactionsRequest> decoded, TransactionCoordinator& transactions, const Access& access) {
+  auto asked = std::make_shared<Asked>(Asked{nullptr, {}, {}, access});
   Places<std::string_view> places;
   for (const std::string_view id : decoded.request.transactional_ids)
     if (places.of(id).is_new) asked->ids.emplace_back(id);
@@ -65,7 +65,7 @@ void handle(CallPtr call, Decoded<DescribeTransactionsRequest> decoded, Transact
   asked->told.assign(asked->ids.size(), Error{ErrorCode::UNKNOWN_SERVER_ERROR, ""});
   const auto gathering = Gathering::begin(loop, [asked] { answer(*asked); });
   for (size_t i = 0; i < asked->ids.size(); ++i) {
-    if (!asked->access.allows(Operation::describe, ResourceType::transactional_id, asked->ids[i])) {
+    if (!asked->access.allows_transactional_id(asked->ids[i])) {
       asked->told[i] = Error{ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, ""};
       continue;
     }

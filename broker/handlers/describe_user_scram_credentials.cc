@@ -86,10 +86,7 @@ void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request,
 }
 
 void handle(CallPtr call, Decoded<DescribeUserScramCredentialsRequest> decoded, Loop& coordination,
-            ConfigStore& configs, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::describe))
-    return refuse<DescribeUserScramCredentialsResponse>(std::move(call),
-                                                        ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+            ConfigStore& configs) {
   auto request = std::make_shared<Decoded<DescribeUserScramCredentialsRequest>>(std::move(decoded));
   coordination.post([call = std::move(call), request, &configs]() mutable {
     configs.load(znodes::ConfigType::users, [call = std::move(call), request](
@@ -103,7 +100,8 @@ void handle(CallPtr call, Decoded<DescribeUserScramCredentialsRequest> decoded, 
 }  // namespace describe_user_scram_credentials
 
 void handle_describe_user_scram_credentials(Services& services, CallPtr call) {
-  run_handler(&describe_user_scram_credentials::handle, services, std::move(call));
+  run_handler(&describe_user_scram_credentials::handle, services, std::move(call),
+              &deny<DescribeUserScramCredentialsResponse>);
 }
 
 }  // namespace quokka

@@ -64,10 +64,12 @@ PartitionOutcomes all_with(const std::vector<TopicPartition>& partitions, ErrorC
   return outcomes;
 }
 
-void handle(CallPtr call, Decoded<ElectLeadersRequest> decoded, ViewHolder& view, ControllerRunner& controller, const Authorizer& authorizer) {
+void respond_denied(CallPtr call, Decoded<ElectLeadersRequest> decoded, ErrorCode error) {
+  refuse_all(std::move(call), decoded.request, error);
+}
+
+void handle(CallPtr call, Decoded<ElectLeadersRequest> decoded, ViewHolder& view, ControllerRunner& controller) {
   const ElectLeadersRequest& request = decoded.request;
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::alter))
-    return refuse_all(std::move(call), request, ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   const bool all = !request.topic_partitions;
   const int8_t type = call->version() == 0 ? int8_t{0} : request.election_type;
   if (type != 0 && type != 1) return refuse_all(std::move(call), request, ErrorCode::UNKNOWN_SERVER_ERROR);
@@ -93,6 +95,6 @@ void handle(CallPtr call, Decoded<ElectLeadersRequest> decoded, ViewHolder& view
 }  // namespace
 }  // namespace elect_leaders
 
-void handle_elect_leaders(Services& services, CallPtr call) { run_handler(&elect_leaders::handle, services, std::move(call)); }
+void handle_elect_leaders(Services& services, CallPtr call) { run_handler(&elect_leaders::handle, services, std::move(call), &elect_leaders::respond_denied); }
 
 }  // namespace quokka

@@ -37,10 +37,8 @@ void unless_gone(CallPtr call, Function<void(CallPtr)> execute) {
   });
 }
 
-void handle(CallPtr call, Decoded<EndTxnRequest> decoded, TransactionCoordinator& transactions, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<EndTxnRequest> decoded, TransactionCoordinator& transactions) {
   const EndTxnRequest& request = decoded.request;
-  if (!Access(authorizer, *call).allows(Operation::write, ResourceType::transactional_id, request.transactional_id))
-    return refuse<EndTxnResponse>(std::move(call), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   EndTransaction end{std::string(request.transactional_id), {request.producer_id, request.producer_epoch}, request.committed, call->arrived()};
   unless_gone(std::move(call), [&transactions, end = std::move(end)](CallPtr there) {
     transactions.end(end, [there = std::move(there)](TransactionAnswer told) mutable {
@@ -54,6 +52,6 @@ void handle(CallPtr call, Decoded<EndTxnRequest> decoded, TransactionCoordinator
 }  // namespace
 }  // namespace end_txn
 
-void handle_end_txn(Services& services, CallPtr call) { run_handler(&end_txn::handle, services, std::move(call)); }
+void handle_end_txn(Services& services, CallPtr call) { run_handler(&end_txn::handle, services, std::move(call), &deny<EndTxnResponse>); }
 
 }  // namespace quokka

@@ -124,7 +124,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool take_woken();
   void let_rest(size_t index);
   bool may_read(std::string_view topic) const {
-    return replica_.value >= 0 ? is_follower_ : parts_.access.allows(Operation::read, ResourceType::topic, topic);
+    return replica_.value >= 0 ? is_follower_ : parts_.access.allows_topic(topic);
   }
   bool read_all();
   void read_one(const FetchWish& wish, const PartitionPtr& partition, int64_t& bytes_left, bool& min_one_message, Reading& reading);
@@ -251,7 +251,7 @@ void FetchCall::run() {
   if (partition_count(from) > kPartitionsMax) return refuse(ErrorCode::INVALID_REQUEST);
   if (replica_.value >= 0) {
     isolation_ = Isolation::log_end;
-    is_follower_ = parts_.access.allows_on_cluster(Operation::cluster_action);
+    is_follower_ = parts_.access.allows_cluster();
     if (is_follower_) call_->measure_as_follower();
   } else if (from.isolation_level == 1) {
     isolation_ = Isolation::read_committed;
@@ -656,9 +656,9 @@ void FetchCall::charge_quota() {
 
 void handle(CallPtr call, Decoded<FetchRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity, ReplicaTable& replicas,
             ViewHolder& view, FetchSessions& fetch_sessions, ReplicationThrottle& leader_throttle, ClientQuotas& quotas, Pool& pool, Traffic& traffic,
-            ScratchPool& scratches, const Authorizer& authorizer) {
+            ScratchPool& scratches, Access& access) {
   const Parts parts{configuration.get(), identity, replicas, view, fetch_sessions, leader_throttle, quotas, pool, traffic, scratches,
-                    Access(authorizer, *call)};
+                    std::move(access)};
   std::make_shared<FetchCall>(parts, std::move(call), std::move(decoded))->run();
 }
 

@@ -49,7 +49,7 @@ std::string_view text_of_error(ErrorCode error) {
 Found find(const Parts& parts, const ClusterView& view, std::string_view listener, int8_t key_type, std::string_view key, int16_t version) {
   if (key_type == kShare) return {version < 6 ? ErrorCode::INVALID_REQUEST : ErrorCode::COORDINATOR_NOT_AVAILABLE};
   if (key_type != kGroup && key_type != kTransaction) return {ErrorCode::INVALID_REQUEST};
-  if (!parts.access.allows(Operation::describe, key_type == kGroup ? ResourceType::group : ResourceType::transactional_id, key))
+  if (!(key_type == kGroup ? parts.access.allows_group(key) : parts.access.allows_transactional_id(key)))
     return {key_type == kGroup ? ErrorCode::GROUP_AUTHORIZATION_FAILED : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
   const std::string_view topic_name = key_type == kGroup ? kGroupMetadataTopic : kTransactionStateTopic;
   const TopicView* topic = view.topic(topic_name);
@@ -66,8 +66,8 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
 }
 
 void handle(CallPtr call, Decoded<FindCoordinatorRequest> decoded, ViewHolder& views, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            TopicCreator& topic_creator, const Authorizer& authorizer) {
-  const Parts parts{views, groups, transactions, topic_creator, Access(authorizer, *call)};
+            TopicCreator& topic_creator, const Access& access) {
+  const Parts parts{views, groups, transactions, topic_creator, access};
   const FindCoordinatorRequest& request = decoded.request;
   const int16_t version = call->version();
   const std::string listener = call->peer().listener;

@@ -11,10 +11,8 @@ namespace quokka {
 namespace heartbeat {
 namespace {
 
-void handle(CallPtr call, Decoded<HeartbeatRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<HeartbeatRequest> decoded, GroupCoordinator& groups) {
   const HeartbeatRequest& request = decoded.request;
-  if (!Access(authorizer, *call).allows(Operation::read, ResourceType::group, request.group_id))
-    return refuse<HeartbeatResponse>(std::move(call), ErrorCode::GROUP_AUTHORIZATION_FAILED);
   MemberIdentity member;
   member.member_id = request.member_id;
   if (request.group_instance_id) member.instance_id = *request.group_instance_id;
@@ -28,6 +26,6 @@ void handle(CallPtr call, Decoded<HeartbeatRequest> decoded, GroupCoordinator& g
 }  // namespace
 }  // namespace heartbeat
 
-void handle_heartbeat(Services& services, CallPtr call) { run_handler(&heartbeat::handle, services, std::move(call)); }
+void handle_heartbeat(Services& services, CallPtr call) { run_handler(&heartbeat::handle, services, std::move(call), &deny<HeartbeatResponse>); }
 
 }  // namespace quokka

@@ -26,13 +26,12 @@ void answer(CallPtr call, ErrorCode error, TransactionalProducer producer) {
 }
 
 void handle(CallPtr call, Decoded<InitProducerIdRequest> decoded, ProducerIds& producer_ids, TransactionCoordinator& transactions,
-            const Authorizer& authorizer) {
+            const Access& access) {
   const InitProducerIdRequest& request = decoded.request;
-  const Access access(authorizer, *call);
   if (request.transactional_id) {
-    if (!access.allows(Operation::write, ResourceType::transactional_id, *request.transactional_id))
+    if (!access.allows_transactional_id(*request.transactional_id))
       return answer(std::move(call), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, {});
-  } else if (!access.allows_somewhere(Operation::write, ResourceType::topic) && !access.allows_on_cluster(Operation::idempotent_write)) {
+  } else if (!access.allows_somewhere(Operation::write, ResourceType::topic) && !access.allows_cluster()) {
     // Who may write to a topic needs no right of its own for this (KIP-679).
     return answer(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED, {});
   }

@@ -56,12 +56,13 @@ void answer(CallPtr call, const JoinAnswer& made) {
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<JoinGroupRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows(Operation::read, ResourceType::group, decoded.request.group_id)) {
-    JoinAnswer refused;
-    refused.error = ErrorCode::GROUP_AUTHORIZATION_FAILED;
-    return answer(std::move(call), refused);
-  }
+void respond_denied(CallPtr call, Decoded<JoinGroupRequest>, ErrorCode error) {
+  JoinAnswer refused;
+  refused.error = error;
+  answer(std::move(call), refused);
+}
+
+void handle(CallPtr call, Decoded<JoinGroupRequest> decoded, GroupCoordinator& groups) {
   JoinGroup join = join_of(decoded.request, *call);
   groups.join(std::move(join), [call = std::move(call)](JoinAnswer made) mutable { answer(std::move(call), made); });
 }
@@ -69,6 +70,6 @@ void handle(CallPtr call, Decoded<JoinGroupRequest> decoded, GroupCoordinator& g
 }  // namespace
 }  // namespace join_group
 
-void handle_join_group(Services& services, CallPtr call) { run_handler(&join_group::handle, services, std::move(call)); }
+void handle_join_group(Services& services, CallPtr call) { run_handler(&join_group::handle, services, std::move(call), &join_group::respond_denied); }
 
 }  // namespace quokka

@@ -159,9 +159,7 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
 
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,
             Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, Pool& pool, TransactionCoordinator& transactions,
-            ControlRequests& control, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
-    return refuse<LeaderAndIsrResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+            ControlRequests& control) {
   const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, control};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
@@ -181,6 +179,6 @@ void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIden
 }  // namespace
 }  // namespace leader_and_isr
 
-void handle_leader_and_isr(Services& services, CallPtr call) { run_handler(&leader_and_isr::handle, services, std::move(call)); }
+void handle_leader_and_isr(Services& services, CallPtr call) { run_handler(&leader_and_isr::handle, services, std::move(call), &deny<LeaderAndIsrResponse>); }
 
 }  // namespace quokka

@@ -32,10 +32,8 @@ void answer(CallPtr call, const GroupShard::Left& left, const std::vector<Member
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<LeaveGroupRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<LeaveGroupRequest> decoded, GroupCoordinator& groups) {
   const LeaveGroupRequest& request = decoded.request;
-  if (!Access(authorizer, *call).allows(Operation::read, ResourceType::group, request.group_id))
-    return refuse<LeaveGroupResponse>(std::move(call), ErrorCode::GROUP_AUTHORIZATION_FAILED);
   std::vector<MemberIdentity> members;
   if (call->version() < 3) members.push_back({std::string(request.member_id), std::nullopt, {}});
   for (const auto& each : request.members) {
@@ -52,6 +50,6 @@ void handle(CallPtr call, Decoded<LeaveGroupRequest> decoded, GroupCoordinator& 
 }  // namespace
 }  // namespace leave_group
 
-void handle_leave_group(Services& services, CallPtr call) { run_handler(&leave_group::handle, services, std::move(call)); }
+void handle_leave_group(Services& services, CallPtr call) { run_handler(&leave_group::handle, services, std::move(call), &deny<LeaveGroupResponse>); }
 
 }  // namespace quokka

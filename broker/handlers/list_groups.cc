@@ -30,9 +30,8 @@ std::set<std::string> lower_set(const Array<std::string_view>& words) {
   return made;
 }
 
-void handle(CallPtr call, Decoded<ListGroupsRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<ListGroupsRequest> decoded, GroupCoordinator& groups, const Access& access) {
   // Who may describe the cluster sees all groups.
-  const Access access(authorizer, *call);
   const bool sees_all = access.shows(ResourceType::cluster, kClusterResource);
   const std::set<std::string> types = lower_set(decoded.request.types_filter);
   groups.list(

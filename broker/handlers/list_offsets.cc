@@ -163,7 +163,7 @@ PartitionAnswer OffsetSearch::look_up(std::string_view topic, const PartitionWis
       return answer;
     }
   }
-  if (!parts_.access.allows(Operation::describe, ResourceType::topic, topic)) {
+  if (!parts_.access.allows_topic(topic)) {
     answer.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
     return answer;
   }
@@ -214,8 +214,8 @@ void OffsetSearch::run() {
 }
 
 void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Pool& pool,
-            const Authorizer& authorizer) {
-  const Parts parts{replicas, view, pool, Access(authorizer, *call)};
+            const Access& access) {
+  const Parts parts{replicas, view, pool, access};
   auto search = std::make_shared<OffsetSearch>(parts, std::move(call), std::move(decoded));
   if (search->may_wait_for_disk()) {
     parts.pool.run([search] { search->run(); });

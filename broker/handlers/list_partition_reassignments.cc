@@ -36,9 +36,7 @@ void answer(CallPtr call, const Result<std::map<TopicPartition, Assignment>>& fo
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<ListPartitionReassignmentsRequest> decoded, ControllerRunner& controller, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::describe))
-    return refuse<ListPartitionReassignmentsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+void handle(CallPtr call, Decoded<ListPartitionReassignmentsRequest> decoded, ControllerRunner& controller) {
   std::optional<std::vector<TopicPartition>> partitions;
   if (decoded.request.topics) {
     using Asked = ListPartitionReassignmentsRequest::ListPartitionReassignmentsTopics;
@@ -57,7 +55,7 @@ void handle(CallPtr call, Decoded<ListPartitionReassignmentsRequest> decoded, Co
 }  // namespace list_partition_reassignments
 
 void handle_list_partition_reassignments(Services& services, CallPtr call) {
-  run_handler(&list_partition_reassignments::handle, services, std::move(call));
+  run_handler(&list_partition_reassignments::handle, services, std::move(call), &deny<ListPartitionReassignmentsResponse>);
 }
 
 }  // namespace quokka

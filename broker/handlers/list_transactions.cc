@@ -29,7 +29,7 @@ struct Filter {
   }
 };
 
-void handle(CallPtr call, Decoded<ListTransactionsRequest> decoded, TransactionCoordinator& transactions, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<ListTransactionsRequest> decoded, TransactionCoordinator& transactions, const Access& access) {
   const ListTransactionsRequest& request = decoded.request;
   Filter filter;
   filter.any_state = request.state_filters.empty();
@@ -40,7 +40,6 @@ void handle(CallPtr call, Decoded<ListTransactionsRequest> decoded, TransactionC
     else if (text != "Dead" && text != "PrepareEpochFence") filter.unknown_states.emplace_back(text);  // Kafka knows these two, and no id is in them
   }
   filter.producers.insert(request.producer_id_filters.begin(), request.producer_id_filters.end());
-  const Access access(authorizer, *call);
   transactions.list([call = std::move(call), filter = std::move(filter), access](ErrorCode error, std::vector<TransactionOverview> all) mutable {
     ListTransactionsResponse response;
     response.error_code = error;

@@ -9,7 +9,7 @@
 // A name that is not known is UNKNOWN_TOPIC_OR_PARTITION, or is created where the request and auto.create.topics.enable allow it: by this broker,
 // whichever it is, and the first answer says LEADER_NOT_AVAILABLE. What is created counts against the client's controller_mutation_rate.
 //
-// Deviations: a broker that has just started answers when the controller has told it about the cluster (keys_served_first in dispatch.h). Kafka says
+// Deviations: a broker that has just started answers when the controller has told it about the cluster (keys_served_first in handled_apis.h). Kafka says
 // at once that there are no brokers and no topics, which clients take for the truth. And __cluster_metadata is not created by being asked for, but
 // INVALID_TOPIC_EXCEPTION.
 #include <memory>
@@ -71,10 +71,9 @@ void create_missing(AutomaticTopics topics, Loop& coordination, std::shared_ptr<
 }
 
 void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, const Authorizer& authorizer) {
+            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, const Access& access) {
   const ClusterViewPtr view = view_holder.get();
   const MutationQuota quota(quotas, *call, kNeverStrict);
-  const Access access(authorizer, *call);
   const auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);
   if (const ErrorCode error = answer->check(); error != ErrorCode::NONE) return answer->fail(error);
 
@@ -82,9 +81,9 @@ void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration&
   if (!missing.empty() && answer->may_create()) {
     const ConfigSnapshotPtr settings = configuration.get();
     if (settings->config.auto_create_topics_enable) {
-      const bool may_create = access.allows_on_cluster(Operation::create);
+      const bool may_create = access.allows_cluster();
       std::erase_if(missing, [&](std::string_view name) {
-        if (may_create || access.allows(Operation::create, ResourceType::topic, name)) return false;
+        if (may_create || access.allows_special(Operation::create, ResourceType::topic, name)) return false;
         answer->add_topic(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
         return true;
       });

@@ -81,8 +81,15 @@ class ZookeeperCommit {
   Answers answers_;
 };
 
+void respond_denied(CallPtr call, Decoded<OffsetCommitRequest> decoded, ErrorCode error) {
+  Answers answers;
+  for (const auto& topic : decoded.request.topics)
+    for (const auto& partition : topic.partitions) answers.add(topic.name, {partition.partition_index, error});
+  answer(std::move(call), std::move(answers));
+}
+
 void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configuration& configuration, ViewHolder& views, GroupCoordinator& groups,
-            Loop& coordination, ZookeeperSession& session, const Authorizer& authorizer) {
+            Loop& coordination, ZookeeperSession& session, const Access& access) {
   const Parts parts{configuration.get(), views, groups, coordination, session};
   const OffsetCommitRequest& request = decoded.request;
   OffsetCommit commit;
@@ -96,12 +103,8 @@ void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configurat
   const ClusterViewPtr view = parts.view.get();
   Answers answers;
   std::map<TopicPartition, size_t> places;
-  const Access access(authorizer, *call);
-  const bool may_use_group = access.allows(Operation::read, ResourceType::group, request.group_id);
   for (const auto& topic : request.topics) {
-    const ErrorCode denied = !may_use_group                                                          ? ErrorCode::GROUP_AUTHORIZATION_FAILED
-                             : !access.allows(Operation::read, ResourceType::topic, topic.name) ? ErrorCode::TOPIC_AUTHORIZATION_FAILED
-                                                                                                     : ErrorCode::NONE;
+    const ErrorCode denied = access.allows_topic(topic.name) ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
     if (denied == ErrorCode::NONE && view->topic(topic.name) == nullptr) answers.add_topic(topic.name);
     for (const Wanted& wanted : topic.partitions) {
       if (denied != ErrorCode::NONE) {
@@ -137,6 +140,6 @@ void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configurat
 }  // namespace
 }  // namespace offset_commit
 
-void handle_offset_commit(Services& services, CallPtr call) { run_handler(&offset_commit::handle, services, std::move(call)); }
+void handle_offset_commit(Services& services, CallPtr call) { run_handler(&offset_commit::handle, services, std::move(call), &offset_commit::respond_denied); }
 
 }  // namespace quokka

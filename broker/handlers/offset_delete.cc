@@ -20,16 +20,13 @@ using TopicAnswer = OffsetDeleteResponse::OffsetDeleteResponseTopic;
 using PartitionAnswer = TopicAnswer::OffsetDeleteResponsePartition;
 using Answers = PartitionAnswers<TopicAnswer, PartitionAnswer>;
 
-void handle(CallPtr call, Decoded<OffsetDeleteRequest> decoded, ViewHolder& views, GroupCoordinator& groups, const Authorizer& authorizer) {
-  const Access access(authorizer, *call);
-  if (!access.allows(Operation::remove, ResourceType::group, decoded.request.group_id))
-    return refuse<OffsetDeleteResponse>(std::move(call), ErrorCode::GROUP_AUTHORIZATION_FAILED);
+void handle(CallPtr call, Decoded<OffsetDeleteRequest> decoded, ViewHolder& views, GroupCoordinator& groups, const Access& access) {
   const ClusterViewPtr view = views.get();
   Answers answers;
   std::vector<TopicPartition> partitions;  // each once
   Places<std::string_view, PartitionIndex> places;
   for (const auto& topic : decoded.request.topics) {
-    const bool is_allowed = access.allows(Operation::read, ResourceType::topic, topic.name);
+    const bool is_allowed = access.allows_topic(topic.name);
     if (is_allowed && view->topic(topic.name) == nullptr) answers.add_topic(topic.name);
     for (const auto& each : topic.partitions) {
       if (!is_allowed) {
@@ -60,6 +57,6 @@ void handle(CallPtr call, Decoded<OffsetDeleteRequest> decoded, ViewHolder& view
 }  // namespace
 }  // namespace offset_delete
 
-void handle_offset_delete(Services& services, CallPtr call) { run_handler(&offset_delete::handle, services, std::move(call)); }
+void handle_offset_delete(Services& services, CallPtr call) { run_handler(&offset_delete::handle, services, std::move(call), &deny<OffsetDeleteResponse>); }
 
 }  // namespace quokka

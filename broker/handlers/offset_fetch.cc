@@ -113,13 +113,13 @@ AllWanted wanted_of(const OffsetFetchRequest& request, int16_t version) {
 // Takes out what the client may not see.
 void withhold(AllWanted& all, const Access& access) {
   for (Wanted& each : all.groups) {
-    if (!access.allows(Operation::describe, ResourceType::group, each.group)) {
+    if (!access.allows_group(each.group)) {
       each.error = ErrorCode::GROUP_AUTHORIZATION_FAILED;
       each.partitions.emplace();
     }
     if (!each.partitions) continue;
     std::erase_if(*each.partitions, [&](const TopicPartition& partition) {
-      if (access.allows(Operation::describe, ResourceType::topic, all.names.outward(partition.topic))) return false;
+      if (access.allows_topic(all.names.outward(partition.topic))) return false;
       FetchedOffset& refused = each.denied.emplace_back();
       refused.partition = partition;
       refused.error = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
@@ -231,9 +231,8 @@ class ZookeeperFetch {
 };
 
 void handle(CallPtr call, Decoded<OffsetFetchRequest> decoded, ViewHolder& view, GroupCoordinator& groups, Loop& coordination,
-            ZookeeperSession& session, const Authorizer& authorizer) {
+            ZookeeperSession& session, const Access& access) {
   const Parts parts{view, groups, coordination, session};
-  const Access access(authorizer, *call);
   if (!reserve_memory(call, decoded)) return;
   AllWanted all = wanted_of(decoded.request, call->version());
   withhold(all, access);

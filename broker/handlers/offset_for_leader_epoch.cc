@@ -16,15 +16,14 @@ namespace quokka {
 namespace offset_for_leader_epoch {
 namespace {
 
-void handle(CallPtr call, Decoded<OffsetForLeaderEpochRequest> decoded, ReplicaTable& replicas, ViewHolder& views, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<OffsetForLeaderEpochRequest> decoded, ReplicaTable& replicas, ViewHolder& views, const Access& access) {
   using TopicAnswer = OffsetForLeaderEpochResponse::OffsetForLeaderTopicResult;
   const ClusterViewPtr view = views.get();
   std::vector<std::vector<TopicAnswer::EpochEndOffset>> partitions;
   std::vector<TopicAnswer> topics;
-  const Access access(authorizer, *call);
-  const bool is_broker = call->peer().may_be_broker && access.allows_on_cluster(Operation::cluster_action);
+  const bool is_broker = call->peer().may_be_broker && access.allows_cluster();
   for (const auto& topic : decoded.request.topics) {
-    const bool is_allowed = is_broker || access.allows(Operation::describe, ResourceType::topic, topic.topic);
+    const bool is_allowed = is_broker || access.allows_topic(topic.topic);
     auto& answers = partitions.emplace_back();
     for (const auto& wish : topic.partitions) {
       TopicAnswer::EpochEndOffset answer;

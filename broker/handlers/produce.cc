@@ -233,7 +233,7 @@ ErrorCode Produce::check_whole() const {
     }
   }
   const std::optional<std::string_view>& id = request().transactional_id;
-  if (transactional && (!id || !parts_.access.allows(Operation::write, ResourceType::transactional_id, *id)))
+  if (transactional && (!id || !parts_.access.allows_transactional_id(*id)))
     return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   return ErrorCode::NONE;
 }
@@ -259,7 +259,7 @@ void Produce::refuse_denied() {
   std::optional<std::string_view> topic;
   bool is_allowed = false;
   for (Outcome& outcome : outcomes_) {
-    if (outcome.topic != topic) is_allowed = parts_.access.allows(Operation::write, ResourceType::topic, outcome.topic);
+    if (outcome.topic != topic) is_allowed = parts_.access.allows_topic(outcome.topic);
     topic = outcome.topic;
     if (is_allowed) continue;
     outcome.error = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
@@ -517,8 +517,8 @@ void Produce::answer() {
 }
 
 void handle(CallPtr call, Decoded<ProduceRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Traffic& traffic, ScratchPool& scratches,
-            TransactionVerifier& verifier, const Authorizer& authorizer) {
-  const Parts parts{replicas, view, traffic, scratches, verifier, Access(authorizer, *call)};
+            TransactionVerifier& verifier, Access& access) {
+  const Parts parts{replicas, view, traffic, scratches, verifier, std::move(access)};
   std::make_shared<Produce>(parts, std::move(call), std::move(decoded))->run();
 }
 

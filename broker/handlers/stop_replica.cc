@@ -65,9 +65,7 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
 }
 
 void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& replicas, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            ControlRequests& control, const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
-    return refuse<StopReplicaResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+            ControlRequests& control) {
   const Parts parts{replicas, groups, transactions, control};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
@@ -79,6 +77,6 @@ void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& rep
 }  // namespace
 }  // namespace stop_replica
 
-void handle_stop_replica(Services& services, CallPtr call) { run_handler(&stop_replica::handle, services, std::move(call)); }
+void handle_stop_replica(Services& services, CallPtr call) { run_handler(&stop_replica::handle, services, std::move(call), &deny<StopReplicaResponse>); }
 
 }  // namespace quokka

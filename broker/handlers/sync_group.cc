@@ -22,10 +22,8 @@ void answer(CallPtr call, const SyncAnswer& made) {
   reply(std::move(call), response);
 }
 
-void handle(CallPtr call, Decoded<SyncGroupRequest> decoded, GroupCoordinator& groups, const Authorizer& authorizer) {
+void handle(CallPtr call, Decoded<SyncGroupRequest> decoded, GroupCoordinator& groups) {
   const SyncGroupRequest& request = decoded.request;
-  if (!Access(authorizer, *call).allows(Operation::read, ResourceType::group, request.group_id))
-    return refuse<SyncGroupResponse>(std::move(call), ErrorCode::GROUP_AUTHORIZATION_FAILED);
   if (call->version() >= 5 && (!request.protocol_type || !request.protocol_name))
     return answer(std::move(call), SyncAnswer{ErrorCode::INCONSISTENT_GROUP_PROTOCOL, {}, {}, {}});
   SyncGroup sync;
@@ -42,6 +40,6 @@ void handle(CallPtr call, Decoded<SyncGroupRequest> decoded, GroupCoordinator& g
 }  // namespace
 }  // namespace sync_group
 
-void handle_sync_group(Services& services, CallPtr call) { run_handler(&sync_group::handle, services, std::move(call)); }
+void handle_sync_group(Services& services, CallPtr call) { run_handler(&sync_group::handle, services, std::move(call), &deny<SyncGroupResponse>); }
 
 }  // namespace quokka

@@ -84,8 +84,15 @@ void verify_and_commit(const Parts& parts, const std::shared_ptr<Asked>& asked, 
   });
 }
 
+void respond_denied(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ErrorCode error) {
+  Answers answers;
+  for (const auto& topic : decoded.request.topics)
+    for (const auto& partition : topic.partitions) answers.add(topic.name, {partition.partition_index, error});
+  Asked{std::move(call), {}, std::move(answers)}.answer({});
+}
+
 void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable& replicas, ViewHolder& views, GroupCoordinator& groups,
-            TransactionVerifier& verifier, const Authorizer& authorizer) {
+            TransactionVerifier& verifier, const Access& access) {
   const Parts parts{replicas, views, groups, verifier};
   const TxnOffsetCommitRequest& request = decoded.request;
   auto asked = std::make_shared<Asked>();
@@ -99,17 +106,12 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
   const int64_t now_ms = call->loop().wall_now().ms;
   const ClusterViewPtr view = parts.view.get();
   std::map<TopicPartition, size_t> places;  // of a partition that is named twice the last offset counts
-  const Access access(authorizer, *call);
-  const ErrorCode refused = !access.allows(Operation::write, ResourceType::transactional_id, request.transactional_id)
-                                ? ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-                            : !access.allows(Operation::read, ResourceType::group, request.group_id) ? ErrorCode::GROUP_AUTHORIZATION_FAILED
-                                                                                                     : ErrorCode::NONE;
   for (const auto& topic : request.topics) {
-    const bool is_allowed = refused == ErrorCode::NONE && access.allows(Operation::read, ResourceType::topic, topic.name);
+    const bool is_allowed = access.allows_topic(topic.name);
     if (is_allowed && view->topic(topic.name) == nullptr) asked->answers.add_topic(topic.name);
     for (const auto& wanted : topic.partitions) {
       if (!is_allowed) {
-        asked->answers.add(topic.name, {wanted.partition_index, refused == ErrorCode::NONE ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : refused});
+        asked->answers.add(topic.name, {wanted.partition_index, ErrorCode::TOPIC_AUTHORIZATION_FAILED});
         continue;
       }
       if (view->partition(topic.name, wanted.partition_index) == nullptr) {
@@ -138,6 +140,6 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
 }  // namespace
 }  // namespace txn_offset_commit
 
-void handle_txn_offset_commit(Services& services, CallPtr call) { run_handler(&txn_offset_commit::handle, services, std::move(call)); }
+void handle_txn_offset_commit(Services& services, CallPtr call) { run_handler(&txn_offset_commit::handle, services, std::move(call), &txn_offset_commit::respond_denied); }
 
 }  // namespace quokka

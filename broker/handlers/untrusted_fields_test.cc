@@ -1,8 +1,9 @@
 // Tests of request fields that a client chooses and that must not gain it anything.
 #include <gtest/gtest.h>
 
-#include "broker/handlers/quota_exemption.h"
+#include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/security/quota_exemption.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
@@ -34,7 +35,7 @@ class UntrustedFieldsTest : public testing::Test {
     const CallPtr call = CallUnderTest(cluster_.loop, request, version).take();
     call->peer().may_be_broker = may_be_broker;
     const auto api = std::ranges::find(handled_apis(), Request::kApiKey, &HandledApi::key);
-    return is_exempt_from_quotas(*api, *call, *broker_->authorizer);
+    return is_exempt_from_quotas(*call, api->callers == Callers::brokers, *broker_->authorizer);
   }
   static FetchRequest follower_fetch(int16_t version) {
     FetchRequest request;

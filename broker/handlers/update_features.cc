@@ -27,10 +27,7 @@ const char* why_not(const UpdateFeaturesRequest::FeatureUpdateKey& update) {
                        "downgradeType in the request.";
 }
 
-void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunner& controller,
-            const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::alter))
-    return refuse<UpdateFeaturesResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunner& controller) {
   UpdateFeaturesResponse response;
   std::vector<UpdateFeaturesResponse::UpdatableFeatureResult> results;
   Places<std::string_view> places;
@@ -50,7 +47,7 @@ void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunn
 }  // namespace update_features
 
 void handle_update_features(Services& services, CallPtr call) {
-  run_handler(&update_features::handle, services, std::move(call));
+  run_handler(&update_features::handle, services, std::move(call), &deny<UpdateFeaturesResponse>);
 }
 
 }  // namespace quokka

@@ -132,10 +132,7 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
 }
 
 void handle(CallPtr call, Decoded<UpdateMetadataRequest> decoded, ReplicaTable& replicas, ViewHolder& view, GroupCoordinator& groups,
-            ControllerRunner& controller, TransactionCoordinator& transactions, ControlRequests& control, Traffic& traffic,
-            const Authorizer& authorizer) {
-  if (!Access(authorizer, *call).allows_on_cluster(Operation::cluster_action))
-    return refuse<UpdateMetadataResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+            ControllerRunner& controller, TransactionCoordinator& transactions, ControlRequests& control, Traffic& traffic) {
   const Parts parts{replicas, view, groups, controller, transactions, control, traffic};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
@@ -147,6 +144,6 @@ void handle(CallPtr call, Decoded<UpdateMetadataRequest> decoded, ReplicaTable& 
 }  // namespace
 }  // namespace update_metadata
 
-void handle_update_metadata(Services& services, CallPtr call) { run_handler(&update_metadata::handle, services, std::move(call)); }
+void handle_update_metadata(Services& services, CallPtr call) { run_handler(&update_metadata::handle, services, std::move(call), &deny<UpdateMetadataResponse>); }
 
 }  // namespace quokka

@@ -109,11 +109,10 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
 };
 
 void handle(CallPtr call, Decoded<WriteTxnMarkersRequest> decoded, const Configuration& configuration, ReplicaTable& replicas,
-            GroupCoordinator& groups, const Authorizer& authorizer) {
+            GroupCoordinator& groups, const Access& access) {
   const Parts parts{configuration.get(), replicas, groups};
   // kafka-transactions.sh ends what hangs with this request, as whoever may alter the cluster.
-  const Access access(authorizer, *call);
-  const bool is_allowed = access.allows_on_cluster(Operation::alter) || access.allows_on_cluster(Operation::cluster_action);
+  const bool is_allowed = access.allows_special(Operation::alter, ResourceType::cluster, kClusterResource) || access.allows_cluster();
   std::make_shared<MarkersWriting>(parts, std::move(call), std::move(decoded), is_allowed)->run();
 }
 

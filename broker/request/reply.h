@@ -1,8 +1,7 @@
 // From bytes to a request and from a response to bytes: the two ends of every handler.
 #pragma once
 
-#include <algorithm>
-#include <string>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -12,6 +11,10 @@
 #include "protocol/wire/writer.h"
 
 namespace quokka {
+
+// The bodies of reply() and decode_call(). They do not depend on the type of the message, so that they are compiled once.
+void reply_with_object(CallPtr call, void* response, const ElementType& type, const MessageSchema& schema, std::vector<FileSlice> slices);
+std::optional<Arena> decode_call_object(CallPtr& call, void* request, const ElementType& type, const MessageSchema& schema);
 
 // Encodes and answers. A response that its version cannot carry is a programmer's error: logged, and the connection is closed.
 template <class M>
@@ -24,12 +27,7 @@ void reply(CallPtr call, const M& response, std::vector<FileSlice> slices = {}) 
       return reply(std::move(call), throttled, std::move(slices));
     }
   }
-  Result<Encoded> encoded = encode(response, call->version());
-  if (!encoded) {
-    log_error("{}", encoded.error().message);
-    return call->close(encoded.error().message);
-  }
-  call->answer({*std::move(encoded), std::move(slices)});
+  reply_with_object(std::move(call), const_cast<M*>(&response), type_of<M>(), kSchemaOf<M>, std::move(slices));  // encoding changes nothing
 }
 
 // A decoded request with the memory of its arrays; strings and records borrow the call's frame, so it must not outlive the call.
@@ -46,27 +44,10 @@ inline constexpr size_t kArenaUncountedMax = 16 << 10;  // small beside what a c
 // message is decoded again with more room, all of which is reserved before it is used: bytes on the wire can stand for many times as many in memory.
 template <class M>
 std::optional<Decoded<M>> decode_call(CallPtr& call) {
-  const size_t most = call->body().size() * Arena::kExpansionMax;
-  size_t allowed = std::min(most, kArenaFirstMax);
-  std::string why;
-  while (true) {
-    Arena arena(allowed);
-    Result<M> request = decode<M>(call->body(), call->version(), arena);
-    if (request) {
-      if (arena.bytes_used() > kArenaUncountedMax) (void)call->reserve_memory(arena.bytes_used());
-      return Decoded<M>{std::move(arena), *std::move(request)};
-    }
-    why = request.error().message;
-    if (allowed == most) break;
-    allowed = std::min(most, allowed * 8);
-    if (call->reserve_memory(allowed)) continue;
-    why = "a request of " + std::to_string(call->body().size()) + " bytes takes more than " + std::to_string(arena.bytes_used()) +
-          " in memory, and there is no room for that within queued.max.request.bytes";
-    break;
-  }
-  call->close(why);
-  call.reset();
-  return std::nullopt;
+  M request;
+  std::optional<Arena> arena = decode_call_object(call, &request, type_of<M>(), kSchemaOf<M>);
+  if (!arena) return std::nullopt;
+  return Decoded<M>{*std::move(arena), request};
 }
 
 }  // namespace quokka

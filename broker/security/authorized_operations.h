@@ -13,7 +13,8 @@ inline constexpr int32_t kClusterOperations = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 
 
 // A client that may not describe the cluster is told of no operation at all, as in Kafka.
 inline int32_t cluster_operations(const Access& access) {
-  return access.shows(ResourceType::cluster, kClusterResource) ? access.operations(kClusterOperations, ResourceType::cluster, kClusterResource) : 0;
+  const int32_t allowed = access.operations(kClusterOperations, ResourceType::cluster, kClusterResource);
+  return (allowed & 1 << static_cast<int>(Operation::describe)) != 0 ? allowed : 0;
 }
 
 }  // namespace quokka

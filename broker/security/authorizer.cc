@@ -142,6 +142,39 @@ bool Authorizer::allows_somewhere(const Client& client, Operation operation,
   return now->allows_somewhere(subject, operation, type);
 }
 
+ErrorCode Access::check_request(const RequestResources& resources) const {
+  for (const AccessStep& step : policy_->steps()) {
+    if (step.kind != AccessStep::Kind::before_handler) continue;
+    std::optional<std::string_view> resource;
+    ErrorCode denial = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+    if (step.type == ResourceType::cluster) {
+      resource = kClusterResource;
+    } else if (step.type == ResourceType::group) {
+      resource = resources.group;
+      denial = ErrorCode::GROUP_AUTHORIZATION_FAILED;
+    } else if (step.type == ResourceType::transactional_id) {
+      resource = resources.transactional_id;
+      denial = ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+    if (!resource || !is_granted(step.operation, step.type, *resource)) return denial;
+  }
+  return ErrorCode::NONE;
+}
+
+bool Access::shows(ResourceType type, std::string_view name) const {
+  const AccessStep* step = policy_->find(AccessStep::Kind::listed, type);
+  return step != nullptr && is_granted(step->operation, type, name, Authorizer::Purpose::listing);
+}
+
+bool Access::allows_special(Operation operation, ResourceType type, std::string_view name) const {
+  return policy_->find(AccessStep::Kind::special) != nullptr && is_granted(operation, type, name);
+}
+
+bool Access::allows_somewhere(Operation operation, ResourceType type) const {
+  return policy_->find(AccessStep::Kind::special) != nullptr &&
+         (authorizer_ == nullptr || authorizer_->allows_somewhere(client_, operation, type));
+}
+
 int32_t Access::operations(int32_t operations, ResourceType type, std::string_view name) const {
   if (authorizer_ == nullptr) return operations;
   int32_t allowed = 0;

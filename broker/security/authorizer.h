@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -14,7 +15,9 @@
 #include <vector>
 
 #include "broker/request/call.h"
+#include "broker/security/access_policy.h"
 #include "broker/security/access_rules.h"
+#include "protocol/base/error_code.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -70,38 +73,58 @@ class Authorizer {
       std::make_shared<const AccessRules>();
 };
 
-// What the client of one call may do. May be copied and used on any thread.
+// The resources that a request names as a whole.
+struct RequestResources {
+  std::optional<std::string_view> group, transactional_id;
+};
+
+// Authorizes one request by the policy of its API. run_handler creates it; a handler may copy it
+// and use it on any thread. A check that the policy does not declare is denied even without an
+// authorizer, so that the first test of a handler finds a missing declaration.
 class Access {
  public:
-  // On the connection's own loop.
-  Access(const Authorizer& authorizer, Call& call)
-      : authorizer_(authorizer.enabled() ? &authorizer : nullptr) {
+  // Call it on the connection's loop. The policy must outlive the object and its copies.
+  Access(const Authorizer& authorizer, Call& call, const AccessPolicy& policy)
+      : authorizer_(authorizer.enabled() ? &authorizer : nullptr), policy_(&policy) {
     if (authorizer_ == nullptr) return;
     const Peer& peer = call.peer();
     client_ = {peer.principal, peer.address, call.api_key(), std::string(call.client_id()),
                peer.former_principal};
   }
 
-  bool allows(Operation operation, ResourceType type, std::string_view name) const {
-    return authorizer_ == nullptr ||
-           authorizer_->allows(client_, operation, type, name, Authorizer::Purpose::access);
+  // Checks the before_handler steps. Returns NONE, or the error code of the first denial.
+  ErrorCode check_request(const RequestResources& resources) const;
+
+  // Each checks the operation of the in_handler step for its resource type.
+  bool allows_topic(std::string_view name) const { return allows(ResourceType::topic, name); }
+  bool allows_group(std::string_view name) const { return allows(ResourceType::group, name); }
+  bool allows_transactional_id(std::string_view name) const {
+    return allows(ResourceType::transactional_id, name);
   }
-  bool allows_on_cluster(Operation operation) const {
-    return allows(operation, ResourceType::cluster, kClusterResource);
-  }
-  bool allows_somewhere(Operation operation, ResourceType type) const {
-    return authorizer_ == nullptr || authorizer_->allows_somewhere(client_, operation, type);
-  }
-  // Whether a list that nobody is refused shows the resource.
-  bool shows(ResourceType type, std::string_view name) const {
-    return authorizer_ == nullptr || authorizer_->allows(client_, Operation::describe, type, name,
-                                                         Authorizer::Purpose::listing);
-  }
+  bool allows_cluster() const { return allows(ResourceType::cluster, kClusterResource); }
+
+  // Whether a listing includes the resource. It needs a `listed` step, and logs no denial.
+  bool shows(ResourceType type, std::string_view name) const;
+
+  // These two need a `special` step.
+  bool allows_special(Operation operation, ResourceType type, std::string_view name) const;
+  bool allows_somewhere(Operation operation, ResourceType type) const;
+
   // Those of `operations` that are allowed: bit n is the operation with number n (KIP-430).
   int32_t operations(int32_t operations, ResourceType type, std::string_view name) const;
 
  private:
-  const Authorizer* authorizer_;  // nullptr: everything is allowed
+  bool allows(ResourceType type, std::string_view name) const {
+    const AccessStep* step = policy_->find(AccessStep::Kind::in_handler, type);
+    return step != nullptr && is_granted(step->operation, type, name);
+  }
+  bool is_granted(Operation operation, ResourceType type, std::string_view name,
+                  Authorizer::Purpose purpose = Authorizer::Purpose::access) const {
+    return authorizer_ == nullptr || authorizer_->allows(client_, operation, type, name, purpose);
+  }
+
+  const Authorizer* authorizer_;  // nullptr: everything that the policy declares is allowed
+  const AccessPolicy* policy_;
   Authorizer::Client client_;
 };
 

@@ -59,7 +59,7 @@ std::vector<std::string_view> MetadataAnswer::add_known() {
       const TopicView* known = view_->topic(topic.topic_id);
       if (known == nullptr)
         add_id(topic.topic_id, ErrorCode::UNKNOWN_TOPIC_ID);
-      else if (!access_.allows(Operation::describe, ResourceType::topic, known->name))
+      else if (!access_.allows_topic(known->name))
         add_id(topic.topic_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
       else
         found.push_back(known);
@@ -71,7 +71,7 @@ std::vector<std::string_view> MetadataAnswer::add_known() {
   for (const auto& topic : wanted) {
     if (!seen.insert(*topic.name).second) continue;
     // Whether it exists is not told either.
-    if (!access_.allows(Operation::describe, ResourceType::topic, *topic.name))
+    if (!access_.allows_topic(*topic.name))
       add_topic(*topic.name, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
     else if (const TopicView* known = view_->topic(*topic.name))
       add_view(*known);

@@ -46,7 +46,8 @@ class MetadataAnswerTest : public testing::Test {
     CallPtr call = under_test.take();
     auto decoded = decode_call<MetadataRequest>(call);
     EXPECT_TRUE(decoded);
-    const Access access(Authorizer(), *call);
+    static constexpr AccessPolicy kPolicy{in_handler(Operation::describe, ResourceType::topic), listed(ResourceType::topic)};
+    const Access access(Authorizer(), *call, kPolicy);
     MetadataAnswer answer(std::move(call), *std::move(decoded), sample_view(), "cluster", access);
     if (const ErrorCode error = answer.check(); error != ErrorCode::NONE) {
       answer.fail(error);

@@ -46,7 +46,7 @@ INCLUDES = {
 
     "broker/topics": BROKER_REPLICA + ["broker/security"],
 
-    "broker/control": BROKER_REPLICA + ["broker/replica", "broker/group", "broker/txn"],
+    "broker/control": BROKER_REPLICA + ["broker/security", "broker/subsystem", "broker/replica", "broker/group", "broker/txn"],
 
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
     "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],

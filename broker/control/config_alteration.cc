@@ -1,4 +1,4 @@
-#include "broker/handlers/config_alteration.h"
+#include "broker/control/config_alteration.h"
 
 #include <algorithm>
 #include <optional>
@@ -70,8 +70,7 @@ void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wa
   for (size_t i = 0; i < wanted.size(); ++i) {
     const bool is_topic = static_cast<ConfigResource>(wanted[i].type) == ConfigResource::topic;
     const bool is_allowed =
-        is_topic ? access.allows(Operation::alter_configs, ResourceType::topic, wanted[i].name)
-                 : access.allows_on_cluster(Operation::alter_configs);
+        is_topic ? access.allows_topic(wanted[i].name) : access.allows_cluster();
     if (is_allowed || !outcomes[i]) continue;
     outcomes[i] =
         is_topic ? Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed."}

@@ -12,8 +12,10 @@
 
 #include "broker/config/configuration.h"
 #include "broker/config/setting_changes.h"
-#include "broker/handlers/handler.h"
 #include "broker/request/gathering.h"
+#include "broker/request/reply.h"
+#include "broker/security/authorizer.h"
+#include "broker/subsystem/services.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -43,7 +45,6 @@ class ConfigAlterer {
     ViewHolder& view;
     Loop& coordination;
     ZookeeperSession& session;
-    const Authorizer& authorizer;
   };
   explicit ConfigAlterer(const Parts& parts) : parts_(parts) {}
 
@@ -73,7 +74,7 @@ void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wa
 // APIs.
 template <class R, class M>
 void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<ConfigAlteration> wanted,
-                             const ConfigAlterer::Parts& parts) {
+                             const Access& access, const ConfigAlterer::Parts& parts) {
   struct Alteration {
     CallPtr call;
     Decoded<M> decoded;
@@ -82,7 +83,7 @@ void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<Confi
     ConfigAlterer alterer;
   };
   std::vector<Status> outcomes = refuse_repeated(wanted);
-  refuse_denied(Access(parts.authorizer, *call), wanted, outcomes);
+  refuse_denied(access, wanted, outcomes);
   auto self = std::make_shared<Alteration>(Alteration{std::move(call), std::move(decoded),
                                                       std::move(wanted), std::move(outcomes),
                                                       ConfigAlterer(parts)});

@@ -1,4 +1,4 @@
-#include "broker/handlers/quota_exemption.h"
+#include "broker/security/quota_exemption.h"
 
 #include <algorithm>
 
@@ -20,8 +20,8 @@ bool names_a_replica(Call& call, ReplicaOf replica_of) {
   return request && replica_of(*request).value >= 0;
 }
 
-bool is_inter_broker_request(const HandledApi& api, Call& call) {
-  switch (api.key) {
+bool is_inter_broker_request(Call& call, bool is_api_of_brokers) {
+  switch (static_cast<ApiKey>(call.api_key())) {
     case ApiKey::FETCH:
       // Up to version 14 the replica id is the first field. Later it is a tagged field at the end.
       if (call.version() < 15)
@@ -36,17 +36,18 @@ bool is_inter_broker_request(const HandledApi& api, Call& call) {
     case ApiKey::ADD_PARTITIONS_TO_TXN:
       return call.version() >= 4;  // KIP-890
     default:
-      return api.callers == Callers::brokers;
+      return is_api_of_brokers;
   }
 }
 
 }  // namespace
 
-bool is_exempt_from_quotas(const HandledApi& api, Call& call, const Authorizer& authorizer) {
-  if (!call.peer().may_be_broker || !is_inter_broker_request(api, call)) return false;
+bool is_exempt_from_quotas(Call& call, bool is_api_of_brokers, const Authorizer& authorizer) {
+  if (!call.peer().may_be_broker || !is_inter_broker_request(call, is_api_of_brokers)) return false;
   // operations() records no denial. The handler does that when it rejects the request.
   constexpr int32_t kClusterAction = 1 << static_cast<int>(Operation::cluster_action);
-  return Access(authorizer, call)
+  static constexpr AccessPolicy kPolicy{special("The exemption needs ClusterAction.")};
+  return Access(authorizer, call, kPolicy)
              .operations(kClusterAction, ResourceType::cluster, kClusterResource) != 0;
 }
 
