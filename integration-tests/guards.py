@@ -75,7 +75,7 @@ UNIT = [
     ("H25 a", "broker/replica", "PartitionTest.H25*"),
     ("H25 b", "broker/replica", "PartitionTest.H25*"),
     ("H25 c", "broker/replica", "PartitionTest.H25*"),
-    ("H25 d", "broker/handlers", "ReadReplicaTest.*"),
+    ("H25 d", "broker/fetch", "ReadReplicaTest.*"),
     ("H25 e", "broker/replica", "PartitionTest.H25*"),
     ("H26", "broker/replica", "PartitionTest.H26*"),
     ("H27 a", "broker/replica", "ReplicaTableTest.H27*"),
@@ -137,7 +137,7 @@ UNIT = [
     ("A20", "coord/controller/runner", "ThreeBrokers.*_A20"),
     ("A20 b", "coord/controller", "ControllerCore.*_A20"),
     ("A20 c", "coord/controller", "ControllerCore.*_A20"),
-    ("H41", "broker/handlers", "TopicPlansTest.H41*"),
+    ("H41", "broker/topics", "TopicPlansTest.H41*"),
     ("H12 a", "broker/replica", "LeaderAloneTest.H42*"),
     # Producers
     ("H43 a", "broker/producer", "ProducerStates.H43Any*"),
