@@ -150,7 +150,7 @@ Moves moves_of(Moves under_way, const ReplicaAssignments& proposed,
   return under_way;
 }
 
-std::map<std::string, ThrottledReplicas> throttled_replicas(const Moves& moves) {
+std::map<std::string, ThrottledReplicaLists> throttled_replicas(const Moves& moves) {
   struct Parts {
     std::set<std::string> leaders,
         followers;  // in the order of their texts, as Kafka's tool writes them
@@ -164,7 +164,7 @@ std::map<std::string, ThrottledReplicas> throttled_replicas(const Moves& moves) 
     for (const BrokerId broker : move.destinations)
       parts.followers.insert(number + std::to_string(broker.value));
   }
-  std::map<std::string, ThrottledReplicas> throttled;
+  std::map<std::string, ThrottledReplicaLists> throttled;
   for (const auto& [topic, parts] : topics)
     throttled[topic] = {joined(parts.leaders, ","), joined(parts.followers, ",")};
   return throttled;

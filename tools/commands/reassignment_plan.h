@@ -49,9 +49,9 @@ Moves moves_of(Moves under_way, const ReplicaAssignments& proposed,
 
 // The settings of topics that throttle these moves: "0:1,1:2" are the replicas of partitions 0 and
 // 1 on brokers 1 and 2.
-struct ThrottledReplicas {
+struct ThrottledReplicaLists {
   std::string leaders, followers;
 };
-std::map<std::string, ThrottledReplicas> throttled_replicas(const Moves& moves);
+std::map<std::string, ThrottledReplicaLists> throttled_replicas(const Moves& moves);
 
 }  // namespace quokka
