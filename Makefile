@@ -17,7 +17,7 @@ OUT := build/$(VARIANT)
 
 CPPFLAGS += -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DTHREADED
 CXXFLAGS += -std=c++20 -pthread -Wall -Wextra -Wconversion -Wshadow $(if $(filter 1-release,$(WERROR)-$(VARIANT)),-Werror)
-LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lzstd -lpcre2-8 -lspdlog -lfmt -lprometheus-cpp-core -lssl -lcrypto -lpthread
+LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lxxhash -lzstd -lpcre2-8 -lspdlog -lfmt -lssl -lcrypto -lpthread
 
 # Tests are not optimized, which halves the time of their build; what they test is.
 TEST_CXXFLAGS :=
@@ -149,10 +149,10 @@ $(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(call 
 	$(LINK) $(LIBS)
 $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
-# Programs of `make tar` find the libraries that they bring along. OpenSSL is linked into them, so that the Kerberos library of the machine can
-# load its own.
+# Programs of `make tar` find the libraries that they bring along. OpenSSL is linked into them, and not exported, so that the Kerberos library and
+# libcurl of the machine can load their own.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
-$(PORTABLE_PROGRAMS): LDFLAGS += -Wl,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
+$(PORTABLE_PROGRAMS): LDFLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
 $(PORTABLE_PROGRAMS): LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
 $(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(ARCHIVES)
 	$(LINK) $(LIBS) -lgtest_main -lgmock -lgtest

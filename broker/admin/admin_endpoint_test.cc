@@ -8,7 +8,7 @@
 
 #include <thread>
 
-#include "protocol/client/web_page.h"
+#include "protocol/client/http_client.h"
 
 namespace quokka {
 namespace {
@@ -77,8 +77,8 @@ TEST(AdminEndpoint, ServesHttps) {
   TlsSettings trust;
   trust.truststore_location = "protocol/security/testdata/authority.pem";
   trust.checks_host_name = false;
-  const auto page = fetch_page(parse_web_address("https://127.0.0.1:" + std::to_string(port) + "/metrics?q").value(),
-                               TlsContext::make(trust, TlsContext::Side::client).value(), Duration::seconds(20));
+  const auto page = fetch_http({"https://127.0.0.1:" + std::to_string(port) + "/metrics?q",
+                               TlsContext::make(trust, TlsContext::Side::client).value(), Duration::seconds(20)});
   ASSERT_TRUE(page) << page.error().message;
   EXPECT_EQ(*page, "m{} 1\nq");
   EXPECT_EQ(ask(port, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").find("200 OK"), std::string::npos) << "no plain HTTP";

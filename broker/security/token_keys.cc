@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "protocol/base/log.h"
+#include "protocol/client/http_client.h"
 
 namespace quokka {
 namespace {
@@ -25,9 +26,8 @@ Result<std::shared_ptr<TokenKeys>> TokenKeys::open(Source source) {
     keys->keys_ = *std::move(first);
     return keys;
   }
-  Result<WebAddress> address = parse_web_address(url);
-  if (!address) return invalid_config(std::string(kKey) + ": " + address.error().message);
-  keys->address_ = *std::move(address);
+  if (const Status usable = check_http_url(url); !usable)
+    return invalid_config(std::string(kKey) + ": " + usable.error().message);
   return keys;
 }
 
@@ -46,7 +46,7 @@ void TokenKeys::begin_with(const TokenKeys& other) {
 Result<std::shared_ptr<const WebKeys>> TokenKeys::read() const {
   std::string text;
   if (file_.empty()) {
-    Result<std::string> page = fetch_page(address_, source_.tls, kTimeout);
+    Result<std::string> page = fetch_http({source_.url, source_.tls, kTimeout});
     if (!page) return page.error();
     text = *std::move(page);
   } else {

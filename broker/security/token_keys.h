@@ -9,7 +9,7 @@
 #include "broker/security/web_keys.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/time.h"
-#include "protocol/client/web_page.h"
+#include "protocol/security/tls_context.h"
 
 namespace quokka {
 
@@ -42,8 +42,7 @@ class TokenKeys {
   Result<std::shared_ptr<const WebKeys>> read() const;
 
   const Source source_;
-  std::string file_;    // "" if it is a web address
-  WebAddress address_;  // if it is
+  std::string file_;  // "" if it is a web address
   std::atomic<bool> is_missed_{false};
   WallTime due_{};
   mutable Mutex mutex_;

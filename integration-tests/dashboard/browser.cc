@@ -9,7 +9,7 @@
 #include <stdexcept>
 
 #include "integration-tests/cluster/local_cluster.h"
-#include "protocol/client/web_page.h"
+#include "protocol/client/http_client.h"
 
 namespace quokka {
 namespace {
@@ -22,8 +22,7 @@ constexpr Duration kPatience = Duration::seconds(60);
 json::value call(const std::string& address, const std::string& command,
                  const json::value& arguments) {
   const Result<std::string> answer =
-      post_form(parse_web_address(address + command).value(), nullptr, kPatience,
-                {"", json::serialize(arguments)});
+      fetch_http({address + command, nullptr, kPatience, {}, json::serialize(arguments)});
   if (!answer) throw std::runtime_error(command + ": " + answer.error().message);
   return json::parse(*answer).at("value");
 }
@@ -37,9 +36,7 @@ Browser::Browser(const std::string& directory) {
   address_ = server;
   driver_.start({kDriver, "--port=" + server.substr(server.rfind(':') + 1)},
                 directory + "/chromedriver.log");
-  const auto answers = [&] {
-    return fetch_page(parse_web_address(server + "/status").value(), nullptr, kPatience).ok();
-  };
+  const auto answers = [&] { return fetch_http({server + "/status", nullptr, kPatience}).ok(); };
   if (!eventually(60'000, answers))
     throw std::runtime_error("chromedriver does not answer: " + driver_.last_lines());
   // Root may not use Chromium's sandbox, and containers have little shared memory.

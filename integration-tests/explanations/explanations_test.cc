@@ -10,7 +10,7 @@
 #include "integration-tests/faults/raw_transactions.h"
 #include "integration-tests/promises/stored_cluster.h"
 #include "protocol/client/blocking_client.h"
-#include "protocol/client/web_page.h"
+#include "protocol/client/http_client.h"
 #include "protocol/messages/fetch.h"
 
 namespace quokka {
@@ -468,9 +468,8 @@ TEST_F(ExplanationsTest, AClientBeyondALimitOfConnections) {
 
 TEST_F(ExplanationsTest, AClientThatSpeaksAnotherProtocol) {
   // A browser, for instance, that is pointed at the port of Kafka's clients.
-  const Result<WebAddress> address = parse_web_address("http://" + cluster().address(2) + "/");
-  ASSERT_TRUE(address);
-  (void)fetch_page(*address, nullptr, Duration::millis(client_timeout_ms));
+  (void)fetch_http(
+      {"http://" + cluster().address(2), nullptr, Duration::millis(client_timeout_ms)});
   std::string told;
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
     told = page_body(cluster().page(1, "/explain?client=127.0.0.1"));

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "integration-tests/promises/stored_cluster.h"
-#include "protocol/client/web_page.h"
+#include "protocol/client/http_client.h"
 
 namespace quokka {
 namespace {
@@ -24,9 +24,8 @@ ClusterOptions authorizer_without_http_password() {
 }
 
 bool serves_metrics_under(const LocalCluster& cluster, const std::string& host) {
-  WebAddress address = parse_web_address("http://" + cluster.admin_address(1) + "/metrics").value();
-  address.authority = host;
-  return fetch_page(address, nullptr, Duration::seconds(30)).ok();
+  const std::string url = "http://" + cluster.admin_address(1) + "/metrics";
+  return fetch_http({url, nullptr, Duration::seconds(30), {"Host: " + host}}).ok();
 }
 
 std::string findings_of_doctor(const LocalCluster& cluster) {

@@ -1,11 +1,13 @@
 #include "protocol/client/token_login.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <fstream>
 #include <iterator>
 #include <utility>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/client/waiting_loop.h"
 #include "protocol/security/base64_url.h"
 #include "protocol/security/bearer_client.h"
 #include "protocol/security/crypto.h"
@@ -15,7 +17,7 @@ namespace quokka {
 namespace {
 
 constexpr const char* kUrl = "sasl.oauthbearer.token.endpoint.url";
-constexpr Duration kTimeout = Duration::seconds(10);
+constexpr Duration kTokenReadTimeout = Duration::seconds(10);
 constexpr int64_t kRetryMs = 10'000;  // while the last token is valid
 constexpr int64_t kUsedPercent =
     80;  // of its time, before a token is replaced: sasl.login.refresh.window.factor
@@ -65,6 +67,14 @@ std::optional<WallTime> end_of(std::string_view token) {
   return WallTime{static_cast<int64_t>(seconds * 1000)};
 }
 
+// Kafka's client retries network errors, and every status but these.
+bool is_worth_retrying(const Result<HttpResponse>& response) {
+  constexpr int kFinalStatuses[] = {200, 201, 400, 401, 402, 403, 404, 405, 406, 407,
+                                    409, 410, 411, 412, 413, 414, 415, 501, 505};
+  if (!response) return response.code() == ErrorCode::NETWORK_EXCEPTION;
+  return std::ranges::count(kFinalStatuses, response->status) == 0;
+}
+
 }  // namespace
 
 TokenLogin::TokenLogin()
@@ -80,25 +90,47 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const ConfigLookup& value) 
         "sasl.login.callback.handler.class=" + handler +
         ": classes cannot be loaded; "
         "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler is built in");
-  return open(Settings{text(kUrl), text("sasl.jaas.config"),
-                       boolean_in(text("sasl.oauthbearer.header.urlencode")) == true});
+  Settings settings{text(kUrl), text("sasl.jaas.config"),
+                    boolean_in(text("sasl.oauthbearer.header.urlencode")) == true};
+  std::optional<Duration> backoff, retry_time;
+  for (const auto& [key, duration] :
+       {std::pair{"sasl.login.connect.timeout.ms", &settings.connect_timeout},
+        std::pair{"sasl.login.read.timeout.ms", &settings.read_timeout},
+        std::pair{"sasl.login.retry.backoff.ms", &backoff},
+        std::pair{"sasl.login.retry.backoff.max.ms", &retry_time}}) {
+    if (text(key).empty()) continue;
+    const std::optional<int64_t> millis = number_in(text(key));
+    if (!millis || *millis < 0)
+      return invalid_config(key + ("=" + text(key)) + ": it must be a number of milliseconds");
+    *duration = Duration::millis(*millis);
+  }
+  settings.retry_backoff = backoff.value_or(settings.retry_backoff);
+  settings.retry_time_max = retry_time.value_or(Duration::seconds(10));
+  return open(settings);
 }
 
 Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   const std::shared_ptr<TokenLogin> login(new TokenLogin);
-  login->url_ = settings.url;
-  if (login->url_.empty())
+  HttpRequest& request = login->request_;
+  request.url = settings.url;
+  if (request.url.empty())
     return invalid_config(std::string(kUrl) +
                           " is missing, which a login with OAUTHBEARER needs: where tokens come "
                           "from, as an https:// or file:// address");
-  if (login->url_.starts_with("file:")) {
+  if (request.url.starts_with("file:")) {
     // file:/path and file:///path are the same.
-    login->file_ = login->url_.substr(login->url_.starts_with("file://") ? 7 : 5);
+    login->file_ = request.url.substr(request.url.starts_with("file://") ? 7 : 5);
     return login;
   }
-  Result<WebAddress> address = parse_web_address(login->url_);
-  if (!address) return invalid_config(std::string(kUrl) + ": " + address.error().message);
-  login->address_ = *std::move(address);
+  if (const Status usable = check_http_url(request.url); !usable)
+    return invalid_config(std::string(kUrl) + ": " + usable.error().message);
+  // Java takes 0 for no timeout. Here the default applies then, so that no request hangs for ever.
+  if (settings.connect_timeout > Duration{}) request.connect_timeout = settings.connect_timeout;
+  request.timeout =
+      request.connect_timeout.value_or(Duration{}) +
+      (settings.read_timeout > Duration{} ? *settings.read_timeout : kTokenReadTimeout);
+  login->retry_backoff_ = std::max(settings.retry_backoff, Duration::millis(1));
+  login->retry_time_max_ = settings.retry_time_max;
   const Result<JaasEntry> entry = parse_jaas(settings.jaas);
   if (!entry) return invalid_config("sasl.jaas.config: " + entry.error().message);
   const std::string id(trimmed(entry->option("clientId").value_or(""))),
@@ -106,12 +138,12 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   if (id.empty() || secret.empty())
     return invalid_config(
         "sasl.jaas.config for OAUTHBEARER needs the options clientId and clientSecret");
-  login->authorization_ =
-      "Basic " +
+  request.headers = {
+      "Authorization: Basic " +
       to_base64(bytes_of(settings.encodes_header ? form_text(id) + ":" + form_text(secret)
-                                                 : id + ":" + secret));
+                                                 : id + ":" + secret))};
   const std::string scope(trimmed(entry->option("scope").value_or("")));
-  login->form_ =
+  request.form =
       "grant_type=client_credentials" + (scope.empty() ? "" : "&scope=" + form_text(scope));
   const Result<TlsSettings> tls =
       read_tls_settings([&](const std::string& key) { return entry->option(key); });
@@ -119,8 +151,18 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   Result<std::shared_ptr<const TlsContext>> context =
       TlsContext::make(*tls, TlsContext::Side::client);
   if (!context) return invalid_config("sasl.jaas.config: " + context.error().message);
-  login->tls_ = *std::move(context);
+  request.tls = *std::move(context);
   return login;
+}
+
+Result<HttpResponse> TokenLogin::request_with_retries() const {
+  WaitingLoop loop;
+  const MonoTime end = loop.now() + retry_time_max_;
+  for (Duration backoff = retry_backoff_;; backoff = backoff + backoff) {
+    Result<HttpResponse> response = send_http(request_);
+    if (!is_worth_retrying(response) || loop.now() + backoff > end) return response;
+    loop.run_until([] { return false; }, backoff);
+  }
 }
 
 Result<TokenLogin::Token> TokenLogin::get_token() const {
@@ -130,7 +172,7 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
     if (!file) return invalid_config("the file " + file_ + " cannot be read");
     token.text = trimmed(std::string(std::istreambuf_iterator<char>(file), {}));
   } else {
-    const Result<std::string> page = post_form(address_, tls_, kTimeout, {authorization_, form_});
+    const Result<std::string> page = successful_body(request_with_retries());
     if (!page) return page.error();
     boost::system::error_code failed;
     const boost::json::value answer = boost::json::parse(*page, failed);
@@ -138,7 +180,7 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
     const boost::json::value* text =
         object == nullptr ? nullptr : object->if_contains("access_token");
     if (text == nullptr || !text->is_string())
-      return invalid_config("the answer has no access_token");
+      return invalid_config("the response has no access_token");
     token.text = trimmed(std::string(text->get_string().data(), text->get_string().size()));
   }
   const std::optional<WallTime> expires = end_of(token.text);
@@ -163,7 +205,7 @@ Status TokenLogin::renew(WallTime now) {
     return {};
   }
   if (expires_ > now) due_ = WallTime{now.ms + kRetryMs};
-  Error error{token.code(), std::string(kUrl) + "=" + url_ + ": " + token.error().message};
+  Error error{token.code(), std::string(kUrl) + "=" + request_.url + ": " + token.error().message};
   if (expires_ <= now)
     login_.set(login_with("", "there is no token to log in with: " + error.message));
   return error;

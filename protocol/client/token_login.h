@@ -4,13 +4,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "protocol/base/current.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
-#include "protocol/client/web_page.h"
+#include "protocol/client/http_client.h"
 #include "protocol/security/sasl_client.h"
 #include "protocol/security/tls_settings.h"
 
@@ -22,6 +23,12 @@ class TokenLogin {
     std::string url;              // sasl.oauthbearer.token.endpoint.url
     std::string jaas;             // sasl.jaas.config
     bool encodes_header = false;  // sasl.oauthbearer.header.urlencode
+    // sasl.login.connect.timeout.ms and sasl.login.read.timeout.ms
+    std::optional<Duration> connect_timeout = std::nullopt, read_timeout = std::nullopt;
+    // sasl.login.retry.backoff.ms, which doubles with each retry.
+    Duration retry_backoff = Duration::millis(100);
+    // sasl.login.retry.backoff.max.ms: how long renew() retries. Brokers call it again instead.
+    Duration retry_time_max{};
   };
   // Fetches no token yet. INVALID_CONFIG names the key, and shows no secret.
   static Result<std::shared_ptr<TokenLogin>> open(const Settings& settings);
@@ -43,11 +50,11 @@ class TokenLogin {
 
   TokenLogin();
   Result<Token> get_token() const;
+  Result<HttpResponse> request_with_retries() const;
 
-  std::string url_, file_;  // the file is "" if tokens come from a web address
-  WebAddress address_;
-  std::string authorization_, form_;
-  std::shared_ptr<const TlsContext> tls_;
+  std::string file_;  // "" if tokens come from an identity provider.
+  HttpRequest request_;
+  Duration retry_backoff_, retry_time_max_;
 
   Mutex mutex_;
   bool is_renewing_ GUARDED_BY(mutex_) = false;

@@ -68,6 +68,20 @@ TEST_F(Tokens, IdAndSecretAreEncodedIfTheIdentityProviderWantsThat) {
       std::string::npos);
 }
 
+TEST_F(Tokens, ATemporaryFailureIsRetriedAndARejectionIsNot) {
+  const std::string granted = "HTTP/1.0 200 OK\r\n\r\n{\"access_token\":\"" + token(2000) + "\"}";
+  const WebServer server(
+      {"HTTP/1.0 503 Busy\r\n\r\n", granted, "HTTP/1.0 401 Unauthorized\r\n\r\n", granted},
+      nullptr);
+  settings = {{"sasl.oauthbearer.token.endpoint.url", server.url},
+              {"sasl.login.retry.backoff.ms", "1"},
+              {"sasl.jaas.config", "a.OAuthBearerLoginModule required clientId=a clientSecret=b;"}};
+  EXPECT_TRUE(open().value()->renew(at(1000)));
+  EXPECT_FALSE(open().value()->renew(at(1000)));
+  settings["sasl.login.read.timeout.ms"] = "soon";
+  EXPECT_EQ(open().code(), ErrorCode::INVALID_CONFIG);
+}
+
 TEST_F(Tokens, ATokenIsReplacedBeforeItExpires) {
   std::string directory = std::filesystem::temp_directory_path() / "token-XXXXXX";
   ASSERT_NE(mkdtemp(directory.data()), nullptr);

@@ -3,6 +3,7 @@
 #include <lz4.h>
 #include <lz4hc.h>
 #include <snappy.h>
+#include <xxhash.h>
 #include <zlib.h>
 #include <zstd.h>
 
@@ -10,10 +11,12 @@
 #include <array>
 
 #include "protocol/base/check.h"
-#include "protocol/records/xxhash32.h"
 
 namespace quokka {
 namespace {
+
+// The checksum inside LZ4 frames.
+uint32_t xxhash32(Bytes input) { return XXH32(input.data(), input.size(), 0); }
 
 // xerial's framing: magic, version and the lowest version that can read it, both 1.
 constexpr std::array<uint8_t, 16> kXerialHeader = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1};

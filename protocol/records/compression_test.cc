@@ -1,16 +1,18 @@
 #include "protocol/records/compression.h"
 
 #include <gtest/gtest.h>
+#include <xxhash.h>
 #include <zlib.h>
 #include <zstd.h>
 
 #include <random>
 #include <string>
 
-#include "protocol/records/xxhash32.h"
 
 namespace quokka {
 namespace {
+
+uint32_t xxhash32(Bytes input) { return XXH32(input.data(), input.size(), 0); }
 
 constexpr CompressionCodec kCodecs[] = {CompressionCodec::NONE, CompressionCodec::GZIP, CompressionCodec::SNAPPY,
                                         CompressionCodec::LZ4, CompressionCodec::ZSTD};

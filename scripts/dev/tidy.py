@@ -68,7 +68,8 @@ PURE_FORBIDDEN_STD = {"thread", "fstream", "iostream", "filesystem", "random", "
 LIBRARIES = [
     (re.compile(r"^spdlog/"), re.compile(r"^protocol/base/log\.cc$")),
     (re.compile(r"^zookeeper"), re.compile(r"^coord/session/.*\.cc$")),
-    (re.compile(r"^prometheus/"), re.compile(r"^broker/metrics/.*\.cc$")),
+    (re.compile(r"^curl/"), re.compile(r"^protocol/client/libcurl\.h$")),
+    (re.compile(r"^xxhash"), re.compile(r"^protocol/records/compression(_test)?\.cc$")),
     (re.compile(r"^boost/(asio|beast)"), re.compile(r"^(broker/(net|admin)|protocol/client|tools|integration-tests)/")),
     (re.compile(r"^boost/json"), re.compile(r"\.cc$")),
     (re.compile(r"^openssl/"), re.compile(r"^(broker|protocol)/security/.*(\.cc|_for_test\.h)$")),

@@ -10,6 +10,9 @@ ARG VERSION=0
 RUN make -s -j"$(nproc)" tar VERSION="$VERSION" && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
 
 FROM $DEBIAN-slim
+# The broker loads libcurl when the URL of an identity provider is configured.
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends libcurl4 && \
+    rm -rf /var/lib/apt/lists/*
 RUN useradd --system --home-dir /var/lib/quokka --create-home quokka
 COPY --from=build /opt/quokka /opt/quokka
 COPY scripts/package/container-start.sh /usr/local/bin/

@@ -27,6 +27,7 @@ sed -E -e 1d -e 's/^Description=.*/& %i/' -e 's/server\.properties/%i.properties
   -e 's/^StateDirectory=.*/&-%i/' \
   "$package/quokka.service" > "$tree/usr/lib/systemd/system/quokka@.service"
 
+# libcurl is loaded at run time, so dpkg-shlibdeps does not find it and Depends names it below.
 # dpkg-shlibdeps wants the control file of a source package.
 mkdir "$work/debian"
 printf 'Source: quokka\n\nPackage: quokka\nArchitecture: any\n' > "$work/debian/control"
@@ -42,7 +43,7 @@ Version: $version
 Architecture: $(dpkg --print-architecture)
 Maintainer: The Quokka project <quokka@packages.invalid>
 Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
-Depends: $libraries, adduser
+Depends: $libraries, libcurl4, adduser
 Recommends: openssl
 Suggests: zookeeper, default-jre-headless, libgssapi-krb5-2
 Section: net

@@ -3,6 +3,8 @@
 #
 # Called by `make tar`: puts the programs, which look for their libraries in libs/ beside bin/, and these libraries into
 # build/quokka-VERSION-linux-PROCESSOR.tar.gz. The C library is the only one that the other machine needs.
+# Two features load a library of that machine when they are configured: Kerberos, and libcurl for
+# the http and https URLs of an identity provider.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 name=quokka-$1

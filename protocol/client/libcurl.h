@@ -1,0 +1,32 @@
+// Loads libcurl on first use. Linking it would load some 30 shared libraries into every broker and
+// tool, although most of them never send an HTTP request.
+#pragma once
+
+#include <curl/curl.h>
+
+#include "protocol/base/result.h"
+
+namespace quokka {
+
+// The functions of libcurl that Quokka calls. Immutable, and valid until the process ends.
+struct Libcurl {
+  void* library;  // The handle from dlopen.
+  decltype(&curl_easy_cleanup) easy_cleanup;
+  decltype(&curl_easy_getinfo) easy_getinfo;
+  decltype(&curl_easy_init) easy_init;
+  decltype(&curl_easy_perform) easy_perform;
+  decltype(&curl_easy_setopt) easy_setopt;
+  decltype(&curl_easy_strerror) easy_strerror;
+  decltype(&curl_free) free;
+  decltype(&curl_slist_append) slist_append;
+  decltype(&curl_slist_free_all) slist_free_all;
+  decltype(&curl_url) url;
+  decltype(&curl_url_cleanup) url_cleanup;
+  decltype(&curl_url_get) url_get;
+  decltype(&curl_url_set) url_set;
+};
+
+// Any thread. INVALID_CONFIG names the package to install.
+const Result<Libcurl>& libcurl();
+
+}  // namespace quokka
