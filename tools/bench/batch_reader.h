@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "tools/bench/frame_connection.h"
 #include "tools/bench/load_run.h"
+#include "tools/client/frame_connection.h"
 
 namespace quokka {
 

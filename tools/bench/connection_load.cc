@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "protocol/messages/api_versions.h"
-#include "tools/bench/frame_connection.h"
 #include "tools/bench/load.h"
 #include "tools/bench/load_run.h"
+#include "tools/client/frame_connection.h"
 
 namespace quokka {
 namespace {

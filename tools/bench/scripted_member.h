@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "protocol/messages/join_group.h"
-#include "tools/bench/frame_connection.h"
 #include "tools/bench/load_run.h"
+#include "tools/client/frame_connection.h"
 
 namespace quokka {
 

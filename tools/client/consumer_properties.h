@@ -6,7 +6,7 @@
 
 #include "protocol/base/properties.h"
 #include "protocol/base/result.h"
-#include "protocol/client/group_membership.h"
+#include "tools/client/group_membership.h"
 #include "tools/client/record_consumer.h"
 
 namespace quokka {

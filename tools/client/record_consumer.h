@@ -1,5 +1,5 @@
 // Reads the records of partitions from their leaders: finds leaders and offsets, goes on elsewhere when leaders change. Which partitions, is on others to
-// say, for instance a member of a group (protocol/client/group_membership.h).
+// say, for instance a member of a group (tools/client/group_membership.h).
 #pragma once
 
 #include <deque>

@@ -14,7 +14,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
-#include "protocol/client/group_offsets.h"
+#include "tools/client/group_offsets.h"
 
 namespace quokka {
 

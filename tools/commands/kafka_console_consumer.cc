@@ -7,7 +7,6 @@
 #include <iostream>
 
 #include "protocol/base/text_parts.h"
-#include "protocol/client/group_membership.h"
 #include "tools/cli/client_settings.h"
 #include "tools/cli/interruption.h"
 #include "tools/cli/options.h"
@@ -15,6 +14,7 @@
 #include "tools/cli/tool_properties.h"
 #include "tools/cli/topic_filter.h"
 #include "tools/client/consumer_properties.h"
+#include "tools/client/group_membership.h"
 #include "tools/client/record_consumer.h"
 #include "tools/commands/tools.h"
 

@@ -7,8 +7,6 @@
 #include <set>
 
 #include "protocol/base/text_encoding.h"
-#include "protocol/client/group_membership.h"
-#include "protocol/client/group_offsets.h"
 #include "tools/cli/client_settings.h"
 #include "tools/cli/event_line.h"
 #include "tools/cli/interruption.h"
@@ -16,6 +14,8 @@
 #include "tools/cli/options.h"
 #include "tools/cli/tool_properties.h"
 #include "tools/client/consumer_properties.h"
+#include "tools/client/group_membership.h"
+#include "tools/client/group_offsets.h"
 #include "tools/client/record_consumer.h"
 #include "tools/commands/tools.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "protocol/client/group_offsets.h"
 #include "tools/cli/options.h"
+#include "tools/client/group_offsets.h"
 #include "tools/client/listed_offsets.h"
 #include "tools/commands/reset_plan.h"
 

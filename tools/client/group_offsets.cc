@@ -1,4 +1,4 @@
-#include "protocol/client/group_offsets.h"
+#include "tools/client/group_offsets.h"
 
 #include <algorithm>
 

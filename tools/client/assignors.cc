@@ -1,4 +1,4 @@
-#include "protocol/client/assignors.h"
+#include "tools/client/assignors.h"
 
 #include <algorithm>
 

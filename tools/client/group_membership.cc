@@ -1,4 +1,4 @@
-#include "protocol/client/group_membership.h"
+#include "tools/client/group_membership.h"
 
 #include <algorithm>
 #include <utility>

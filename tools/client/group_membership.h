@@ -15,11 +15,11 @@
 #include <string>
 #include <vector>
 
-#include "protocol/client/assignors.h"
-#include "protocol/client/group_offsets.h"
 #include "protocol/messages/heartbeat.h"
 #include "protocol/messages/join_group.h"
 #include "protocol/messages/sync_group.h"
+#include "tools/client/assignors.h"
+#include "tools/client/group_offsets.h"
 
 namespace quokka {
 

@@ -1,4 +1,4 @@
-#include "tools/bench/frame_connection.h"
+#include "tools/client/frame_connection.h"
 
 #include <cstring>
 #include <utility>

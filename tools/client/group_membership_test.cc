@@ -1,5 +1,5 @@
 // A member of a group against a coordinator that the test plays, over real sockets.
-#include "protocol/client/group_membership.h"
+#include "tools/client/group_membership.h"
 
 #include <gtest/gtest.h>
 
