@@ -18,37 +18,8 @@ struct Tool {
   int (*run)(const std::vector<std::string>&);
 };
 
-constexpr Tool kTools[] = {
-    {"bench", quokka::bench},
-    {"doctor", quokka::doctor},
-    {"explain", quokka::explain},
-    {"kafka-acls", quokka::kafka_acls},
-    {"kafka-configs", quokka::kafka_configs},
-    {"kafka-broker-api-versions", quokka::kafka_broker_api_versions},
-    {"kafka-cluster", quokka::kafka_cluster},
-    {"kafka-delegation-tokens", quokka::kafka_delegation_tokens},
-    {"kafka-delete-records", quokka::kafka_delete_records},
-    {"kafka-features", quokka::kafka_features},
-    {"kafka-get-offsets", quokka::kafka_get_offsets},
-    {"kafka-leader-election", quokka::kafka_leader_election},
-    {"kafka-log-dirs", quokka::kafka_log_dirs},
-    {"kafka-transactions", quokka::kafka_transactions},
-    {"kafka-reassign-partitions", quokka::kafka_reassign_partitions},
-    {"kafka-dump-log", quokka::kafka_dump_log},
-    {"kafka-producer-perf-test", quokka::kafka_producer_perf_test},
-    {"kafka-consumer-perf-test", quokka::kafka_consumer_perf_test},
-    {"kafka-e2e-latency", quokka::kafka_e2e_latency},
-    {"kafka-verifiable-producer", quokka::kafka_verifiable_producer},
-    {"kafka-verifiable-consumer", quokka::kafka_verifiable_consumer},
-    {"kafka-replica-verification", quokka::kafka_replica_verification},
-    {"kafka-preferred-replica-election", quokka::kafka_preferred_replica_election},
-    {"kafka-metadata-quorum", quokka::kafka_metadata_quorum},
-    {"kafka-storage", quokka::kafka_storage},
-    {"kafka-topics", quokka::kafka_topics},
-    {"kafka-consumer-groups", quokka::kafka_consumer_groups},
-    {"kafka-console-producer", quokka::kafka_console_producer},
-    {"kafka-console-consumer", quokka::kafka_console_consumer},
-};
+#define QUOKKA_TOOL_ROW(name, function) {name, quokka::function},
+constexpr Tool kTools[] = {QUOKKA_TOOLS(QUOKKA_TOOL_ROW)};
 
 const Tool* find(std::string_view name) {
   if (const size_t slash = name.rfind('/'); slash != std::string_view::npos) name.remove_prefix(slash + 1);
@@ -131,7 +102,7 @@ int main(int argc, char** argv) {
   const bool is_asked = !arguments.empty() && (arguments.front() == "--help" || arguments.front() == "-h");
   std::ostream& out = is_asked ? std::cout : std::cerr;
   if (!is_asked && !arguments.empty()) out << "There is no tool '" << arguments.front() << "'.\n";
-  out << "usage: quokka TOOL [OPTION]...    `quokka TOOL --help` tells the options.\nTools:";
+  out << "usage: quokka TOOL [OPTION]...    `quokka TOOL --help` lists the options.\nTools:";
   for (const Tool& each : kTools) out << " " << each.name;
   out << "\n";
   return is_asked ? 0 : 1;

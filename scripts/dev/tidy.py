@@ -53,7 +53,11 @@ INCLUDES = {
     "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers"],
     "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
-    "tools": ["protocol/*", "coord/*", "tools/*"],
+    "tools/cli": ["protocol/*", "coord/*"],
+    "tools/client": ["protocol/*", "tools/cli"],
+    "tools/bench": ["protocol/*", "tools/cli", "tools/client"],
+    "tools/commands": ["protocol/*", "coord/*", "tools/cli", "tools/client", "tools/bench"],
+    "tools": ["protocol/*", "tools/*"],
     "integration-tests": ["protocol/*", "coord/*", "broker/*", "tools/*", "integration-tests/*"],
 }
 
@@ -137,6 +141,8 @@ def is_test(file):
 def check_names(tree, file):
     if file.split("/")[0] not in TOP_LEVEL:
         tree.say(file, 1, f"'{file.split('/')[0]}' is not among the names allowed at the top")
+    if folder_of(file) == "tools" and file != "tools/main.cc":
+        tree.say(file, 1, "only main.cc stands in tools/: use commands/, cli/, client/ or bench/")
     if "/testdata/" in file:
         return
     stem = os.path.basename(file).split(".")[0]

@@ -4,16 +4,76 @@
 #include <memory>
 #include <vector>
 
+#include "protocol/records/batch_builder.h"
 #include "tools/bench/batch_reader.h"
-#include "tools/bench/batch_writer.h"
 #include "tools/bench/rate_schedule.h"
+#include "tools/client/produce_call.h"
 
 namespace quokka {
 namespace {
 
 constexpr size_t kReadBackMax = 100;  // partitions whose last batch is read again
 
-using Writers = std::vector<std::unique_ptr<BatchWriter>>;
+// Builds the batch of every request of a load.
+std::vector<uint8_t> load_batch(const LoadSettings& settings, WallTime now) {
+  constexpr size_t kRecordHeadBytesMax = 10;  // Of a record without key and headers.
+  BatchBuilder builder{BatchFields{}};
+  const std::vector<uint8_t> value(static_cast<size_t>(settings.record_bytes), 'x');
+  do builder.add(now.ms, std::nullopt, value);
+  while (builder.plain_size() + value.size() + kRecordHeadBytesMax <=
+         static_cast<size_t>(settings.batch_bytes));
+  return builder.build();
+}
+
+// Sends one PreparedProduce again and again over a connection of its own, and checks that the
+// offsets follow one another. Any error ends the run, which outlives this object.
+class ProduceReplay {
+ public:
+  using OnWritten = std::function<void(ProduceReplay& replay, MonoTime began)>;
+
+  ProduceReplay(LoadRun& run, const LedPartition& partition, PreparedProduce request,
+                int32_t records, std::unique_ptr<Stream> stream, OnWritten on_written)
+      : run_(run),
+        partition_(partition),
+        request_(std::move(request)),
+        records_(records),
+        on_written_(std::move(on_written)),
+        connection_(
+            std::move(stream),
+            [this](Bytes response, MonoTime began) { on_response(response, began); },
+            [&run](const Error& error) { run.fail(error); }) {}
+
+  // Call flush() next, except from within `on_written`.
+  void send(MonoTime began) { connection_.send(request_.frame(), began); }
+  void flush() { connection_.flush(); }
+  size_t unanswered() const { return connection_.unanswered(); }
+
+  const LedPartition& partition() const { return partition_; }
+  Offset next() const { return next_; }  // The log end offset after the last response.
+  int32_t batch_records() const { return records_; }
+
+ private:
+  void on_response(Bytes response, MonoTime began) {
+    run_.count_request();
+    const Result<Offset> first = request_.result(response);
+    if (!first)
+      return run_.fail({first.code(), "partition " + std::to_string(partition_.index.value) + ": " +
+                                          first.error().message});
+    if (*first != next_) return run_.fail(wrong_offset(partition_, next_, *first));
+    next_ = Offset(first->value + records_);
+    on_written_(*this, began);
+  }
+
+  LoadRun& run_;
+  const LedPartition partition_;
+  const PreparedProduce request_;
+  const int32_t records_;
+  const OnWritten on_written_;
+  Offset next_ = partition_.end;
+  FrameConnection connection_;
+};
+
+using Writers = std::vector<std::unique_ptr<ProduceReplay>>;
 using Readers = std::vector<std::unique_ptr<BatchReader>>;
 
 template <class Connections>
@@ -21,14 +81,21 @@ bool is_any_unanswered(const Connections& connections) {
   return std::ranges::any_of(connections, [](const auto& each) { return each->unanswered() > 0; });
 }
 
-Result<Writers> open_writers(LoadRun& run, const std::vector<LedPartition>& partitions,
-                             const PreparedBatch& batch, const BatchWriter::OnWritten& on_written) {
+Result<Writers> open_writers(LoadRun& run, const std::vector<LedPartition>& partitions, Bytes batch,
+                             const ProduceReplay::OnWritten& on_written) {
+  const LoadSettings& settings = run.settings();
   Writers writers;
   for (const LedPartition& partition : partitions) {
-    Result<std::unique_ptr<BatchWriter>> writer =
-        BatchWriter::open(run, partition, batch, on_written);
-    if (!writer) return writer.error();
-    writers.push_back(*std::move(writer));
+    ProduceRequestBuilder builder(settings.topic, settings.acks, settings.client.request_timeout);
+    builder.add(partition.index, batch);
+    Result<PreparedProduce> request = PreparedProduce::encode_once(
+        builder.build(), partition.produce_version, settings.client.client_id);
+    if (!request) return request.error();
+    Result<std::unique_ptr<Stream>> stream = run.loop().connect(partition.leader);
+    if (!stream) return stream.error();
+    writers.push_back(std::make_unique<ProduceReplay>(run, partition, std::move(*request),
+                                                      BatchView(batch).records_count(),
+                                                      std::move(*stream), on_written));
   }
   return writers;
 }
@@ -81,14 +148,14 @@ Status read_back(LoadRun& run, const Writers& writers) {
 class EndToEnd {
  public:
   explicit EndToEnd(const LoadSettings& settings)
-      : run_(settings), batch_(settings, run_.loop().wall_now()) {}
+      : run_(settings), batch_(load_batch(settings, run_.loop().wall_now())) {}
 
   Result<LoadResult> measure() {
     const LoadSettings& settings = run_.settings();
     const auto partitions = run_.partitions();
     if (!partitions) return partitions.error();
     Result<Writers> writers =
-        open_writers(run_, *partitions, batch_, [](BatchWriter&, MonoTime) {});
+        open_writers(run_, *partitions, batch_, [](ProduceReplay&, MonoTime) {});
     if (!writers) return writers.error();
     const Result<Readers> readers = open_readers(
         run_, *partitions,
@@ -112,7 +179,7 @@ class EndToEnd {
     while (read_ < total_ || is_any_unanswered(writers)) {
       for (const int64_t due = std::min(schedule_.count_due(run_.loop().now()), total_); sent < due;
            ++sent) {
-        BatchWriter& writer = *writers[static_cast<size_t>(sent) % writers.size()];
+        ProduceReplay& writer = *writers[static_cast<size_t>(sent) % writers.size()];
         writer.send(schedule_.due(sent));
         writer.flush();
       }
@@ -144,7 +211,7 @@ class EndToEnd {
   }
 
   LoadRun run_;
-  const PreparedBatch batch_;
+  const std::vector<uint8_t> batch_;
   RateSchedule schedule_{{}, 1};
   int64_t total_ = 0, read_ = 0;
   MonoTime last_read_{};
@@ -156,11 +223,11 @@ Result<LoadResult> write_load(const LoadSettings& settings) {
   LoadRun run(settings);
   const auto partitions = run.partitions();
   if (!partitions) return partitions.error();
-  const PreparedBatch batch(settings, run.loop().wall_now());
+  const std::vector<uint8_t> batch = load_batch(settings, run.loop().wall_now());
   const Result<Writers> writers =
-      open_writers(run, *partitions, batch, [&run](BatchWriter& writer, MonoTime began) {
+      open_writers(run, *partitions, batch, [&run, &batch](ProduceReplay& writer, MonoTime began) {
         const MonoTime now = run.loop().now();
-        run.count_records(writer.batch_records(), writer.batch_bytes());
+        run.count_records(writer.batch_records(), batch.size());
         run.count_latency(now - began);
         if (!run.is_over(now)) writer.send(now);
       });

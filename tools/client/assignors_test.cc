@@ -8,7 +8,7 @@
 namespace quokka {
 namespace {
 
-std::string text_of(const Assignments& assignments) {
+std::string assignments_text(const Assignments& assignments) {
   std::string text;
   for (const auto& [member, partitions] : assignments) {
     text += member + ":";
@@ -20,7 +20,7 @@ std::string text_of(const Assignments& assignments) {
 
 TEST(Assignors, ranges_are_neighbours_and_the_first_members_take_what_is_left_over) {
   const std::vector<SubscribedMember> members{{"b", {}, {"t", "u"}, {}}, {"a", {}, {"t"}, {}}, {"c", {}, {"t"}, {}}};
-  EXPECT_EQ(text_of(assign_ranges(members, {{"t", 5}, {"u", 2}, {"nobody", 3}})),
+  EXPECT_EQ(assignments_text(assign_ranges(members, {{"t", 5}, {"u", 2}, {"nobody", 3}})),
             "a: t-0 t-1\n"
             "b: t-2 t-3 u-0 u-1\n"
             "c: t-4\n");
@@ -28,29 +28,29 @@ TEST(Assignors, ranges_are_neighbours_and_the_first_members_take_what_is_left_ov
 
 TEST(Assignors, ranges_follow_instances_before_ids) {
   const std::vector<SubscribedMember> members{{"a", {}, {"t"}, {}}, {"x", "2", {"t"}, {}}, {"y", "1", {"t"}, {}}};
-  EXPECT_EQ(text_of(assign_ranges(members, {{"t", 3}})), "a: t-2\nx: t-1\ny: t-0\n");
+  EXPECT_EQ(assignments_text(assign_ranges(members, {{"t", 3}})), "a: t-2\nx: t-1\ny: t-0\n");
 }
 
 TEST(Assignors, what_moves_is_given_to_nobody_before_its_owner_lets_go) {
   const TopicPartition t0{"t", PartitionIndex(0)}, t1{"t", PartitionIndex(1)}, t2{"t", PartitionIndex(2)}, t3{"t", PartitionIndex(3)};
   std::vector<SubscribedMember> members{{"a", {}, {"t"}, {t0, t1, t2, t3}, 1}, {"b", {}, {"t"}, {}, -1}};
   const Assignments first = assign_cooperatively(members, {{"t", 4}});
-  EXPECT_EQ(text_of(first), "a: t-2 t-3\nb:\n");
+  EXPECT_EQ(assignments_text(first), "a: t-2 t-3\nb:\n");
   members[0].owned = first.at("a");
   members[0].owned_generation = 2;
   const Assignments second = assign_cooperatively(members, {{"t", 4}});
-  EXPECT_EQ(text_of(second), "a: t-2 t-3\nb: t-0 t-1\n");
+  EXPECT_EQ(assignments_text(second), "a: t-2 t-3\nb: t-0 t-1\n");
   members[1].owned = second.at("b");
   members[1].owned_generation = 3;
   members[0].owned_generation = 3;
-  EXPECT_EQ(text_of(assign_cooperatively(members, {{"t", 4}})), text_of(second)) << "and there it stays";
+  EXPECT_EQ(assignments_text(assign_cooperatively(members, {{"t", 4}})), assignments_text(second)) << "and there it stays";
 }
 
 TEST(Assignors, of_two_claims_the_later_generation_counts) {
   const TopicPartition t0{"t", PartitionIndex(0)};
-  EXPECT_EQ(text_of(assign_cooperatively({{"a", {}, {"t"}, {t0}, 1}, {"b", {}, {"t"}, {t0}, 2}}, {{"t", 1}})), "a:\nb: t-0\n");
-  EXPECT_EQ(text_of(assign_cooperatively({{"a", {}, {"t"}, {t0}, 2}, {"b", {}, {"t"}, {t0}, 2}}, {{"t", 1}})), "a: t-0\nb:\n");
-  EXPECT_EQ(text_of(assign_cooperatively({{"a", {}, {"t"}, {{"t", PartitionIndex(7)}, {"gone", PartitionIndex(0)}}, 2}}, {{"t", 1}})), "a: t-0\n");
+  EXPECT_EQ(assignments_text(assign_cooperatively({{"a", {}, {"t"}, {t0}, 1}, {"b", {}, {"t"}, {t0}, 2}}, {{"t", 1}})), "a:\nb: t-0\n");
+  EXPECT_EQ(assignments_text(assign_cooperatively({{"a", {}, {"t"}, {t0}, 2}, {"b", {}, {"t"}, {t0}, 2}}, {{"t", 1}})), "a: t-0\nb:\n");
+  EXPECT_EQ(assignments_text(assign_cooperatively({{"a", {}, {"t"}, {{"t", PartitionIndex(7)}, {"gone", PartitionIndex(0)}}, 2}}, {{"t", 1}})), "a: t-0\n");
 }
 
 // Members come and go and obey: every partition has at most one owner at any time, and with nobody coming or going all have one, and fairly.

@@ -1,6 +1,6 @@
 // A member of a consumer group, of the classic protocol: joins, assigns if it leads, shows that it is there, commits what was read, leaves.
 //
-//   OUT -> JOINING: everybody is called together -> SYNCING: the leader's assignment is awaited -> MEMBER: reads and sends heartbeats.
+// GroupMember keeps the state of the protocol. This class sends its requests over a BlockingClient.
 //
 // Before it joins again it lets go of all its partitions and commits (the eager way of rebalancing), beside members that keep theirs, too. There is no
 // thread behind it: whoever owns it calls poll() often enough for a heartbeat within the session time-out.
@@ -15,25 +15,16 @@
 #include <string>
 #include <vector>
 
-#include "protocol/messages/heartbeat.h"
-#include "protocol/messages/join_group.h"
-#include "protocol/messages/sync_group.h"
-#include "tools/client/assignors.h"
+#include "tools/client/group_member.h"
 #include "tools/client/group_offsets.h"
 
 namespace quokka {
 
-struct GroupMembershipSettings {
-  std::string group;
-  std::optional<std::string> instance_id;                // a static member: it is expected back after it ends
-  Duration session_timeout = Duration::seconds(45);
+struct GroupMembershipSettings : GroupMemberSettings {
   Duration heartbeat_interval = Duration::seconds(3);
-  Duration rebalance_timeout = Duration::seconds(300);   // max.poll.interval.ms
   bool auto_commit = true;
   Duration auto_commit_interval = Duration::seconds(5);
   bool allow_auto_create_topics = true;
-  // Those it knows, most wanted first: "range", "cooperative-sticky".
-  std::vector<std::string> assignors{"range", "cooperative-sticky"};
 };
 
 // The assignors of partition.assignment.strategy, Java's class names and our own. INVALID_CONFIG names one that is not known.
@@ -56,14 +47,14 @@ class GroupMembership {
   // Commits if all was dealt with that was read, and leaves unless it is static.
   Status leave(bool commits);
 
-  bool is_member() const { return state_ == State::MEMBER; }
+  bool is_member() const { return member_.state() == State::MEMBER; }
   // For programs that commit themselves, with auto_commit off.
-  Committer committer() const { return {generation_, member_id_, settings_.instance_id}; }
+  Committer committer() const { return {member_.generation(), member_.id(), settings_.instance_id}; }
   // Why the coordinator could not be asked the last time; ok if it could.
   const Status& reached() const { return reached_; }
 
  private:
-  enum class State { OUT, JOINING, SYNCING, MEMBER };
+  using State = GroupMember::State;
   // Shared with the requests under way, which may outlive the member. What comes for an earlier attempt is dropped.
   struct Answers {
     uint64_t attempt = 0;
@@ -82,8 +73,6 @@ class GroupMembership {
   Status stay();
   Status start_heartbeat();
   Status on_heartbeat(const Result<Answer<HeartbeatResponse>>& answer);
-  // As leader: assignments that were encoded, by member.
-  Result<std::map<std::string, std::vector<uint8_t>>> assign(const JoinGroupResponse& joined);
   Result<PartitionCounts> count_partitions(const std::set<std::string>& topics);
   Status look_at_topics();
   Status commit();
@@ -103,11 +92,8 @@ class GroupMembership {
   const std::function<void(const std::string&)> warn_;
   std::set<std::string> topics_;
 
-  State state_ = State::OUT;
-  std::string member_id_;
-  int32_t generation_ = -1;
+  GroupMember member_{settings_};
   std::string reason_;  // of joining again
-  bool is_leader_ = false;
   bool heartbeat_under_way_ = false;
   MonoTime retry_at_{}, heartbeat_due_{}, session_ends_{}, commit_due_{}, topics_due_{};
   PartitionCounts counts_;  // as leader: what was assigned

@@ -9,7 +9,7 @@
 namespace quokka {
 namespace {
 
-using Topic = ListOffsetsRequest::ListOffsetsTopic;
+using ListedTopic = ListOffsetsRequest::ListOffsetsTopic;
 
 Error failure(const TopicPartition& partition, ErrorCode code) {
   return Error{code, "offsets of " + partition.str() + ": " + std::string(name(code))};
@@ -44,8 +44,8 @@ Result<std::map<BrokerId, std::vector<TopicPartition>>> by_leader(BlockingClient
 
 Result<ListedOffsets> listed_offsets(BlockingConnection& leader, const std::vector<TopicPartition>& partitions, int64_t timestamp, bool read_committed,
                                      Duration timeout) {
-  ByTopic<Topic, Topic::ListOffsetsPartition> wanted(partitions, &Topic::name, &Topic::partitions, [timestamp](const TopicPartition& name) {
-    Topic::ListOffsetsPartition partition;
+  ByTopic<ListedTopic, ListedTopic::ListOffsetsPartition> wanted(partitions, &ListedTopic::name, &ListedTopic::partitions, [timestamp](const TopicPartition& name) {
+    ListedTopic::ListOffsetsPartition partition;
     partition.partition_index = name.partition;
     partition.timestamp = timestamp;
     return partition;

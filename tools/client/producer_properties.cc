@@ -10,8 +10,13 @@
 
 namespace quokka {
 
-Result<PipelinedProducerSettings> pipelined_producer_settings(const Properties& properties) {
-  PipelinedProducerSettings settings;
+Result<ProducerSettings> pipelined_producer_settings(const Properties& properties) {
+  ProducerSettings settings;
+  settings.idempotent = false;
+  settings.request_bytes_max = SIZE_MAX;  // The broker checks its own limit.
+  settings.batches_per_request_max = 1;
+  settings.linger = {};
+  settings.request_timeout = BlockingClientSettings().request_timeout;
   std::string acks = "all", compression = "none";
   set_text(properties, "acks", acks);
   set_text(properties, "compression.type", compression);
@@ -30,9 +35,11 @@ Result<PipelinedProducerSettings> pipelined_producer_settings(const Properties& 
         std::tuple{"retries", 0, &retries}})
     if (const Status set = set_number(properties, key, least, *number); !set) return set.error();
   for (const auto& [key, duration] : {std::pair{"linger.ms", &settings.linger},
+                                      std::pair{"request.timeout.ms", &settings.request_timeout},
                                       std::pair{"delivery.timeout.ms", &settings.delivery_timeout}})
     if (const Status set = set_millis(properties, key, *duration); !set) return set.error();
-  settings.retries = retries > 0;
+  settings.retries = retries > 0 ? INT64_MAX : 0;
+  settings.max_block = settings.delivery_timeout;
   settings.batch_bytes = static_cast<size_t>(batch);
   settings.buffer_bytes = static_cast<size_t>(buffer);
   settings.requests_in_flight = static_cast<int32_t>(std::min<int64_t>(in_flight, INT32_MAX));

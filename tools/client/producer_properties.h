@@ -1,13 +1,13 @@
-// Settings of a PipelinedProducer from properties with the keys of Kafka's producers.
+// Settings of a RecordProducer that pipelines its requests, for the tools that measure or verify.
 #pragma once
 
 #include "protocol/base/properties.h"
 #include "protocol/base/result.h"
-#include "tools/client/pipelined_producer.h"
+#include "tools/client/record_producer.h"
 
 namespace quokka {
 
-// INVALID_CONFIG names the key, its value and what is possible.
-Result<PipelinedProducerSettings> pipelined_producer_settings(const Properties& properties);
+// Reads the keys of Kafka's producer. INVALID_CONFIG names the key, its value and the valid values.
+Result<ProducerSettings> pipelined_producer_settings(const Properties& properties);
 
 }  // namespace quokka

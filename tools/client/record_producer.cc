@@ -1,283 +1,294 @@
 #include "tools/client/record_producer.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "protocol/base/crc32c.h"
-#include "protocol/messages/init_producer_id.h"
-#include "protocol/messages/produce.h"
 #include "tools/client/partitioner.h"
+#include "tools/client/produce_call.h"
 
 namespace quokka {
 namespace {
 
-// What a new attempt may cure, besides the codes that say so themselves.
-bool may_retry(ErrorCode code) { return is_retriable(code); }
+constexpr size_t kRecordOverheadBytes = 64;  // Counted against the buffer, besides the value.
+constexpr Duration kLingerCheckInterval = Duration::millis(10);
+// The client waits this much longer than the broker, so that the broker reports a timeout first.
+constexpr Duration kResponseGrace = Duration::seconds(1);
 
-// The producer's id or sequence is not what the leader remembers: records of a former id are gone or were dropped.
-bool needs_new_id(ErrorCode code) {
-  return code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER || code == ErrorCode::UNKNOWN_PRODUCER_ID ||
-         code == ErrorCode::INVALID_PRODUCER_EPOCH || code == ErrorCode::PRODUCER_FENCED || code == ErrorCode::INVALID_PRODUCER_ID_MAPPING;
+// The leader has lost the producer's state, or expects another sequence.
+bool needs_new_producer_id(ErrorCode code) {
+  return code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER ||
+         code == ErrorCode::UNKNOWN_PRODUCER_ID || code == ErrorCode::INVALID_PRODUCER_EPOCH ||
+         code == ErrorCode::PRODUCER_FENCED || code == ErrorCode::INVALID_PRODUCER_ID_MAPPING;
 }
 
 }  // namespace
 
-RecordProducer::RecordProducer(BlockingClient& client, std::string topic, ProducerSettings settings, OnFailure on_failure,
+RecordProducer::RecordProducer(BlockingClient& client, std::string topic,
+                               const ProducerSettings& settings, OnDone on_done,
                                std::function<void(const std::string&)> warn)
-    : client_(client), topic_(std::move(topic)), settings_(settings), on_failure_(std::move(on_failure)), warn_(std::move(warn)) {}
+    : client_(client),
+      topic_(std::move(topic)),
+      settings_(settings),
+      on_done_(std::move(on_done)),
+      warnings_(settings.warn_interval, std::move(warn)),
+      metadata_(client, warnings_, settings.retry_backoff) {}
 
-Status RecordProducer::open() {
-  if (Status status = refresh(settings_.max_block); !status.ok()) return status;
-  return settings_.idempotent ? take_producer_id() : Status();
+Status RecordProducer::open(Duration timeout) {
+  if (Status found = refresh_leaders(timeout); !found) return found;
+  return settings_.idempotent ? renew_identity() : Status();
 }
 
-Status RecordProducer::refresh(Duration patience) {
-  const MonoTime deadline = client_.now() + patience;
-  while (true) {
-    const auto answer = client_.metadata(std::vector<std::string>{topic_}, true);
-    std::string problem = answer.ok() ? "" : answer.error().message;
-    if (answer.ok()) {
-      const auto& topics = answer->message.topics;
-      const ErrorCode code = topics.empty() ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : topics.front().error_code;
-      if (code == ErrorCode::NONE && !topics.front().partitions.empty()) {
-        for (const auto& partition : topics.front().partitions) {
-          Partition& known = partitions_[partition.partition_index];
-          known.leader = partition.leader_id;
-          known.leader_epoch = partition.leader_epoch;
-        }
-        return {};
-      }
-      if (!is_retriable(code) && code != ErrorCode::NONE) return Error{code, "topic '" + topic_ + "': " + std::string(name(code))};
-      problem = "topic '" + topic_ + "': " + std::string(name(code));
-    }
-    if (!answer.ok() && !is_retriable(answer.code())) return answer.error();
-    if (client_.now() >= deadline) return Error{ErrorCode::REQUEST_TIMED_OUT, "no metadata of topic '" + topic_ + "' in time. Last: " + problem};
-    warn("fetching metadata again: " + problem);
-    client_.pause(settings_.retry_backoff);
+Status RecordProducer::add(int64_t timestamp_ms, std::optional<Bytes> key,
+                           std::optional<Bytes> value, std::span<const HeaderView> headers) {
+  const size_t size = BatchBuilder::record_size_max(key, value, headers);
+  if (kBatchHeaderBytes + size > settings_.request_bytes_max)
+    return Error{ErrorCode::MESSAGE_TOO_LARGE,
+                 "The message is " + std::to_string(kBatchHeaderBytes + size) +
+                     " bytes when serialized which is larger than " +
+                     std::to_string(settings_.request_bytes_max) +
+                     ", which is the value of the max.request.size configuration."};
+  PartitionIndex partition = choose_partition(key);
+  auto batch = open_.find(partition);
+  while (batch != open_.end() &&
+         batch->second.builder.plain_size() + size > settings_.batch_bytes) {
+    close_batch(partition);
+    partition = choose_partition(key);
+    batch = open_.find(partition);
   }
-}
-
-Status RecordProducer::take_producer_id() {
-  const MonoTime deadline = client_.now() + settings_.max_block;
-  while (true) {
-    const auto broker = client_.any_broker();
-    Error error;
-    if (broker.ok() && !(*broker)->serves(ApiKey::INIT_PRODUCER_ID)) {
-      warn("the broker hands out no producer ids: records are sent without idempotence");
-      settings_.idempotent = false;
-      return {};
-    }
-    if (broker.ok()) {
-      InitProducerIdRequest request;
-      request.transactional_id.reset();
-      request.transaction_timeout_ms = INT32_MAX;
-      const auto answer = (*broker)->call<InitProducerIdResponse>(request, settings_.max_block);
-      if (answer.ok() && answer->message.error_code == ErrorCode::NONE) {
-        producer_id_ = answer->message.producer_id;
-        producer_epoch_ = answer->message.producer_epoch;
-        for (auto& [index, partition] : partitions_) partition.next_sequence = 0;
-        return {};
-      }
-      error = answer.ok() ? Error{answer->message.error_code, "no producer id: " + std::string(name(answer->message.error_code))} : answer.error();
-    } else {
-      error = broker.error();
-    }
-    if (client_.now() >= deadline || !is_retriable(error.code)) return error;
-    client_.pause(settings_.retry_backoff);
+  if (batch == open_.end()) {
+    BatchFields fields;
+    fields.compression = settings_.compression;
+    batch = open_.emplace(partition, OpenBatch{BatchBuilder(fields), {}}).first;
   }
+  const size_t value_bytes = value ? value->size() : 0;
+  batch->second.builder.add(timestamp_ms, key, value, headers);
+  batch->second.records.push_back({records_added_++, client_.now(), value_bytes});
+  buffered_bytes_ += kRecordOverheadBytes + value_bytes;
+  if (batch->second.builder.plain_size() >= settings_.batch_bytes) close_batch(partition);
+  while (closed_batches_ > 0 && buffered_bytes_ > settings_.buffer_bytes)
+    send_and_wait(settings_.request_timeout);
+  return {};
 }
 
-// While a broker is away every attempt fails alike, ten times a second.
-void RecordProducer::warn(const std::string& text) {
-  const MonoTime now = client_.now();
-  if (warned_.size() >= warned_max && !warned_.contains(text)) warned_.clear();
-  const auto [at, is_new] = warned_.try_emplace(text, Warned{now});
-  Warned& last = at->second;
-  if (!is_new && now < last.at + settings_.warn_interval) {
-    ++last.left_out;
-    return;
-  }
-  warn_(last.left_out == 0 ? text : text + " (" + std::to_string(last.left_out) + " more like this were left out)");
-  last = {now};
+void RecordProducer::work(Duration duration) {
+  const MonoTime end = client_.now() + duration;
+  do {
+    close_lingering_batches();
+    send_and_wait(std::min(end - client_.now(), kLingerCheckInterval));
+  } while (client_.now() < end);
 }
 
-PartitionIndex RecordProducer::choose(std::optional<Bytes> key) {
+void RecordProducer::flush() {
+  while (!open_.empty()) close_batch(open_.begin()->first);
+  while (closed_batches_ > 0) send_and_wait(settings_.request_timeout);
+}
+
+PartitionIndex RecordProducer::choose_partition(std::optional<Bytes> key) {
   const auto count = static_cast<int32_t>(partitions_.size());
   if (key) return partition_of_key(*key, count);
-  if (batches_.contains(sticky_)) return sticky_;
-  // The next partition that has a leader.
+  if (open_.contains(sticky_)) return sticky_;
   for (int32_t step = 1; step <= count; ++step) {
     const PartitionIndex next((sticky_.value + step) % count);
-    if (partitions_[next].leader.value >= 0) return sticky_ = next;
+    if (state_of(next).leader.value >= 0) return sticky_ = next;
   }
   return sticky_ = PartitionIndex((sticky_.value + 1) % count);
 }
 
-BatchBuilder RecordProducer::new_batch() {
-  BatchFields fields;
-  fields.compression = settings_.compression;
-  return BatchBuilder(fields);
+void RecordProducer::close_batch(PartitionIndex partition) {
+  auto batch = open_.extract(partition);
+  waiting_.push_back({partition, batch.mapped().builder.build(), std::move(batch.mapped().records),
+                      client_.now() + settings_.delivery_timeout});
+  ++closed_batches_;
 }
 
-Status RecordProducer::add(int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value, std::span<const HeaderView> headers) {
-  const size_t size = BatchBuilder::record_size_max(key, value, headers);
-  if (kBatchHeaderBytes + size > settings_.request_bytes_max) {
-    return Error{ErrorCode::MESSAGE_TOO_LARGE, "The message is " + std::to_string(kBatchHeaderBytes + size) +
-                                                   " bytes when serialized which is larger than " + std::to_string(settings_.request_bytes_max) +
-                                                   ", which is the value of the max.request.size configuration."};
+// A batch that could not be sent at once stays open and goes on filling.
+void RecordProducer::close_lingering_batches() {
+  if (!waiting_.empty()) return;
+  const MonoTime now = client_.now();
+  for (auto next = open_.begin(); next != open_.end();) {
+    const auto& [partition, batch] = *next++;
+    const BrokerId leader = state_of(partition).leader;
+    if (now >= batch.records.front().added + settings_.linger &&
+        (leader.value < 0 || has_room(leader)))
+      close_batch(partition);
   }
-  PartitionIndex partition = choose(key);
-  auto at = batches_.find(partition);
-  if (at != batches_.end() && at->second.plain_size() + size > settings_.batch_bytes) {
-    send({partition});
-    partition = choose(key);
-    at = batches_.end();
+}
+
+Status RecordProducer::refresh_leaders(Duration timeout) {
+  const Result<std::vector<BrokerId>> leaders = metadata_.leaders(topic_, timeout);
+  if (!leaders) return leaders.error();
+  refresh_at_.reset();
+  partitions_.resize(std::max(partitions_.size(), leaders->size()));
+  std::erase_if(requests_in_flight_, [](const auto& entry) { return entry.second == 0; });
+  for (size_t i = 0; i < partitions_.size(); ++i) {
+    partitions_[i].leader = i < leaders->size() ? (*leaders)[i] : BrokerId();
+    if (partitions_[i].leader.value >= 0)
+      requests_in_flight_.try_emplace(partitions_[i].leader, 0);
+    else
+      refresh_at_ = client_.now() + settings_.retry_backoff;
   }
-  if (at == batches_.end()) at = batches_.try_emplace(partition, new_batch()).first;
-  at->second.add(timestamp_ms, key, value, headers);
-  if (at->second.plain_size() >= settings_.batch_bytes) send({partition});
   return {};
 }
 
-void RecordProducer::flush() {
-  std::vector<PartitionIndex> all;
-  for (const auto& [partition, batch] : batches_) all.push_back(partition);
-  if (!all.empty()) send(all);
+Status RecordProducer::renew_identity() {
+  const auto identity = metadata_.new_identity(settings_.max_block);
+  if (!identity) return identity.error();
+  identity_ = *identity;
+  needs_identity_ = false;
+  for (PartitionState& partition : partitions_) partition.next_sequence = 0;
+  return {};
 }
 
-void RecordProducer::send(const std::vector<PartitionIndex>& partitions) {
-  std::vector<Delivery> deliveries;
-  for (const PartitionIndex partition : partitions) {
-    BatchBuilder& builder = batches_.at(partition);
-    Delivery delivery{partition, builder.build(), builder.records_count(), 0};
-    batches_.erase(partition);
-    if (settings_.idempotent) {
-      int32_t& sequence = partitions_[partition].next_sequence;
-      stamp(delivery, sequence);
-      sequence = sequence_add(sequence, delivery.records);
-    }
-    deliveries.push_back(std::move(delivery));
-  }
-  deliver(std::move(deliveries));
-}
-
-// Producer fields lie inside the CRC.
-void RecordProducer::stamp(Delivery& delivery, int32_t sequence) const {
-  uint8_t* const at = delivery.bytes.data();
-  store_be<int64_t>(at + 43, producer_id_.value);
-  store_be<int16_t>(at + 51, producer_epoch_.value);
-  store_be<int32_t>(at + 53, sequence);
-  store_be<uint32_t>(at + 17, crc32c(Bytes(delivery.bytes).subspan(21)));
-}
-
-void RecordProducer::deliver(std::vector<Delivery> deliveries) {
-  const MonoTime deadline = client_.now() + settings_.delivery_timeout;
-  while (!deliveries.empty()) {
-    const std::vector<Outcome> outcomes = attempt(deliveries);
-    std::vector<Delivery> again;
-    std::string problem;
-    bool new_id = false;
-    for (size_t i = 0; i < deliveries.size(); ++i) {
-      Delivery& delivery = deliveries[i];
-      const Outcome& outcome = outcomes[i];
-      // A duplicate is one that was written by an attempt whose answer was lost.
-      if (outcome.code == ErrorCode::NONE || outcome.code == ErrorCode::DUPLICATE_SEQUENCE_NUMBER) continue;
-      const bool fenced = settings_.idempotent && needs_new_id(outcome.code);
-      const bool has_retries = !outcome.was_sent || delivery.attempts++ < settings_.retries;
-      if ((may_retry(outcome.code) || fenced) && has_retries && client_.now() < deadline) {
-        problem = topic_ + "-" + std::to_string(delivery.partition.value) + ": " + outcome.message;
-        new_id = new_id || fenced;
-        again.push_back(std::move(delivery));
-      } else {
-        on_failure_(Error{outcome.code, topic_ + "-" + std::to_string(delivery.partition.value) + ": " + outcome.message}, delivery.records);
-        // The sequence of what was never written would leave a gap.
-        new_id = new_id || settings_.idempotent;
-      }
-    }
-    deliveries = std::move(again);
-    if (!problem.empty()) warn("sending again: " + problem);
-    if (new_id && !renew_sequences(deliveries)) return;
-    if (deliveries.empty()) return;
-    client_.pause(settings_.retry_backoff);
-    if (Status status = refresh(settings_.max_block); !status.ok()) {
-      for (const Delivery& delivery : deliveries) on_failure_(status.error(), delivery.records);
-      return;
-    }
+void RecordProducer::recover() {
+  if (waiting_.empty()) return;
+  const bool is_refresh_due = refresh_at_ && client_.now() >= *refresh_at_;
+  Status status = is_refresh_due ? refresh_leaders(settings_.max_block) : Status();
+  if (status && needs_identity_) status = renew_identity();
+  if (status && !is_refresh_due) return;
+  for (ClosedBatch& batch : std::exchange(waiting_, {})) {
+    if (!status)
+      finish(batch, status.error());
+    else if (state_of(batch.partition).leader.value >= 0)
+      waiting_.push_back(std::move(batch));
+    else
+      on_result(std::move(batch),
+                Error{ErrorCode::LEADER_NOT_AVAILABLE, "the partition has no leader"}, false);
   }
 }
 
-bool RecordProducer::renew_sequences(std::vector<Delivery>& deliveries) {
-  if (Status status = take_producer_id(); !status.ok()) {
-    for (const Delivery& delivery : deliveries) on_failure_(status.error(), delivery.records);
-    deliveries.clear();
-    return false;
-  }
-  for (Delivery& delivery : deliveries) {
-    int32_t& sequence = partitions_[delivery.partition].next_sequence;
-    stamp(delivery, sequence);
-    sequence = sequence_add(sequence, delivery.records);
-  }
-  return true;
+void RecordProducer::send_and_wait(Duration timeout) {
+  const int64_t before = results_seen_;
+  recover();
+  for (Batches batches = take_request(); !batches.empty(); batches = take_request())
+    send(std::move(batches));
+  if (refresh_at_ && !waiting_.empty()) timeout = std::min(timeout, *refresh_at_ - client_.now());
+  client_.wait([this, before] { return results_seen_ != before; }, timeout);
 }
 
-std::vector<RecordProducer::Outcome> RecordProducer::attempt(const std::vector<Delivery>& deliveries) {
-  std::vector<Outcome> outcomes(deliveries.size(), Outcome{ErrorCode::LEADER_NOT_AVAILABLE, "the partition has no leader"});
-  std::map<BrokerId, std::vector<size_t>> by_leader;
-  for (size_t i = 0; i < deliveries.size(); ++i) by_leader[partitions_[deliveries[i].partition].leader].push_back(i);
-  const auto note = [&outcomes](const std::vector<size_t>& indexes, const Error& error, bool was_sent) {
-    for (const size_t i : indexes) outcomes[i] = {error.code, error.message, was_sent};
+bool RecordProducer::has_room(BrokerId leader) const {
+  const auto found = requests_in_flight_.find(leader);
+  return found != requests_in_flight_.end() && found->second < settings_.requests_in_flight;
+}
+
+RecordProducer::Batches RecordProducer::take_request() {
+  Batches taken;
+  const auto is_full = [this](const auto& entry) { return !has_room(entry.first); };
+  if (needs_identity_ || std::ranges::all_of(requests_in_flight_, is_full)) return taken;
+  std::set<PartitionIndex> included;
+  for (auto next = waiting_.begin();
+       next != waiting_.end() && taken.size() < settings_.batches_per_request_max;) {
+    const auto batch = next++;
+    const PartitionState& partition = state_of(batch->partition);
+    const bool fits = taken.empty() ? has_room(partition.leader)
+                                    : partition.leader == state_of(taken.front().partition).leader;
+    if (fits && (!identity_ || partition.batches_in_flight == 0) &&
+        included.insert(batch->partition).second)
+      taken.splice(taken.end(), waiting_, batch);
+  }
+  return taken;
+}
+
+void RecordProducer::send(Batches batches) {
+  const BrokerId leader = state_of(batches.front().partition).leader;
+  const Result<BlockingConnection*> broker = client_.broker(leader);
+  // That call also delivers responses. If an earlier batch has failed, these must not overtake it.
+  const auto is_held_back = [&](const ClosedBatch& batch) {
+    return state_of(batch.partition).leader != leader;
   };
-  size_t unanswered = 0;
-  for (const auto& each : by_leader) {
-    const std::vector<size_t>& indexes = each.second;
-    if (each.first.value < 0) continue;
-    ++unanswered;
-    const auto known = attempt_at(each.first, deliveries, indexes, [&](Result<Answer<ProduceResponse>> answer) {
-      --unanswered;
-      if (!answer.ok()) return note(indexes, answer.error(), true);
-      note(indexes, {ErrorCode::UNKNOWN_SERVER_ERROR, "the broker's answer leaves the partition out"}, true);
-      for (const auto& topic : answer->message.responses) {
-        for (const auto& partition : topic.partition_responses) {
-          const auto i = std::ranges::find(indexes, partition.index, [&](size_t at) { return deliveries[at].partition; });
-          if (i == indexes.end()) continue;
-          outcomes[*i] = {partition.error_code, std::string(name(partition.error_code)), true};
-          if (partition.error_message) outcomes[*i].message += ": " + std::string(*partition.error_message);
-        }
-      }
-    });
-    if (!known) continue;
-    --unanswered;
-    note(indexes, known->ok() ? Error{ErrorCode::NONE, {}} : known->error(), false);
+  if (std::ranges::any_of(batches, is_held_back)) {
+    for (ClosedBatch& batch : batches) put_back(std::move(batch));
+    return;
   }
-  client_.wait([&unanswered] { return unanswered == 0; });
-  return outcomes;
+  const int16_t version_min = settings_.compression.codec == CompressionCodec::ZSTD ? 7 : 3;
+  const Result<int16_t> version =
+      broker ? (*broker)->version_of(ApiKey::PRODUCE, version_min, ProduceRequest::kVersionMax)
+             : broker.error();
+  if (!version) {
+    for (ClosedBatch& batch : batches) on_result(std::move(batch), version.error(), false);
+    return;
+  }
+  ProduceRequestBuilder builder(topic_, settings_.acks, settings_.request_timeout);
+  for (ClosedBatch& batch : batches) {
+    if (identity_ && !batch.has_sequence) assign_sequence(batch);
+    builder.add(batch.partition, batch.bytes);
+  }
+  const Duration timeout = settings_.request_timeout + kResponseGrace;
+  if (settings_.acks == 0) {
+    const Status written = (*broker)->tell(builder.build(), *version, timeout);
+    for (ClosedBatch& batch : batches)
+      on_result(std::move(batch), written ? Result<Offset>(Offset(-1)) : written.error(), true);
+    return;
+  }
+  ++requests_in_flight_[leader];
+  for (const ClosedBatch& batch : batches) ++state_of(batch.partition).batches_in_flight;
+  (*broker)->start<ProduceResponse>(
+      builder.build(), *version, timeout,
+      [this, leader,
+       sent = std::move(batches)](const Result<Answer<ProduceResponse>>& response) mutable {
+        --requests_in_flight_[leader];
+        for (ClosedBatch& batch : sent) {
+          --state_of(batch.partition).batches_in_flight;
+          Result<Offset> result =
+              response ? produce_result(response->message, batch.partition) : response.error();
+          on_result(std::move(batch), std::move(result), true);
+        }
+      });
 }
 
-std::optional<Status> RecordProducer::attempt_at(BrokerId leader, const std::vector<Delivery>& deliveries, const std::vector<size_t>& indexes,
-                                                 OnProduced on_answer) {
-  const auto connection = client_.broker(leader);
-  if (!connection.ok()) return connection.error();
-  const bool zstd = settings_.compression.codec == CompressionCodec::ZSTD;
-  const auto version = (*connection)->version_of(ApiKey::PRODUCE, zstd ? 7 : 3, ProduceRequest::kVersionMax);
-  if (!version.ok()) return version.error();
-  using Topic = ProduceRequest::TopicProduceData;
-  std::vector<Topic::PartitionProduceData> partitions;
-  for (const size_t i : indexes) {
-    partitions.emplace_back();
-    partitions.back().index = deliveries[i].partition;
-    partitions.back().records.bytes = Bytes(deliveries[i].bytes);
+// The CRC covers the producer's fields, so it is computed again.
+void RecordProducer::assign_sequence(ClosedBatch& batch) {
+  int32_t& sequence = state_of(batch.partition).next_sequence;
+  uint8_t* const header = batch.bytes.data();
+  store_be<int64_t>(header + 43, identity_->id.value);
+  store_be<int16_t>(header + 51, identity_->epoch.value);
+  store_be<int32_t>(header + 53, sequence);
+  store_be<uint32_t>(header + 17, crc32c(Bytes(batch.bytes).subspan(21)));
+  sequence = sequence_add(sequence, static_cast<int32_t>(batch.records.size()));
+  batch.has_sequence = true;
+}
+
+void RecordProducer::on_result(ClosedBatch batch, Result<Offset> result, bool was_sent) {
+  if (result) return finish(batch, std::move(result));
+  const ErrorCode code = result.code();
+  // An earlier attempt wrote the batch, and its response was lost.
+  if (code == ErrorCode::DUPLICATE_SEQUENCE_NUMBER) return finish(batch, Offset(-1));
+  const bool is_fenced = identity_ && needs_new_producer_id(code);
+  if (!is_fenced && !is_retriable(code)) return finish(batch, std::move(result));
+
+  // Forgetting the leader holds the partition's batches back until the backoff has passed.
+  const MonoTime now = client_.now();
+  state_of(batch.partition).leader = BrokerId();
+  if (!refresh_at_) refresh_at_ = now + settings_.retry_backoff;
+  if (now >= batch.deadline || (was_sent && batch.attempts++ >= settings_.retries))
+    return finish(batch, std::move(result));
+  warnings_.add(now, "sending again: " + TopicPartition{topic_, batch.partition}.str() + ": " +
+                         result.error().message);
+  if (is_fenced) {
+    needs_identity_ = true;
+    batch.has_sequence = false;
   }
-  std::vector<Topic> topics(1);
-  topics.front().name = topic_;
-  topics.front().partition_data = partitions;
-  ProduceRequest request;
-  request.acks = settings_.acks;
-  request.timeout_ms = static_cast<int32_t>(settings_.request_timeout.to_millis());
-  request.topic_data = topics;
-  // The broker's own time-out shall answer before this one gives the connection up.
-  const Duration timeout = settings_.request_timeout + Duration::seconds(1);
-  if (settings_.acks == 0) return (*connection)->tell(request, *version, timeout);
-  (*connection)->start<ProduceResponse>(request, *version, timeout, std::move(on_answer));
-  return std::nullopt;
+  put_back(std::move(batch));
+  ++results_seen_;
+}
+
+void RecordProducer::put_back(ClosedBatch batch) {
+  auto place = waiting_.end();
+  while (place != waiting_.begin() &&
+         std::prev(place)->records.front().number > batch.records.front().number)
+    --place;
+  waiting_.insert(place, std::move(batch));
+}
+
+void RecordProducer::finish(const ClosedBatch& batch, Result<Offset> result) {
+  // The sequences of a batch that was never written would leave a gap.
+  if (!result && batch.has_sequence) needs_identity_ = true;
+  for (const ProducedRecord& record : batch.records)
+    buffered_bytes_ -= kRecordOverheadBytes + record.value_bytes;
+  --closed_batches_;
+  ++results_seen_;
+  on_done_({batch.partition, std::move(result), batch.records});
 }
 
 }  // namespace quokka

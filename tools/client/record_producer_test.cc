@@ -42,7 +42,7 @@ class OneBroker {
   // Read by the test while no request is under way.
   std::vector<Written> written;
   std::deque<ErrorCode> script;      // answers to produce requests; UNKNOWN_SERVER_ERROR closes the connection instead
-  int metadata_requests = 0;
+  int metadata_requests = 0, produce_requests = 0;
   int leaderless_answers = 0;  // so many answers to come say that partitions have no leader
 
  private:
@@ -77,6 +77,7 @@ class OneBroker {
   }
 
   std::optional<std::vector<uint8_t>> produce(const ProduceRequest& request, int16_t version) {
+    ++produce_requests;
     ErrorCode code = ErrorCode::NONE;
     if (!script.empty()) {
       code = script.front();
@@ -107,10 +108,14 @@ class OneBroker {
 struct Producing {
   Producing(OneBroker& broker, ProducerSettings settings)
       : client(broker.settings(), [](const std::string&) {}),
-        producer(client, "t", settings, [this](const Error& error, int32_t records) { failures.emplace_back(error.code, records); },
+        producer(client, "t", settings, [this](const ProducedBatch& batch) { on_done(batch); },
                  [this](const std::string& text) { warnings.push_back(text); }) {
-    const Status status = producer.open();
+    const Status status = producer.open(settings.max_block);
     EXPECT_TRUE(status.ok()) << status.error().message;
+  }
+  void on_done(const ProducedBatch& batch) {
+    if (batch.base_offset.ok()) acknowledged.push_back(batch.records.front().number);
+    else failures.emplace_back(batch.base_offset.code(), static_cast<int32_t>(batch.records.size()));
   }
   void add(std::optional<std::string> key, const std::string& value) {
     EXPECT_TRUE(producer.add(1000, key ? std::optional(bytes_of(*key)) : std::nullopt, bytes_of(value), {}).ok());
@@ -118,6 +123,7 @@ struct Producing {
 
   BlockingClient client;
   std::vector<std::pair<ErrorCode, int32_t>> failures;
+  std::vector<int64_t> acknowledged;  // The number of the first record of each batch.
   std::vector<std::string> warnings;
   RecordProducer producer;
 };
@@ -249,6 +255,60 @@ TEST(RecordProducer, keys_have_their_partition_and_the_rest_sticks_until_a_batch
   EXPECT_EQ(records, 12);
   EXPECT_GT(partitions.size(), 2u);
   for (size_t i = 1; i < partitions.size(); ++i) EXPECT_NE(partitions[i], partitions[i - 1]);
+}
+
+// Each record is a batch, and add() does not wait for it.
+ProducerSettings pipelined(bool idempotent) {
+  ProducerSettings settings = quick();
+  settings.idempotent = idempotent;
+  settings.batch_bytes = 1;
+  settings.buffer_bytes = 1 << 20;
+  return settings;
+}
+
+TEST(RecordProducer, pipelined_batches_that_fail_together_are_retried_in_order) {
+  OneBroker broker(1);
+  ProducerSettings settings = pipelined(false);
+  settings.requests_in_flight = 2;
+  Producing producing(broker, settings);
+  broker.script = {ErrorCode::UNKNOWN_SERVER_ERROR};
+  for (int i = 0; i < 4; ++i) producing.add({}, "v");
+  EXPECT_TRUE(producing.acknowledged.empty());
+  producing.producer.flush();
+  EXPECT_EQ(producing.acknowledged, (std::vector<int64_t>{0, 1, 2, 3}));
+}
+
+TEST(RecordProducer, an_idempotent_batch_is_not_overtaken) {
+  OneBroker broker(1);
+  Producing producing(broker, pipelined(true));
+  broker.script = {ErrorCode::NOT_ENOUGH_REPLICAS};
+  producing.add({}, "1");
+  producing.add({}, "2");
+  producing.producer.flush();
+  EXPECT_EQ(broker.written, (std::vector<OneBroker::Written>{{0, 7, 0, 1, true}, {0, 7, 0, 1, true}, {0, 7, 1, 1, true}}));
+}
+
+TEST(RecordProducer, a_request_has_one_batch_of_each_partition_up_to_the_limit) {
+  for (const auto& [limit, requests] : {std::pair{SIZE_MAX, 2}, std::pair{size_t{1}, 6}}) {
+    OneBroker broker(3);
+    ProducerSettings settings = pipelined(false);
+    settings.batches_per_request_max = limit;
+    Producing producing(broker, settings);
+    for (int i = 0; i < 6; ++i) producing.add({}, "v");
+    producing.producer.flush();
+    EXPECT_EQ(broker.produce_requests, requests);
+  }
+}
+
+TEST(RecordProducer, a_batch_without_a_leader_expires) {
+  OneBroker broker(1);
+  broker.leaderless_answers = INT32_MAX;
+  ProducerSettings settings = pipelined(false);
+  settings.delivery_timeout = Duration::millis(10);
+  Producing producing(broker, settings);
+  producing.add({}, "1");
+  producing.producer.flush();
+  EXPECT_EQ(producing.failures, (std::vector<std::pair<ErrorCode, int32_t>>{{ErrorCode::LEADER_NOT_AVAILABLE, 1}}));
 }
 
 TEST(RecordProducer, without_producer_ids_records_go_without) {

@@ -202,8 +202,13 @@ Status run(const Options& options, int64_t& failed_records) {
     failed_records += records;
     std::cerr << "ERROR Error when sending " << records << " messages to topic " << topic << ": " << error.message << "\n";
   };
-  RecordProducer producer(client, topic, *settings, on_failure, warn);
-  if (Status status = producer.open(); !status.ok()) return status;
+  const auto on_done = [&](const ProducedBatch& batch) {
+    if (batch.base_offset.ok()) return;
+    const Error& error = batch.base_offset.error();
+    on_failure({error.code, TopicPartition{topic, batch.partition}.str() + ": " + error.message}, static_cast<int32_t>(batch.records.size()));
+  };
+  RecordProducer producer(client, topic, *settings, on_done, warn);
+  if (Status status = producer.open(settings->max_block); !status.ok()) return status;
   const Duration linger = options.has("sync") ? Duration{} : settings->linger;
   const Status status = produce_lines(client, producer, *reader, linger, [&](const Error& error) { on_failure(error, 1); });
   producer.flush();

@@ -97,12 +97,12 @@ class Measurement {
         client_(consuming),
         producer_(
             producing, topic_, producer_settings(options, producing),
-            [this](const Error& error, int32_t) { sent_ = error; }, warn),
+            [this](const ProducedBatch& batch) { on_done(batch); }, warn),
         consumer_(consuming, ConsumerSettings{}, warn) {}
 
   // Finds the end of the topic, where the first record will be.
   Status open() {
-    if (const Status opened = producer_.open(); !opened) return opened;
+    if (const Status opened = producer_.open(kPatience); !opened) return opened;
     consumer_.subscribe(topic_);
     const MonoTime end = client_.now() + kPatience;
     while (consumer_.positions().empty()) {
@@ -144,6 +144,11 @@ class Measurement {
   }
 
  private:
+  void on_done(const ProducedBatch& batch) {
+    if (batch.base_offset) return;
+    const Error& error = batch.base_offset.error();
+    sent_ = Error{error.code, TopicPartition{topic_, batch.partition}.str() + ": " + error.message};
+  }
   static bool ignore(const TopicPartition&, const FetchedRecord&) { return true; }
   static ProducerSettings producer_settings(const Options& options, const BlockingClient& client) {
     ProducerSettings settings;

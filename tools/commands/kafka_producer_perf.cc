@@ -9,8 +9,8 @@
 #include "tools/cli/client_settings.h"
 #include "tools/cli/options.h"
 #include "tools/cli/tool_properties.h"
-#include "tools/client/pipelined_producer.h"
 #include "tools/client/producer_properties.h"
+#include "tools/client/record_producer.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {
@@ -119,7 +119,7 @@ class Payloads {
   std::minstd_rand random_{1};
 };
 
-struct Numbers {
+struct SendTotals {
   MonoTime begin;
   int64_t records = 0, bytes = 0, total_us = 0, max_us = 0;
 
@@ -137,6 +137,57 @@ struct Numbers {
   }
 };
 
+// Counts acknowledged records, and prints Kafka's lines: one for each interval and one at the end.
+class ThroughputReport {
+ public:
+  void start(MonoTime now) { all_.begin = window_.begin = now; }
+
+  void add(const ProducedBatch& batch, MonoTime now) {
+    if (!batch.base_offset) {
+      if (failed_ == 0) warn("a message was not delivered: " + batch.base_offset.error().message);
+      failed_ += batch.records.size();
+      return;
+    }
+    for (const ProducedRecord& record : batch.records) {
+      all_.add(now - record.added, record.value_bytes);
+      window_.add(now - record.added, record.value_bytes);
+      latencies_.add(now - record.added);
+    }
+    if (now < window_.begin + kReportInterval) return;
+    const double seconds = window_.seconds(now);
+    std::printf(
+        "%lld records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max "
+        "latency.\n",
+        static_cast<long long>(window_.records), static_cast<double>(window_.records) / seconds,
+        static_cast<double>(window_.bytes) / kMebibyte / seconds, window_.average_ms(),
+        static_cast<double>(window_.max_us) / 1e3);
+    std::fflush(stdout);
+    window_ = SendTotals{now};
+  }
+
+  // Fails if any record was not delivered.
+  Status finish(MonoTime now) const {
+    const double seconds = all_.seconds(now);
+    const auto millis = [this](double share) {
+      return static_cast<long long>(latencies_.percentile(share).to_millis());
+    };
+    std::printf(
+        "%lld records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max "
+        "latency, %lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms 99.9th.\n",
+        static_cast<long long>(all_.records), static_cast<double>(all_.records) / seconds,
+        static_cast<double>(all_.bytes) / kMebibyte / seconds, all_.average_ms(),
+        static_cast<double>(all_.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99),
+        millis(0.999));
+    if (failed_ == 0) return {};
+    return invalid_request(std::to_string(failed_) + " messages were not delivered");
+  }
+
+ private:
+  SendTotals all_, window_;
+  Latencies latencies_;
+  size_t failed_ = 0;
+};
+
 Status run(const Options& options) {
   Result<Properties> properties =
       client_properties_of(options, "producer.config", "producer-props");
@@ -145,7 +196,7 @@ Status run(const Options& options) {
     (*properties)["bootstrap.servers"] = *servers;
   if (!properties->contains("bootstrap.servers"))
     return invalid_request("--producer-props bootstrap.servers=host:port is missing");
-  const Result<PipelinedProducerSettings> settings = pipelined_producer_settings(*properties);
+  const Result<ProducerSettings> settings = pipelined_producer_settings(*properties);
   if (!settings) return settings.error();
   Result<BlockingClientSettings> cluster =
       client_settings(properties->at("bootstrap.servers"), *properties, "perf-producer-client");
@@ -154,42 +205,24 @@ Status run(const Options& options) {
   if (!payloads) return payloads.error();
 
   BlockingClient client(*std::move(cluster), warn);
-  Numbers all{client.now()}, window{client.now()};
-  Latencies latencies;
-  int64_t failed = 0;
-  const auto on_done = [&](const Status& status, const PipelinedProducer::SentRecord& record) {
-    if (!status) {
-      if (failed++ == 0) warn("a message was not delivered: " + status.error().message);
-      return;
-    }
-    all.add(record.took, record.bytes);
-    window.add(record.took, record.bytes);
-    latencies.add(record.took);
-    const MonoTime now = client.now();
-    if (now < window.begin + kReportInterval) return;
-    const double seconds = window.seconds(now);
-    std::printf(
-        "%lld records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max "
-        "latency.\n",
-        static_cast<long long>(window.records), static_cast<double>(window.records) / seconds,
-        static_cast<double>(window.bytes) / kMebibyte / seconds, window.average_ms(),
-        static_cast<double>(window.max_us) / 1e3);
-    std::fflush(stdout);
-    window = Numbers{now};
-  };
-  PipelinedProducer producer(client, *options.text("topic"), *settings, on_done);
-  if (const Status opened = producer.open(); !opened) return opened;
+  ThroughputReport report;
+  RecordProducer producer(
+      client, *options.text("topic"), *settings,
+      [&](const ProducedBatch& batch) { report.add(batch, client.now()); }, warn);
+  if (const Status opened = producer.open(client.settings().api_timeout); !opened) return opened;
   const double throughput = *number_in<double>(*options.text("throughput"));
-  all.begin = window.begin = client.now();
+  const MonoTime begin = client.now();
+  report.start(begin);
   const int64_t count = *options.number("num-records");
   size_t added_bytes = 0;
   for (int64_t i = 0; i < count; ++i) {
     const Bytes payload = payloads->next(i);
-    producer.add(payload);
+    if (Status added = producer.add(client.wall_now().ms, std::nullopt, payload); !added)
+      return added;
     added_bytes += payload.size() + kRecordOverhead;
     const MonoTime due = throughput > 0
-                             ? all.begin + Duration::micros(static_cast<int64_t>(
-                                               static_cast<double>(i + 1) / throughput * 1e6))
+                             ? begin + Duration::micros(static_cast<int64_t>(
+                                           static_cast<double>(i + 1) / throughput * 1e6))
                              : MonoTime();
     if (const MonoTime now = client.now(); due > now)
       producer.work(due - now);
@@ -197,20 +230,7 @@ Status run(const Options& options) {
       added_bytes = 0, producer.work({});
   }
   producer.flush();
-  const double seconds = all.seconds(client.now());
-  const auto millis = [&](double share) {
-    return static_cast<long long>(latencies.percentile(share).to_millis());
-  };
-  std::printf(
-      "%lld records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max latency, "
-      "%lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms "
-      "99.9th.\n",
-      static_cast<long long>(all.records), static_cast<double>(all.records) / seconds,
-      static_cast<double>(all.bytes) / kMebibyte / seconds, all.average_ms(),
-      static_cast<double>(all.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99),
-      millis(0.999));
-  if (failed > 0) return invalid_request(std::to_string(failed) + " messages were not delivered");
-  return {};
+  return report.finish(client.now());
 }
 
 int start(const std::vector<std::string>& arguments) {

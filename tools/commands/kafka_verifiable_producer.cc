@@ -11,8 +11,8 @@
 #include "tools/cli/old_zookeeper.h"
 #include "tools/cli/options.h"
 #include "tools/cli/tool_properties.h"
-#include "tools/client/pipelined_producer.h"
 #include "tools/client/producer_properties.h"
+#include "tools/client/record_producer.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {
@@ -64,20 +64,20 @@ std::optional<std::string> mistake_in(const Options& options) {
 class VerifiableProducer {
  public:
   VerifiableProducer(const Options& options, BlockingClient& client,
-                     const PipelinedProducerSettings& settings)
+                     const ProducerSettings& settings)
       : topic_(*options.text("topic")),
         throughput_(options.number("throughput").value_or(-1)),
         prefix_(options.has("value-prefix") ? *options.text("value-prefix") + "." : ""),
         keys_(options.number("repeating-keys").value_or(0)),
         created_ms_(options.number("message-create-time").value_or(-1)),
         client_(client),
-        producer_(client, topic_, settings,
-                  [this](const Status& status, const PipelinedProducer::SentRecord& record) {
-                    on_done(status, record);
-                  }) {}
+        producer_(
+            client, topic_, settings, [this](const ProducedBatch& batch) { on_done(batch); },
+            warn) {}
 
   Status run(int64_t count) {
-    if (const Status opened = producer_.open(); !opened) return opened;
+    if (const Status opened = producer_.open(client_.settings().api_timeout); !opened)
+      return opened;
     const MonoTime begin = client_.now();
     const WallTime started = client_.wall_now();
     print_event(started, "startup_complete");
@@ -85,8 +85,10 @@ class VerifiableProducer {
       const std::string key = std::to_string(keys_ > 0 ? sent_ % keys_ : 0),
                         value = value_of(sent_);
       const WallTime now = client_.wall_now();
-      producer_.add(bytes_of(value), keys_ > 0 ? std::optional(bytes_of(key)) : std::nullopt,
-                    created_ms_ >= 0 ? WallTime{created_ms_ + now.ms - started.ms} : now);
+      const Status added =
+          producer_.add(created_ms_ >= 0 ? created_ms_ + now.ms - started.ms : now.ms,
+                        keys_ > 0 ? std::optional(bytes_of(key)) : std::nullopt, bytes_of(value));
+      if (!added) return added;
       pace(begin);
     }
     producer_.flush();
@@ -119,19 +121,28 @@ class VerifiableProducer {
     }
   }
 
-  void on_done(const Status& status, const PipelinedProducer::SentRecord& record) {
+  void on_done(const ProducedBatch& batch) {
+    Result<Offset> offset = batch.base_offset;
+    for (const ProducedRecord& record : batch.records) {
+      print_result(record, batch.partition, offset);
+      if (offset && offset->value >= 0) *offset = offset->next();
+    }
+  }
+
+  void print_result(const ProducedRecord& record, PartitionIndex partition,
+                    const Result<Offset>& offset) {
     boost::json::object event{{"key", nullptr}, {"value", value_of(record.number)}};
     if (keys_ > 0) event["key"] = std::to_string(record.number % keys_);
-    if (status) {
+    if (offset) {
       ++acked_;
-      event["offset"] = record.offset.value;
+      event["offset"] = offset->value;
       event["topic"] = topic_;
-      event["partition"] = record.partition.value;
+      event["partition"] = partition.value;
       return print_event(client_.wall_now(), "producer_send_success", event);
     }
     event["topic"] = topic_;
-    event["exception"] = name(status.code());
-    event["message"] = status.error().message;
+    event["exception"] = name(offset.code());
+    event["message"] = offset.error().message;
     print_event(client_.wall_now(), "producer_send_error", event);
   }
 
@@ -141,7 +152,7 @@ class VerifiableProducer {
   const int64_t keys_;        // 0: records have none
   const int64_t created_ms_;  // --message-create-time; negative: the current time
   BlockingClient& client_;
-  PipelinedProducer producer_;
+  RecordProducer producer_;
   int64_t sent_ = 0, acked_ = 0;
 };
 
@@ -151,7 +162,7 @@ Status run(const Options& options) {
   properties->try_emplace("acks", options.text_or("acks", "-1"));
   properties->try_emplace("retries", "0");
   properties->try_emplace("buffer.memory", kBufferBytes);
-  const Result<PipelinedProducerSettings> settings = pipelined_producer_settings(*properties);
+  const Result<ProducerSettings> settings = pipelined_producer_settings(*properties);
   if (!settings) return settings.error();
   const Result<std::string> servers = servers_of(options);
   if (!servers) return servers.error();

@@ -5,36 +5,42 @@
 #include <string>
 #include <vector>
 
+// One row for each tool: its name on the command line, and its function in a file of this folder.
+#define QUOKKA_TOOLS(TOOL)                                                   \
+  TOOL("bench", bench)                                                       \
+  TOOL("doctor", doctor)                                                     \
+  TOOL("explain", explain)                                                   \
+  TOOL("kafka-acls", kafka_acls)                                             \
+  TOOL("kafka-configs", kafka_configs)                                       \
+  TOOL("kafka-broker-api-versions", kafka_broker_api_versions)               \
+  TOOL("kafka-cluster", kafka_cluster)                                       \
+  TOOL("kafka-delegation-tokens", kafka_delegation_tokens)                   \
+  TOOL("kafka-delete-records", kafka_delete_records)                         \
+  TOOL("kafka-features", kafka_features)                                     \
+  TOOL("kafka-get-offsets", kafka_get_offsets)                               \
+  TOOL("kafka-leader-election", kafka_leader_election)                       \
+  TOOL("kafka-log-dirs", kafka_log_dirs)                                     \
+  TOOL("kafka-transactions", kafka_transactions)                             \
+  TOOL("kafka-reassign-partitions", kafka_reassign_partitions)               \
+  TOOL("kafka-dump-log", kafka_dump_log)                                     \
+  TOOL("kafka-producer-perf-test", kafka_producer_perf_test)                 \
+  TOOL("kafka-consumer-perf-test", kafka_consumer_perf_test)                 \
+  TOOL("kafka-e2e-latency", kafka_e2e_latency)                               \
+  TOOL("kafka-verifiable-producer", kafka_verifiable_producer)               \
+  TOOL("kafka-verifiable-consumer", kafka_verifiable_consumer)               \
+  TOOL("kafka-replica-verification", kafka_replica_verification)             \
+  TOOL("kafka-preferred-replica-election", kafka_preferred_replica_election) \
+  TOOL("kafka-metadata-quorum", kafka_metadata_quorum)                       \
+  TOOL("kafka-storage", kafka_storage)                                       \
+  TOOL("kafka-topics", kafka_topics)                                         \
+  TOOL("kafka-consumer-groups", kafka_consumer_groups)                       \
+  TOOL("kafka-console-producer", kafka_console_producer)                     \
+  TOOL("kafka-console-consumer", kafka_console_consumer)
+
 namespace quokka {
 
-int bench(const std::vector<std::string>& arguments);
-int doctor(const std::vector<std::string>& arguments);
-int explain(const std::vector<std::string>& arguments);
-int kafka_acls(const std::vector<std::string>& arguments);
-int kafka_configs(const std::vector<std::string>& arguments);
-int kafka_broker_api_versions(const std::vector<std::string>& arguments);
-int kafka_cluster(const std::vector<std::string>& arguments);
-int kafka_delegation_tokens(const std::vector<std::string>& arguments);
-int kafka_delete_records(const std::vector<std::string>& arguments);
-int kafka_features(const std::vector<std::string>& arguments);
-int kafka_get_offsets(const std::vector<std::string>& arguments);
-int kafka_leader_election(const std::vector<std::string>& arguments);
-int kafka_log_dirs(const std::vector<std::string>& arguments);
-int kafka_transactions(const std::vector<std::string>& arguments);
-int kafka_reassign_partitions(const std::vector<std::string>& arguments);
-int kafka_dump_log(const std::vector<std::string>& arguments);
-int kafka_producer_perf_test(const std::vector<std::string>& arguments);
-int kafka_consumer_perf_test(const std::vector<std::string>& arguments);
-int kafka_e2e_latency(const std::vector<std::string>& arguments);
-int kafka_verifiable_producer(const std::vector<std::string>& arguments);
-int kafka_verifiable_consumer(const std::vector<std::string>& arguments);
-int kafka_replica_verification(const std::vector<std::string>& arguments);
-int kafka_preferred_replica_election(const std::vector<std::string>& arguments);
-int kafka_metadata_quorum(const std::vector<std::string>& arguments);
-int kafka_storage(const std::vector<std::string>& arguments);
-int kafka_topics(const std::vector<std::string>& arguments);
-int kafka_consumer_groups(const std::vector<std::string>& arguments);
-int kafka_console_producer(const std::vector<std::string>& arguments);
-int kafka_console_consumer(const std::vector<std::string>& arguments);
+#define QUOKKA_DECLARE_TOOL(name, function) int function(const std::vector<std::string>& arguments);
+QUOKKA_TOOLS(QUOKKA_DECLARE_TOOL)
+#undef QUOKKA_DECLARE_TOOL
 
 }  // namespace quokka
