@@ -9,11 +9,11 @@ namespace {
 // A batch of one byte at most has one record.
 constexpr Workload kWorkloads[] = {
     {.name = "produce",
-     .purpose = "writes as the other options say",
+     .purpose = "produces as the other options specify",
      .kind = Workload::Kind::WRITE,
      .connections = 4},
     {.name = "fetch",
-     .purpose = "reads what was written so, again and again",
+     .purpose = "fetches such records repeatedly",
      .kind = Workload::Kind::READ,
      .connections = 4},
     {.name = "produce-100b",
@@ -36,13 +36,13 @@ constexpr Workload kWorkloads[] = {
      .acks = -1,
      .replicas = 3},
     {.name = "end-to-end",
-     .purpose = "10,000 records of 1 KiB a second, from when they are due until they are read",
+     .purpose = "the latency from scheduled send to fetch, at 10,000 records of 1 KiB per second",
      .kind = Workload::Kind::END_TO_END,
      .record_bytes = 1024,
      .batch_bytes = 1,
      .rate = 10000},
     {.name = "end-to-end-replicated",
-     .purpose = "the same with 5,000 records a second, three replicas and acks=all",
+     .purpose = "end-to-end with 5,000 records per second, three replicas and acks=all",
      .kind = Workload::Kind::END_TO_END,
      .record_bytes = 1024,
      .batch_bytes = 1,
@@ -54,7 +54,7 @@ constexpr Workload kWorkloads[] = {
      .kind = Workload::Kind::READ,
      .connections = 1},
     {.name = "catch-up-2",
-     .purpose = "the same over two",
+     .purpose = "catch-up-1 over two connections",
      .kind = Workload::Kind::READ,
      .connections = 2},
     {.name = "cold-read",
@@ -68,18 +68,19 @@ constexpr Workload kWorkloads[] = {
      .connections = 10000,
      .in_flight = 32},
     {.name = "group",
-     .purpose = "a group of 100 members with as many partitions, until all have theirs",
+     .purpose =
+         "a group of 100 members with as many partitions, until every member has its assignment",
      .kind = Workload::Kind::GROUPS,
      .counted = "members",
      .connections = 100},
     {.name = "groups",
-     .purpose = "the same with 100 groups of 10 members",
+     .purpose = "group with 100 groups of 10 members",
      .kind = Workload::Kind::GROUPS,
      .counted = "members",
      .connections = 10,
      .groups = 100},
     {.name = "leaders",
-     .purpose = "waits until all partitions of --topic have leaders that answer for them",
+     .purpose = "waits until all partitions of --topic have a leader that serves them",
      .kind = Workload::Kind::LEADERS,
      .counted = "partitions"},
 };
@@ -99,7 +100,7 @@ std::vector<std::string_view> workload_names() {
 
 std::string workloads_text() {
   std::string text =
-      "What to measure, with commas. Default: " + std::string(kDefaultWorkloads) + ".";
+      "Comma-separated workloads to run. Default: " + std::string(kDefaultWorkloads) + ".";
   for (const Workload& each : kWorkloads)
     text.append(" ").append(each.name).append(": ").append(each.purpose).append(".");
   return text;

@@ -126,7 +126,7 @@ std::string ToolUsage::text() const {
   std::vector<std::string> old;
   size_t column = 0;
   for (const OptionSpec& option : all_options()) {
-    if (option.help.starts_with("Accepted") || option.help.starts_with("DEPRECATED") || option.help.starts_with("Refused")) {
+    if (option.help.starts_with("Accepted") || option.help.starts_with("DEPRECATED") || option.help.starts_with("Rejected")) {
       old.push_back("--" + option.name);
     } else {
       shown.push_back(option);

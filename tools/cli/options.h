@@ -32,7 +32,7 @@ struct ToolUsage {
   // Of an option that is given twice, some of Kafka's tools take the last value. The others refuse it.
   bool last_value_counts = false;
 
-  // For --help. Options that only old scripts need (their help begins with Accepted, DEPRECATED or Refused) are named together at the end.
+  // For --help. Options that only old scripts need (their help begins with Accepted, DEPRECATED or Rejected) are named together at the end.
   std::string text() const;
   std::vector<OptionSpec> all_options() const;  // with --help and --version
 };

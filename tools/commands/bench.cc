@@ -26,43 +26,48 @@ constexpr Duration kLeadersPatience = Duration::seconds(600);
 ToolUsage usage() {
   return {
       "bench",
-      "Measures how fast a cluster writes and reads, with topics that it makes and deletes.",
+      "Measures the throughput and latency of a cluster, on topics that it creates and deletes.",
       {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The servers to connect to: host:port, commas between several."},
-       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
        {"workloads", Argument::TEXT, workloads_text()},
-       {"seconds", Argument::INTEGER, "How long each takes. Default: 5."},
+       {"seconds", Argument::INTEGER, "The duration of each workload. Default: 5."},
        {"connections", Argument::INTEGER,
-        "Connections, each with a partition of its own. Default: 4 for produce and fetch."},
+        "The number of connections, each with its own partition. Default: 4 for produce and "
+        "fetch."},
        {"in-flight", Argument::INTEGER,
-        "Produce requests that wait for an answer on each connection. Default: 5."},
+        "The number of produce requests in flight on each connection. Default: 5."},
        {"record-size", Argument::INTEGER,
-        "Bytes of a record's value. Default: 100 for produce and fetch."},
+        "The size of a record's value in bytes. Default: 100 for produce and fetch."},
        {"batch-size", Argument::INTEGER,
-        "Bytes of a batch, one in each request. Default: 16384 for produce and fetch."},
+        "The size of a batch in bytes. Each request has one batch. Default: 16384 for produce and "
+        "fetch."},
        {"acks", Argument::TEXT, "1 or all. Default: 1 for produce and fetch."},
        {"replication-factor", Argument::INTEGER,
-        "Replicas of each partition. Default: 1 for produce and fetch."},
+        "The number of replicas of each partition. Default: 1 for produce and fetch."},
        {"rate", Argument::INTEGER,
-        "Records a second of the end-to-end workloads, all connections together."},
+        "Records per second in the end-to-end workloads, over all connections."},
        {"groups", Argument::INTEGER,
-        "Groups of the workloads group and groups, each with --connections members."},
+        "The number of groups in the workloads group and groups. Each has --connections members."},
        {"fetch-size", Argument::INTEGER,
-        "Bytes of one answer to a fetch, at most. Default: 1048576."},
+        "The maximum size of a fetch response in bytes. Default: 1048576."},
        {"megabytes", Argument::INTEGER,
-        "A workload ends earlier when it has written or read so much."},
+        "End a workload early when it has written or read this many megabytes."},
        {"topic", Argument::TEXT,
-        "A topic to use that is there already and that nobody else writes to. It stays."},
+        "Use this existing topic, and do not delete it. No other producer may write to it."},
        {"partitions", Argument::INTEGER,
-        "Partitions that --topic must have, for the workload leaders. Default: all that it has."},
+        "For the workload leaders: the number of partitions that --topic must have. Default: its "
+        "current number."},
        {"log-dirs", Argument::TEXT,
-        "Log directories of brokers on this machine, with commas: cold-read drops the topic's "
-        "files from memory."},
+        "Comma-separated log directories of brokers on this machine. cold-read evicts the topic's "
+        "files from the page cache."},
        {"broker-pids", Argument::TEXT,
-        "Brokers on this machine, by process id with commas: shows their processor time too."},
+        "Comma-separated process ids of brokers on this machine. Their CPU time is reported too."},
        {"json", Argument::NONE, "Print one line of JSON for each workload."},
        {"output", Argument::TEXT,
-        "Directory for results.json, with the same lines, and latencies.svg, a plot."}}};
+        "The directory for results.json, which has the same lines, and for the plot "
+        "latencies.svg."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

@@ -27,11 +27,12 @@ constexpr size_t kTopicsAtOnce = 500;
 
 ToolUsage usage() {
   return {"doctor",
-          "Looks for troubles and risks in a cluster, and says what to do. The exit status is 1 if "
-          "there are errors.",
+          "Checks a cluster for problems and risks, and suggests fixes. The exit status is 1 if it "
+          "finds errors.",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."}}};
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."}}};
 }
 
 using Settings = std::map<std::string, std::string>;  // by key

@@ -11,20 +11,21 @@ namespace explain_tool {
 namespace {
 
 ToolUsage usage() {
-  return {"explain",
-          "Tells what is wrong with a cluster, since when, why, and what to do. Without a name it "
-          "tells all that is wrong with the cluster, and "
-          "which groups lag; name a group to learn why.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-           {"topic", Argument::TEXT,
-            "Why its partitions lack replicas or a leader, why records are not deleted, compacted "
-            "or read, why it is not deleted."},
-           {"partition", Argument::INTEGER, "With --topic: this partition only."},
-           {"group", Argument::TEXT, "Why the group lags or rebalances."},
-           {"client", Argument::TEXT,
-            "Why a client is throttled or refused: its client id, user or address."}}};
+  return {
+      "explain",
+      "Reports the problems of a cluster: when each began, its cause, and how to fix it. Without a "
+      "topic, group or client, it reports all problems and lists the groups that lag.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
+       {"topic", Argument::TEXT,
+        "Explain why this topic has under-replicated or offline partitions, why its records are "
+        "not deleted, compacted or consumed, or why its deletion is pending."},
+       {"partition", Argument::INTEGER, "With --topic: explain only this partition."},
+       {"group", Argument::TEXT, "Explain why this consumer group lags or rebalances."},
+       {"client", Argument::TEXT,
+        "Explain why a client is throttled or rejected. Give its client id, user or IP address."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

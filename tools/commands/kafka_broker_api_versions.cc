@@ -14,10 +14,11 @@ namespace {
 
 ToolUsage usage() {
   return {"kafka-broker-api-versions",
-          "This tool helps to retrieve broker version information.",
+          "Lists the API versions that each broker supports.",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."}}};
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."}}};
 }
 
 // What clients of Kafka 3.9 know besides the APIs that Quokka has.

@@ -9,14 +9,17 @@ namespace kafka_cluster_tool {
 namespace {
 
 ToolUsage usage() {
-  return {"kafka-cluster",
-          "The Kafka cluster tool. Clusters with ZooKeeper do not need to unregister brokers.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED, also -b: The servers to connect to: host:port, commas between several."},
-           {"config", Argument::TEXT, "Also -c: property file with settings of the connection."},
-           {"id", Argument::INTEGER, "Also -i: the broker to unregister."}},
-          {"cluster-id", "unregister"},
-          true};
+  return {
+      "kafka-cluster",
+      "Prints the cluster id. The command unregister has no effect in a cluster with ZooKeeper.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port. Short form: "
+        "-b."},
+       {"config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL. Short form: -c."},
+       {"id", Argument::INTEGER, "The id of the broker to unregister. Short form: -i."}},
+      {"cluster-id", "unregister"},
+      true};
 }
 
 Status show_id(const Options&, BlockingClient& client) {

@@ -30,43 +30,47 @@ namespace {
 ToolUsage usage() {
   return {
       "kafka-configs",
-      "This tool helps to manipulate and describe entity config for a topic, client, user, broker, "
-      "ip, client-metrics or group",
+      "Alters and describes the dynamic configs of topics, clients, users, brokers, IP addresses, "
+      "client metrics and groups, including quotas and SCRAM credentials.",
       {{"bootstrap-server", Argument::TEXT,
-        "The servers to connect to: host:port, commas between several."},
-       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-       {"alter", Argument::NONE, "Change settings."},
-       {"describe", Argument::NONE, "Show the settings that were changed."},
-       {"all", Argument::NONE, "With --describe: all settings, also those of files and defaults."},
+        "The brokers to connect to, as a comma-separated list of host:port."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
+       {"alter", Argument::NONE, "Alter the entity's configs."},
+       {"describe", Argument::NONE, "List the entity's dynamic configs."},
+       {"all", Argument::NONE, "With --describe: also list static configs and defaults."},
        {"add-config", Argument::TEXT,
-        "Settings to add: k1=v1,k2=[v2,v3]. Brackets keep commas in a value."},
-       {"add-config-file", Argument::TEXT, "Property file with settings to add."},
+        "The configs to set: k1=v1,k2=[v2,v3]. Put brackets around a value that contains commas."},
+       {"add-config-file", Argument::TEXT, "Properties file with the configs to set."},
        {"delete-config", Argument::TEXTS,
-        "Settings to remove, which then have their default again: k1,k2."},
+        "The config keys to remove, which then return to their defaults: k1,k2."},
        {"entity-type", Argument::TEXTS,
         "topics, clients, users, brokers, broker-loggers, ips, client-metrics or groups."},
        {"entity-name", Argument::TEXTS,
-        "Its name, or without one --entity-default for all clients, users, brokers or ips."},
-       {"topic", Argument::TEXT, "The same as --entity-type topics --entity-name."},
+        "The entity's name. Use --entity-default instead for the defaults of all clients, users, "
+        "brokers or ips."},
+       {"topic", Argument::TEXT, "Short for --entity-type topics --entity-name."},
        {"client", Argument::TEXT,
-        "The same for a client id; with --user for one client of a user."},
-       {"user", Argument::TEXT, "The same for a user."},
-       {"broker", Argument::TEXT, "The same for a broker's id."},
-       {"broker-logger", Argument::TEXT, "The same for the log levels of a broker."},
-       {"ip", Argument::TEXT, "The same for an address."},
-       {"group", Argument::TEXT, "The same for a consumer group."},
-       {"client-metrics", Argument::TEXT, "The same for a subscription to client metrics."},
-       {"client-defaults", Argument::NONE, "The default of all clients."},
-       {"user-defaults", Argument::NONE, "The default of all users."},
-       {"broker-defaults", Argument::NONE, "The default of all brokers."},
-       {"ip-defaults", Argument::NONE, "The default of all addresses."},
+        "Short for --entity-type clients --entity-name. With --user: one client id of that user."},
+       {"user", Argument::TEXT, "Short for --entity-type users --entity-name."},
+       {"broker", Argument::TEXT,
+        "Short for --entity-type brokers --entity-name. Takes a broker id."},
+       {"broker-logger", Argument::TEXT,
+        "Short for --entity-type broker-loggers --entity-name: the log levels of a broker."},
+       {"ip", Argument::TEXT, "Short for --entity-type ips --entity-name."},
+       {"group", Argument::TEXT, "Short for --entity-type groups --entity-name."},
+       {"client-metrics", Argument::TEXT, "Short for --entity-type client-metrics --entity-name."},
+       {"client-defaults", Argument::NONE, "Select the default configs of all clients."},
+       {"user-defaults", Argument::NONE, "Select the default configs of all users."},
+       {"broker-defaults", Argument::NONE, "Select the default configs of all brokers."},
+       {"ip-defaults", Argument::NONE, "Select the default configs of all IP addresses."},
        {"zookeeper", Argument::TEXT,
-        "Instead of --bootstrap-server, before the first broker runs: passwords of users, settings "
-        "of brokers."},
+        "Use ZooKeeper instead of --bootstrap-server, for SCRAM credentials and broker configs "
+        "that are needed before the first broker starts."},
        {"zk-tls-config-file", Argument::TEXT,
-        "With --zookeeper: property file with zookeeper.ssl.client.enable=true and other keys "
-        "zookeeper.ssl.*."},
-       {"force", Argument::NONE, "Accepted for old scripts."}}};
+        "With --zookeeper: properties file with zookeeper.ssl.client.enable=true and other "
+        "zookeeper.ssl.* keys."},
+       {"force", Argument::NONE, "Accepted for compatibility, and ignored."}}};
 }
 
 // Codes of requests.

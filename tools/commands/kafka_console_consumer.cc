@@ -28,32 +28,32 @@ constexpr int64_t kMillisMax = INT64_MAX / 4000;  // what the clock's microsecon
 
 ToolUsage usage() {
   return {"kafka-console-consumer",
-          "This tool helps to read data from Kafka topics and outputs it to standard output.",
+          "Consumes records from topics and prints them to standard output.",
           {{"topic", Argument::TEXT, "The topic to consume."},
-           {"include", Argument::TEXT, "Regular expression of the topics to consume."},
+           {"include", Argument::TEXT, "A regular expression that selects the topics to consume."},
            {"whitelist", Argument::TEXT, "DEPRECATED: use --include."},
-           {"partition", Argument::INTEGER, "The partition to consume, from its end unless --offset is given."},
-           {"offset", Argument::TEXT, "The offset to begin at: a number, earliest or latest."},
-           {"bootstrap-server", Argument::TEXT, "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"from-beginning", Argument::NONE, "Begin with the earliest message instead of the latest."},
-           {"max-messages", Argument::INTEGER, "The number of messages to consume before exiting."},
-           {"timeout-ms", Argument::LONG, "Exit when no message comes for this time."},
-           {"isolation-level", Argument::TEXT, "read_uncommitted (default) or read_committed, which leaves out messages of aborted transactions."},
+           {"partition", Argument::INTEGER, "The partition to consume. It starts at the latest offset unless --offset is given."},
+           {"offset", Argument::TEXT, "The offset to start at: a number, earliest or latest."},
+           {"bootstrap-server", Argument::TEXT, "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"from-beginning", Argument::NONE, "Start at the earliest offset instead of the latest."},
+           {"max-messages", Argument::INTEGER, "The number of records to consume before exiting."},
+           {"timeout-ms", Argument::LONG, "Exit when no record arrives for this long."},
+           {"isolation-level", Argument::TEXT, "read_uncommitted (default), or read_committed, which skips the records of aborted transactions."},
            {"formatter", Argument::TEXT, "org.apache.kafka.tools.consumer.DefaultMessageFormatter, LoggingMessageFormatter or NoOpMessageFormatter."},
            {"property", Argument::TEXTS,
             "key=value for the formatter: print.timestamp print.key print.offset print.partition print.headers print.value "
             "key.separator line.separator headers.separator null.literal key.deserializer value.deserializer headers.deserializer. "
             "May be repeated."},
            {"formatter-config", Argument::TEXT, "Properties file for the formatter."},
-           {"key-deserializer", Argument::TEXT, "Class name of the deserializer of keys."},
-           {"value-deserializer", Argument::TEXT, "Class name of the deserializer of values."},
-           {"skip-message-on-error", Argument::NONE, "Go on after a message that cannot be shown."},
-           {"consumer-property", Argument::TEXTS, "key=value for the consumer. May be repeated."},
-           {"consumer.config", Argument::TEXT, "Properties file for the consumer."},
+           {"key-deserializer", Argument::TEXT, "The class name of the key deserializer."},
+           {"value-deserializer", Argument::TEXT, "The class name of the value deserializer."},
+           {"skip-message-on-error", Argument::NONE, "Skip a record that cannot be formatted instead of exiting."},
+           {"consumer-property", Argument::TEXTS, "A consumer config, as key=value. May be repeated."},
+           {"consumer.config", Argument::TEXT, "Properties file with consumer configs."},
            {"group", Argument::TEXT,
-            "The consumer group: its members share the partitions, and go on where it was. Without one all partitions are read."},
+            "The consumer group. Its members share the partitions and resume at the committed offsets. Without a group, the tool reads all partitions."},
            {"enable-systest-events", Argument::NONE, "Print shutdown_complete at the end."},
-           {"zookeeper", Argument::TEXT, "Refused: consumers read from brokers, named by --bootstrap-server."}}};
+           {"zookeeper", Argument::TEXT, "Rejected: consumers read from brokers. Use --bootstrap-server."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

@@ -19,28 +19,30 @@ namespace {
 
 ToolUsage usage() {
   return {"kafka-delegation-tokens",
-          "This tool helps to create, renew, expire, or describe delegation tokens.",
+          "Creates, renews, expires and describes delegation tokens.",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
            {"command-config", Argument::TEXT,
-            "REQUIRED: Property file with settings of the connection. Tokens need a user who has "
-            "logged in."},
+            "REQUIRED: Properties file with client configs. Token requests need an authenticated "
+            "user."},
            {"create", Argument::NONE, "Create a token."},
-           {"renew", Argument::NONE, "Put off the expiry of a token."},
-           {"expire", Argument::NONE, "Change the expiry of a token, or end it."},
-           {"describe", Argument::NONE, "Show the tokens that the user may see."},
+           {"renew", Argument::NONE, "Extend the expiry time of a token."},
+           {"expire", Argument::NONE, "Change the expiry time of a token, or expire it now."},
+           {"describe", Argument::NONE, "List the tokens that the user is authorized to describe."},
            {"owner-principal", Argument::OPTIONAL_TEXT,
-            "User:alice: whose token is created, or whose are shown."},
+            "The owner of the token to create, or of the tokens to describe, such as User:alice."},
            {"renewer-principal", Argument::OPTIONAL_TEXT,
-            "Who else may renew the new token. May be repeated."},
+            "Another principal that may renew the new token. May be repeated."},
            {"max-life-time-period", Argument::LONG,
-            "For --create, in ms: how long the token can be renewed; -1: "
+            "For --create: how long the token can be renewed, in ms. -1 uses "
             "delegation.token.max.lifetime.ms."},
            {"renew-time-period", Argument::LONG,
-            "For --renew, in ms; -1: delegation.token.expiry.time.ms."},
-           {"expiry-time-period", Argument::LONG, "For --expire, in ms; -1: at once."},
+            "For --renew: the time until the token expires, in ms. -1 uses "
+            "delegation.token.expiry.time.ms."},
+           {"expiry-time-period", Argument::LONG,
+            "For --expire: the time until the token expires, in ms. -1 expires it now."},
            {"hmac", Argument::OPTIONAL_TEXT,
-            "The HMAC of the token to renew or expire, as it was shown."}}};
+            "The HMAC of the token to renew or expire, as --create and --describe print it."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

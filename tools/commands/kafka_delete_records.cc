@@ -16,15 +16,17 @@ namespace {
 constexpr int32_t kServerTimeoutMs = 30000;
 
 ToolUsage usage() {
-  return {"kafka-delete-records",
-          "This tool helps to delete records of the given partitions down to the specified offset.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-           {"offset-json-file", Argument::TEXT,
-            "REQUIRED: "
-            "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}; "
-            "offset -1 deletes all records."}}};
+  return {
+      "kafka-delete-records",
+      "Deletes the records before a given offset, by advancing the log start offset of partitions.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
+       {"offset-json-file", Argument::TEXT,
+        "REQUIRED: JSON file with the offsets: "
+        "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}. Offset "
+        "-1 deletes all records."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

@@ -25,26 +25,30 @@ constexpr DecompressionLimits kLimits{.decompressed_bytes_max = 1u << 30,
 ToolUsage usage() {
   return {
       "kafka-dump-log",
-      "This tool helps to parse a log file and dump its contents to the console, useful for "
-      "debugging a seemingly corrupt log segment.",
+      "Prints the contents of log segments, indexes and producer snapshots, for example to inspect "
+      "a corrupt segment.",
       {{"files", Argument::TEXT,
-        "REQUIRED: Files of a log with commas: .log, .index, .timeindex, .txnindex, .snapshot"},
-       {"print-data-log", Argument::NONE, "Print keys and values of records."},
+        "REQUIRED: Comma-separated files to print: .log, .index, .timeindex, .txnindex or "
+        ".snapshot."},
+       {"print-data-log", Argument::NONE, "Print the keys and values of records."},
        {"deep-iteration", Argument::NONE, "Print a line for each record."},
-       {"skip-record-metadata", Argument::NONE, "Of records, print keys and values only."},
+       {"skip-record-metadata", Argument::NONE, "Print only the key and value of each record."},
        {"verify-index-only", Argument::NONE,
-        "Compare indexes with the log, and print only what does not fit."},
-       {"index-sanity-check", Argument::NONE, "Check the form of indexes only."},
-       {"max-bytes", Argument::INTEGER, "Read so many bytes of a .log file at most."},
-       {"max-message-size", Argument::INTEGER, "Accepted and not needed."},
+        "Verify indexes against the log, and print only mismatches."},
+       {"index-sanity-check", Argument::NONE, "Check only the structure of indexes."},
+       {"max-bytes", Argument::INTEGER, "Read at most this many bytes of a .log file."},
+       {"max-message-size", Argument::INTEGER, "Accepted for compatibility, and ignored."},
        {"key-decoder-class", Argument::OPTIONAL_TEXT,
-        "org.apache.kafka.tools.api.StringDecoder (default), LongDecoder or IntegerDecoder."},
-       {"value-decoder-class", Argument::OPTIONAL_TEXT, "The same for values."},
+        "The decoder of keys: org.apache.kafka.tools.api.StringDecoder (default), LongDecoder or "
+        "IntegerDecoder."},
+       {"value-decoder-class", Argument::OPTIONAL_TEXT,
+        "The decoder of values, with the choices of --key-decoder-class."},
        {"offsets-decoder", Argument::NONE, "Decode the records of __consumer_offsets."},
        {"transaction-log-decoder", Argument::NONE, "Decode the records of __transaction_state."},
        {"cluster-metadata-decoder", Argument::NONE,
-        "Refused: clusters with ZooKeeper have no such log."},
-       {"remote-log-metadata-decoder", Argument::NONE, "Refused: there is no tiered storage."}}};
+        "Rejected: a cluster with ZooKeeper has no metadata log."},
+       {"remote-log-metadata-decoder", Argument::NONE,
+        "Rejected: tiered storage is not supported."}}};
 }
 
 enum class Decoder {

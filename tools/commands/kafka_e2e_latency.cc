@@ -24,19 +24,19 @@ constexpr int64_t kRecordBytesMax = 1 << 30;
 
 ToolUsage usage() {
   return {"kafka-e2e-latency",
-          "Measures how long a record takes from a producer to a consumer. Kafka 3.9 takes the "
-          "values in this order, without the names: "
-          "broker_list topic num_messages producer_acks message_size_bytes [properties_file]",
+          "Measures the end-to-end latency from a producer to a consumer. As in Kafka 3.9, the "
+          "values may also be given without option names, in this order: broker_list topic "
+          "num_messages producer_acks message_size_bytes [properties_file]",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
            {"topic", Argument::TEXT,
-            "REQUIRED: The topic to write to and read from. It is created if it does not exist. "
-            "Nobody else should write to it."},
+            "REQUIRED: The topic to produce to and consume from. It is created if it does not "
+            "exist. No other producer may write to it."},
            {"num-records", Argument::LONG, "REQUIRED: The number of records."},
-           {"producer-acks", Argument::TEXT,
-            "REQUIRED: 1 or all: who must have a record before it counts as written."},
-           {"record-size", Argument::INTEGER, "REQUIRED: The bytes of a record."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."}}};
+           {"producer-acks", Argument::TEXT, "REQUIRED: The producer's acks: 1 or all."},
+           {"record-size", Argument::INTEGER, "REQUIRED: The size of a record in bytes."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."}}};
 }
 
 std::vector<std::string> with_names(const std::vector<std::string>& arguments) {

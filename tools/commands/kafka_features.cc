@@ -14,15 +14,16 @@ namespace {
 
 ToolUsage usage() {
   return {"kafka-features",
-          "This tool manages feature flags in Kafka.",
+          "Describes and changes the feature flags of a cluster.",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."},
            {"feature", Argument::TEXTS,
-            "feature=level, or with disable its name alone. May be repeated."},
-           {"metadata", Argument::TEXT, "The metadata version of clusters without ZooKeeper."},
+            "feature=level, or only the feature's name for disable. May be repeated."},
+           {"metadata", Argument::TEXT, "The metadata version of a KRaft cluster."},
            {"unsafe", Argument::NONE, "Downgrade or disable even if that may destroy metadata."},
-           {"dry-run", Argument::NONE, "Check the change, but do not make it."}},
+           {"dry-run", Argument::NONE, "Validate the change without applying it."}},
           {"describe", "upgrade", "downgrade", "disable"},
           true};
 }

@@ -17,19 +17,21 @@ namespace {
 ToolUsage usage() {
   return {
       "kafka-get-offsets",
-      "An interactive shell for getting topic-partition offsets.",
+      "Prints the offsets of partitions: the earliest, the latest, or the first at a timestamp.",
       {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The servers to connect to: host:port, commas between several."},
-       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-       {"topic", Argument::TEXT, "The topic, also a regular expression. All topics unless given."},
-       {"partitions", Argument::TEXT, "Numbers of partitions, with commas. All unless given."},
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
+       {"topic", Argument::TEXT, "The topic, or a regular expression. Default: all topics."},
+       {"partitions", Argument::TEXT,
+        "Comma-separated partition numbers. Default: all partitions."},
        {"topic-partitions", Argument::TEXT,
-        "Instead of both: topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3; the upper bound is left "
-        "out."},
+        "Instead of --topic and --partitions: topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3. The "
+        "upper bound of a range is exclusive."},
        {"time", Argument::TEXT,
-        "latest (default), earliest, max-timestamp, earliest-local, latest-tiered, or a time in "
-        "ms."},
-       {"exclude-internal-topics", Argument::NONE, "Leave out internal topics."},
+        "latest (default), earliest, max-timestamp, earliest-local, latest-tiered, or a timestamp "
+        "in ms."},
+       {"exclude-internal-topics", Argument::NONE, "Exclude internal topics."},
        {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."}}};
 }
 

@@ -23,20 +23,21 @@ constexpr std::string_view kTypes[] = {"PREFERRED", "UNCLEAN"};  // by their num
 ToolUsage usage() {
   return {
       "kafka-leader-election",
-      "This tool attempts to elect a new leader for a set of topic partitions. The type of "
-      "elections supported are preferred replicas and "
-      "unclean replicas.",
+      "Starts a preferred or an unclean leader election for partitions.",
       {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The servers to connect to: host:port, commas between several."},
-       {"admin.config", Argument::TEXT, "Property file with settings of the connection."},
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"admin.config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
        {"election-type", Argument::TEXT,
-        "REQUIRED: preferred, or unclean where no in-sync replica is left, which loses records."},
+        "REQUIRED: preferred, or unclean for partitions without a live in-sync replica. An unclean "
+        "election can lose records."},
        {"all-topic-partitions", Argument::NONE,
-        "All partitions that need it. One of these three is REQUIRED."},
-       {"topic", Argument::TEXT, "One partition of this topic, with --partition."},
-       {"partition", Argument::INTEGER, "The number of the partition."},
+        "Elect leaders for all eligible partitions. This option, --topic or --path-to-json-file is "
+        "REQUIRED."},
+       {"topic", Argument::TEXT, "The topic of the partition. Needs --partition."},
+       {"partition", Argument::INTEGER, "The partition number. Needs --topic."},
        {"path-to-json-file", Argument::TEXT,
-        "The partitions in a file: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}"}}};
+        "JSON file with the partitions: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}"}}};
 }
 
 std::optional<int8_t> type_in(const Options& options) {
@@ -128,18 +129,19 @@ int start(const std::vector<std::string>& arguments) {
 }
 
 ToolUsage usage_of_preferred() {
-  return {
-      "kafka-preferred-replica-election",
-      "The name that kafka-leader-election had before Kafka 2.4: makes preferred replicas the "
-      "leaders of their partitions.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The servers to connect to: host:port, commas between several."},
-       {"zookeeper", Argument::TEXT,
-        "DEPRECATED: use --bootstrap-server. The ensemble in which the brokers are registered."},
-       {"admin.config", Argument::TEXT, "Property file with settings of the connection."},
-       {"path-to-json-file", Argument::TEXT,
-        "The partitions in a file: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}. "
-        "Default: all partitions."}}};
+  return {"kafka-preferred-replica-election",
+          "Makes the preferred replicas the leaders of their partitions. Kafka 2.4 replaced this "
+          "tool with kafka-leader-election.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"zookeeper", Argument::TEXT,
+            "DEPRECATED: use --bootstrap-server. The ZooKeeper ensemble in which the brokers are "
+            "looked up."},
+           {"admin.config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."},
+           {"path-to-json-file", Argument::TEXT,
+            "JSON file with the partitions: "
+            "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}. Default: all partitions."}}};
 }
 
 int start_preferred(const std::vector<std::string>& arguments) {

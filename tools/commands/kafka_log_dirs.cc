@@ -17,13 +17,14 @@ namespace {
 
 ToolUsage usage() {
   return {"kafka-log-dirs",
-          "This tool helps to query log directory usage on the specified brokers.",
+          "Prints the disk usage of each partition in the log directories of brokers.",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."},
            {"describe", Argument::NONE, "REQUIRED: Describe the log directories."},
-           {"topic-list", Argument::TEXT, "Only these topics: topic1,topic2. All unless given."},
-           {"broker-list", Argument::TEXT, "Only these brokers, by id: 0,1,2. All unless given."}}};
+           {"topic-list", Argument::TEXT, "Comma-separated topics. Default: all topics."},
+           {"broker-list", Argument::TEXT, "Comma-separated broker ids. Default: all brokers."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

@@ -22,26 +22,28 @@ constexpr double kMebibyte = 1 << 20;
 constexpr size_t kRecordOverhead = 100;  // counted for each record, so that empty ones are sent too
 
 ToolUsage usage() {
-  return {
-      "kafka-producer-perf-test",
-      "This tool is used to verify the producer performance.",
-      {{"topic", Argument::TEXT, "REQUIRED: produce messages to this topic"},
-       {"num-records", Argument::LONG, "REQUIRED: number of messages to produce"},
-       {"throughput", Argument::TEXT,
-        "REQUIRED: messages a second at most; -1: as many as there can be"},
-       {"record-size", Argument::INTEGER, "Bytes of a message. One of these three is REQUIRED."},
-       {"payload-file", Argument::TEXT, "A file whose lines are sent, in any order."},
-       {"payload-monotonic", Argument::NONE, "Messages are 0, 1, 2 ..."},
-       {"payload-delimiter", Argument::TEXT,
-        "What separates the messages of --payload-file. Default: the end of a line."},
-       {"producer-props", Argument::TEXTS,
-        "bootstrap.servers=host:port and other settings: acks, batch.size, linger.ms, "
-        "compression.type, buffer.memory ..."},
-       {"producer.config", Argument::TEXT, "Property file with such settings."},
-       {"bootstrap-server", Argument::TEXT, "The same as --producer-props bootstrap.servers=..."},
-       {"print-metrics", Argument::NONE, "Accepted for old scripts."}},
-      {},
-      true};
+  return {"kafka-producer-perf-test",
+          "Measures the throughput and latency of a producer.",
+          {{"topic", Argument::TEXT, "REQUIRED: The topic to produce to."},
+           {"num-records", Argument::LONG, "REQUIRED: The number of records to produce."},
+           {"throughput", Argument::TEXT,
+            "REQUIRED: The maximum number of records per second, or -1 for no limit."},
+           {"record-size", Argument::INTEGER,
+            "The size of a record in bytes. This option, --payload-file or --payload-monotonic is "
+            "REQUIRED."},
+           {"payload-file", Argument::TEXT,
+            "A file of payloads. Each record gets one of them at random."},
+           {"payload-monotonic", Argument::NONE, "Use the payloads 0, 1, 2 and so on."},
+           {"payload-delimiter", Argument::TEXT,
+            "The delimiter between the payloads in --payload-file. Default: a line break."},
+           {"producer-props", Argument::TEXTS,
+            "Producer configs as key=value: bootstrap.servers, acks, batch.size, linger.ms, "
+            "compression.type, buffer.memory and others."},
+           {"producer.config", Argument::TEXT, "Properties file with producer configs."},
+           {"bootstrap-server", Argument::TEXT, "Short for --producer-props bootstrap.servers=..."},
+           {"print-metrics", Argument::NONE, "Accepted for compatibility, and ignored."}},
+          {},
+          true};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

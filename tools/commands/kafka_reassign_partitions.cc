@@ -31,36 +31,42 @@ constexpr const char *kLeaderReplicas = "leader.replication.throttled.replicas",
 ToolUsage usage() {
   return {
       "kafka-reassign-partitions",
-      "This tool helps to move topic partitions between replicas.",
+      "Reassigns the replicas of partitions to other brokers or log directories.",
       {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The servers to connect to: host:port, commas between several."},
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
        {"zookeeper", Argument::TEXT,
-        "DEPRECATED: use --bootstrap-server. The ensemble in which the brokers are registered."},
-       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-       {"generate", Argument::NONE, "Propose a plan, which is not carried out."},
-       {"execute", Argument::NONE, "Start the moves of a plan."},
+        "DEPRECATED: use --bootstrap-server. The ZooKeeper ensemble in which the brokers are "
+        "looked up."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
+       {"generate", Argument::NONE, "Propose a reassignment without executing it."},
+       {"execute", Argument::NONE, "Start the reassignments in the JSON file."},
        {"verify", Argument::NONE,
-        "Show how far they are. When all is done, their throttles are removed."},
-       {"cancel", Argument::NONE, "Stop the moves of a plan that go on."},
-       {"list", Argument::NONE, "List all moves that go on."},
+        "Report the progress of the reassignments. When all are complete, remove their throttles."},
+       {"cancel", Argument::NONE,
+        "Cancel those reassignments in the JSON file that are in progress."},
+       {"list", Argument::NONE, "List all reassignments in progress."},
        {"reassignment-json-file", Argument::TEXT,
-        "The plan: "
+        "JSON file with the reassignments: "
         "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"replicas\":[1,2]}],\"version\":1}"},
        {"topics-to-move-json-file", Argument::TEXT,
-        "For --generate: {\"topics\":[{\"topic\":\"foo\"}],\"version\":1}"},
+        "For --generate: JSON file with the topics: "
+        "{\"topics\":[{\"topic\":\"foo\"}],\"version\":1}"},
        {"broker-list", Argument::TEXT,
-        "For --generate: the brokers to spread them over, by id: 0,1,2"},
-       {"disable-rack-aware", Argument::NONE, "For --generate: do not look at racks."},
-       {"throttle", Argument::LONG, "Bytes per second that brokers copy at most for the moves."},
+        "For --generate: comma-separated ids of the brokers that get the replicas."},
+       {"disable-rack-aware", Argument::NONE, "For --generate: ignore the racks of brokers."},
+       {"throttle", Argument::LONG,
+        "Limit the replication between brokers for these reassignments, in bytes per second."},
        {"replica-alter-log-dirs-throttle", Argument::LONG,
-        "The same for moves between the directories of a broker."},
+        "Limit moves between the log directories of a broker, in bytes per second."},
        {"additional", Argument::NONE,
-        "For --execute: although other moves go on. Also changes their throttle."},
+        "For --execute: start even if other reassignments are in progress. Also changes their "
+        "throttle."},
        {"preserve-throttles", Argument::NONE,
-        "For --verify and --cancel: leave throttles as they are."},
+        "For --verify and --cancel: do not remove throttles."},
        {"timeout", Argument::LONG,
-        "For --execute, in ms: how long a move to a directory may need to start. Default: "
-        "10000."}}};
+        "For --execute: how long to wait for a move between log directories to start, in ms. "
+        "Default: 10000."}}};
 }
 
 struct Action {

@@ -25,27 +25,30 @@ constexpr int16_t kFetchVersionMax = 12;  // later ones name topics by id
 constexpr int32_t kResponseBytesMax = 50 << 20;
 
 ToolUsage usage() {
-  return {"kafka-replica-verification",
-          "Validate that all replicas for a set of topics have the same data. Replicas of "
-          "compacted topics differ until all of them are compacted.",
-          {{"broker-list", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"bootstrap-server", Argument::TEXT, "The same as --broker-list."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-           {"topics-include", Argument::TEXT, "Regular expression of the topics. Default: all."},
-           {"topic-white-list", Argument::TEXT, "DEPRECATED: use --topics-include."},
-           {"time", Argument::LONG,
-            "Begin with messages of this time, in ms since 1970; -1 (default): with new ones, -2: "
-            "with the first."},
-           {"once", Argument::NONE,
-            "End as soon as everything was compared, beginning with the first message unless "
-            "--time is given."},
-           {"report-interval-ms", Argument::LONG,
-            "How often the largest lag is printed. Default: 30000."},
-           {"fetch-size", Argument::INTEGER,
-            "Bytes of a partition in one answer, at most. Default: 1048576."},
-           {"max-wait-ms", Argument::INTEGER,
-            "How long a broker waits for new messages before it answers. Default: 1000."}}};
+  return {
+      "kafka-replica-verification",
+      "Verifies that all replicas of the selected topics have the same records. Replicas of a "
+      "compacted topic differ until compaction has run on all of them.",
+      {{"broker-list", Argument::TEXT,
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"bootstrap-server", Argument::TEXT, "The same as --broker-list."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL."},
+       {"topics-include", Argument::TEXT,
+        "A regular expression that selects the topics. Default: all topics."},
+       {"topic-white-list", Argument::TEXT, "DEPRECATED: use --topics-include."},
+       {"time", Argument::LONG,
+        "Start at this timestamp, in ms since 1970. -1 (default) starts at the latest offset, and "
+        "-2 at the earliest."},
+       {"once", Argument::NONE,
+        "Exit when all records have been compared. Starts at the earliest offset unless --time is "
+        "given."},
+       {"report-interval-ms", Argument::LONG,
+        "The interval at which the maximum lag is printed. Default: 30000."},
+       {"fetch-size", Argument::INTEGER,
+        "The maximum bytes per partition in a fetch response. Default: 1048576."},
+       {"max-wait-ms", Argument::INTEGER,
+        "How long a broker waits for new records before it responds to a fetch. Default: 1000."}}};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

@@ -19,29 +19,32 @@ namespace {
 constexpr size_t kPartitionsAtOnce = 500;
 
 ToolUsage usage() {
-  return {
-      "kafka-transactions",
-      "This tool is used to analyze the transactional state of producers in the cluster. It can be "
-      "used to detect and recover from hanging "
-      "transactions.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The servers to connect to: host:port, commas between several."},
-       {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-       {"transactional-id", Argument::TEXT, "describe: the transactional id."},
-       {"duration-filter", Argument::LONG,
-        "list: only transactions that run for longer than so many ms."},
-       {"topic", Argument::TEXT, "The topic. find-hanging needs it or --broker-id."},
-       {"partition", Argument::INTEGER, "The partition's number."},
-       {"broker-id", Argument::INTEGER,
-        "Ask this replica, not the leader. find-hanging: partitions of this broker."},
-       {"max-transaction-timeout", Argument::INTEGER,
-        "find-hanging: transactions of more than so many minutes. Default: 15."},
-       {"start-offset", Argument::LONG, "abort: where the transaction begins in the partition."},
-       {"producer-id", Argument::LONG, "abort, without --start-offset: the producer ..."},
-       {"producer-epoch", Argument::INTEGER, "... its epoch ..."},
-       {"coordinator-epoch", Argument::INTEGER, "... and that of its coordinator."}},
-      {"list", "describe", "describe-producers", "find-hanging", "abort"},
-      true};
+  return {"kafka-transactions",
+          "Describes transactions and their producers, and finds and aborts hanging transactions.",
+          {{"bootstrap-server", Argument::TEXT,
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."},
+           {"transactional-id", Argument::TEXT, "For describe: the transactional id."},
+           {"duration-filter", Argument::LONG,
+            "For list: only transactions that have been open for longer than this, in ms."},
+           {"topic", Argument::TEXT, "The topic. find-hanging needs this option or --broker-id."},
+           {"partition", Argument::INTEGER, "The partition number."},
+           {"broker-id", Argument::INTEGER,
+            "Query this broker's replica instead of the leader. For find-hanging: search this "
+            "broker's partitions."},
+           {"max-transaction-timeout", Argument::INTEGER,
+            "For find-hanging: the age in minutes above which a transaction may be hanging. "
+            "Default: 15."},
+           {"start-offset", Argument::LONG,
+            "For abort: the transaction's first offset in the partition."},
+           {"producer-id", Argument::LONG, "For abort without --start-offset: the producer id."},
+           {"producer-epoch", Argument::INTEGER,
+            "For abort without --start-offset: the producer epoch."},
+           {"coordinator-epoch", Argument::INTEGER,
+            "For abort without --start-offset: the coordinator epoch."}},
+          {"list", "describe", "describe-producers", "find-hanging", "abort"},
+          true};
 }
 
 std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }

@@ -23,30 +23,31 @@ constexpr int64_t kRecordsAtOnce = 1000;  // between two looks at the network
 constexpr const char* kBufferBytes = "1048576";
 
 ToolUsage usage() {
-  return {"kafka-verifiable-producer",
-          "This tool produces increasing integers to the specified topic and prints a line of JSON "
-          "for each: whether it was acknowledged.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
-           {"topic", Argument::TEXT, "REQUIRED: Produce messages to this topic."},
-           {"max-messages", Argument::INTEGER,
-            "Produce this many messages. Default: -1, until the tool is ended."},
-           {"throughput", Argument::INTEGER,
-            "Messages a second at most. Default: -1, as many as there can be."},
-           {"acks", Argument::INTEGER,
-            "Who must have a message: -1 (default) all in-sync replicas, 1 the leader, 0 nobody."},
-           {"producer.config", Argument::TEXT,
-            "Property file with settings of the producer. Without retries there, no message is "
-            "sent twice."},
-           {"message-create-time", Argument::LONG,
-            "The creation time of the first message, in ms since 1970; later messages follow the "
-            "clock."},
-           {"value-prefix", Argument::INTEGER, "A number before each value, with a dot between."},
-           {"repeating-keys", Argument::INTEGER,
-            "Messages have the keys 0, 1 ... up to this number, exclusive, and then 0 again."}},
-          {},
-          true};
+  return {
+      "kafka-verifiable-producer",
+      "Produces increasing integers to a topic, and prints a line of JSON for each acknowledgement "
+      "or error.",
+      {{"bootstrap-server", Argument::TEXT,
+        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
+       {"topic", Argument::TEXT, "REQUIRED: The topic to produce to."},
+       {"max-messages", Argument::INTEGER,
+        "The number of records to produce. Default: -1, until the tool is stopped."},
+       {"throughput", Argument::INTEGER,
+        "The maximum number of records per second. Default: -1, no limit."},
+       {"acks", Argument::INTEGER,
+        "The acknowledgements to wait for: -1 (default) for all in-sync replicas, 1 for the "
+        "leader, 0 for none."},
+       {"producer.config", Argument::TEXT,
+        "Properties file with producer configs. Unless it sets retries, no record is sent twice."},
+       {"message-create-time", Argument::LONG,
+        "The timestamp of the first record, in ms since 1970. Later timestamps advance with the "
+        "clock."},
+       {"value-prefix", Argument::INTEGER, "A number to put before each value, followed by a dot."},
+       {"repeating-keys", Argument::INTEGER,
+        "Give records the keys 0, 1 and so on, and start again at 0 on reaching this number."}},
+      {},
+      true};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {

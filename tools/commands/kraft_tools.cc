@@ -16,14 +16,15 @@ std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
 
 ToolUsage quorum_usage() {
   return {"kafka-metadata-quorum",
-          "Describes the quorum of clusters without ZooKeeper. Of others, it says which broker is "
-          "the controller.",
+          "In Kafka, describes the metadata quorum of a KRaft cluster. A cluster with ZooKeeper "
+          "has none, so this tool fails and names the controller.",
           {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The servers to connect to: host:port, commas between several."},
-           {"command-config", Argument::TEXT, "Property file with settings of the connection."},
-           {"status", Argument::NONE, "Accepted for old scripts."},
-           {"replication", Argument::NONE, "Accepted for old scripts."},
-           {"human-readable", Argument::NONE, "Accepted for old scripts."}},
+            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+           {"command-config", Argument::TEXT,
+            "Properties file with client configs, such as those for TLS and SASL."},
+           {"status", Argument::NONE, "Accepted for compatibility, and ignored."},
+           {"replication", Argument::NONE, "Accepted for compatibility, and ignored."},
+           {"human-readable", Argument::NONE, "Accepted for compatibility, and ignored."}},
           {"describe"}};
 }
 
@@ -51,13 +52,13 @@ int start_quorum(const std::vector<std::string>& given) {
 }
 
 ToolUsage storage_usage() {
-  return {"kafka-storage",
-          "Prints a new id for a cluster: random-uuid. The other commands are for clusters without "
-          "ZooKeeper.",
-          {{"config", Argument::TEXT, "Accepted for old scripts."},
-           {"cluster-id", Argument::TEXT, "Accepted for old scripts."},
-           {"ignore-formatted", Argument::NONE, "Accepted for old scripts."}},
-          {"random-uuid", "info", "format"}};
+  return {
+      "kafka-storage",
+      "Prints a new cluster id with random-uuid. The other commands apply only to KRaft clusters.",
+      {{"config", Argument::TEXT, "Accepted for compatibility, and ignored."},
+       {"cluster-id", Argument::TEXT, "Accepted for compatibility, and ignored."},
+       {"ignore-formatted", Argument::NONE, "Accepted for compatibility, and ignored."}},
+      {"random-uuid", "info", "format"}};
 }
 
 Uuid random_uuid() {
