@@ -167,7 +167,7 @@ Cleaning::State Cleaning::go_on_behind_removed() {
   if (first == group_first_) return State::superseded;
   if (first < plan_.segments) {
     MutexLock lock(*plan_.log->mutex);
-    if (!plan_.log->log->holds(row(first, plan_.segments))) return State::superseded;
+    if (!plan_.log->log->compaction().holds(row(first, plan_.segments))) return State::superseded;
   }
   drop_copy();
   unpin();
@@ -181,8 +181,8 @@ Result<bool> Cleaning::begin_group() {
   std::shared_ptr<const LogPlace> place;
   {
     MutexLock lock(*plan_.log->mutex);
-    if (!plan_.log->log->holds(pinned_)) return false;
-    place = plan_.log->log->place();
+    if (!plan_.log->log->compaction().holds(pinned_)) return false;
+    place = plan_.log->log->files().place();
   }
   for (const SegmentPtr& each : pinned_)
     if (auto status = each->pin(); !status) return status.error();
@@ -274,9 +274,9 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
     MutexLock lock(*log->mutex);
     if (!log->log->config()->cleanup_compact) return State::superseded;
     // Also what lies behind the group: the map says that records there are newer than those that were left out here.
-    is_there = log->log->holds(row(group_first_, plan_.segments));
+    is_there = log->log->compaction().holds(row(group_first_, plan_.segments));
     if (is_there) {
-      auto begun = log->log->begin_replacement({pinned_, copy_->segment, has_aborted});
+      auto begun = log->log->compaction().begin_replacement({pinned_, copy_->segment, has_aborted});
       if (!begun) return begun.error();
       if (!*begun) return State::superseded;
     }
@@ -288,13 +288,13 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
     if (status.code() == kOutOfDescriptors) {
       // Neither retention nor another cleaning touches a log while a replacement is under way.
       MutexLock lock(*log->mutex);
-      if (auto undone = log->log->undo_replacement(); !undone) return undone.error();
+      if (auto undone = log->log->compaction().undo_replacement(); !undone) return undone.error();
     }
     return sync(status).error();
   }
   if (moves()) {
     MutexLock lock(*log->mutex);
-    if (auto undone = log->log->undo_replacement(); !undone) return undone.error();
+    if (auto undone = log->log->compaction().undo_replacement(); !undone) return undone.error();
     return State::superseded;
   }
   return complete_replacement(directory);
@@ -305,7 +305,7 @@ Result<Cleaning::State> Cleaning::complete_replacement(const std::string& direct
   std::optional<RemovedSegments> removed;
   {
     MutexLock lock(*log->mutex);
-    auto retired = log->log->retire_replaced();
+    auto retired = log->log->compaction().retire_replaced();
     if (!retired) return retired.error();
     removed = std::move(*retired);
   }
@@ -313,14 +313,14 @@ Result<Cleaning::State> Cleaning::complete_replacement(const std::string& direct
   const Status synced = guard_on("H63 e") ? disk_.sync_directory(directory) : Status();
   {
     MutexLock lock(*log->mutex);
-    if (log->log->fenced()) return State::superseded;
+    if (log->log->files().fenced()) return State::superseded;
     // There is no way back, so it goes on without the sync if only a descriptor was missing.
     if (!synced && synced.code() != kOutOfDescriptors) return sync(synced).error();
-    if (auto status = log->log->finish_replacement(); !status) return status.error();
+    if (auto status = log->log->compaction().finish_replacement(); !status) return status.error();
   }
   if (auto status = disk_.sync_directory(directory); !status) {
     MutexLock lock(*log->mutex);
-    if (log->log->holds({copy_->segment})) return sync(status).error();
+    if (log->log->compaction().holds({copy_->segment})) return sync(status).error();
   }
   directories_.logs().remove_later(std::move(removed->paths), Duration::millis(plan_.view.config->file_delete_delay_ms));
   copy_.reset();
@@ -426,7 +426,7 @@ SegmentList Cleaning::row(size_t first, size_t end) const {
 
 bool Cleaning::is_superseded() const {
   MutexLock lock(*plan_.log->mutex);
-  return group_first_ < plan_.segments && !plan_.log->log->holds(row(group_first_, plan_.segments));
+  return group_first_ < plan_.segments && !plan_.log->log->compaction().holds(row(group_first_, plan_.segments));
 }
 
 void Cleaning::drop_copy() {

@@ -48,7 +48,7 @@ void expect_sound(CompactedLife& life, const KeysAndValues& wanted, const std::s
   life.advance(Duration::millis(life.log().config()->file_delete_delay_ms + 1));
   EXPECT_TRUE(life.names(".deleted").empty()) << where;
   std::optional<Offset> end;
-  for (const SegmentPtr& segment : *life.log().segments()) {
+  for (const SegmentPtr& segment : *life.log().local().segments()) {
     if (end) {
       EXPECT_GE(segment->base_offset(), *end) << where;
     }
@@ -123,7 +123,7 @@ TEST(CleaningCrash, H63AnySubsetOfTheRenamesMaySurviveAPowerFailure) {
     disk.lose_power_at_random(random);
     CompactedLife life(disk, small());
     expect_sound(life, wanted, "seed " + std::to_string(seed));
-    for (const char* suffix : {".index", ".timeindex"}) EXPECT_TRUE(*disk.exists(life.log().segments()->front()->path(suffix))) << "seed " << seed;
+    for (const char* suffix : {".index", ".timeindex"}) EXPECT_TRUE(*disk.exists(life.log().local().segments()->front()->path(suffix))) << "seed " << seed;
   }
 }
 
@@ -161,7 +161,7 @@ TEST(CleaningCrash, ACompactedLogHoldsTheLatestValuesAfterKills) {
             ASSERT_TRUE(state.ok()) << "seed " << seed << ": " << state.error().message;
             done = *state == Cleaning::State::done;
           }
-          if (done) life.log().set_first_dirty(cleaning->end());
+          if (done) life.log().compaction().set_first_dirty(cleaning->end());
           if (!done) cleaning->abandon();
           if (done && random.below(2) == 0) {
             ASSERT_TRUE(life.directories.upkeep().checkpoint_first_dirty(life.partition).ok());

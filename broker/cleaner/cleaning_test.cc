@@ -31,7 +31,7 @@ TEST(Cleaning, ALogHoldsTheLastValueOfEachKeyAndItsSegmentsAreMerged) {
   MemoryDisk disk;
   CompactedLife life(disk);
   put_many(life, 60, 7);
-  const size_t segments = life.log().segment_count();
+  const size_t segments = life.log().local().segment_count();
   ASSERT_GT(segments, 8u);
   const KeysAndValues before = life.latest();
   life.clean();
@@ -41,21 +41,21 @@ TEST(Cleaning, ALogHoldsTheLastValueOfEachKeyAndItsSegmentsAreMerged) {
   EXPECT_EQ(records.front(), (CompactedLife::Kept{53, "k4", "53"}));
   EXPECT_EQ(life.log().log_end(), Offset(60));
   EXPECT_EQ(life.log().log_start(), Offset(0));
-  EXPECT_EQ(life.log().first_dirty(), Offset(60));
+  EXPECT_EQ(life.log().compaction().first_dirty(), Offset(60));
   // And goes on: the new values make the old ones go.
   put_many(life, 10, 7, "new");
   const KeysAndValues after = life.latest();
   life.clean();
   EXPECT_EQ(life.latest(), after);
   EXPECT_EQ(life.records().size(), 7u);
-  EXPECT_LE(life.log().segment_count(), 5u);  // by their sizes before the cleaning, several fit into one
+  EXPECT_LE(life.log().local().segment_count(), 5u);  // by their sizes before the cleaning, several fit into one
   EXPECT_TRUE(life.names(".cleaned").empty());
   EXPECT_TRUE(life.names(".swap").empty());
   life.advance(Duration::seconds(120));  // file.delete.delay.ms
   EXPECT_TRUE(life.names(".deleted").empty());
   // The producers' state at the beginning of each segment that is left, and of no other.
   std::vector<std::string> snapshots;
-  for (const SegmentPtr& segment : *life.log().segments())
+  for (const SegmentPtr& segment : *life.log().local().segments())
     if (segment->base_offset() > Offset(0)) snapshots.push_back(segment->path(".snapshot").substr(7));
   EXPECT_EQ(life.names(".snapshot"), snapshots);
   EXPECT_GT(snapshots.size(), 1u);
@@ -69,18 +69,18 @@ TEST(Cleaning, ReadsFindTheirWayThroughTheHoles) {
   Log& log = life.log();
   // Any offset below the first one leads to it.
   for (int64_t from = 0; from <= 53; ++from) {
-    auto plan = log.plan_read({Offset(from), log.log_end(), 1, true, true});
+    auto plan = log.reader().plan_read({Offset(from), log.log_end(), 1, true, true});
     ASSERT_TRUE(plan.ok());
     auto read = plan->run();
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(read->base_offset, Offset(53)) << from;
   }
-  auto search = log.plan_timestamp_search(kNow.ms + 20).run();
+  auto search = log.reader().plan_timestamp_search(kNow.ms + 20).run();
   ASSERT_TRUE(search.ok() && *search);
   EXPECT_EQ((*search)->offset, Offset(53));
-  search = log.plan_timestamp_search(std::nullopt).run();
+  search = log.reader().plan_timestamp_search(std::nullopt).run();
   EXPECT_EQ((*search)->offset, Offset(59));
-  EXPECT_EQ(log.end_of_epoch(LeaderEpoch(0)).end_offset, Offset(60));
+  EXPECT_EQ(log.reader().end_of_epoch(LeaderEpoch(0)).end_offset, Offset(60));
 }
 
 // A follower copies the holes with the batches; its log ends where the leader's does.
@@ -160,7 +160,7 @@ TEST(Cleaning, H56AbortedRecordsGoAndTheirMarkersAndIndexOutliveThem) {
   life.end_transaction(ProducerId(2), false);
   life.end_transaction(ProducerId(1), true);
   life.append(in_transaction(1, 2, "d", "open"));
-  ASSERT_GT(life.log().segment_count(), 3u);
+  ASSERT_GT(life.log().local().segment_count(), 3u);
   const Offset stable = life.log().last_stable_offset();
   ASSERT_EQ(stable, Offset(12));
   const Offset end = life.clean();
@@ -210,8 +210,8 @@ TEST(Cleaning, ReadersOfReplacedSegmentsGoOn) {
   life.seal();
   const std::string before = content_of(life.log());
   std::vector<ReadPlan> plans;
-  for (int64_t from = 0; from < 60; ++from) plans.push_back(*life.log().plan_read({Offset(from), Offset(60), 1, true, true}));
-  const TimestampPlan search = life.log().plan_timestamp_search(kNow.ms);
+  for (int64_t from = 0; from < 60; ++from) plans.push_back(*life.log().reader().plan_read({Offset(from), Offset(60), 1, true, true}));
+  const TimestampPlan search = life.log().reader().plan_timestamp_search(kNow.ms);
   auto cleaning = life.begin_cleaning();
   do {
     life.directories.upkeep().apply_retention(kNow);  // closes what nobody used, the second time
@@ -235,14 +235,14 @@ TEST(Cleaning, WhatComesAfterATruncationIsDirty) {
   put_many(life, 60, 60);
   life.clean();
   ASSERT_TRUE(life.directories.upkeep().checkpoint_first_dirty(life.partition).ok());
-  ASSERT_TRUE(life.log().truncate_to(Offset(33), kNow).ok());
+  ASSERT_TRUE(life.log().truncation().truncate_to(Offset(33), kNow).ok());
   ASSERT_TRUE(life.directories.upkeep().finish_truncation(life.partition).ok());
-  const Offset base = life.log().segments()->back()->base_offset();
+  const Offset base = life.log().local().segments()->back()->base_offset();
   ASSERT_LE(base, Offset(33));
-  EXPECT_EQ(life.log().first_dirty(), base);
+  EXPECT_EQ(life.log().compaction().first_dirty(), base);
   EXPECT_EQ(**disk.read_file("/a/cleaner-offset-checkpoint"), "0\n1\nt 0 " + std::to_string(base.value) + "\n");
-  ASSERT_TRUE(life.log().truncate_fully_and_start_at(Offset(90), kNow).ok());
-  EXPECT_FALSE(life.log().first_dirty());
+  ASSERT_TRUE(life.log().truncation().truncate_fully_and_start_at(Offset(90), kNow).ok());
+  EXPECT_FALSE(life.log().compaction().first_dirty());
 }
 
 bool ends_within(Cleaning& cleaning, int steps) {
@@ -271,7 +271,7 @@ TEST(Cleaning, ATruncationMeanwhileUndoesIt) {
     auto cleaning = life.begin_cleaning();
     const bool ended = ends_within(*cleaning, at);
     reached_the_end = ended;
-    ASSERT_TRUE(life.log().truncate_to(Offset(17), kNow).ok());
+    ASSERT_TRUE(life.log().truncation().truncate_to(Offset(17), kNow).ok());
     ASSERT_TRUE(life.directories.upkeep().finish_truncation(life.partition).ok());
     const auto left = life.records();
     if (!ended) done += end_of(*cleaning) == State::done ? 1 : 0;
@@ -289,16 +289,16 @@ TEST(Cleaning, ATruncationBetweenTheHalvesOfAReplacementTakesItBack) {
   CompactedLife life(disk, compacted(300));
   put_many(life, 30, 5);
   life.seal();
-  CompactionView view = life.log().compaction_view();
+  CompactionView view = life.log().compaction().view();
   auto by = std::make_shared<Segment>(disk, std::make_shared<LogPlace>("/a/t-0"), Offset(0));
   by->set_sealed({0, (*view.segments)[1]->seal()->next_offset, -1, 0}, nullptr);
   for (const char* suffix : {".log.cleaned", ".index.cleaned", ".timeindex.cleaned"}) ASSERT_TRUE(disk.open(by->path(suffix), Disk::Open::create).ok());
-  ASSERT_EQ(*life.log().begin_replacement({{(*view.segments)[0], (*view.segments)[1]}, by}), true);
+  ASSERT_EQ(*life.log().compaction().begin_replacement({{(*view.segments)[0], (*view.segments)[1]}, by}), true);
   EXPECT_EQ(life.names(".swap").size(), 3u);
-  EXPECT_EQ(life.log().apply_retention(kNow)->segments, 0u);
-  ASSERT_TRUE(life.log().truncate_to(Offset(2), kNow).ok());
+  EXPECT_EQ(life.log().retention().apply(kNow)->segments, 0u);
+  ASSERT_TRUE(life.log().truncation().truncate_to(Offset(2), kNow).ok());
   EXPECT_TRUE(life.names(".swap").empty());
-  EXPECT_FALSE(life.log().retire_replaced()->has_value());
+  EXPECT_FALSE(life.log().compaction().retire_replaced()->has_value());
   EXPECT_EQ(life.records().size(), 2u);
 }
 
@@ -352,7 +352,7 @@ TEST(Cleaning, DeleteRecordsAndRetentionMeanwhileTakeWhatTheyTake) {
     life.seal();
     auto cleaning = life.begin_cleaning();
     const bool ended = ends_within(*cleaning, at);
-    ASSERT_TRUE(life.log().raise_log_start(Offset(14)).ok());
+    ASSERT_TRUE(life.log().retention().raise_log_start(Offset(14)).ok());
     life.directories.upkeep().apply_retention(kNow);
     if (!ended) {
       EXPECT_EQ(end_of(*cleaning), State::done) << "it would begin again and again, step " << at;

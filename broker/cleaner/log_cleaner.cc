@@ -144,7 +144,7 @@ LogCleaner::Look LogCleaner::look_at_all(const std::set<TopicPartition>& busy, c
     {
       MutexLock lock(*log->mutex);
       if (!log->log->config()->cleanup_compact) continue;
-      view = log->log->compaction_view();
+      view = log->log->compaction().view();
     }
     const auto failed = failures.find(log->partition);
     if (failed != failures.end() && failed->second.retry_at > now && failed->second.config == view.config) continue;
@@ -234,7 +234,7 @@ void LogCleaner::step(size_t index) {
             {
               MutexLock lock(*log->mutex);
               // What was truncated meanwhile grows anew from the active segment on.
-              log->log->set_first_dirty(std::min(cleaning->end(), log->log->segments()->back()->base_offset()));
+              log->log->compaction().set_first_dirty(std::min(cleaning->end(), log->log->local().segments()->back()->base_offset()));
             }
             if (auto written = ports_.directories.upkeep().checkpoint_first_dirty(log); !written) return written.error();
             return state;
@@ -322,7 +322,7 @@ Result<LogCleaner::Outlook> LogCleaner::look_ahead(const PartitionLogPtr& log) c
   CompactionView view;
   {
     MutexLock lock(*log->mutex);
-    view = log->log->compaction_view();
+    view = log->log->compaction().view();
   }
   Outlook outlook{view.segments->size() - 1, view.rewritable};
   const Result<Candidate> found = look_at(log, std::move(view));

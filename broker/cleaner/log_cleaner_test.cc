@@ -59,7 +59,7 @@ TEST(LogCleaner, CleansWhatIsDirtyAndChecksItInACheckpointOfKafkas) {
     life.directories.close();
   }
   CompactedLife life(disk);
-  EXPECT_EQ(life.log().first_dirty(), Offset(65));
+  EXPECT_EQ(life.log().compaction().first_dirty(), Offset(65));
   // With the topic's partition its line goes.
   ASSERT_TRUE(life.directories.logs().remove({"t", PartitionIndex(0)}).ok());
   ASSERT_TRUE(life.directories.upkeep().checkpoint_first_dirty(life.partition).ok());
@@ -94,7 +94,7 @@ TEST(LogCleaner, H70WaitsWhileTheLogMovesToAnotherDirectory) {
   opening.partition = life.partition->partition;
   opening.config = life.config_;
   opening.health = life.partition->health();
-  auto copy = Log::open(disk, std::move(opening));
+  auto copy = open_log(disk, std::move(opening));
   ASSERT_TRUE(copy.ok());
   life.directories.logs().add_future(std::make_shared<FutureLog>(*std::move(copy)));
   life.cleaner.start();
@@ -200,13 +200,13 @@ TEST(LogCleaner, KeepsToItsRate) {
   CompactedLife life(disk, compacted(), slow);
   put_many(life, 60, 60);
   life.seal();
-  const auto bytes = static_cast<double>(life.log().size_bytes());
+  const auto bytes = static_cast<double>(life.log().local().size_bytes());
   life.cleaner.start();
   life.run();
   // Read for the map, read for the copy, written: three times.
   const Duration needed = Duration::millis(static_cast<int64_t>(3 * bytes));
   Duration passed;
-  while (life.log().first_dirty() != Offset(60) && passed < Duration::seconds(60)) {
+  while (life.log().compaction().first_dirty() != Offset(60) && passed < Duration::seconds(60)) {
     life.advance(Duration::millis(5));
     passed = passed + Duration::millis(5);
   }
@@ -224,15 +224,15 @@ TEST(LogCleaner, ANewRateAndMoreThreadsCountAtOnce) {
   life.cleaner.start();
   life.run();
   life.advance(Duration::seconds(60));
-  ASSERT_NE(life.log().first_dirty(), Offset(60)) << "it waits for the rate";
+  ASSERT_NE(life.log().compaction().first_dirty(), Offset(60)) << "it waits for the rate";
   life.cleaner.reconfigure(settings(3));
   life.run();
-  EXPECT_EQ(life.log().first_dirty(), Offset(60));
+  EXPECT_EQ(life.log().compaction().first_dirty(), Offset(60));
   life.cleaner.reconfigure(settings(1));
   put_many(life, 60, 7);
   life.seal();
   life.advance(Duration::seconds(15));
-  EXPECT_EQ(life.log().first_dirty(), Offset(120));
+  EXPECT_EQ(life.log().compaction().first_dirty(), Offset(120));
 }
 
 void set_compacted(CompactedLife& life, bool compact) {
@@ -288,7 +288,7 @@ TEST(LogCleaner, CleansALogWithMoreSegmentsThanDescriptors) {
   CompactedLife life(disk, compacted(200), settings());
   put_many(life, 80, 7);
   life.seal();
-  ASSERT_GT(life.log().segment_count(), 32u);
+  ASSERT_GT(life.log().local().segment_count(), 32u);
   life.cleaner.start();
   life.run();
   EXPECT_EQ(life.records().size(), 7u);

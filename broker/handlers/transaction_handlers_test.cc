@@ -166,7 +166,7 @@ TEST_F(TransactionHandlersTest, AShorterExpirationForgetsIdleProducersAtOnce) {
     const auto logs = broker_->directories->logs().all();
     for (const PartitionLogPtr& each : *logs) {
       MutexLock lock(*each->mutex);
-      each->log->expire_producers({last_used + ms});
+      each->log->retention().expire_producers({last_used + ms});
     }
     return described()->response.topics[0].partitions[0].active_producers.size();
   };

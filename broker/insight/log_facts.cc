@@ -17,12 +17,12 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
     if (stored.log_start() == stored.log_end()) return std::nullopt;
     const LogConfig& config = *stored.config();
     facts = {log->partition,         config.cleanup_delete, config.retention_ms,
-             config.retention_bytes, check_interval,        stored.size_bytes()};
-    segments = stored.segments();
+             config.retention_bytes, check_interval,        stored.local().size_bytes()};
+    segments = stored.local().segments();
     facts.is_active = !segments->front()->sealed();
     const Offset end = facts.is_active ? stored.log_end() : segments->front()->seal()->next_offset;
     facts.is_replicated = end <= stored.high_watermark();
-    if (facts.is_active) newest = stored.plan_timestamp_search(std::nullopt);
+    if (facts.is_active) newest = stored.reader().plan_timestamp_search(std::nullopt);
   }
   if (!is_asked) {
     // A segment that was written so long ago should be gone, unless its timestamps say otherwise.

@@ -1,4 +1,4 @@
-// The segment that appends go to: its file, its growing indexes, and the places of the last batches. Owned by Log and guarded by the lock of its
+// The segment that appends go to: its file, its growing indexes, and the places of the last batches. Owned by LocalLog and guarded by the lock of its
 // partition.
 #pragma once
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "broker/disk/posix_disk.h"
-#include "broker/log/log.h"
+#include "broker/log/testing/append_as_leader.h"
 #include "protocol/records/batch_builder.h"
 
 namespace quokka {
@@ -33,7 +33,7 @@ class BenchLog {
     opening.config = std::make_shared<LogConfig>(config);
     opening.health = std::make_shared<DirectoryHealth>(path_);
     opening.now = {1700000000000};
-    log = std::move(*Log::open(disk_, std::move(opening)));
+    log = std::move(*open_log(disk_, std::move(opening)));
   }
   ~BenchLog() {
     log.reset();
@@ -61,12 +61,12 @@ void append(benchmark::State& state) {
       sequence += records;
     }
     BatchToAppend batch(MutableBytes(bytes), -1);
-    auto result = bench.log->append_as_leader(batch, LeaderEpoch(1), AppendOrigin::CLIENT, {1700000000000});
+    auto result = testing::append_as_leader(*bench.log, batch, LeaderEpoch(1), AppendOrigin::CLIENT, {1700000000000});
     if (!result.ok()) state.SkipWithError(result.error().message.c_str());
     if (result->rolled) {
       state.PauseTiming();
       bench.log->set_high_watermark(bench.log->log_end());
-      auto removed = bench.log->apply_retention({1700000000000});
+      auto removed = bench.log->retention().apply({1700000000000});
       for (const std::string& path : removed->paths) std::filesystem::remove(path);
       state.ResumeTiming();
     }
@@ -80,7 +80,7 @@ void read(benchmark::State& state) {
   std::vector<uint8_t> bytes = batch_of(static_cast<size_t>(state.range(0)), ProducerId());
   for (int i = 0; i < 20000; ++i) {
     BatchToAppend batch(MutableBytes(bytes), -1);
-    if (!bench.log->append_as_leader(batch, LeaderEpoch(1), AppendOrigin::CLIENT, {1700000000000}).ok()) state.SkipWithError("append");
+    if (!testing::append_as_leader(*bench.log, batch, LeaderEpoch(1), AppendOrigin::CLIENT, {1700000000000}).ok()) state.SkipWithError("append");
   }
   const Offset end = bench.log->log_end();
   const bool tail = state.range(1) == 1;
@@ -88,7 +88,7 @@ void read(benchmark::State& state) {
   int64_t at = 0;
   for (auto _ : state) {
     const Offset from = tail ? end + -records : Offset((at += 7919) % end.value);
-    auto plan = bench.log->plan_read({from, end, 1 << 20, true, false});
+    auto plan = bench.log->reader().plan_read({from, end, 1 << 20, true, false});
     auto result = plan->run();
     benchmark::DoNotOptimize(result->slice.length);
   }

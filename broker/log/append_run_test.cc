@@ -74,7 +74,7 @@ TEST_F(AppendRunTest, AFailedWriteLeavesNoBatchOfTheRunInTheLog) {
   EXPECT_EQ(write().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(write().code(), ErrorCode::KAFKA_STORAGE_ERROR)
       << "who asks again must not take it for written";
-  EXPECT_TRUE(on_.log->fenced());
+  EXPECT_TRUE(on_.log->files().fenced());
   EXPECT_EQ(on_.log->log_end(), Offset(0));
   EXPECT_TRUE(on_.log->producers().empty());
 }
@@ -118,7 +118,7 @@ TEST_F(SmallSegments, BatchesThatDoNotFitGoIntoTheNextSegment) {
   }
   ASSERT_TRUE(write().ok());
   EXPECT_TRUE(has_rolled);
-  for (const SegmentPtr& segment : *on_.log->segments())
+  for (const SegmentPtr& segment : *on_.log->local().segments())
     if (segment->sealed()) {
       EXPECT_LE(segment->seal()->bytes, 300);
     }

@@ -246,7 +246,7 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   opening.now = ports_.scheduler.wall_now();
   opening.jitter_draw = ports_.random.next();
   const Duration delete_delay = Duration::millis(opening.config->file_delete_delay_ms);
-  auto log = Log::open(ports_.disk, std::move(opening), &recovery);
+  auto log = open_log(ports_.disk, std::move(opening), &recovery);
   if (!recovery.marked_deleted.empty())
     ports_.logs.remove_later(std::move(recovery.marked_deleted), delete_delay);
   return log;

@@ -1,5 +1,5 @@
-// Writes and syncs what a log has changed, so that its recovery point may rise. Log::begin_flush prepares it under the lock of the partition, run()
-// performs it outside the lock, and Log::end_flush takes the result.
+// Writes and syncs what a log has changed, so that its recovery point may rise. LogFlusher::begin_flush prepares it under the lock of the partition,
+// run() performs it outside the lock, and LogFlusher::end_flush takes the result.
 #pragma once
 
 #include <memory>
@@ -33,7 +33,7 @@ class Flush {
   Offset end() const { return end_; }
 
  private:
-  friend class Log;
+  friend class LogFlusher;
   friend class UnsyncedChanges;
   Flush(Disk& disk, std::string directory) : disk_(&disk), directory_(std::move(directory)) {}
 

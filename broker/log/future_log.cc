@@ -5,28 +5,28 @@ namespace quokka {
 std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which) {
   switch (which) {
     case Checkpoint::recovery_point:
-      return log.recovery_point();
+      return log.local().recovery_point();
     case Checkpoint::high_watermark:
       return log.high_watermark();
     case Checkpoint::log_start:
       // Otherwise it is in the name of the first segment.
-      return log.log_start() > log.segments()->front()->base_offset()
+      return log.log_start() > log.local().segments()->front()->base_offset()
                  ? std::optional(log.log_start())
                  : std::nullopt;
     case Checkpoint::first_dirty:
-      return log.first_dirty();
+      return log.compaction().first_dirty();
   }
   return std::nullopt;
 }
 
 FutureLog::FutureLog(std::shared_ptr<Log> copy)
-    : partition(copy->partition()), health(copy->health()), log_(std::move(copy)) {
+    : partition(copy->files().partition()), health(copy->files().health()), log_(std::move(copy)) {
   update_view();
 }
 
 void FutureLog::update_view() {
   View view;
-  view.bytes = log_->size_bytes();
+  view.bytes = log_->local().size_bytes();
   view.log_end = log_->log_end();
   for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
                                  Checkpoint::log_start, Checkpoint::first_dirty})

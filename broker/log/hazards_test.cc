@@ -27,14 +27,14 @@ TEST(LogHazards, H57ANewSegmentsNameIsDurableBeforeTheRecoveryPointPasses) {
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(on.append().ok());
     ASSERT_TRUE(on.flush().ok());
-    ASSERT_EQ(on.log->recovery_point(), Offset(i + 1));
+    ASSERT_EQ(on.log->local().recovery_point(), Offset(i + 1));
     const auto before = on.all();
     on.log.reset();
     on.disk.lose_power();
     on.open(false, Offset(i + 1));
     ASSERT_EQ(on.all(), before) << i;
   }
-  EXPECT_GT(on.log->segment_count(), 2u);
+  EXPECT_GT(on.log->local().segment_count(), 2u);
 }
 
 TEST(LogHazards, H57TheDirectoryIsSyncedOnceANewFile) {
@@ -83,7 +83,7 @@ TEST(LogHazards, H60ARecoveryPointBeyondTheEndIsClamped) {
   const auto before = on.all();
   const auto epochs = on.log->epochs().entries();
   on.open(false, Offset(500));
-  EXPECT_EQ(on.log->recovery_point(), Offset(10));
+  EXPECT_EQ(on.log->local().recovery_point(), Offset(10));
   EXPECT_EQ(on.all(), before);
   EXPECT_EQ(on.log->epochs().entries(), epochs);  // none was checkpointed
 }
@@ -93,7 +93,7 @@ TEST(LogHazards, H60ALogStartThatCannotBeDropsNothing) {
   for (const bool clean : {false, true}) {
     LogOnMemory on(small_segments());
     for (int i = 0; i < 10; ++i) ASSERT_TRUE(on.append({}, LeaderEpoch(i < 5 ? 1 : 3)).ok());
-    ASSERT_TRUE(on.log->close().ok());
+    ASSERT_TRUE(on.log->flusher().close().ok());
     const auto before = on.all();
     const auto epochs = on.log->epochs().entries();
     on.open(clean, Offset(10), /*log_start=*/Offset(50), /*high_watermark=*/Offset(10));
@@ -108,7 +108,7 @@ TEST(LogHazards, H60ALogThatEndsBelowItsStartBeginsAnewThere) {
     LogOnMemory on(small_segments());
     for (int i = 0; i < 10; ++i)
       ASSERT_TRUE(on.append({.producer_id = ProducerId(1), .producer_epoch = ProducerEpoch(0), .base_sequence = i}, LeaderEpoch(3)).ok());
-    ASSERT_TRUE(on.log->close().ok());
+    ASSERT_TRUE(on.log->flusher().close().ok());
     on.open(clean, Offset(10), /*log_start=*/Offset(50), /*high_watermark=*/Offset(50));
     EXPECT_EQ(on.log->log_start(), Offset(50));
     EXPECT_EQ(on.log->log_end(), Offset(50));
@@ -127,13 +127,13 @@ TEST(LogHazards, H61AnIoErrorFencesTheLogAtOnce) {
   on.disk.set_fault([&](const MemoryDisk::Operation& operation) { return operation.name == "write" && ++writes == 1; });
   EXPECT_EQ(on.append().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   // The disk works again, the log does not: half a batch lies behind its end.
-  EXPECT_TRUE(on.log->fenced());
+  EXPECT_TRUE(on.log->files().fenced());
   EXPECT_TRUE(on.health->offline());
   EXPECT_EQ(on.append().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(on.log->append_as_follower(batch_of({.base_offset = Offset(1)}), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(on.log->roll(kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_EQ(on.log->truncate_to(Offset(0), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_FALSE(on.log->begin_flush().has_value());
+  EXPECT_EQ(on.log->truncation().truncate_to(Offset(0), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_FALSE(on.log->flusher().begin_flush().has_value());
   EXPECT_EQ(on.log->log_end(), Offset(1));
   on.open(false, Offset(0));
   EXPECT_EQ(on.log->log_end(), Offset(1));
@@ -145,14 +145,14 @@ TEST(LogHazards, H61ATransactionIndexThatCannotBeWrittenLetsNothingPass) {
   ASSERT_TRUE(on.append({.producer_id = ProducerId(1), .producer_epoch = ProducerEpoch(0), .base_sequence = 0, .transactional = true}).ok());
   ASSERT_TRUE(on.append_marker(ProducerId(1), ProducerEpoch(0), true).ok());
   ASSERT_TRUE(on.append().ok());
-  ASSERT_GT(on.log->segment_count(), 1u);
+  ASSERT_GT(on.log->local().segment_count(), 1u);
   on.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.name == "write" && operation.path.ends_with(".txnindex"); });
   EXPECT_EQ(on.flush().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   on.disk.set_fault(nullptr);
-  EXPECT_EQ(on.log->recovery_point(), Offset(0));
+  EXPECT_EQ(on.log->local().recovery_point(), Offset(0));
   EXPECT_EQ(on.append().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   // What is in memory is right all the same: a reader gets the data with its aborted transactions.
-  auto read = on.log->plan_read({Offset(0), Offset(2), 1 << 20, true, true})->run();
+  auto read = on.log->reader().plan_read({Offset(0), Offset(2), 1 << 20, true, true})->run();
   ASSERT_TRUE(read.ok());
   EXPECT_EQ(read->aborted.size(), 1u);
 }
@@ -163,7 +163,7 @@ TEST(LogHazards, H62EpochZeroCountsWhenEpochsAreRebuilt) {
   for (int i = 0; i < 8; ++i) ASSERT_TRUE(on.append({}, LeaderEpoch(i < 5 ? 0 : 2)).ok());
   const std::vector<EpochStart> epochs = on.log->epochs().entries();
   ASSERT_EQ(epochs, (std::vector<EpochStart>{{LeaderEpoch(0), Offset(0)}, {LeaderEpoch(2), Offset(5)}}));
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   for (const bool clean : {true, false}) {
     ASSERT_TRUE(on.disk.remove("/data/topic-0/leader-epoch-checkpoint").ok());
     on.open(clean, Offset(clean ? 8 : 0));
@@ -174,7 +174,7 @@ TEST(LogHazards, H62EpochZeroCountsWhenEpochsAreRebuilt) {
 // KAFKA-12520: a crash among the renames of a replacement of segments. `old` are two segments, `merged` their replacement.
 struct Replacement {
   explicit Replacement(LogOnMemory& on) {
-    const auto list = on.log->segments();
+    const auto list = on.log->local().segments();
     first = segment_file_name((*list)[0]->base_offset(), "");
     second = segment_file_name((*list)[1]->base_offset(), "");
     old_first = on.file(first + ".log");
@@ -189,14 +189,14 @@ TEST(LogHazards, H63AnUnfinishedReplacementIsUndoneAFinishedOneCompleted) {
   for (int i = 0; i < 12; ++i) ASSERT_TRUE(on.append().ok());
   ASSERT_TRUE(on.flush().ok());
   const auto before = on.all();
-  const size_t segments = on.log->segment_count();
+  const size_t segments = on.log->local().segment_count();
   const Replacement r(on);
   // Still being written.
   on.log.reset();
   on.write_file(r.first + ".log.cleaned", r.merged.substr(0, 50));
   on.open(false, Offset(12));
   EXPECT_EQ(on.all(), before);
-  EXPECT_EQ(on.log->segment_count(), segments);
+  EXPECT_EQ(on.log->local().segment_count(), segments);
   // Written, and none of the old ones removed yet; removed one; removed both.
   for (int removed = 0; removed < 3; ++removed) {
     on.log.reset();
@@ -212,7 +212,7 @@ TEST(LogHazards, H63AnUnfinishedReplacementIsUndoneAFinishedOneCompleted) {
     }
     on.open(false, Offset(12));
     EXPECT_EQ(on.all(), before) << removed;
-    EXPECT_EQ(on.log->segment_count(), segments - 1) << removed;
+    EXPECT_EQ(on.log->local().segment_count(), segments - 1) << removed;
   }
   // Two replacements of which only the later one was renamed: the earlier says that the swap is not complete.
   on.log.reset();
@@ -249,8 +249,8 @@ TEST(LogHazards, H63ASegmentWithTooFarOffsetsIsSplit) {
   std::vector<int64_t> found;
   for (const auto& batch : on.all()) found.push_back(batch.base_offset.value);
   EXPECT_EQ(found, offsets);
-  EXPECT_EQ(on.log->segment_count(), 3u);
-  EXPECT_EQ(on.log->size_bytes(), static_cast<int64_t>(bytes.size()));
+  EXPECT_EQ(on.log->local().segment_count(), 3u);
+  EXPECT_EQ(on.log->local().size_bytes(), static_cast<int64_t>(bytes.size()));
   // A crash between the copy and the cut leaves both.
   on.log.reset();
   on.write_file("00000000000000000000.log", bytes);
@@ -258,7 +258,7 @@ TEST(LogHazards, H63ASegmentWithTooFarOffsetsIsSplit) {
   found.clear();
   for (const auto& batch : on.all()) found.push_back(batch.base_offset.value);
   EXPECT_EQ(found, offsets);
-  EXPECT_EQ(on.log->segment_count(), 3u);
+  EXPECT_EQ(on.log->local().segment_count(), 3u);
 }
 
 TEST(LogHazards, H63ASegmentThatIsSplitMayBeDamagedBehindTheSplit) {
@@ -277,9 +277,9 @@ TEST(LogHazards, H63ASegmentThatIsSplitMayBeDamagedBehindTheSplit) {
   on.write_file(segment_file_name(Offset(kFar + 2), ".log"), last);
   on.open(false);
   EXPECT_EQ(on.recovery.truncated_bytes, 0);
-  ASSERT_EQ(on.log->segment_count(), 3u);
-  EXPECT_TRUE((*on.log->segments())[1]->sealed());
-  EXPECT_EQ(on.log->size_bytes(), static_cast<int64_t>(bytes.size() + last.size()));
+  ASSERT_EQ(on.log->local().segment_count(), 3u);
+  EXPECT_TRUE((*on.log->local().segments())[1]->sealed());
+  EXPECT_EQ(on.log->local().size_bytes(), static_cast<int64_t>(bytes.size() + last.size()));
   EXPECT_EQ(on.log->log_end(), Offset(kFar + 3));
   EXPECT_EQ(testing::read_all(*on.log, Offset(kFar + 2), on.log->log_end()).size(), 1u);
 }
@@ -289,12 +289,12 @@ TEST(LogHazards, H64TheSegmentRollsWhereOffsetsWouldNotFit) {
   LogOnMemory on;
   const int64_t far = int64_t{INT32_MAX} + 10;
   ASSERT_TRUE(on.log->append_as_follower(batch_of({.base_offset = Offset(far)}), kNow).ok());
-  EXPECT_EQ(on.log->segments()->back()->base_offset(), Offset(far));
-  EXPECT_EQ(on.log->segment_count(), 1u);
+  EXPECT_EQ(on.log->local().segments()->back()->base_offset(), Offset(far));
+  EXPECT_EQ(on.log->local().segment_count(), 1u);
   ASSERT_TRUE(on.log->append_as_follower(batch_of({.base_offset = Offset(far + INT32_MAX)}), kNow).ok());
-  EXPECT_EQ(on.log->segment_count(), 1u);  // exactly the largest that fits
+  EXPECT_EQ(on.log->local().segment_count(), 1u);  // exactly the largest that fits
   ASSERT_TRUE(on.log->append_as_follower(batch_of({.base_offset = Offset(far + INT32_MAX + 1)}), kNow).ok());
-  EXPECT_EQ(on.log->segment_count(), 2u);
+  EXPECT_EQ(on.log->local().segment_count(), 2u);
   const auto before = on.all();
   on.open(false);
   EXPECT_EQ(on.all(), before);
@@ -304,16 +304,16 @@ TEST(LogHazards, H64TruncatingToAnEmptySegmentAndGoingOn) {
   LogOnMemory on(small_segments());
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(on.append().ok());
   ASSERT_TRUE(on.flush().ok());
-  const Offset base = on.log->segments()->back()->base_offset();
-  ASSERT_TRUE(on.log->truncate_to(base, kNow).ok());
+  const Offset base = on.log->local().segments()->back()->base_offset();
+  ASSERT_TRUE(on.log->truncation().truncate_to(base, kNow).ok());
   EXPECT_EQ(on.log->log_end(), base);
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(on.append().ok());
   const auto before = on.all();
   EXPECT_EQ(before.size(), static_cast<size_t>(base.value) + 10);
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   on.open(true, on.log->log_end());
   EXPECT_EQ(on.all(), before);
-  ASSERT_TRUE(on.log->truncate_to(Offset(0), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(0), kNow).ok());
   EXPECT_EQ(on.append()->base_offset, Offset(0));
 }
 
@@ -339,11 +339,11 @@ TEST(LogHazards, H66AFailedSyncIsNeverTriedAgain) {
   EXPECT_EQ(on.flush().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_TRUE(on.health->offline());
   EXPECT_NE(on.health->reason().find("sync"), std::string::npos);
-  EXPECT_EQ(on.log->recovery_point(), Offset(0));
+  EXPECT_EQ(on.log->local().recovery_point(), Offset(0));
   on.disk.forget_operations();
-  EXPECT_FALSE(on.log->begin_flush().has_value());
+  EXPECT_FALSE(on.log->flusher().begin_flush().has_value());
   EXPECT_EQ(on.append().code(), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_FALSE(on.log->close().ok());
+  EXPECT_FALSE(on.log->flusher().close().ok());
   for (const auto& operation : on.disk.operations()) EXPECT_NE(operation.name, "sync");
 }
 
@@ -362,7 +362,7 @@ TEST(LogHazards, H67AnIndexThatCannotBeWrittenOrIsCutOffIsAnErrorOrRebuilt) {
     if (name.ends_with("index")) cut.write_file(name, "");
   EXPECT_EQ(cut.all(), before);
   for (int i = 0; i < 2; ++i)
-    for (const SegmentPtr& segment : *cut.log->segments()) segment->drop_if_idle();
+    for (const SegmentPtr& segment : *cut.log->local().segments()) segment->drop_if_idle();
   EXPECT_EQ(cut.all(), before);
 }
 
@@ -370,8 +370,8 @@ TEST(LogHazards, H67AnIndexThatCannotBeWrittenOrIsCutOffIsAnErrorOrRebuilt) {
 TEST(LogHazards, H68ASliceOfATruncatedLogEndsEarlyOrCarriesWholeNewBatches) {
   LogOnMemory on;
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(on.append({}, LeaderEpoch(0)).ok());
-  auto read = on.log->plan_read({Offset(0), Offset(4), 1 << 20, true, false})->run();
-  ASSERT_TRUE(on.log->truncate_to(Offset(1), kNow).ok());
+  auto read = on.log->reader().plan_read({Offset(0), Offset(4), 1 << 20, true, false})->run();
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(1), kNow).ok());
   std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
   // The file ends before the slice: the connection sees fewer bytes than it announced, and closes.
   EXPECT_LT(*read->slice.file->read_at(bytes, read->slice.position), bytes.size());

@@ -16,10 +16,10 @@ Offset shared_end(const Log& copy, const Log& original) {
   Offset end = copy.log_end();
   LeaderEpoch epoch = copy.epochs().latest();
   while (epoch.value >= 0) {
-    const EpochEnd there = original.end_of_epoch(epoch);
+    const EpochEnd there = original.reader().end_of_epoch(epoch);
     if (there.epoch == epoch) return std::min(end, there.end_offset);
     if (there.epoch.value < 0) break;
-    const EpochEnd here = copy.end_of_epoch(there.epoch);
+    const EpochEnd here = copy.reader().end_of_epoch(there.epoch);
     end = std::min(end, here.end_offset);
     epoch = here.epoch;
   }
@@ -30,12 +30,12 @@ Offset shared_end(const Log& copy, const Log& original) {
 
 LogCopy::Original LogCopy::look_at(const Log& original) {
   return {original.config(), original.log_start(), original.log_end(), original.high_watermark(),
-          original.first_dirty()};
+          original.compaction().first_dirty()};
 }
 
 void LogCopy::follow_truncation(Log& original) {
   const Log& copy = future_->log();
-  if (const auto end = original.take_truncation(); end && guard_on("H70 a"))
+  if (const auto end = original.truncation().take_truncation(); end && guard_on("H70 a"))
     cut_ = std::min(*end, cut_.value_or(*end));
   if (!std::exchange(is_compared_, true))
     cut_ = std::min(shared_end(copy, original), cut_.value_or(copy.log_end()));
@@ -50,16 +50,16 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
   {
     MutexLock lock(*original_->mutex);
     Log& log = *original_->log;
-    if (log.fenced())
+    if (log.files().fenced())
       return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                    "the log of " + original_->partition.str() + " is closed"};
     follow_truncation(log);
     original = look_at(log);
     if (!cut_) {
-      auto planned = log.plan_read({.offset = copy.log_end(),
-                                    .end = log.log_end(),
-                                    .bytes_max = kStepBytes,
-                                    .min_one_message = true});
+      auto planned = log.reader().plan_read({.offset = copy.log_end(),
+                                             .end = log.log_end(),
+                                             .bytes_max = kStepBytes,
+                                             .min_one_message = true});
       if (!planned) return planned.error();
       plan = *std::move(planned);
     }
@@ -77,8 +77,8 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
 Status LogCopy::truncate(const Original& original, WallTime now) {
   Log& copy = future_->log();
   const Status status = *cut_ <= copy.log_start()
-                            ? copy.truncate_fully_and_start_at(original.log_start, now)
-                            : copy.truncate_to(*cut_, now);
+                            ? copy.truncation().truncate_fully_and_start_at(original.log_start, now)
+                            : copy.truncation().truncate_to(*cut_, now);
   if (status) cut_.reset();
   return status;
 }
@@ -104,9 +104,10 @@ Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime 
   if (copy.log_start() == copy.log_end()) {
     // The log start may lie inside a batch (DeleteRecords).
     if (read->base_offset < copy.log_end())
-      if (auto status = copy.truncate_fully_and_start_at(read->base_offset, now); !status)
+      if (auto status = copy.truncation().truncate_fully_and_start_at(read->base_offset, now);
+          !status)
         return status;
-    copy.set_first_dirty(original.first_dirty);
+    copy.compaction().set_first_dirty(original.first_dirty);
   } else if (read->base_offset < copy.log_end()) {
     cut_ = read->base_offset;
     return {};
@@ -116,17 +117,17 @@ Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime 
   copied_bytes_ += static_cast<int64_t>(batches.size());
   unflushed_bytes_ += static_cast<int64_t>(batches.size());
   copy.set_high_watermark(original.high_watermark);
-  return copy.raise_log_start(std::min(original.log_start, copy.high_watermark()));
+  return copy.retention().raise_log_start(std::min(original.log_start, copy.high_watermark()));
 }
 
 Status LogCopy::flush() {
   Log& copy = future_->log();
   unflushed_bytes_ = 0;
-  auto flush = copy.begin_flush();
+  auto flush = copy.flusher().begin_flush();
   if (!flush) return {};
   const Status status = flush->run();
-  copy.end_flush(*std::move(flush), status);
-  for (const SegmentPtr& segment : *copy.segments()) segment->drop_if_idle();
+  copy.flusher().end_flush(*std::move(flush), status);
+  for (const SegmentPtr& segment : *copy.local().segments()) segment->drop_if_idle();
   return status;
 }
 
@@ -135,15 +136,15 @@ Result<bool> LogCopy::finish(Log& original, WallTime now) {
   follow_truncation(original);
   if (cut_) return false;
   if (copy.log_end() < original.log_end()) {
-    auto plan = original.plan_read({.offset = copy.log_end(),
-                                    .end = original.log_end(),
-                                    .bytes_max = kRestBytes,
-                                    .min_one_message = true});
+    auto plan = original.reader().plan_read({.offset = copy.log_end(),
+                                             .end = original.log_end(),
+                                             .bytes_max = kRestBytes,
+                                             .min_one_message = true});
     if (!plan) return plan.error();
     if (auto status = append(*plan, look_at(original), now); !status) return status.error();
   }
   return !cut_ && copy.log_end() == original.log_end() &&
-         (!guard_on("H70 b") || copy.recovery_point() >= original.recovery_point());
+         (!guard_on("H70 b") || copy.local().recovery_point() >= original.local().recovery_point());
 }
 
 }  // namespace quokka

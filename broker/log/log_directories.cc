@@ -176,7 +176,7 @@ std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
       for (const PartitionLogPtr& log : logs_.all_in(directory)) {
         MutexLock lock(*log->mutex);
         view.partitions.push_back(
-            {log->partition, log->log->size_bytes(), log->log->log_end(), false});
+            {log->partition, log->log->local().size_bytes(), log->log->log_end(), false});
       }
       for (const FutureLogPtr& future : logs_.futures()) {
         if (future->health != directory.health()) continue;

@@ -69,7 +69,7 @@ class Life {
   Result<AppendResult> append(const PartitionLogPtr& log, int epoch = 0) {
     BatchToAppend batch = testing::to_append(batch_of({}));
     MutexLock lock(*log->mutex);
-    auto result = log->log->append_as_leader(batch, LeaderEpoch(epoch), AppendOrigin::CLIENT, loop.wall_now());
+    auto result = testing::append_as_leader(*log->log, batch, LeaderEpoch(epoch), AppendOrigin::CLIENT, loop.wall_now());
     log->log->set_high_watermark(log->log->log_end());
     return result;
   }
@@ -192,7 +192,7 @@ TEST(LogDirectories, ManyNewLogsAreDurableAfterTwoSyncs) {
   for (const NewLog& each : logs) {
     const PartitionLogPtr log = again.directories.logs().find(each.partition);
     ASSERT_NE(log, nullptr) << each.partition.str();
-    EXPECT_EQ(log->log->topic(), each.topic);
+    EXPECT_EQ(log->log->topic().metadata(), each.topic);
   }
 }
 
@@ -441,10 +441,10 @@ TEST(LogDirectories, ANewPartitionGoesWhereMostSpaceIsFree) {
   disk.set_free_bytes("/c", 200);
   Life life(disk, {"/a", "/b", "/c"});
   life.start();
-  EXPECT_EQ(life.create("t")->log->directory(), "/b/t-0");
+  EXPECT_EQ(life.create("t")->log->files().directory(), "/b/t-0");
   disk.set_free_bytes("/b", 50);
-  EXPECT_EQ(life.create("t", 1)->log->directory(), "/c/t-1");
-  EXPECT_EQ(life.create("t", 2, "/a")->log->directory(), "/a/t-2");
+  EXPECT_EQ(life.create("t", 1)->log->files().directory(), "/c/t-1");
+  EXPECT_EQ(life.create("t", 2, "/a")->log->files().directory(), "/a/t-2");
   EXPECT_EQ(life.create("t", 1), life.directories.logs().find({"t", PartitionIndex(1)}));
   EXPECT_EQ(life.directories.logs().create({"t", PartitionIndex(9)}, std::nullopt, life.config_, "/nowhere").code(), ErrorCode::LOG_DIR_NOT_FOUND);
   EXPECT_EQ(life.directories.logs().create({"../etc", PartitionIndex(0)}, std::nullopt, life.config_).code(), ErrorCode::INVALID_TOPIC_EXCEPTION);
@@ -527,7 +527,7 @@ TEST(LogDirectories, H66ADirectoryWhoseSyncFailsIsOfflineTheOthersLiveOn) {
   EXPECT_TRUE(life.directories.any_offline());
   EXPECT_EQ(life.create("u")->health()->path(), "/b");
   life.advance(Duration::seconds(2));
-  EXPECT_EQ(in_b->log->recovery_point(), Offset(2));
+  EXPECT_EQ(in_b->log->local().recovery_point(), Offset(2));
   EXPECT_EQ(life.failures.size(), 1u);
   disk.forget_operations();
   life.stop();
@@ -550,7 +550,7 @@ TEST(LogDirectories, F41WithoutDescriptorsNoDirectoryGoesOffline) {
   EXPECT_TRUE(life.append(log).ok());
   disk.set_out_of_descriptors(false);
   life.advance(Duration::seconds(61));
-  EXPECT_EQ(log->log->recovery_point(), Offset(2));
+  EXPECT_EQ(log->log->local().recovery_point(), Offset(2));
   EXPECT_EQ(life.file("/a/recovery-point-offset-checkpoint"), "0\n1\nt 0 2\n");
   EXPECT_EQ(life.file("/a/replication-offset-checkpoint"), "0\n1\nt 0 2\n");
   EXPECT_NE(life.create("u"), nullptr);
@@ -614,7 +614,7 @@ TEST(LogDirectories, RecoveryPointsAreWrittenAtTheirOwnIntervalIfThereIsOne) {
   const auto log = life.create("t");
   ASSERT_TRUE(life.append(log).ok());
   life.advance(Duration::seconds(4));
-  EXPECT_EQ(log->log->recovery_point(), Offset(1)) << "the data is flushed as before";
+  EXPECT_EQ(log->log->local().recovery_point(), Offset(1)) << "the data is flushed as before";
   EXPECT_EQ(life.file("/a/recovery-point-offset-checkpoint"), "(none)");
   life.advance(Duration::seconds(2));
   EXPECT_EQ(life.file("/a/recovery-point-offset-checkpoint"), "0\n1\nt 0 1\n");
@@ -653,7 +653,7 @@ TEST(LogDirectories, ATruncationIsDurableBeforeTheNextAppend) {
   ASSERT_EQ(life.file("/a/recovery-point-offset-checkpoint"), "0\n1\nt 0 10\n");
   {
     MutexLock lock(*log->mutex);
-    ASSERT_TRUE(log->log->truncate_to(Offset(3), life.loop.wall_now()).ok());
+    ASSERT_TRUE(log->log->truncation().truncate_to(Offset(3), life.loop.wall_now()).ok());
   }
   ASSERT_TRUE(life.directories.upkeep().finish_truncation(log).ok());
   EXPECT_EQ(life.file("/a/recovery-point-offset-checkpoint"), "0\n1\nt 0 3\n");
@@ -729,7 +729,7 @@ void expect_to_await_flush(const PartitionLogPtr& log, const std::function<void(
   std::optional<Flush> flush;
   {
     MutexLock lock(*log->mutex);
-    flush = log->log->begin_flush();
+    flush = log->log->flusher().begin_flush();
   }
   ASSERT_TRUE(flush.has_value());
   meanwhile();
@@ -745,7 +745,7 @@ void expect_to_await_flush(const PartitionLogPtr& log, const std::function<void(
   EXPECT_TRUE(flushed.ok()) << flushed.error().message;
   {
     MutexLock lock(*log->mutex);
-    log->log->end_flush(*std::move(flush), flushed);
+    log->log->flusher().end_flush(*std::move(flush), flushed);
   }
   log->notify_flush_event();
   other.join();
@@ -807,9 +807,9 @@ void leave_two_logs(MemoryDisk& disk, const std::string& directory_of_the_second
   Life life(disk, {"/a", "/b"});
   life.start();
   for (const auto& log : {life.create("t", 0, "/a"), life.create("t", 1, directory_of_the_second)}) {
-    ASSERT_TRUE(log->log->set_topic(Uuid::from_random(1, 1)).ok());
+    ASSERT_TRUE(log->log->topic().set(Uuid::from_random(1, 1)).ok());
     for (int i = 0; i < 10; ++i) ASSERT_TRUE(life.append(log).ok());
-    ASSERT_TRUE(log->log->raise_log_start(Offset(4)).ok());
+    ASSERT_TRUE(log->log->retention().raise_log_start(Offset(4)).ok());
   }
   life.directories.upkeep().flush_all();
   life.directories.upkeep().write_checkpoints(Checkpoint::log_start);
@@ -1127,7 +1127,7 @@ TEST(LogMetrics, HaveTheSizeAndTheOffsetsOfEachLog) {
     EXPECT_NE(text.find(line), std::string::npos) << line << "is not in\n" << text;
   };
   MutexLock lock(*log->mutex);
-  expect("Size", log->log->size_bytes());
+  expect("Size", log->log->local().size_bytes());
   expect("LogStartOffset", 0);
   expect("LogEndOffset", 1);
 }

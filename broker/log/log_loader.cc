@@ -60,21 +60,21 @@ struct LogLoader::Names {
   Offset lowest_cleaned{INT64_MAX};
 };
 
-Result<std::unique_ptr<Log>> Log::open(Disk& disk, Opening opening, Recovery* recovery) {
-  Recovery ignored;
+Result<std::unique_ptr<Log>> open_log(Disk& disk, Log::Opening opening, Log::Recovery* recovery) {
+  Log::Recovery ignored;
   LogLoader loader(disk, std::move(opening), recovery != nullptr ? *recovery : ignored);
   return loader.open();
 }
 
 Result<std::unique_ptr<Log>> LogLoader::open() {
   log_.reset(new Log(disk_, opening_));
-  log_->log_start_ = opening_.log_start;
+  log_->offsets_.load_log_start(opening_.log_start);
   if (auto status = make_order(); !status) return status.error();
   if (auto status = read_small_files(); !status) return status.error();
   if (auto status = find_segments(); !status) return status.error();
   if (auto status = load_segments(); !status) return status.error();
   if (auto status = finish(); !status) return status.error();
-  log_->place_->report_read_errors_to(opening_.health);
+  log_->files_.place()->report_read_errors_to(opening_.health);
   return std::move(log_);
 }
 
@@ -196,7 +196,7 @@ Status LogLoader::read_small_files() {
       return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                    path("partition.metadata") + " is damaged: " + topic.error().message +
                        "; if the topic was not deleted and created again since, delete the file and restart the broker, which writes it again"};
-    log_->topic_ = *topic;
+    log_->topic_.load(*topic);
   }
   auto epochs = disk_.read_file(path("leader-epoch-checkpoint"));
   if (!epochs && epochs.code() == kOutOfDescriptors) return epochs.error();
@@ -219,13 +219,13 @@ Status LogLoader::find_segments() {
   if (!listed) return listed.error();
   for (const DirectoryEntry& entry : **listed)
     if (const auto base = parse_segment_file_name(entry.name, ".log")) found_.push_back({*base, entry.size, entry.modified_ms});
-  if (!found_.empty()) log_->log_start_ = std::max(log_->log_start_, found_.front().base);
+  if (!found_.empty()) log_->offsets_.load_log_start(std::max(log_->log_start(), found_.front().base));
   return {};
 }
 
 // Those named by a segment's base, and the newest other one above the last base; none above the end.
 Status LogLoader::keep_useful_snapshots() {
-  log_->changes_.drop_snapshots_above(log_->log_end());
+  log_->local_.changes().drop_snapshots_above(log_->log_end());
   const auto listed = entries();
   if (!listed) return listed.error();
   std::vector<Offset> strays;
@@ -234,12 +234,12 @@ Status LogLoader::keep_useful_snapshots() {
     if (!offset) continue;
     if (*offset > log_->log_end()) {
       if (auto status = disk_.remove(path(entry.name)); !status) return status;
-      log_->changes_.on_names_changed();
+      log_->local_.changes().on_names_changed();
     } else if (std::none_of(found_.begin(), found_.end(), [&](const Found& f) { return f.base == *offset; })) {
       strays.push_back(*offset);
     }
   }
-  const Offset last_base = log_->segments_.back()->base_offset();
+  const Offset last_base = log_->local_.list().back()->base_offset();
   for (const Offset offset : strays) {
     if (offset == strays.back() && offset > last_base) continue;
     if (auto status = disk_.remove(path(segment_file_name(offset, ".snapshot"))); !status) return status;
@@ -250,15 +250,15 @@ Status LogLoader::keep_useful_snapshots() {
 Status LogLoader::load_segments() {
   // LogTable::prepare leaves an empty first segment, which starts like a new one.
   const bool is_new = !opening_.clean && !stored_epochs_ && found_.size() == 1 && found_[0].bytes == 0 && found_[0].base == Offset(0);
-  if (is_new && log_->log_start_ == Offset(0)) found_.clear();
+  if (is_new && log_->log_start() == Offset(0)) found_.clear();
   if (found_.empty()) {
-    auto file = log_->open_segment(log_->log_start_);
+    auto file = log_->local_.open_segment(log_->log_start());
     if (!file) return file.error();
-    return log_->start_segment(log_->log_start_, *std::move(file), opening_.now);
+    return log_->local_.start_segment(log_->log_start(), *std::move(file), opening_.now);
   }
   SegmentList list;
   for (size_t i = 0; i < found_.size(); ++i) list.push_back(segment_of(i));
-  log_->segments_.assign(std::move(list));
+  log_->local_.assign(std::move(list));
   if (opening_.clean) {
     if (auto status = begin_epochs(found_.size()); !status) return status;
     finish_epochs();
@@ -284,7 +284,7 @@ Status LogLoader::load_segments() {
 SegmentPtr LogLoader::segment_of(size_t index) const {
   const Found& found = found_[index];
   const Offset next = index + 1 < found_.size() ? found_[index + 1].base : Offset(INT64_MAX);
-  auto segment = std::make_shared<Segment>(disk_, log_->place_, found.base);
+  auto segment = std::make_shared<Segment>(disk_, log_->files_.place(), found.base);
   segment->set_sealed({found.bytes, next, Segment::kUnknownTimestamp, found.modified_ms}, nullptr);
   return segment;
 }
@@ -292,7 +292,7 @@ SegmentPtr LogLoader::segment_of(size_t index) const {
 // Whether the log reaches up to the recovery point, as it must.
 Result<bool> LogLoader::reaches_recovery_point() {
   if (opening_.recovery_point <= found_.back().base) return true;
-  auto file = log_->segments_.back()->file();
+  auto file = log_->local_.list().back()->file();
   if (!file) return file.error();
   auto found = find_batch(**file, 0, found_.back().bytes, Offset(opening_.recovery_point.value - 1));
   if (!found && found.code() == ErrorCode::KAFKA_STORAGE_ERROR) return found.error();
@@ -301,11 +301,11 @@ Result<bool> LogLoader::reaches_recovery_point() {
 
 // The last segment of a log that was closed in order: its indexes are right unless somebody damaged them.
 Status LogLoader::open_last_as_it_is() {
-  const SegmentPtr last = log_->segments_.back();
-  if (found_.back().bytes == 0) return log_->adopt(last, 0, last->base_offset(), {});
+  const SegmentPtr last = log_->local_.list().back();
+  if (found_.back().bytes == 0) return log_->local_.adopt(last, 0, last->base_offset(), {});
   auto indexes = last->indexes();
   if (!indexes) return indexes.error();
-  return log_->adopt(last, found_.back().bytes, last->base_offset(), **indexes);
+  return log_->local_.adopt(last, found_.back().bytes, last->base_offset(), **indexes);
 }
 
 Status LogLoader::recover_from(size_t first) {
@@ -316,7 +316,7 @@ Status LogLoader::recover_from(size_t first) {
   for (size_t i = first; i < found_.size(); ++i) {
     Recovered recovered;
     if (i > first)
-      log_->changes_.add_snapshot({segment_file_name(found_[i].base, ".snapshot"), encode_producer_snapshot(log_->producers_.entries())});
+      log_->local_.changes().add_snapshot({segment_file_name(found_[i].base, ".snapshot"), encode_producer_snapshot(log_->producers_.entries())});
     if (auto status = recover_segment(i, recovered); !status) return status;
     if (recovered.outcome == Recovered::Outcome::left_damaged) {
       // What the producers did in the rest of it is in the snapshot behind it.
@@ -327,15 +327,15 @@ Status LogLoader::recover_from(size_t first) {
     if (guard_on("H71 a") && i + 1 < found_.size() && recovered.next_offset < found_[i + 1].base)
       if (auto status = check_gap(i, recovered); !status) return status;
     if (i + 1 == found_.size()) {
-      if (auto status = log_->adopt(log_->segments_.back(), found_[i].bytes, recovered.next_offset, std::move(recovered.indexes)); !status)
+      if (auto status = log_->local_.adopt(log_->local_.list().back(), found_[i].bytes, recovered.next_offset, std::move(recovered.indexes)); !status)
         return status;
       break;
     }
-    auto sealed = (*log_->segments_.list())[i]->with_same_file();
+    auto sealed = log_->local_.list()[i]->with_same_file();
     sealed->set_sealed({found_[i].bytes, found_[i + 1].base, recovered.largest_timestamp, found_[i].modified_ms},
                        std::make_shared<const SegmentIndexes>(std::move(recovered.indexes)));
-    log_->segments_.replace(i, 1, sealed);
-    log_->changes_.add_sealed(std::move(sealed));
+    log_->local_.replace(i, 1, sealed);
+    log_->local_.changes().add_sealed(std::move(sealed));
   }
   finish_epochs();
   return {};
@@ -344,7 +344,7 @@ Status LogLoader::recover_from(size_t first) {
 Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recovered& recovered) {
   const auto listed = entries();
   if (!listed) return listed.error();
-  const SegmentList& segments = *log_->segments_.list();
+  const SegmentList& segments = log_->local_.list();
   for (size_t i = index + 1; i < segments.size() && !has_gaps_; ++i) {
     const auto has_gaps = has_inner_gaps(*segments[i]);
     if (!has_gaps) return has_gaps.error();
@@ -355,7 +355,7 @@ Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recov
   log.first_dirty = opening_.first_dirty;
   log.is_compacted = log_->config_->cleanup_compact;
   log.has_other_gaps = has_gaps_;
-  log.has_topic_id = log_->topic_.has_value();
+  log.has_topic_id = log_->topic_.metadata().has_value();
   // The flush of a log without batches writes a checkpoint without entries, which counts as none.
   log.has_epoch_checkpoint = stored_epochs_ ? !stored_epochs_->entries().empty() : find_entry(**listed, "leader-epoch-checkpoint") != nullptr;
   log.has_derived_files = has_derived_files(**listed, found_[index].base);
@@ -378,7 +378,7 @@ Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recov
 
 Status LogLoader::check_gap(size_t index, Recovered& recovered) {
   // Retention may have been interrupted there. The gap hides nothing, and the rest of these segments goes soon.
-  if (found_[index + 1].base <= log_->log_start_) return {};
+  if (found_[index + 1].base <= log_->log_start()) return {};
   const auto evidence = gather_evidence(index, recovered);
   if (!evidence) return evidence.error();
   const std::string gap = "segment " + std::to_string(found_[index].base.value) + " ends at offset " + std::to_string(recovered.next_offset.value) +
@@ -402,10 +402,10 @@ Status LogLoader::check_gap(size_t index, Recovered& recovered) {
 Status LogLoader::remove_behind(size_t index) {
   if (found_.size() == index + 1) return {};
   RemovedSegments removed;
-  for (; found_.size() > index + 1; log_->segments_.pop_back(), found_.pop_back()) {
+  for (; found_.size() > index + 1; log_->local_.replace(log_->local_.segment_count() - 1, 1, nullptr), found_.pop_back()) {
     note("deleting segment " + std::to_string(found_.back().base.value) + " as part of log recovery, because it follows a damaged segment");
     recovery_.truncated_bytes += found_.back().bytes;
-    if (auto status = log_->rename_deleted(*log_->segments_.back(), removed); !status) return status;
+    if (auto status = log_->local_.rename_deleted(*log_->local_.list().back(), removed); !status) return status;
   }
   recovery_.marked_deleted.insert(recovery_.marked_deleted.end(), removed.paths.begin(), removed.paths.end());
   entries_.reset();
@@ -415,7 +415,7 @@ Status LogLoader::remove_behind(size_t index) {
 
 Status LogLoader::recover_segment(size_t index, Recovered& recovered) {
   const Offset base = found_[index].base;
-  const SegmentPtr segment = (*log_->segments_.list())[index];
+  const SegmentPtr segment = log_->local_.list()[index];
   auto file = segment->file();
   if (!file) return file.error();
   ActiveSegment builder;
@@ -501,7 +501,7 @@ Status LogLoader::cut(size_t index, int64_t position, const std::string& why, Re
   note("corruption found, truncating " + where + ", " + std::to_string(lost) + " bytes lost: the next batch is not valid, " + why);
   // The later segments go first, because the damage is the only reason for the next recovery to remove them.
   if (auto status = remove_behind(index); !status) return status;
-  auto file = (*log_->segments_.list())[index]->file();
+  auto file = log_->local_.list()[index]->file();
   if (!file) return file.error();
   if (auto status = (*file)->truncate(position); !status) return status;
   found_[index].bytes = position;
@@ -512,7 +512,7 @@ Status LogLoader::cut(size_t index, int64_t position, const std::string& why, Re
 // The base offset of what is behind a batch that ends at `position` of a segment.
 Result<std::optional<Offset>> LogLoader::following(size_t index, int64_t position) {
   if (position >= found_[index].bytes) return index + 1 < found_.size() ? std::optional(found_[index + 1].base) : std::nullopt;
-  auto file = (*log_->segments_.list())[index]->file();
+  auto file = log_->local_.list()[index]->file();
   if (!file) return file.error();
   auto found = find_batch(**file, position, found_[index].bytes, Offset(INT64_MIN));
   // What is torn there, or is no batch, is cut when its turn comes: nothing is behind then.
@@ -543,7 +543,7 @@ Status LogLoader::correct_offset(File& file, int64_t position, const BatchView& 
 // A split, or a crash within one, leaves a batch in two segments: the second has it.
 Result<bool> LogLoader::begins_next_segment(const BatchView& batch, size_t index) {
   if (index + 1 == found_.size() || batch.base_offset() != found_[index + 1].base) return false;
-  auto file = (*log_->segments_.list())[index + 1]->file();
+  auto file = log_->local_.list()[index + 1]->file();
   if (!file) return file.error();
   std::vector<uint8_t> first(batch.size());
   auto read = (*file)->read_at(first, 0);
@@ -556,7 +556,7 @@ Result<bool> LogLoader::begins_next_segment(const BatchView& batch, size_t index
 Status LogLoader::split_overflow(size_t index, int64_t position, int64_t bytes, Offset base) {
   note("split segment " + std::to_string(found_[index].base.value) + " at offset " + std::to_string(base.value) +
        ", because its relative offsets do not fit 32 bits (segment overflow)");
-  auto from = (*log_->segments_.list())[index]->file();
+  auto from = log_->local_.list()[index]->file();
   if (!from) return from.error();
   const std::string name = path(segment_file_name(base, ".log"));
   auto into = disk_.open(name + ".cleaned", Disk::Open::create_empty);
@@ -575,12 +575,12 @@ Status LogLoader::split_overflow(size_t index, int64_t position, int64_t bytes, 
   if (auto status = (*from)->truncate(position); !status) return status;
   found_[index].bytes = position;
   found_.insert(found_.begin() + static_cast<ptrdiff_t>(index) + 1, Found{base, bytes - position, found_[index].modified_ms});
-  log_->segments_.replace(index + 1, 0, segment_of(index + 1));
+  log_->local_.replace(index + 1, 0, segment_of(index + 1));
   return {};
 }
 
 void LogLoader::note_epoch(const BatchView& batch) {
-  if (batch.last_offset() >= log_->log_start_) batch_epochs_->add(batch.leader_epoch(), std::max(batch.base_offset(), log_->log_start_));
+  if (batch.last_offset() >= log_->log_start()) batch_epochs_->add(batch.leader_epoch(), std::max(batch.base_offset(), log_->log_start()));
 }
 
 // The leader epochs of the segments before `first`: from the checkpoint, or from their batches if it tells none.
@@ -589,7 +589,7 @@ Status LogLoader::begin_epochs(size_t first) {
   if (first < found_.size()) below.truncate_from_end(found_[first].base);
   batch_epochs_.emplace(std::move(below), stored_epochs_.value_or(LeaderEpochs()));
   for (size_t i = 0; i < first && !stored_epochs_; ++i) {
-    auto file = (*log_->segments_.list())[i]->file();
+    auto file = log_->local_.list()[i]->file();
     if (!file) return file.error();
     BatchScanner scanner(*file, 0, found_[i].bytes);
     while (const auto batch = scanner.next()) note_epoch(*batch);
@@ -627,40 +627,40 @@ Status LogLoader::load_producers(Offset end, bool skip_without_snapshot) {
     changed = true;
   }
   if (changed) entries_.reset();
-  log_->producers_loaded_at_ = end;
+  log_->producer_recovery_.set_loaded_at(end);
   if (from.value < 0 && skip_without_snapshot) return {};
-  if (from.value < 0) from = log_->segments_.front()->base_offset();
-  if (from < end) return log_->replay_producers(from, end);
+  if (from.value < 0) from = log_->local_.start_offset();
+  if (from < end) return log_->producer_recovery_.replay(from, end);
   return {};
 }
 
 Status LogLoader::finish() {
   Log& log = *log_;
   // The log start never passes the high watermark: a checkpoint that says so is damaged, and no reason to drop a log.
-  if (guard_on("H60 c") && log.log_end() < log.log_start_ && opening_.high_watermark < log.log_start_) {
-    note("ignoring log start offset " + std::to_string(log.log_start_.value) + ", which is above the log end offset and the high watermark");
-    log.log_start_ = found_.front().base;
+  if (guard_on("H60 c") && log.log_end() < log.log_start() && opening_.high_watermark < log.log_start()) {
+    note("ignoring log start offset " + std::to_string(log.log_start().value) + ", which is above the log end offset and the high watermark");
+    log.offsets_.load_log_start(found_.front().base);
     stored_epochs_.reset();
     if (auto status = begin_epochs(found_.size()); !status) return status;
     finish_epochs();
   }
-  if (guard_on("H60 b") && log.log_end() < log.log_start_) {
+  if (guard_on("H60 b") && log.log_end() < log.log_start()) {
     note("deleting all segments, because the log end offset " + std::to_string(log.log_end().value) + " is smaller than the log start offset " +
-         std::to_string(log.log_start_.value) + ". Segment files may be missing");
-    return log.truncate_fully_and_start_at(log.log_start_, opening_.now);
+         std::to_string(log.log_start().value) + ". Segment files may be missing");
+    return log.truncation().truncate_fully_and_start_at(log.log_start(), opening_.now);
   }
   if (auto status = keep_useful_snapshots(); !status) return status;
   log.epochs_.truncate_from_end(log.log_end());
-  log.epochs_.truncate_from_start(log.log_start_);
+  log.epochs_.truncate_from_start(log.log_start());
   const bool as_closed = opening_.clean && !recovery_.recovered && !found_.empty();
-  log.changes_.set_recovery_point(as_closed           ? log.log_end()
+  log.local_.changes().set_recovery_point(as_closed           ? log.log_end()
                                   : guard_on("H60 a") ? std::min(opening_.recovery_point, log.log_end())
                                                       : opening_.recovery_point);
-  if (as_closed) log.files_dirty_ = false;
+  if (as_closed) log.local_.changes().on_closed();
   // The last process may have created segments without syncing the directory.
-  if (log.recovery_point() < log.log_end()) log.changes_.on_names_changed();
-  log.active_.set_created(opening_.now);
-  if (!found_.empty()) log.active_.set_modified({found_.back().modified_ms});
+  if (log.local().recovery_point() < log.log_end()) log.local_.changes().on_names_changed();
+  log.local_.active().set_created(opening_.now);
+  if (!found_.empty()) log.local_.active().set_modified({found_.back().modified_ms});
   log.set_high_watermark(opening_.high_watermark);
   return {};
 }

@@ -27,7 +27,8 @@ void collect_log_metrics(const LogTable& logs, MetricSink& sink) {
                               {"partition", std::to_string(each->partition.partition.value)}});
     MutexLock lock(*each->mutex);
     const Log& log = *each->log;
-    of.values = {static_cast<double>(log.size_bytes()), static_cast<double>(log.log_start().value),
+    of.values = {static_cast<double>(log.local().size_bytes()),
+                 static_cast<double>(log.log_start().value),
                  static_cast<double>(log.log_end().value)};
   }
   // Samples of the same metric follow one another, because in_jmx_names() then looks up the new

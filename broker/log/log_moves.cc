@@ -42,7 +42,7 @@ Status LogMoves::move(const PartitionLogPtr& log, const std::string& directory) 
   {
     // A copy that was not given up in time takes the place of the log under this lock.
     MutexLock lock(*log->mutex);
-    if (log->log->health() == wanted->health()) return {};
+    if (log->log->files().health() == wanted->health()) return {};
   }
   if (ports_.logs.find_future(log->partition)) return {};
   for (const LogDirectory& each : ports_.directories)
@@ -220,7 +220,7 @@ Status LogMoves::prepare(Move& move) {
   std::string original;
   {
     MutexLock lock(*move.original->mutex);
-    original = move.original->log->directory();
+    original = move.original->log->files().directory();
   }
   // If the original has taken another's place itself, nothing may say so any more: the two could
   // name each other.
@@ -228,8 +228,8 @@ Status LogMoves::prepare(Move& move) {
   Status status = ports_.disk.remove(original + file);
   if (status) status = ports_.disk.sync_directory(original);
   if (!status) return fail(move.original->health(), status.error());
-  status =
-      ports_.disk.replace_file(move.future->log().directory() + file, bytes_of(original + "\n"));
+  status = ports_.disk.replace_file(move.future->log().files().directory() + file,
+                                    bytes_of(original + "\n"));
   if (!status) return fail(move.future->health, status.error());
   move.future->update_view();
   for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
@@ -251,7 +251,7 @@ void LogMoves::note_that_original_stays(Move& move) {
   std::string original;
   {
     MutexLock lock(*move.original->mutex);
-    original = move.original->log->directory();
+    original = move.original->log->files().directory();
   }
   const std::string copy = move.future->health->path() + "/" + move.original->partition.str();
   const Status noted = ports_.disk.replace_file(original + "/" + std::string(kReplacedDirectories),
@@ -269,16 +269,16 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
   if (auto status = move.copying.flush(); !status) return status.error();
   MutexLock lock(*move.original->mutex);
   Log& original = *move.original->log;
-  if (original.fenced())
+  if (original.files().fenced())
     return Error{ErrorCode::KAFKA_STORAGE_ERROR,
-                 "the log of " + original.partition().str() + " is closed"};
+                 "the log of " + original.files().partition().str() + " is closed"};
   if (move.future->is_given_up() || move.original->being_cleaned) return std::shared_ptr<Log>();
   const auto is_complete = move.copying.finish(original, ports_.scheduler.wall_now());
   if (!is_complete) return is_complete.error();
   if (!*is_complete) return std::shared_ptr<Log>();
   Log& copy = move.future->log();
-  if (auto status = copy.place()->rename(
-          ports_.disk, move.future->health->path() + "/" + copy.partition().str());
+  if (auto status = copy.files().place()->rename(
+          ports_.disk, move.future->health->path() + "/" + copy.files().partition().str());
       !status) {
     // The new name may have reached the disk although the call failed, so the directory must not be
     // used before the next start looks at it.
@@ -291,13 +291,13 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
 }
 
 void LogMoves::finish(Move& move, Log& replaced) {
-  const std::string from = replaced.health()->path();
+  const std::string from = replaced.files().health()->path();
   if (const Status removed = ports_.logs.remove_replaced(replaced); !removed)
     return ports_.upkeep.report_failures();
   std::string directory;
   {
     MutexLock lock(*move.original->mutex);
-    directory = move.original->log->directory();
+    directory = move.original->log->files().directory();
   }
   Status status = ports_.disk.remove(directory + "/" + std::string(kReplacedDirectories));
   if (status) status = ports_.disk.sync_directory(directory);

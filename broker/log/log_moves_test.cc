@@ -73,8 +73,9 @@ class TwoDisks {
   Log& log() NO_THREAD_SAFETY_ANALYSIS { return *find()->log; }
   bool append(const testing::BatchSpec& spec = {}, int epoch = 0) {
     BatchToAppend batch = to_append(batch_of(spec));
-    const auto appended = log().append_as_leader(batch, LeaderEpoch(epoch), AppendOrigin::CLIENT,
-                                                 loop.wall_now(), TransactionGuard::trusted());
+    const auto appended =
+        testing::append_as_leader(log(), batch, LeaderEpoch(epoch), AppendOrigin::CLIENT,
+                                  loop.wall_now(), TransactionGuard::trusted());
     log().set_high_watermark(log().log_end());
     return appended.ok();
   }
@@ -132,7 +133,7 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
                              .base_sequence = 0,
                              .transactional = true},
                             2));
-  ASSERT_TRUE(broker.log().raise_log_start(Offset(5)).ok());
+  ASSERT_TRUE(broker.log().retention().raise_log_start(Offset(5)).ok());
   broker.log().assign_epoch(LeaderEpoch(9));
   const auto before = broker.all();
   const auto epochs = broker.log().epochs().entries();
@@ -140,7 +141,7 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
   const Offset stable = broker.log().last_stable_offset();
   ASSERT_TRUE(broker.move("/b").ok());
   broker.run();
-  EXPECT_EQ(broker.log().directory(), "/b/t-0");
+  EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
   EXPECT_EQ(broker.find()->health()->path(), "/b");
   EXPECT_EQ(broker.all(), before);
   EXPECT_EQ(broker.log().log_start(), Offset(5));
@@ -148,7 +149,7 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
   EXPECT_EQ(broker.log().last_stable_offset(), stable);
   EXPECT_EQ(broker.log().epochs().entries(), epochs);
   EXPECT_EQ(broker.log().producers().entries(), producers);
-  EXPECT_EQ(broker.log().topic_id(), (TopicId{1, 2}));
+  EXPECT_EQ(broker.log().topic().id(), (TopicId{1, 2}));
   EXPECT_EQ(broker.names("/b"), kOnlyT0);
   EXPECT_EQ(broker.directories.logs().find_future(kT0), nullptr);
   EXPECT_FALSE(*disk.exists("/b/t-0/replaced-directories"));
@@ -162,8 +163,8 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
                                             .producer_id = ProducerId(7),
                                             .producer_epoch = ProducerEpoch(0),
                                             .base_sequence = 38}));
-  const auto duplicate = broker.log().append_as_leader(again, LeaderEpoch(9), AppendOrigin::CLIENT,
-                                                       broker.loop.wall_now());
+  const auto duplicate = testing::append_as_leader(broker.log(), again, LeaderEpoch(9),
+                                                   AppendOrigin::CLIENT, broker.loop.wall_now());
   ASSERT_TRUE(duplicate.ok());
   EXPECT_TRUE(duplicate->duplicate);
 }
@@ -188,14 +189,14 @@ TEST_F(LogMoves, ALogIsWrittenMeanwhile) {
 TEST_F(LogMoves, ReadersGoOn) {
   append(100);
   broker.directories.upkeep().flush_all();
-  const auto segments = broker.log().segments();
+  const auto segments = broker.log().local().segments();
   ASSERT_GT(segments->size(), 5u);
-  auto plan = broker.log().plan_read({Offset(0), Offset(100), 1 << 20, true, true});
+  auto plan = broker.log().reader().plan_read({Offset(0), Offset(100), 1 << 20, true, true});
   for (int i = 0; i < 2; ++i)
     for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
   ASSERT_TRUE(broker.move("/b").ok());
   broker.run();
-  ASSERT_EQ(broker.log().directory(), "/b/t-0");
+  ASSERT_EQ(broker.log().files().directory(), "/b/t-0");
   const auto read = plan->run();
   ASSERT_TRUE(read.ok()) << read.error().message;
   EXPECT_GT(read->slice.length, 0);
@@ -208,12 +209,12 @@ TEST_F(LogMoves, H70TheCopyFollowsATruncation) {
   ASSERT_TRUE(broker.move("/b").ok());
   broker.run();
   ASSERT_EQ(broker.directories.logs().find_future(kT0)->view().log_end, Offset(50));
-  ASSERT_TRUE(broker.log().truncate_to(Offset(20), kNow).ok());
+  ASSERT_TRUE(broker.log().truncation().truncate_to(Offset(20), kNow).ok());
   for (int i = 0; i < 40; ++i) ASSERT_TRUE(broker.append({.value_bytes = 30}));
   const auto wanted = broker.all();
   broker.find()->being_cleaned = false;
   broker.advance(Duration::seconds(2));
-  ASSERT_EQ(broker.log().directory(), "/b/t-0");
+  ASSERT_EQ(broker.log().files().directory(), "/b/t-0");
   EXPECT_EQ(broker.all(), wanted);
 }
 
@@ -222,7 +223,7 @@ TEST_F(LogMoves, ALogThatHasMovedIsTruncated) {
   ASSERT_TRUE(broker.move("/b").ok());
   broker.run();
   for (const int64_t end : {45, 20}) {
-    const Status truncated = broker.log().truncate_to(Offset(end), kNow);
+    const Status truncated = broker.log().truncation().truncate_to(Offset(end), kNow);
     ASSERT_TRUE(truncated.ok()) << truncated.error().message;
     EXPECT_EQ(broker.log().log_end(), Offset(end));
   }
@@ -267,7 +268,7 @@ TEST(LogMoveLives, KeepToTheirRate) {
   EXPECT_EQ(broker.directories.logs().find_future(kT0)->view().bytes, copied) << "0 stops them";
   broker.directories.moves().set_rate(INT64_MAX);
   broker.advance(Duration::seconds(2));
-  EXPECT_EQ(broker.log().directory(), "/b/t-0");
+  EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
 }
 
 TEST_F(LogMoves, AnotherDestinationReplacesAMoveAndTheCurrentOneEndsIt) {
@@ -285,7 +286,7 @@ TEST_F(LogMoves, AnotherDestinationReplacesAMoveAndTheCurrentOneEndsIt) {
   broker.directories.moves().set_rate(INT64_MAX);
   broker.advance(Duration::seconds(2));
   EXPECT_TRUE(broker.names("/b").empty());
-  EXPECT_EQ(broker.log().directory(), "/a/t-0");
+  EXPECT_EQ(broker.log().files().directory(), "/a/t-0");
 }
 
 TEST_F(LogMoves, ADeletedLogLeavesNoCopy) {
@@ -333,7 +334,7 @@ TEST(LogMoveLives, ACopyWithoutItsOriginalIsUsed) {
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.find(), nullptr);
   ASSERT_NE(broker.create("/b"), nullptr);
-  EXPECT_EQ(broker.log().directory(), "/b/t-0");
+  EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
   EXPECT_EQ(broker.log().log_end(), Offset(10));
   EXPECT_EQ(broker.names("/b"), kOnlyT0);
 }
@@ -358,7 +359,7 @@ TEST(LogMoveLives, TheLogOfADirectoryThatComesBackIsRemovedIfItWasReplaced) {
   ASSERT_TRUE(broker.start());
   EXPECT_EQ(broker.offline, 0u);
   ASSERT_NE(broker.find(), nullptr);
-  EXPECT_EQ(broker.log().directory(), "/b/t-0");
+  EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
   EXPECT_EQ(broker.log().log_end(), Offset(3));
 }
 
@@ -397,7 +398,7 @@ std::vector<std::string> die_at(size_t operation, Death death) {
       }
       if (!dying->has_come() && sequence % 4 == 0 &&
           broker.directories.upkeep().flush(broker.find()) && !dying->has_come())
-        if (broker.log().recovery_point() == broker.log().log_end()) synced = broker.all();
+        if (broker.log().local().recovery_point() == broker.log().log_end()) synced = broker.all();
     }
     dying->bury({"/a", "/b"});
   }
@@ -423,7 +424,7 @@ std::vector<std::string> die_at(size_t operation, Death death) {
   const bool unfinished = broker.directories.logs().find_future(kT0) != nullptr;
   broker.advance(Duration::seconds(62));
   if (unfinished) {
-    EXPECT_EQ(broker.log().directory(), "/b/t-0") << where;
+    EXPECT_EQ(broker.log().files().directory(), "/b/t-0") << where;
   }
   EXPECT_EQ(broker.all(), wanted) << where;
   EXPECT_EQ(broker.names("/a").size() + broker.names("/b").size(), 1u)

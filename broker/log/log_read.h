@@ -50,7 +50,7 @@ class ReadPlan {
   bool nothing() const { return request_.offset >= request_.end; }
 
  private:
-  friend class Log;
+  friend class LogReader;
   Result<int64_t> find_start(size_t index, int64_t bytes, BatchPlace& place) const;
   Result<int64_t> find_end(size_t index, int64_t bytes, int64_t start) const;
   Result<std::vector<AbortedTransaction>> collect_aborted(size_t index, int64_t end_position, Offset from) const;
@@ -88,7 +88,7 @@ class TimestampPlan {
   Result<std::optional<TimestampedOffset>> run() const;
 
  private:
-  friend class Log;
+  friend class LogReader;
   Result<std::optional<TimestampedOffset>> search(const Segment& segment, int64_t position, int64_t bytes, int64_t timestamp) const;
   Result<std::optional<TimestampedOffset>> search_sealed(const Segment& segment, int64_t timestamp) const;
   Result<std::optional<TimestampedOffset>> at_or_after() const;

@@ -1,4 +1,4 @@
-// The segments of one log, oldest first. The last one is active: appends go there, and it has no seal. Owned by Log and guarded by the lock of its
+// The segments of one log, oldest first. The last one is active: appends go there, and it has no seal. Owned by LocalLog and guarded by the lock of its
 // partition.
 //
 // Readers keep the list that they got. A change never touches that list but makes a new one.

@@ -23,7 +23,7 @@ class LogStress : public ::testing::Test {
     opening.config = std::make_shared<LogConfig>(config);
     opening.health = std::make_shared<DirectoryHealth>(data.path());
     opening.now = testing::kNow;
-    auto opened = Log::open(disk, std::move(opening));
+    auto opened = open_log(disk, std::move(opening));
     ASSERT_TRUE(opened.ok());
     log = std::move(*opened);
   }
@@ -42,10 +42,10 @@ class LogStress : public ::testing::Test {
         MutexLock lock(mutex);
         const int64_t span = log->log_end() - log->log_start();
         const Offset from = from_start ? log->log_start() : log->log_start() + static_cast<int64_t>(random.below(static_cast<uint64_t>(span) + 1));
-        auto planned = log->plan_read({from, log->log_end(), 30'000, true, true});
+        auto planned = log->reader().plan_read({from, log->log_end(), 30'000, true, true});
         ASSERT_TRUE(planned.ok());
         plan = std::move(*planned);
-        search = log->plan_timestamp_search(std::nullopt);
+        search = log->reader().plan_timestamp_search(std::nullopt);
       }
       auto found = plan->run();
       if (!found) {
@@ -67,12 +67,12 @@ class LogStress : public ::testing::Test {
       std::optional<Flush> flush;
       {
         MutexLock lock(mutex);
-        flush = log->begin_flush();
+        flush = log->flusher().begin_flush();
       }
       if (!flush) continue;
       const Status status = flush->run();
       MutexLock lock(mutex);
-      log->end_flush(*std::move(flush), status);
+      log->flusher().end_flush(*std::move(flush), status);
     }
   }
 
@@ -82,10 +82,10 @@ class LogStress : public ::testing::Test {
       std::shared_ptr<const SegmentList> segments;
       {
         MutexLock lock(mutex);
-        auto removed = log->apply_retention(testing::kNow);
+        auto removed = log->retention().apply(testing::kNow);
         ASSERT_TRUE(removed.ok()) << removed.error().message;
         paths = std::move(removed->paths);
-        segments = log->segments();
+        segments = log->local().segments();
       }
       for (const std::string& path : paths) ASSERT_TRUE(disk.remove(path).ok());
       for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
@@ -109,11 +109,11 @@ TEST_F(LogStress, AppendsReadsFlushesAndRetentionRunBesideEachOther) {
   for (int i = 0; i < 4000; ++i) {
     BatchToAppend batch = testing::to_append(batch_of({.records = 1 + i % 3, .timestamp = testing::kNow.ms + i}));
     MutexLock lock(mutex);
-    ASSERT_TRUE(log->append_as_leader(batch, LeaderEpoch(i / 1000), AppendOrigin::CLIENT, testing::kNow).ok());
+    ASSERT_TRUE(testing::append_as_leader(*log, batch, LeaderEpoch(i / 1000), AppendOrigin::CLIENT, testing::kNow).ok());
     log->set_high_watermark(log->log_end());
   }
   while (batches_read < 100) std::this_thread::yield();
-  EXPECT_FALSE(log->fenced()) << log->health()->reason();
+  EXPECT_FALSE(log->files().fenced()) << log->files().health()->reason();
 }
 
 }  // namespace

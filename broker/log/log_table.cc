@@ -14,7 +14,7 @@ namespace {
 // Waits while another thread flushes the log. This thread belongs to the pool and may wait.
 void await_flush(const PartitionLogPtr& log) {
   MutexLock lock(*log->mutex);
-  while (log->log->flushing()) log->await_flush_event();
+  while (log->log->flusher().flushing()) log->await_flush_event();
 }
 
 // Fences the log and waits for a flush that is running: it knows the directory by a name that is
@@ -129,7 +129,7 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
   if (PartitionLogPtr existing = find(partition)) {
     if (topic) {
       MutexLock lock(*existing->mutex);
-      if (auto status = existing->log->set_topic(*topic); !status) return status.error();
+      if (auto status = existing->log->topic().set(*topic); !status) return status.error();
     }
     return existing;
   }
@@ -147,7 +147,7 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
       create_in(**directory, partition.str(), partition, std::move(config), prepared != nullptr);
   if (!log) return log.error();
   if (topic)
-    if (auto status = (*log)->set_topic(*topic); !status) return status.error();
+    if (auto status = (*log)->topic().set(*topic); !status) return status.error();
   if (auto status = note_offline_directories(**log); !status) return status.error();
   auto created = std::make_shared<PartitionLog>(*std::move(log));
   MutexLock lock(mutex_);
@@ -287,7 +287,7 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
   opening.open_segments = open_segments_;
   opening.now = scheduler_.wall_now();
   opening.jitter_draw = random_.next();
-  auto log = Log::open(disk_, std::move(opening));
+  auto log = open_log(disk_, std::move(opening));
   if (!log) return failed(log.error());
   return log;
 }
@@ -335,7 +335,7 @@ Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryNa
   int64_t delete_delay_ms = 0;
   {
     MutexLock lock(*log->mutex);
-    place = log->log->place();
+    place = log->log->files().place();
     delete_delay_ms = log->log->config()->file_delete_delay_ms;
   }
   const Status status = rename_marked(*place, log->partition, path, delete_delay_ms);
@@ -440,19 +440,20 @@ bool LogTable::close_all_in(LogDirectory& directory) {
   for (const PartitionLogPtr& each : logs) await_flush(each);
   bool closed = run_flushes(
       disk_, directory, logs,
-      [](Log& log) -> Result<std::optional<Flush>> { return log.begin_flush(); },
+      [](Log& log) -> Result<std::optional<Flush>> { return log.flusher().begin_flush(); },
       [](Log& log, Flush flush, const Status& status) {
-        log.end_flush(std::move(flush), status);
+        log.flusher().end_flush(std::move(flush), status);
         return status;
       });
-  closed =
-      run_flushes(
-          disk_, directory, logs, [](Log& log) { return log.begin_close(); },
-          [](Log& log, const Flush&, const Status& status) { return log.end_close(status); }) &&
-      closed;
+  closed = run_flushes(
+               disk_, directory, logs, [](Log& log) { return log.flusher().begin_close(); },
+               [](Log& log, const Flush&, const Status& status) {
+                 return log.flusher().end_close(status);
+               }) &&
+           closed;
   for (const FutureLogPtr& each : futures()) {
     if (each->health != directory.health() || !each->has_log()) continue;
-    if (auto status = each->log().close(); !status) closed = false;
+    if (auto status = each->log().flusher().close(); !status) closed = false;
     each->update_view();
   }
   return closed && write_checkpoint(directory, Checkpoint::recovery_point).ok() &&
@@ -470,7 +471,7 @@ void LogTable::add(const PartitionLogPtr& log) {
   OfflineLog second{log->partition, {}, "", nullptr, std::nullopt};
   {
     MutexLock lock(*log->mutex);
-    second.paths.push_back(log->log->directory());
+    second.paths.push_back(log->log->files().directory());
     second.config = log->log->config();
   }
   add_offline(std::move(second));

@@ -39,12 +39,12 @@ Result<FutureLogPtr> LogTable::create_future(const PartitionLogPtr& original,
   {
     MutexLock lock(*original->mutex);
     config = original->log->config();
-    topic = original->log->topic();
+    topic = original->log->topic().metadata();
   }
   auto log = create_in(directory, name, partition, std::move(config));
   if (!log) return log.error();
   if (topic)
-    if (auto status = (*log)->set_topic(*topic); !status) return status.error();
+    if (auto status = (*log)->topic().set(*topic); !status) return status.error();
   auto future = std::make_shared<FutureLog>(*std::move(log));
   MutexLock lock(mutex_);
   future_logs_[partition] = future;
@@ -84,17 +84,17 @@ void LogTable::remove_files(FutureLog& future) {
   const std::string path =
       future.health->path() + "/" +
       marked_directory_name(future.partition, draw_unique(), DirectoryName::Kind::deleted);
-  const Status status = rename_marked(*future.log().place(), future.partition, path, 0);
+  const Status status = rename_marked(*future.log().files().place(), future.partition, path, 0);
   if (!status) directory_of(future.health).on_error(status.error());
 }
 
 Status LogTable::remove_replaced(Log& log) {
   const std::string path =
-      log.health()->path() + "/" +
-      marked_directory_name(log.partition(), draw_unique(), DirectoryName::Kind::deleted);
-  const Status status =
-      rename_marked(*log.place(), log.partition(), path, log.config()->file_delete_delay_ms);
-  if (!status) directory_of(log.health()).on_error(status.error());
+      log.files().health()->path() + "/" +
+      marked_directory_name(log.files().partition(), draw_unique(), DirectoryName::Kind::deleted);
+  const Status status = rename_marked(*log.files().place(), log.files().partition(), path,
+                                      log.config()->file_delete_delay_ms);
+  if (!status) directory_of(log.files().health()).on_error(status.error());
   return status;
 }
 
@@ -106,13 +106,13 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
   future->stop_work();
   const bool fits = future->has_log() && !future->health->offline() &&
                     (!wanted || *wanted == future->health->path());
-  if (!fits || (topic && !future->log().set_topic(*topic))) {
+  if (!fits || (topic && !future->log().topic().set(*topic))) {
     give_up_future(partition);
     return PartitionLogPtr();
   }
   Log& log = future->log();
   const std::string path = future->health->path() + "/" + partition.str();
-  Status status = log.place()->rename(disk_, path);
+  Status status = log.files().place()->rename(disk_, path);
   if (status) status = disk_.sync_directory(future->health->path());
   if (!status) {
     directory_of(future->health).on_error(status.error());
@@ -134,12 +134,12 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
 Status LogTable::note_offline_directories(const Log& log) {
   std::string paths;
   for (const LogDirectory& directory : directories_)
-    if (directory.offline()) paths += directory.path() + "/" + log.partition().str() + "\n";
+    if (directory.offline()) paths += directory.path() + "/" + log.files().partition().str() + "\n";
   if (paths.empty()) return {};
   const Status status = disk_.replace_file(
-      log.directory() + "/" + std::string(kReplacedDirectories), bytes_of(paths));
+      log.files().directory() + "/" + std::string(kReplacedDirectories), bytes_of(paths));
   if (status) return {};
-  directory_of(log.health()).on_error(status.error());
+  directory_of(log.files().health()).on_error(status.error());
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
 }
 

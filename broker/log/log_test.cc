@@ -36,7 +36,7 @@ std::vector<uint8_t> joined(std::initializer_list<std::vector<uint8_t>> parts) {
 
 std::vector<int64_t> segment_bases(const Log& log) {
   std::vector<int64_t> bases;
-  for (const SegmentPtr& segment : *log.segments()) bases.push_back(segment->base_offset().value);
+  for (const SegmentPtr& segment : *log.local().segments()) bases.push_back(segment->base_offset().value);
   return bases;
 }
 
@@ -97,11 +97,11 @@ TEST(Log, OneFollowersAppendMayFillSeveralSegments) {
   }
   ASSERT_TRUE(on.log->append_as_follower(bytes, kNow).ok());
   EXPECT_EQ(on.all().size(), 20u);
-  for (const SegmentPtr& segment : *on.log->segments())
+  for (const SegmentPtr& segment : *on.log->local().segments())
     if (segment->sealed()) {
       EXPECT_LE(segment->seal()->bytes, 300);
     }
-  EXPECT_GT(on.log->segment_count(), 5u);
+  EXPECT_GT(on.log->local().segment_count(), 5u);
 }
 
 TEST(Log, H23AFollowerHasNoOpinionAboutSequences) {
@@ -148,7 +148,7 @@ TEST(Log, RollsBySize) {
   for (int i = 0; i < 6; ++i) ASSERT_TRUE(on.append().ok());
   const auto size = static_cast<int64_t>(batch_of({}).size());
   EXPECT_EQ(segment_bases(*on.log).size(), static_cast<size_t>((6 * size + 299) / 300));
-  EXPECT_EQ(on.log->size_bytes(), 6 * size);
+  EXPECT_EQ(on.log->local().size_bytes(), 6 * size);
   EXPECT_EQ(on.all().size(), 6u);
 }
 
@@ -170,8 +170,8 @@ TEST(Log, RollsWhenAnIndexIsFull) {
   config.segment_index_bytes = 48;  // six offset entries, four time entries
   LogOnMemory on(config);
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(on.append({.timestamp = 1700000000000 + i * 10}).ok());
-  EXPECT_GT(on.log->segment_count(), 1u);
-  for (const SegmentPtr& segment : *on.log->segments()) {
+  EXPECT_GT(on.log->local().segment_count(), 1u);
+  for (const SegmentPtr& segment : *on.log->local().segments()) {
     if (!segment->sealed()) continue;
     auto indexes = segment->indexes();
     EXPECT_LE((*indexes)->times.entries().size(), 4u);
@@ -195,8 +195,8 @@ TEST(Log, ReadsStopAtTheBoundTheyAreGiven) {
       }
     }
   }
-  EXPECT_EQ(on.log->plan_read({Offset(81), Offset(81), 100, true, false}).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
-  EXPECT_TRUE(on.log->plan_read({Offset(80), Offset(80), 100, true, false})->run().ok());
+  EXPECT_EQ(on.log->reader().plan_read({Offset(81), Offset(81), 100, true, false}).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
+  EXPECT_TRUE(on.log->reader().plan_read({Offset(80), Offset(80), 100, true, false})->run().ok());
 }
 
 TEST(Log, ASmallLimitStillYieldsOneBatchIfAsked) {
@@ -204,31 +204,31 @@ TEST(Log, ASmallLimitStillYieldsOneBatchIfAsked) {
   ASSERT_TRUE(on.append({.value_bytes = 500}).ok());
   ASSERT_TRUE(on.append({.value_bytes = 500}).ok());
   const auto whole = static_cast<int64_t>(batch_of({.value_bytes = 500}).size());
-  auto with = on.log->plan_read({Offset(0), Offset(2), 10, true, false})->run();
+  auto with = on.log->reader().plan_read({Offset(0), Offset(2), 10, true, false})->run();
   EXPECT_EQ(with->slice.length, whole);
   EXPECT_FALSE(with->first_batch_incomplete);
-  auto without = on.log->plan_read({Offset(0), Offset(2), 10, false, false})->run();
+  auto without = on.log->reader().plan_read({Offset(0), Offset(2), 10, false, false})->run();
   EXPECT_EQ(without->slice.length, 10);
   EXPECT_TRUE(without->first_batch_incomplete);
-  auto one_and_a_half = on.log->plan_read({Offset(0), Offset(2), whole + whole / 2, true, false})->run();
+  auto one_and_a_half = on.log->reader().plan_read({Offset(0), Offset(2), whole + whole / 2, true, false})->run();
   EXPECT_EQ(one_and_a_half->slice.length, whole + whole / 2);
 }
 
 TEST(Log, ReadsNearTheEndNeedNoFile) {
   LogOnMemory on;
   for (int i = 0; i < 200; ++i) ASSERT_TRUE(on.append().ok());
-  EXPECT_TRUE(on.log->plan_read({Offset(199), Offset(200), 1000, true, false})->exact());
-  EXPECT_TRUE(on.log->plan_read({Offset(150), Offset(190), 1000, true, false})->exact());
-  EXPECT_FALSE(on.log->plan_read({Offset(5), Offset(200), 1000, true, false})->exact());
+  EXPECT_TRUE(on.log->reader().plan_read({Offset(199), Offset(200), 1000, true, false})->exact());
+  EXPECT_TRUE(on.log->reader().plan_read({Offset(150), Offset(190), 1000, true, false})->exact());
+  EXPECT_FALSE(on.log->reader().plan_read({Offset(5), Offset(200), 1000, true, false})->exact());
 }
 
 TEST(Log, APlanSaysWhetherItsReadWouldWaitForTheDevice) {
   LogOnMemory on(small_segments());
-  while (on.log->segment_count() < 4) ASSERT_TRUE(on.append().ok());
+  while (on.log->local().segment_count() < 4) ASSERT_TRUE(on.append().ok());
   ASSERT_TRUE(on.flush().ok());
   on.open(true, on.log->log_end());
   const auto plan = [&on](Offset offset, bool aborted = false) {
-    auto planned = on.log->plan_read({offset, on.log->log_end(), 1 << 20, true, aborted});
+    auto planned = on.log->reader().plan_read({offset, on.log->log_end(), 1 << 20, true, aborted});
     EXPECT_TRUE(planned.ok());
     return *planned;
   };
@@ -250,7 +250,7 @@ TEST(Log, APlanSaysWhetherItsReadWouldWaitForTheDevice) {
 TEST(Log, AReadPlannedBeforeAnAppendSeesNothingOfIt) {
   LogOnMemory on;
   ASSERT_TRUE(on.append().ok());
-  auto plan = on.log->plan_read({Offset(0), on.log->log_end(), 1 << 20, true, false});
+  auto plan = on.log->reader().plan_read({Offset(0), on.log->log_end(), 1 << 20, true, false});
   ASSERT_TRUE(on.append().ok());
   EXPECT_EQ(content(*plan->run()).size(), batch_of({}).size());
 }
@@ -269,13 +269,13 @@ TEST(Log, AbortedTransactionsAreListedWithTheirData) {
   on.log->set_high_watermark(on.log->log_end());
   EXPECT_EQ(on.log->last_stable_offset(), Offset(16));
   const auto aborted = [&](int from, int end, int64_t bytes = 1 << 20) {
-    auto read = on.log->plan_read({Offset(from), Offset(end), bytes, true, true})->run();
+    auto read = on.log->reader().plan_read({Offset(from), Offset(end), bytes, true, true})->run();
     std::vector<std::pair<int64_t, int64_t>> list;
     for (const AbortedTransaction& each : read->aborted) list.emplace_back(each.producer_id.value, each.first_offset.value);
     return list;
   };
   using List = std::vector<std::pair<int64_t, int64_t>>;
-  EXPECT_GT(on.log->segment_count(), 2u);
+  EXPECT_GT(on.log->local().segment_count(), 2u);
   EXPECT_EQ(aborted(0, 1), (List{{1, 0}}));
   EXPECT_EQ(aborted(2, 16, 1), (List{{1, 0}}));
   EXPECT_EQ(aborted(4, 8), List{});
@@ -303,11 +303,11 @@ TEST(Log, TruncationDropsWholeBatchesFromTheEnd) {
     LogOnMemory on(small_segments());
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(on.append({.records = 2}, LeaderEpoch(i / 5)).ok());
     const auto before = on.all();
-    ASSERT_TRUE(on.log->truncate_to(Offset(offset), kNow).ok());
+    ASSERT_TRUE(on.log->truncation().truncate_to(Offset(offset), kNow).ok());
     const int end = offset / 2 * 2;
     EXPECT_EQ(on.log->log_end(), Offset(end));
     EXPECT_EQ(on.all(), std::vector(before.begin(), before.begin() + end / 2));
-    EXPECT_LE(on.log->recovery_point(), Offset(end));
+    EXPECT_LE(on.log->local().recovery_point(), Offset(end));
     // Appends go on from there, and a restart finds the same.
     ASSERT_TRUE(on.append({.records = 3}, LeaderEpoch(9)).ok());
     const auto after = on.all();
@@ -326,17 +326,17 @@ TEST(Log, AFlushBesideATruncationLeavesNoSnapshotOfWhatWasCut) {
   ASSERT_TRUE(on.append(plain).ok());
   ASSERT_TRUE(on.append({.records = 5, .producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = 0, .transactional = true}).ok());
   ASSERT_TRUE(on.log->roll(kNow).ok());
-  auto flush = on.log->begin_flush();
+  auto flush = on.log->flusher().begin_flush();
   ASSERT_TRUE(flush);
-  ASSERT_TRUE(on.log->truncate_to(Offset(5), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(5), kNow).ok());
   const Status status = flush->run();
   ASSERT_TRUE(status.ok());
-  on.log->end_flush(*std::move(flush), status);
+  on.log->flusher().end_flush(*std::move(flush), status);
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(on.append(plain, LeaderEpoch(1)).ok());
   const BatchSpec idempotent{.records = 5, .producer_id = ProducerId(9), .producer_epoch = ProducerEpoch(0), .base_sequence = 0};
   ASSERT_TRUE(on.append(idempotent, LeaderEpoch(1)).ok());
   ASSERT_TRUE(on.flush().ok());
-  ASSERT_TRUE(on.log->truncate_to(Offset(15), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(15), kNow).ok());
   on.log->set_high_watermark(Offset(15));
   EXPECT_EQ(on.log->last_stable_offset(), Offset(15)) << "nobody will ever end that transaction";
 }
@@ -346,7 +346,7 @@ TEST(Log, H8TruncationAtTheEndStillTrimsTheEpochs) {
   ASSERT_TRUE(on.append({}, LeaderEpoch(1)).ok());
   on.log->assign_epoch(LeaderEpoch(3));  // leadership without a write
   EXPECT_EQ(on.log->epochs().latest(), LeaderEpoch(3));
-  ASSERT_TRUE(on.log->truncate_to(Offset(1), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(1), kNow).ok());
   EXPECT_EQ(on.log->epochs().latest(), LeaderEpoch(1));
 }
 
@@ -355,13 +355,13 @@ TEST(Log, H20StartingAnewMovesTheHighWatermarkWithTheLogStart) {
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(on.append({.producer_id = ProducerId(1), .producer_epoch = ProducerEpoch(0), .base_sequence = i}).ok());
   on.log->set_high_watermark(Offset(15));
   ASSERT_TRUE(on.flush().ok());
-  ASSERT_TRUE(on.log->truncate_fully_and_start_at(Offset(100), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_fully_and_start_at(Offset(100), kNow).ok());
   EXPECT_EQ(on.log->log_start(), Offset(100));
   EXPECT_EQ(on.log->log_end(), Offset(100));
   EXPECT_EQ(on.log->high_watermark(), Offset(100));
   EXPECT_TRUE(on.log->producers().empty());
   EXPECT_TRUE(on.log->epochs().entries().empty());
-  EXPECT_EQ(on.log->size_bytes(), 0);
+  EXPECT_EQ(on.log->local().size_bytes(), 0);
   EXPECT_EQ(on.append()->base_offset, Offset(100));
   on.open();
   EXPECT_EQ(on.log->log_start(), Offset(100));
@@ -376,20 +376,20 @@ TEST(Log, TruncationTakesBackProducersAndTransactions) {
   for (int i = 0; i < 8; ++i) ASSERT_TRUE(send(i).ok());
   ASSERT_TRUE(on.append_marker(ProducerId(1), ProducerEpoch(0), true).ok());  // 8
   ASSERT_TRUE(on.append().ok());
-  ASSERT_TRUE(on.log->truncate_to(Offset(7), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(7), kNow).ok());
   EXPECT_EQ(on.log->producers().find(ProducerId(1))->last_sequence, 6);
   EXPECT_EQ(on.log->producers().oldest_open_transaction(), Offset(0));
   EXPECT_EQ(send(8).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
   ASSERT_TRUE(send(7).ok());
-  auto read = on.log->plan_read({Offset(0), Offset(8), 1 << 20, true, true})->run();
+  auto read = on.log->reader().plan_read({Offset(0), Offset(8), 1 << 20, true, true})->run();
   EXPECT_TRUE(read->aborted.empty());
 }
 
 TEST(Log, AReadDuringATruncationIsRetried) {
   LogOnMemory on;
   for (int i = 0; i < 300; ++i) ASSERT_TRUE(on.append().ok());
-  auto plan = on.log->plan_read({Offset(2), Offset(300), 1 << 20, true, false});
-  ASSERT_TRUE(on.log->truncate_to(Offset(100), kNow).ok());
+  auto plan = on.log->reader().plan_read({Offset(2), Offset(300), 1 << 20, true, false});
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(100), kNow).ok());
   EXPECT_EQ(plan->run().code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }
 
@@ -402,16 +402,16 @@ TEST(Log, RetentionBySizeKeepsWhatIsNotCommitted) {
   const auto bases = segment_bases(*on.log);
   ASSERT_GT(bases.size(), 3u);
   on.log->set_high_watermark(Offset(bases[2]));
-  auto removed = on.log->apply_retention(kNow);
+  auto removed = on.log->retention().apply(kNow);
   ASSERT_TRUE(removed.ok());
   EXPECT_EQ(removed->segments, 2u);
   EXPECT_EQ(on.log->log_start(), Offset(bases[2]));
   EXPECT_EQ(on.log->epochs().entries().front().start, Offset(bases[2]));
   for (const std::string& path : removed->paths) EXPECT_TRUE(path.ends_with(".deleted")) << path;
-  EXPECT_EQ(on.log->plan_read({Offset(0), Offset(1), 10, true, false}).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
+  EXPECT_EQ(on.log->reader().plan_read({Offset(0), Offset(1), 10, true, false}).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
   // All committed: everything may go, and the log goes on where it was.
   on.log->set_high_watermark(on.log->log_end());
-  ASSERT_TRUE(on.log->apply_retention(kNow).ok());
+  ASSERT_TRUE(on.log->retention().apply(kNow).ok());
   EXPECT_EQ(on.log->log_start(), Offset(12));
   EXPECT_EQ(on.append()->base_offset, Offset(12));
 }
@@ -423,7 +423,7 @@ TEST(Log, H45ProducersAreRememberedBeyondTheRetentionOfTheirRecords) {
   const BatchSpec spec{.producer_id = ProducerId(1), .producer_epoch = ProducerEpoch(0), .base_sequence = 0};
   ASSERT_TRUE(on.append(spec).ok());
   on.log->set_high_watermark(Offset(1));
-  ASSERT_TRUE(on.log->apply_retention(kNow).ok());
+  ASSERT_TRUE(on.log->retention().apply(kNow).ok());
   ASSERT_EQ(on.log->log_start(), Offset(1));
   EXPECT_TRUE(on.append(spec)->duplicate) << "the producer did not hear of its first success";
 }
@@ -435,9 +435,9 @@ TEST(Log, RetentionBySizeKeepsAtLeastTheSize) {
   LogOnMemory on(config);
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(on.append({.timestamp = kNow.ms}).ok());
   on.log->set_high_watermark(on.log->log_end());
-  ASSERT_TRUE(on.log->apply_retention(kNow).ok());
-  EXPECT_GE(on.log->size_bytes(), 5 * one);
-  EXPECT_LT(on.log->size_bytes(), 5 * one + 300);
+  ASSERT_TRUE(on.log->retention().apply(kNow).ok());
+  EXPECT_GE(on.log->local().size_bytes(), 5 * one);
+  EXPECT_LT(on.log->local().size_bytes(), 5 * one + 300);
 }
 
 TEST(Log, RetentionByTimeGoesByTheLargestTimestamp) {
@@ -446,12 +446,12 @@ TEST(Log, RetentionByTimeGoesByTheLargestTimestamp) {
   LogOnMemory on(config);
   for (int i = 0; i < 9; ++i) ASSERT_TRUE(on.append({.timestamp = kNow.ms + i * 100}).ok());
   on.log->set_high_watermark(on.log->log_end());
-  ASSERT_TRUE(on.log->apply_retention({kNow.ms + 1000}).ok());
+  ASSERT_TRUE(on.log->retention().apply({kNow.ms + 1000}).ok());
   EXPECT_EQ(on.log->log_start(), Offset(0));
   const auto bases = segment_bases(*on.log);
-  ASSERT_TRUE(on.log->apply_retention({kNow.ms + (bases[1] - 1) * 100 + 1001}).ok());
+  ASSERT_TRUE(on.log->retention().apply({kNow.ms + (bases[1] - 1) * 100 + 1001}).ok());
   EXPECT_EQ(on.log->log_start(), Offset(bases[1]));
-  ASSERT_TRUE(on.log->apply_retention({kNow.ms + 100000}).ok());
+  ASSERT_TRUE(on.log->retention().apply({kNow.ms + 100000}).ok());
   EXPECT_EQ(on.log->log_start(), Offset(9));
 }
 
@@ -464,7 +464,7 @@ TEST(Log, CompactedTopicsKeepTheirSegments) {
   LogOnMemory on(config);
   for (int i = 0; i < 9; ++i) ASSERT_TRUE(on.append().ok());
   on.log->set_high_watermark(on.log->log_end());
-  ASSERT_TRUE(on.log->apply_retention({kNow.ms * 2}).ok());
+  ASSERT_TRUE(on.log->retention().apply({kNow.ms * 2}).ok());
   EXPECT_EQ(on.log->log_start(), Offset(0));
 }
 
@@ -472,54 +472,54 @@ TEST(Log, DeleteRecordsRaisesTheLogStart) {
   LogOnMemory on(small_segments(300));
   for (int i = 0; i < 9; ++i) ASSERT_TRUE(on.append().ok());
   on.log->set_high_watermark(Offset(7));
-  EXPECT_EQ(on.log->raise_log_start(Offset(8)).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
-  ASSERT_TRUE(on.log->raise_log_start(Offset(5)).ok());
-  ASSERT_TRUE(on.log->raise_log_start(Offset(3)).ok());  // never back
+  EXPECT_EQ(on.log->retention().raise_log_start(Offset(8)).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
+  ASSERT_TRUE(on.log->retention().raise_log_start(Offset(5)).ok());
+  ASSERT_TRUE(on.log->retention().raise_log_start(Offset(3)).ok());  // never back
   EXPECT_EQ(on.log->log_start(), Offset(5));
-  EXPECT_EQ(on.log->plan_read({Offset(4), Offset(7), 10, true, false}).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
-  ASSERT_TRUE(on.log->apply_retention(kNow).ok());
-  EXPECT_LE(on.log->segments()->front()->base_offset(), Offset(5));
-  EXPECT_GT(on.log->segments()->front()->base_offset(), Offset(0));
+  EXPECT_EQ(on.log->reader().plan_read({Offset(4), Offset(7), 10, true, false}).code(), ErrorCode::OFFSET_OUT_OF_RANGE);
+  ASSERT_TRUE(on.log->retention().apply(kNow).ok());
+  EXPECT_LE(on.log->local().segments()->front()->base_offset(), Offset(5));
+  EXPECT_GT(on.log->local().segments()->front()->base_offset(), Offset(0));
   EXPECT_EQ(on.log->log_start(), Offset(5));
 }
 
 TEST(Log, TopicIdsAreWrittenOnceAndNeverChanged) {
   LogOnMemory on;
   const TopicId id = Uuid::from_random(1, 2);
-  ASSERT_TRUE(on.log->set_topic(id).ok());
-  ASSERT_TRUE(on.log->set_topic(id).ok());
-  EXPECT_EQ(on.log->set_topic(Uuid::from_random(3, 4)).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
+  ASSERT_TRUE(on.log->topic().set(id).ok());
+  ASSERT_TRUE(on.log->topic().set(id).ok());
+  EXPECT_EQ(on.log->topic().set(Uuid::from_random(3, 4)).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
   EXPECT_EQ(on.file("partition.metadata"), "version: 0\ntopic_id: " + id.str());
   on.open();
-  EXPECT_EQ(on.log->topic_id(), id);
+  EXPECT_EQ(on.log->topic().id(), id);
   // When the topic was created is learnt later, and written with the next flush.
-  ASSERT_TRUE(on.log->set_topic({id, 77}).ok());
-  EXPECT_FALSE(on.log->fully_flushed());
+  ASSERT_TRUE(on.log->topic().set({id, 77}).ok());
+  EXPECT_FALSE(on.log->flusher().fully_flushed());
   ASSERT_TRUE(on.flush().ok());
   EXPECT_EQ(on.file("partition.metadata"), "version: 0\ntopic_id: " + id.str() + "\ntopic_created: 77");
   on.open();
-  EXPECT_EQ(on.log->topic(), PartitionMetadata(id, 77));
+  EXPECT_EQ(on.log->topic().metadata(), PartitionMetadata(id, 77));
 }
 
 TEST(Log, F41WithoutDescriptorsTheOperationFailsAndTheLogLives) {
   LogOnMemory on(small_segments());
-  while (on.log->segment_count() < 3) ASSERT_TRUE(on.append({.producer_id = ProducerId(1), .producer_epoch = ProducerEpoch(0), .base_sequence = static_cast<int32_t>(on.log->log_end().value)}).ok());
+  while (on.log->local().segment_count() < 3) ASSERT_TRUE(on.append({.producer_id = ProducerId(1), .producer_epoch = ProducerEpoch(0), .base_sequence = static_cast<int32_t>(on.log->log_end().value)}).ok());
   const auto before = on.all();
   on.disk.set_out_of_descriptors(true);
   EXPECT_EQ(on.log->roll(kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_EQ(on.log->truncate_to(Offset(1), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_EQ(on.log->truncate_fully_and_start_at(Offset(100), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(on.log->truncation().truncate_to(Offset(1), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(on.log->truncation().truncate_fully_and_start_at(Offset(100), kNow).code(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_FALSE(on.flush().ok());
-  EXPECT_FALSE(on.log->fenced());
+  EXPECT_FALSE(on.log->files().fenced());
   EXPECT_FALSE(on.health->offline());
   EXPECT_TRUE(on.health->take_wants_descriptors());
-  EXPECT_EQ(on.log->recovery_point(), Offset(0));
+  EXPECT_EQ(on.log->local().recovery_point(), Offset(0));
   on.disk.set_out_of_descriptors(false);
   EXPECT_EQ(on.all(), before);
   ASSERT_TRUE(on.append().ok());
   ASSERT_TRUE(on.flush().ok());
-  EXPECT_TRUE(on.log->fully_flushed());
-  EXPECT_EQ(on.log->recovery_point(), on.log->log_end());
+  EXPECT_TRUE(on.log->flusher().fully_flushed());
+  EXPECT_EQ(on.log->local().recovery_point(), on.log->log_end());
   // What the first flush could not write came with the second.
   const auto after = on.all();
   on.disk.lose_power();
@@ -536,7 +536,7 @@ TEST(Log, TimestampsAreSearchedInOldAndNewSegments) {
     ASSERT_TRUE(on.append({.timestamp = 1'000'000 + step * 10}).ok());
   }
   const auto find = [&](int64_t timestamp) -> int64_t {
-    auto found = on.log->plan_timestamp_search(timestamp).run();
+    auto found = on.log->reader().plan_timestamp_search(timestamp).run();
     EXPECT_TRUE(found.ok());
     return found.ok() && *found ? (*found)->offset.value : -1;
   };
@@ -548,28 +548,28 @@ TEST(Log, TimestampsAreSearchedInOldAndNewSegments) {
     }
     EXPECT_EQ(find(timestamp), expected) << timestamp;
   }
-  auto largest = on.log->plan_timestamp_search(std::nullopt).run();
+  auto largest = on.log->reader().plan_timestamp_search(std::nullopt).run();
   EXPECT_EQ((*largest)->offset, Offset(39));
   EXPECT_EQ((*largest)->timestamp, 1'000'410);
   LogOnMemory empty;
-  EXPECT_FALSE(empty.log->plan_timestamp_search(std::nullopt).run()->has_value());
+  EXPECT_FALSE(empty.log->reader().plan_timestamp_search(std::nullopt).run()->has_value());
 }
 
 TEST(Log, TheLargestTimestampMayBeThatOfADeletedRecord) {
   LogOnMemory on;
   for (const int64_t timestamp : {1000, 3000, 2000}) ASSERT_TRUE(on.append({.timestamp = timestamp}).ok());
   on.log->set_high_watermark(Offset(3));
-  ASSERT_TRUE(on.log->raise_log_start(Offset(2)).ok());
-  auto largest = on.log->plan_timestamp_search(std::nullopt).run();
+  ASSERT_TRUE(on.log->retention().raise_log_start(Offset(2)).ok());
+  auto largest = on.log->reader().plan_timestamp_search(std::nullopt).run();
   ASSERT_TRUE(largest.ok() && largest->has_value());
   EXPECT_EQ((*largest)->offset, Offset(1));
-  EXPECT_FALSE(on.log->plan_timestamp_search(2500).run()->has_value());
+  EXPECT_FALSE(on.log->reader().plan_timestamp_search(2500).run()->has_value());
 }
 
 TEST(Log, TimestampsAreFoundInsideCompressedBatches) {
   LogOnMemory on;
   ASSERT_TRUE(on.append({.records = 10, .timestamp = 1000, .compression = {CompressionCodec::ZSTD, {}}}).ok());
-  auto found = on.log->plan_timestamp_search(1007).run();
+  auto found = on.log->reader().plan_timestamp_search(1007).run();
   ASSERT_TRUE(found.ok() && found->has_value());
   EXPECT_EQ((*found)->offset, Offset(7));
   EXPECT_EQ((*found)->timestamp, 1007);

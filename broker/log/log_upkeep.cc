@@ -22,7 +22,7 @@ std::optional<LogUpkeep::Begun> LogUpkeep::begin_flush(const PartitionLogPtr& lo
   if (log->flushes_held) return std::nullopt;
   log->flush_wanted = false;
   log->last_flush = scheduler_.now();
-  std::optional<Flush> flush = log->log->begin_flush();
+  std::optional<Flush> flush = log->log->flusher().begin_flush();
   if (!flush) return std::nullopt;
   return Begun{log, log->log, *std::move(flush)};
 }
@@ -32,8 +32,8 @@ Offset LogUpkeep::end_flush(Begun begun, const Status& status) {
   Offset recovery_point;
   {
     MutexLock lock(*begun.log->mutex);
-    begun.flushed->end_flush(std::move(begun.flush), status);
-    recovery_point = begun.log->log->recovery_point();
+    begun.flushed->flusher().end_flush(std::move(begun.flush), status);
+    recovery_point = begun.log->log->local().recovery_point();
     on_flushed = begun.log->on_flushed;
   }
   begun.log->notify_flush_event();
@@ -47,7 +47,7 @@ Result<Offset> LogUpkeep::flush(const PartitionLogPtr& log) {
     MutexLock lock(*log->mutex);
     if (!log->flushes_held && log->health()->offline())
       return Error{ErrorCode::KAFKA_STORAGE_ERROR, log->health()->reason()};
-    return log->log->recovery_point();
+    return log->log->local().recovery_point();
   }
   const Status status = begun->flush.run();
   const Offset recovery_point = end_flush(*std::move(begun), status);
@@ -63,7 +63,7 @@ void LogUpkeep::flush_logs(const LogDirectory& directory,
     bool has_batches = false;
     {
       MutexLock lock(*log->mutex);
-      has_batches = log->log->has_unsynced_batches();
+      has_batches = log->log->local().has_unsynced_batches();
     }
     if (!has_batches)
       without_batches.push_back(log);
@@ -82,7 +82,7 @@ void LogUpkeep::flush_logs(const LogDirectory& directory,
 void LogUpkeep::hold_flushes(const PartitionLogPtr& log) {
   MutexLock lock(*log->mutex);
   log->flushes_held = true;
-  while (log->log->flushing()) log->await_flush_event();
+  while (log->log->flusher().flushing()) log->await_flush_event();
 }
 
 void LogUpkeep::release_flushes(const PartitionLogPtr& log) {
@@ -109,12 +109,12 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
   while (true) {
     if (auto flushed = flush(log); !flushed) return failed(flushed.error());
     MutexLock lock(*log->mutex);
-    if (log->log->fully_flushed()) break;
-    if (log->log->fenced())
+    if (log->log->flusher().fully_flushed()) break;
+    if (log->log->files().fenced())
       return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                    "the log of " + log->partition.str() + " is closed for changes"};
     // Another thread is flushing the log, or is moving it to another log directory.
-    if (log->log->flushing() || log->flushes_held) log->await_flush_event();
+    if (log->log->flusher().flushing() || log->flushes_held) log->await_flush_event();
   }
   if (auto status =
           logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::recovery_point);
@@ -143,7 +143,7 @@ bool LogUpkeep::needs_flush(const PartitionLogPtr& log, bool by_time) const {
   MutexLock lock(*log->mutex);
   if (by_time && (scheduler_.now() - log->last_flush).to_millis() < log->log->config()->flush_ms)
     return false;
-  return !log->log->fully_flushed();
+  return !log->log->flusher().fully_flushed();
 }
 
 void LogUpkeep::flush_due() {
@@ -181,7 +181,7 @@ void LogUpkeep::close_idle_segments() {
     std::shared_ptr<const SegmentList> segments;
     {
       MutexLock lock(*each->mutex);
-      segments = each->log->segments();
+      segments = each->log->local().segments();
     }
     for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
   }
@@ -208,7 +208,7 @@ bool LogUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
   LogConfigPtr config;
   {
     MutexLock lock(*log->mutex);
-    segments = log->log->segments();
+    segments = log->log->local().segments();
     config = log->log->config();
   }
   // The decision needs the timestamps of old segments. They are read here, without the lock, as far
@@ -220,7 +220,7 @@ bool LogUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
   }
   for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
   MutexLock lock(*log->mutex);
-  return log->log->raise_log_start_for_retention(now);
+  return log->log->retention().raise_log_start_past_expired(now);
 }
 
 void LogUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now) {
@@ -230,7 +230,8 @@ void LogUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now
   {
     MutexLock lock(*log->mutex);
     config = log->log->config();
-    if (auto applied = log->log->apply_retention(now); applied.ok()) removed = *std::move(applied);
+    if (auto applied = log->log->retention().apply(now); applied.ok())
+      removed = *std::move(applied);
     log_start = log->log->log_start();
   }
   if (removed.segments > 0)
@@ -246,7 +247,7 @@ void LogUpkeep::expire_producers() {
   const auto logs = logs_.all();
   for (const PartitionLogPtr& each : *logs) {
     MutexLock lock(*each->mutex);
-    each->log->expire_producers(scheduler_.wall_now());
+    each->log->retention().expire_producers(scheduler_.wall_now());
   }
 }
 

@@ -118,7 +118,7 @@ class Schedule {
     const Offset start = on_.log->log_start();
     const Offset to = start + static_cast<int64_t>(random_.below(static_cast<uint64_t>(end() - start) + 1));
     const Offset before = end();
-    ASSERT_TRUE(on_.log->truncate_to(to, kNow).ok());
+    ASSERT_TRUE(on_.log->truncation().truncate_to(to, kNow).ok());
     std::erase_if(model_, [&](const Entry& entry) { return entry.batch.last_offset >= to; });
     if (to < before) {
       ASSERT_LE(end(), to);
@@ -129,19 +129,19 @@ class Schedule {
   void raise_start() {
     on_.log->set_high_watermark(end());
     const Offset start = on_.log->log_start();
-    ASSERT_TRUE(on_.log->raise_log_start(start + static_cast<int64_t>(random_.below(static_cast<uint64_t>(end() - start) + 1)) / 3).ok());
+    ASSERT_TRUE(on_.log->retention().raise_log_start(start + static_cast<int64_t>(random_.below(static_cast<uint64_t>(end() - start) + 1)) / 3).ok());
     forget_below_start();
   }
   void retain() {
     on_.log->set_high_watermark(end());
-    auto removed = on_.log->apply_retention(kNow);
+    auto removed = on_.log->retention().apply(kNow);
     ASSERT_TRUE(removed.ok());
     for (const std::string& path : removed->paths) ASSERT_TRUE(on_.disk.remove(path).ok());
     forget_below_start();
   }
   void start_anew() {
     const Offset at = end() + static_cast<int64_t>(random_.below(50));
-    ASSERT_TRUE(on_.log->truncate_fully_and_start_at(at, kNow).ok());
+    ASSERT_TRUE(on_.log->truncation().truncate_fully_and_start_at(at, kNow).ok());
     ASSERT_TRUE(on_.flush().ok());
     model_.clear();
   }
@@ -151,11 +151,11 @@ class Schedule {
 
   void restart(bool clean) {
     if (clean) {
-      ASSERT_TRUE(on_.log->close().ok());
+      ASSERT_TRUE(on_.log->flusher().close().ok());
     }
     const Offset end_before = end();
     const auto producers = sorted_producers();
-    on_.open(clean, on_.log->recovery_point(), on_.log->log_start(), on_.log->high_watermark());
+    on_.open(clean, on_.log->local().recovery_point(), on_.log->log_start(), on_.log->high_watermark());
     ASSERT_EQ(on_.recovery.truncated_bytes, 0);
     // An end inside a gap, made by a truncation, is not seen from the batches.
     if (!model_.empty() && end_before == model_.back().batch.last_offset.next()) {
@@ -166,7 +166,7 @@ class Schedule {
       return;
     }
     // Of a producer whose batches retention took, only a snapshot tells, and the last one may not have been written yet.
-    const auto is_gone = [&](const ProducerEntry& entry) { return entry.last_offset < on_.log->segments()->front()->base_offset(); };
+    const auto is_gone = [&](const ProducerEntry& entry) { return entry.last_offset < on_.log->local().segments()->front()->base_offset(); };
     auto before = producers;
     auto after = sorted_producers();
     std::erase_if(before, is_gone);
@@ -174,7 +174,7 @@ class Schedule {
     ASSERT_EQ(after, before);
   }
   void lose_power() {
-    const Offset safe = on_.log->recovery_point();
+    const Offset safe = on_.log->local().recovery_point();
     const Offset start = on_.log->log_start();
     const Offset high_watermark = on_.log->high_watermark();
     on_.log.reset();
@@ -211,7 +211,7 @@ class Schedule {
     const auto files = on_.disk.list(on_.directory);
     for (const DirectoryEntry& entry : *files)
       if (entry.name.ends_with(".log")) bytes += entry.size;
-    ASSERT_EQ(on_.log->size_bytes(), bytes) << when;
+    ASSERT_EQ(on_.log->local().size_bytes(), bytes) << when;
   }
 
   void close_and_check_files();
@@ -225,7 +225,7 @@ class Schedule {
 };
 
 void Schedule::close_and_check_files() {
-  ASSERT_TRUE(on_.log->close().ok());
+  ASSERT_TRUE(on_.log->flusher().close().ok());
   int logs = 0;
   for (const std::string& name : on_.names()) {
     const auto base = parse_segment_file_name(name, ".log");
@@ -233,7 +233,7 @@ void Schedule::close_and_check_files() {
     ++logs;
     check_segment(name.substr(0, 20), *base);
   }
-  EXPECT_EQ(static_cast<size_t>(logs), on_.log->segment_count());
+  EXPECT_EQ(static_cast<size_t>(logs), on_.log->local().segment_count());
   auto epochs = LeaderEpochs::decode(on_.file("leader-epoch-checkpoint"));
   if (!on_.log->epochs().entries().empty()) {
     ASSERT_TRUE(epochs.ok());

@@ -15,7 +15,9 @@ namespace quokka {
 class PartitionLog {
  public:
   explicit PartitionLog(std::shared_ptr<Log> opened)
-      : partition(opened->partition()), log(std::move(opened)), health_(log->health()) {}
+      : partition(opened->files().partition()),
+        log(std::move(opened)),
+        health_(log->files().health()) {}
 
   const std::shared_ptr<Mutex> mutex = std::make_shared<Mutex>();
   const TopicPartition partition;
@@ -42,14 +44,14 @@ class PartitionLog {
   // Returns the log from before.
   std::shared_ptr<Log> replace_log(std::shared_ptr<Log> by) REQUIRES(*mutex) {
     MutexLock lock(health_mutex_);
-    health_ = by->health();
+    health_ = by->files().health();
     return std::exchange(log, std::move(by));
   }
 
   // Pool. Releases the lock until a flush ends or flushes_held is cleared. It may return early, so
   // the caller checks its condition again.
   void await_flush_event() REQUIRES(*mutex) { flush_event_.wait(*mutex); }
-  // Must follow every Log::end_flush, and every reset of flushes_held.
+  // Must follow every LogFlusher::end_flush, and every reset of flushes_held.
   void notify_flush_event() { flush_event_.notify_all(); }
 
  private:

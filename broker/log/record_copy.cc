@@ -49,7 +49,7 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
     std::optional<ReadPlan> plan;
     {
       MutexLock lock(*log->mutex);
-      auto planned = log->log->plan_read(
+      auto planned = log->log->reader().plan_read(
           {.offset = at, .end = end, .bytes_max = kChunkBytes, .min_one_message = true});
       if (!planned) return planned.error();
       plan = *std::move(planned);

@@ -63,12 +63,12 @@ void expect_same(const Expected& got, const Expected& wanted, const std::string&
   EXPECT_EQ(got.producers, wanted.producers) << what;
 }
 
-std::string last_log_name(LogOnMemory& on) { return segment_file_name(on.log->segments()->back()->base_offset(), ".log"); }
+std::string last_log_name(LogOnMemory& on) { return segment_file_name(on.log->local().segments()->back()->base_offset(), ".log"); }
 
 TEST(Recovery, F28EveryCutOfTheLastTwoBatchesLeavesTheWholeOnes) {
   LogOnMemory on(small_segments());
   fill(on);
-  const Offset recovery_point = on.log->recovery_point();
+  const Offset recovery_point = on.log->local().recovery_point();
   const std::string name = last_log_name(on);
   const Expected whole = state_of(on);
   const std::string bytes = on.file(name);
@@ -100,7 +100,7 @@ bool rise(const std::vector<EpochStart>& epochs) {
 TEST(Recovery, F29AFlippedBitInTheTailCutsThereUnlessTheRecordsAreWhole) {
   LogOnMemory on(small_segments());
   fill(on);
-  const Offset recovery_point = on.log->recovery_point();
+  const Offset recovery_point = on.log->local().recovery_point();
   const std::string name = last_log_name(on);
   const Expected whole = state_of(on);
   const std::string bytes = on.file(name);
@@ -282,14 +282,14 @@ TEST(Recovery, AClosedLogOpensWithoutReadingItAll) {
   LogOnMemory on(small_segments());
   fill(on);
   const Expected before = state_of(on);
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   on.open(/*clean=*/true, on.log->log_end());
   EXPECT_FALSE(on.recovery.recovered);
   expect_same(state_of(on), before, "clean");
-  EXPECT_EQ(on.log->recovery_point(), on.log->log_end());
+  EXPECT_EQ(on.log->local().recovery_point(), on.log->log_end());
   // Nothing changed: closing again writes nothing.
   on.disk.forget_operations();
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   for (const auto& operation : on.disk.operations()) EXPECT_NE(operation.name, "write") << operation.path;
 }
 
@@ -298,14 +298,14 @@ TEST(Recovery, F30DamagedOrMissingFilesAreRebuilt) {
   fill(on);
   const Expected before = state_of(on);
   const auto aborted = [&] {
-    auto read = on.log->plan_read({Offset(12), Offset(14), 1 << 20, true, true})->run();
+    auto read = on.log->reader().plan_read({Offset(12), Offset(14), 1 << 20, true, true})->run();
     EXPECT_TRUE(read.ok());
     return read->aborted;
   };
   const auto aborted_before = aborted();
   ASSERT_EQ(aborted_before.size(), 1u);
   const Offset end = on.log->log_end();
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   std::map<std::string, std::string> files;
   for (const std::string& name : on.names()) files[name] = on.file(name);
   const auto restore = [&] {
@@ -345,7 +345,7 @@ TEST(Recovery, F30AnIndexThatLiesHidesNoRecords) {
   ASSERT_TRUE(on.log->roll(kNow).ok());
   ASSERT_TRUE(on.append().ok());
   const auto before = on.all();
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   std::string index = on.file("00000000000000000000.index");
   // Every entry takes the position of the one after it.
   for (size_t at = 0; at + 16 <= index.size(); at += 8) std::copy_n(index.begin() + static_cast<ptrdiff_t>(at) + 12, 4, index.begin() + static_cast<ptrdiff_t>(at) + 4);
@@ -355,10 +355,10 @@ TEST(Recovery, F30AnIndexThatLiesHidesNoRecords) {
   for (int from = 0; from < 60; ++from) {
     const auto read = testing::read_all(*on.log, Offset(from), Offset(61));
     ASSERT_EQ(read, std::vector(before.begin() + from, before.end())) << from;
-    auto found = on.log->plan_timestamp_search(1700000000000 + from).run();
+    auto found = on.log->reader().plan_timestamp_search(1700000000000 + from).run();
     ASSERT_TRUE(found.ok() && found->has_value());
     ASSERT_EQ((*found)->offset, Offset(from));
-    for (int twice = 0; twice < 2; ++twice) on.log->segments()->front()->drop_if_idle();
+    for (int twice = 0; twice < 2; ++twice) on.log->local().segments()->front()->drop_if_idle();
   }
 }
 
@@ -371,7 +371,7 @@ TEST(Recovery, AnIndexWithOneEntryForSeveralBatchesIsUsedAsItIs) {
   ASSERT_TRUE(on.log->roll(kNow).ok());
   ASSERT_TRUE(on.append().ok());
   const auto before = on.all();
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   const std::string index = on.file("00000000000000000000.index");
   std::string sparse;
   for (size_t at = 0; at + 24 <= index.size(); at += 24) sparse += index.substr(at + 16, 4) + index.substr(at + 4, 4);
@@ -381,7 +381,7 @@ TEST(Recovery, AnIndexWithOneEntryForSeveralBatchesIsUsedAsItIs) {
   on.open(true, Offset(61));
   for (int from = 0; from < 60; ++from)
     ASSERT_EQ(testing::read_all(*on.log, Offset(from), Offset(61)), std::vector(before.begin() + from, before.end())) << from;
-  EXPECT_EQ((*on.log->segments()->front()->indexes())->offsets.encode(), sparse) << "the whole segment was read to build it anew";
+  EXPECT_EQ((*on.log->local().segments()->front()->indexes())->offsets.encode(), sparse) << "the whole segment was read to build it anew";
 }
 
 TEST(Recovery, ADamagedPartitionMetadataIsRefusedByName) {
@@ -398,12 +398,12 @@ TEST(Recovery, APartitionMetadataWithoutContentIsWrittenAnew) {
   for (const std::string& content : {std::string(), std::string(43, '\0')}) {
     LogOnMemory on;
     ASSERT_TRUE(on.append().ok());
-    ASSERT_TRUE(on.log->set_topic(topic_id).ok());
+    ASSERT_TRUE(on.log->topic().set(topic_id).ok());
     on.write_file("partition.metadata", content);
     on.open(false);
     EXPECT_EQ(on.all().size(), 1u);
     EXPECT_FALSE(on.recovery.notes.empty());
-    ASSERT_TRUE(on.log->set_topic(topic_id).ok());
+    ASSERT_TRUE(on.log->topic().set(topic_id).ok());
     EXPECT_EQ(on.file("partition.metadata"), "version: 0\ntopic_id: " + topic_id.str());
   }
 }
@@ -442,12 +442,12 @@ TEST(Recovery, F29DamageThatNoCrashMadeTakesNothingBehindIt) {
   on.disk.set_wall_clock([&] { return now_ms += 60'000; });
   fill(on);
   const Expected before = state_of(on);
-  const auto list = on.log->segments();
+  const auto list = on.log->local().segments();
   ASSERT_GE(list->size(), 3u);
   const std::string name = segment_file_name((*list)[1]->base_offset(), ".log");
   std::string bytes = on.file(name);
   bytes[bytes.size() - 1] = static_cast<char>(bytes[bytes.size() - 1] ^ 1);
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   on.log.reset();
   {
     auto file = on.disk.open(on.directory + "/" + name, Disk::Open::read_write);
@@ -457,7 +457,7 @@ TEST(Recovery, F29DamageThatNoCrashMadeTakesNothingBehindIt) {
   on.open(false, Offset(0));
   EXPECT_EQ(on.recovery.truncated_bytes, 0);
   EXPECT_EQ(on.log->log_end(), before.batches.back().last_offset.next());
-  EXPECT_EQ(on.log->segment_count(), list->size());
+  EXPECT_EQ(on.log->local().segment_count(), list->size());
   EXPECT_EQ(on.log->epochs().entries(), before.epochs);
   EXPECT_EQ(producers_of(on), before.producers);
   EXPECT_EQ(testing::read_all(*on.log, (*list)[2]->base_offset(), on.log->log_end()).back(), before.batches.back());
@@ -467,7 +467,7 @@ TEST(Recovery, F29DamageThatNoCrashMadeTakesNothingBehindIt) {
 TEST(Recovery, ASegmentBehindADamagedOneIsDropped) {
   LogOnMemory on(small_segments());
   fill(on);
-  const auto list = on.log->segments();
+  const auto list = on.log->local().segments();
   ASSERT_GE(list->size(), 3u);
   const std::string name = segment_file_name((*list)[1]->base_offset(), ".log");
   std::string bytes = on.file(name);
@@ -475,10 +475,10 @@ TEST(Recovery, ASegmentBehindADamagedOneIsDropped) {
   on.log.reset();
   on.write_file(name, bytes);
   on.open(false, Offset(0));
-  EXPECT_EQ(on.log->segment_count(), 2u);
+  EXPECT_EQ(on.log->local().segment_count(), 2u);
   EXPECT_FALSE(on.recovery.marked_deleted.empty()) << "it goes after file.delete.delay.ms";
   EXPECT_LT(on.log->log_end(), (*list)[2]->base_offset());
-  EXPECT_EQ(on.log->size_bytes(), static_cast<int64_t>(on.file(segment_file_name(Offset(0), ".log")).size() + on.file(name).size()));
+  EXPECT_EQ(on.log->local().size_bytes(), static_cast<int64_t>(on.file(segment_file_name(Offset(0), ".log")).size() + on.file(name).size()));
   ASSERT_TRUE(on.append().ok());
 }
 

@@ -69,7 +69,7 @@ class Samples : public ::testing::TestWithParam<int> {
   }
 
   static std::vector<AbortedTransaction> aborted(const Log& log, Offset from) {
-    auto plan = log.plan_read({from, log.log_end(), 1 << 20, true, true});
+    auto plan = log.reader().plan_read({from, log.log_end(), 1 << 20, true, true});
     EXPECT_TRUE(plan.ok());
     auto read = plan->run();
     EXPECT_TRUE(read.ok());
@@ -92,7 +92,7 @@ class Samples : public ::testing::TestWithParam<int> {
       const Offset offset(std::stoll(columns[2]));
       if (offset < of.log_start()) continue;
       ++seen;
-      auto plan = of.plan_read({offset, of.log_end(), 1, true, false});
+      auto plan = of.reader().plan_read({offset, of.log_end(), 1, true, false});
       ASSERT_TRUE(plan.ok()) << line;
       auto read = plan->run();
       ASSERT_TRUE(read.ok()) << line;
@@ -172,9 +172,9 @@ TEST_F(Samples, ACleanDirectoryOpensAsItsReadmeSays) {
   EXPECT_EQ(epochs(log("__transaction_state", 0)), "0:0 2:10");
   const auto logs = directories_->logs().all();
   for (const auto& each : *logs) {
-    EXPECT_EQ(each->log->recovery_point(), each->log->log_end());
+    EXPECT_EQ(each->log->local().recovery_point(), each->log->log_end());
     EXPECT_EQ(each->log->last_stable_offset(), each->log->log_end());
-    EXPECT_TRUE(each->log->topic_id().has_value());
+    EXPECT_TRUE(each->log->topic().id().has_value());
   }
   expect_records("clean");
   EXPECT_EQ(aborted(log("samples", 0), Offset(23)), list({{0, 24}}));
@@ -251,22 +251,22 @@ TEST_F(Samples, TimestampsAreFound) {
   load("clean");
   const Log& of = log("samples", 0);
   // Record n has the timestamp 1700000000000 + (n + 1) * 1000 up to the first transaction.
-  auto found = of.plan_timestamp_search(1700000006000).run();
+  auto found = of.reader().plan_timestamp_search(1700000006000).run();
   ASSERT_TRUE(found.ok() && found->has_value());
   EXPECT_EQ((*found)->offset, Offset(5));
   EXPECT_EQ((*found)->timestamp, 1700000006000);
   EXPECT_EQ((*found)->leader_epoch, LeaderEpoch(0));
-  auto none = of.plan_timestamp_search(1900000000000).run();
+  auto none = of.reader().plan_timestamp_search(1900000000000).run();
   ASSERT_TRUE(none.ok());
   EXPECT_FALSE(none->has_value());
-  auto first = of.plan_timestamp_search(0).run();
+  auto first = of.reader().plan_timestamp_search(0).run();
   EXPECT_EQ((*first)->offset, Offset(0));
-  auto largest = of.plan_timestamp_search(std::nullopt).run();
+  auto largest = of.reader().plan_timestamp_search(std::nullopt).run();
   ASSERT_TRUE(largest.ok() && largest->has_value());
   EXPECT_EQ((*largest)->offset, Offset(51));  // the last marker has the wall clock's time
-  EXPECT_EQ(of.earliest().offset, Offset(0));
-  EXPECT_EQ(of.earliest().leader_epoch, LeaderEpoch(0));
-  EXPECT_EQ(log("samples", 1).earliest().offset, Offset(3));
+  EXPECT_EQ(of.reader().earliest().offset, Offset(0));
+  EXPECT_EQ(of.reader().earliest().leader_epoch, LeaderEpoch(0));
+  EXPECT_EQ(log("samples", 1).reader().earliest().offset, Offset(3));
 }
 
 }  // namespace

@@ -25,12 +25,12 @@ LogConfig one_batch_per_segment() {
 struct LoadedLog : LogOnMemory {
   explicit LoadedLog(size_t files_max = 100) : LogOnMemory(one_batch_per_segment()) {
     for (int i = 0; i < 10; ++i) EXPECT_TRUE(append().ok());
-    EXPECT_TRUE(log->close().ok());
+    EXPECT_TRUE(log->flusher().close().ok());
     open_segments = std::make_shared<OpenSegments>(files_max);
     open(true, Offset(10), Offset(0), Offset(10));
   }
   ReadPlan plan(int64_t offset) const {
-    return *log->plan_read({Offset(offset), log->log_end(), 1 << 20, true, true});
+    return *log->reader().plan_read({Offset(offset), log->log_end(), 1 << 20, true, true});
   }
   void fail(const std::string& operation, const std::string& suffix) {
     disk.set_fault([operation, suffix](const MemoryDisk::Operation& each) {
@@ -47,9 +47,11 @@ ErrorCode read_all_of(const FileSlice& slice) {
 TEST(ReadErrors, H73AFailedLookupTakesTheDirectoryOffline) {
   const std::map<std::string, std::function<ErrorCode(LoadedLog&)>> readers{
       {"fetch", [](LoadedLog& on) { return on.plan(3).run().code(); }},
-      {"timestamp", [](LoadedLog& on) { return on.log->plan_timestamp_search(1).run().code(); }},
-      {"largest timestamp",
-       [](LoadedLog& on) { return on.log->plan_timestamp_search(std::nullopt).run().code(); }}};
+      {"timestamp",
+       [](LoadedLog& on) { return on.log->reader().plan_timestamp_search(1).run().code(); }},
+      {"largest timestamp", [](LoadedLog& on) {
+         return on.log->reader().plan_timestamp_search(std::nullopt).run().code();
+       }}};
   for (const auto& [name, read] : readers) {
     for (const char* operation : {"open", "read"}) {
       for (const char* suffix : {".log", ".index", ".timeindex"}) {
@@ -74,7 +76,7 @@ TEST(ReadErrors, H73AFailedReadOfASliceTakesTheDirectoryOffline) {
 TEST(ReadErrors, AFileThatEndsInsideASliceIsAnError) {
   LoadedLog on;
   const FileSlice slice = on.plan(9).run()->slice;
-  ASSERT_TRUE(on.log->truncate_to(Offset(9), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(9), kNow).ok());
   EXPECT_EQ(read_all_of(slice), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_FALSE(on.health->offline());
 }
@@ -85,12 +87,12 @@ TEST(ReadErrors, ReadsThatLoseARaceOrLackADescriptorLeaveTheDirectoryOnline) {
   on.disk.set_out_of_descriptors(true);
   EXPECT_EQ(plan.run().code(), ErrorCode::KAFKA_STORAGE_ERROR);
   on.disk.set_out_of_descriptors(false);
-  ASSERT_GT(on.log->apply_retention(kNow)->segments, 3u);
+  ASSERT_GT(on.log->retention().apply(kNow)->segments, 3u);
   EXPECT_EQ(plan.run().code(), ErrorCode::OFFSET_OUT_OF_RANGE);
   EXPECT_FALSE(on.health->offline());
 
   LoadedLog deleted;
-  ASSERT_TRUE(deleted.log->place()->rename(deleted.disk, "/data/topic-0.0-delete").ok());
+  ASSERT_TRUE(deleted.log->files().place()->rename(deleted.disk, "/data/topic-0.0-delete").ok());
   ASSERT_TRUE(deleted.disk.remove_tree("/data/topic-0.0-delete").ok());
   EXPECT_FALSE(deleted.plan(3).run().ok());
   EXPECT_FALSE(deleted.health->offline());
@@ -103,7 +105,7 @@ TEST(OpenSegments, ASliceOpensItsFileAgainButNeverAnotherOfTheSameName) {
   ASSERT_FALSE(slice.file->is_cached(0, 1)) << "the file is closed";
   EXPECT_EQ(read_all_of(slice), ErrorCode::NONE);
 
-  ASSERT_TRUE(on.log->truncate_to(Offset(4), kNow).ok());
+  ASSERT_TRUE(on.log->truncation().truncate_to(Offset(4), kNow).ok());
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(on.append().ok());
   ASSERT_NE(on.file(segment_file_name(Offset(5), ".log")), "(none)");
   EXPECT_EQ(read_all_of(slice), ErrorCode::NOT_LEADER_OR_FOLLOWER);
@@ -112,7 +114,7 @@ TEST(OpenSegments, ASliceOpensItsFileAgainButNeverAnotherOfTheSameName) {
 
 TEST(OpenSegments, AnAppendThatCannotOpenItsSegmentAcknowledgesNothingAndMayBeRepeated) {
   LogOnMemory on;
-  on.log->segments()->back()->lazy_file()->close_if_possible();
+  on.log->local().segments()->back()->lazy_file()->close_if_possible();
   AppendRun run;
   BatchToAppend first = testing::to_append(batch_of({}));
   BatchToAppend second = testing::to_append(batch_of({}));
@@ -149,7 +151,7 @@ struct LoadedDirectory {
     BatchToAppend batch = testing::to_append(batch_of({}));
     Log& to = log(partition);
     const bool appended =
-        to.append_as_leader(batch, LeaderEpoch(0), AppendOrigin::CLIENT, kNow).ok();
+        testing::append_as_leader(to, batch, LeaderEpoch(0), AppendOrigin::CLIENT, kNow).ok();
     to.set_high_watermark(to.log_end());
     return appended;
   }
@@ -188,7 +190,7 @@ TEST(OpenSegments, MoreSegmentsAndPartitionsThanDescriptorsAreWrittenRecoveredAn
     EXPECT_EQ(testing::read_all(log, Offset(0), log.log_end()).size(),
               static_cast<size_t>(batches_of(partition)));
     response.push_back(
-        log.plan_read({Offset(0), log.log_end(), 1 << 20, true, false})->run()->slice);
+        log.reader().plan_read({Offset(0), log.log_end(), 1 << 20, true, false})->run()->slice);
   }
   EXPECT_LE(disk.open_files(), kFilesMax / 2);
   for (const FileSlice& slice : response) EXPECT_EQ(read_all_of(slice), ErrorCode::NONE);
@@ -196,7 +198,7 @@ TEST(OpenSegments, MoreSegmentsAndPartitionsThanDescriptorsAreWrittenRecoveredAn
 
 TEST(OpenSegments, AFileInUseStaysOpenWhileOthersComeAndGo) {
   LoadedLog on(/*files_max=*/4);
-  const auto busy = on.log->segments()->back()->lazy_file();
+  const auto busy = on.log->local().segments()->back()->lazy_file();
   for (int offset = 0; offset < 9; ++offset) {
     ASSERT_TRUE(busy->write_at({}, 0).ok());
     on.disk.forget_operations();

@@ -27,7 +27,7 @@ LogConfig config_of(bool compacted) {
 struct GapLog : LogOnMemory {
   explicit GapLog(bool compacted = false) : LogOnMemory(config_of(compacted)) {
     has_checkpoint = true;
-    EXPECT_TRUE(log->set_topic(TopicId(Uuid::from_random(1, 2))).ok());
+    EXPECT_TRUE(log->topic().set(TopicId(Uuid::from_random(1, 2))).ok());
   }
   void copy(int64_t offset) {
     const auto batch = batch_of({.timestamp = kNow.ms + offset,
@@ -75,7 +75,7 @@ TEST(SegmentGap, H71ATailThatIsLostAfterARollTakesTheLaterSegmentsAlong) {
       on.shorten(4, 2);
       on.has_checkpoint = has_checkpoint;
       EXPECT_EQ(on.end_after_crash(has_checkpoint ? 6 : 0), 6) << compacted << has_checkpoint;
-      EXPECT_EQ(on.log->segment_count(), 2u);
+      EXPECT_EQ(on.log->local().segment_count(), 2u);
       EXPECT_FALSE(on.recovery.marked_deleted.empty());
     }
   }
@@ -92,7 +92,7 @@ TEST(SegmentGap, H71ASegmentThatIsLostEntirelyIsFoundInANewLog) {
 TEST(SegmentGap, H71TheIndexOfACleanShutdownDoesNotProveALaterRoll) {
   GapLog on(/*compacted=*/true);
   on.fill_to(6);
-  ASSERT_TRUE(on.log->close().ok());
+  ASSERT_TRUE(on.log->flusher().close().ok());
   on.open(true, Offset(6));
   on.fill_to(10);
   on.shorten(4, 2);
@@ -134,7 +134,7 @@ TEST(SegmentGap, H71TheIndexesThatKafkaWroteRevealALostTail) {
     opening.health = std::make_shared<DirectoryHealth>(directory.path());
     opening.has_recovery_point = has_checkpoint;
     opening.recovery_point = Offset(has_checkpoint ? 60 : 0);
-    const auto log = Log::open(disk, std::move(opening));
+    const auto log = open_log(disk, std::move(opening));
     ASSERT_TRUE(log.ok()) << log.error().message;
     EXPECT_EQ((*log)->log_end(), first.next_offset());
   }
@@ -174,7 +174,7 @@ TEST(SegmentGap, H71AGapThatAFollowerCopiesAtARollSurvivesAKill) {
     on.copy(next);
     on.copy(next + 1);
     const auto before = on.all();
-    ASSERT_EQ(on.log->segment_count(), 2u);
+    ASSERT_EQ(on.log->local().segment_count(), 2u);
     EXPECT_EQ(on.end_after_crash(0), next + 2);
     EXPECT_EQ(on.all(), before);
   }
@@ -216,13 +216,13 @@ class PowerFailures {
   }
   void flush() {
     ASSERT_TRUE(on_.flush().ok());
-    checkpoint_ = on_.log->recovery_point().value;
+    checkpoint_ = on_.log->local().recovery_point().value;
   }
   // The power may fail before the truncation is flushed.
   void truncate() {
     if (offsets_.empty()) return;
     const int64_t end = offsets_[random_.below(offsets_.size())];
-    ASSERT_TRUE(on_.log->truncate_to(Offset(end), kNow).ok());
+    ASSERT_TRUE(on_.log->truncation().truncate_to(Offset(end), kNow).ok());
     if (random_.below(2) == 0) {
       restart(/*loses_power=*/true, end);
     } else {
@@ -231,8 +231,8 @@ class PowerFailures {
     flush();
   }
   void restart_cleanly() {
-    ASSERT_TRUE(on_.log->close().ok());
-    checkpoint_ = on_.log->recovery_point().value;
+    ASSERT_TRUE(on_.log->flusher().close().ok());
+    checkpoint_ = on_.log->local().recovery_point().value;
     on_.open(true, Offset(checkpoint_));
   }
   void restart(bool loses_power, int64_t truncated_to = INT64_MAX) {
@@ -270,7 +270,7 @@ TEST(SegmentGap, H71AnInterruptedTruncationLeavesNoHole) {
     on.disk.set_fault([](const MemoryDisk::Operation& operation) {
       return operation.name == "remove" && operation.path.ends_with("4.log");
     });
-    ASSERT_FALSE(on.log->truncate_to(Offset(1), kNow).ok());
+    ASSERT_FALSE(on.log->truncation().truncate_to(Offset(1), kNow).ok());
     on.disk.set_fault(nullptr);
     SeededRandom random(seed);
     on.disk.lose_power_at_random(random);

@@ -1,5 +1,5 @@
-// What a log has changed since its last flush, and the recovery point, below which everything is on the device. Owned by Log and guarded by the lock
-// of its partition.
+// What a log has changed since its last flush, and the recovery point, below which everything is on the device. Owned by LocalLog and guarded by the
+// lock of its partition.
 //
 // A flush takes the changes along and runs outside the lock, while the log changes further. If the log is truncated meanwhile, the flush does not
 // raise the recovery point.
@@ -34,6 +34,10 @@ class UnsyncedChanges {
   // partition.metadata has to be written again.
   void on_topic_changed() { topic_changed_ = true; }
   bool topic_changed() const { return topic_changed_; }
+  // The active segment has changed, so closing the log has to write its indexes and a producer snapshot.
+  void on_active_changed() { closed_ = false; }
+  void on_closed() { closed_ = true; }
+  bool closed() const { return closed_; }
 
   // --- Truncation and retention
   // The log is truncated to `end`. Called before the files change, and once more if the log ends lower.
@@ -58,6 +62,7 @@ class UnsyncedChanges {
   std::vector<PendingFile> snapshots_;
   bool names_changed_ = false;
   bool topic_changed_ = false;
+  bool closed_ = false;
   bool flushing_ = false;
   std::optional<Offset> truncated_to_;  // see end_flush()
 };

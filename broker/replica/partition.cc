@@ -61,7 +61,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
   {
     MutexLock lock(*log_->mutex);
     Log& log = *log_->log;
-    if (guard_on("H38 a") && log.fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
+    if (guard_on("H38 a") && log.files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     newly = !leading_;
     if (guard_on("H5 a")) log.assign_epoch(role.leader_epoch);
     const MonoTime now = surroundings_.clock.now();
@@ -70,7 +70,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
                               role.replicas,
                               log.log_end(),
                               log.high_watermark(),
-                              log.recovery_point()};
+                              log.local().recovery_point()};
     following_.reset();
     Leader leader(start, leader_settings(*log.config()), now);
     if (leading_) leader.remember_brokers(*leading_);
@@ -94,7 +94,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
   bool changed = false;
   {
     MutexLock lock(*log_->mutex);
-    if (guard_on("H38 b") && log_->log->fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
+    if (guard_on("H38 b") && log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
     leading_.reset();
     following_.emplace(role.leader_epoch);
@@ -145,7 +145,7 @@ Partition::LogEnd Partition::describe_end() const {
   MutexLock lock(*log_->mutex);
   const Log& log = *log_->log;
   const Offset end = log.log_end();
-  return {std::max(leader_epoch_, log.stored_epoch()), end > log.log_start() ? log.epochs().epoch_at(Offset(end.value - 1)) : LeaderEpoch(), end};
+  return {std::max(leader_epoch_, log.reader().stored_epoch()), end > log.log_start() ? log.epochs().epoch_at(Offset(end.value - 1)) : LeaderEpoch(), end};
 }
 
 BrokerId Partition::leader() const {
@@ -187,7 +187,7 @@ LogConfigPtr Partition::config() const {
 
 Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch) {
   MutexLock lock(*log_->mutex);
-  if (log_->log->fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
+  if (log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
   if (const Status status = check_appendable(guard_on("H18 b") && acks == -1); !status) {
     remember_refusal(batch, status.code());
     return status.error();
@@ -248,7 +248,7 @@ void Partition::append_together(std::span<Append* const> appends) {
       if (!each->result || !each->on_done) continue;
       const Offset required = each->result->result.last_offset + 1;
       const bool for_all = each->terms.ack_when == AckWhen::committed;
-      const bool done = for_all ? leading_->high_watermark() >= required : !is_unsynced() || log.recovery_point() >= required;
+      const bool done = for_all ? leading_->high_watermark() >= required : !is_unsynced() || log.local().recovery_point() >= required;
       if (done) continue;
       each->result->waits = true;
       park_ack(for_all ? parked_acks_ : parked_syncs_, {required, each->terms.give_up, std::move(each->on_done)});
@@ -299,7 +299,7 @@ ErrorCode Partition::check_epoch(LeaderEpoch asked) const {
 
 ErrorCode Partition::check_readable(LeaderEpoch current_leader_epoch, bool leader_only) const {
   if (const ErrorCode error = check_epoch(current_leader_epoch); error != ErrorCode::NONE) return error;
-  if (log_->log->health()->offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (log_->log->files().health()->offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
   if (leading_ || (guard_on("H25 a") && (!leader_only || !guard_on("H25 b")) && following_)) return ErrorCode::NONE;
   return ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
@@ -334,7 +334,7 @@ Result<Partition::ReadAnswer> Partition::read(const Read& read) {
       return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the log of this follower of " + name_.str() + " ends before the fetch offset"};
     if (!guard_on("H10") && read.follower) collect(leading_->on_follower_fetch(*read.follower, surroundings_.clock.now()), after);
     if (read.last_fetched_epoch.value >= 0) {
-      const EpochEnd ours = log.end_of_epoch(read.last_fetched_epoch);
+      const EpochEnd ours = log.reader().end_of_epoch(read.last_fetched_epoch);
       if (ours.epoch.value < 0 || ours.end_offset.value < 0 || read.offset < log.log_start())
         return Error{ErrorCode::OFFSET_OUT_OF_RANGE, name_.str() + ": the end of the last fetched epoch is not known"};
       if (ours.epoch < read.last_fetched_epoch || ours.end_offset < read.offset) {
@@ -342,7 +342,7 @@ Result<Partition::ReadAnswer> Partition::read(const Read& read) {
         return answer;
       }
     }
-    Result<ReadPlan> plan = log.plan_read(
+    Result<ReadPlan> plan = log.reader().plan_read(
         {read.offset, answer.end, read.bytes_max, read.min_one_message, read.isolation == Isolation::read_committed});
     if (!plan) return plan.error();
     answer.plan = *std::move(plan);
@@ -389,7 +389,7 @@ Result<Partition::TimestampSearch> Partition::plan_timestamp_search(LeaderEpoch 
   MutexLock lock(*log_->mutex);
   const Result<OffsetView> view = view_offsets(guard_on("H52") ? current_leader_epoch : LeaderEpoch(), leader_only);
   if (!view) return view.error();
-  return TimestampSearch{*view, log_->log->plan_timestamp_search(timestamp)};
+  return TimestampSearch{*view, log_->log->reader().plan_timestamp_search(timestamp)};
 }
 
 Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const {
@@ -398,15 +398,15 @@ Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const
   const Result<OffsetView> view = view_offsets(LeaderEpoch(), leader_only);
   if (!view) return view.error();
   SegmentTimes times{*view, {}, now_ms};
-  for (const SegmentPtr& segment : *log_->log->segments())
-    times.segments.emplace_back(segment->base_offset(), segment->sealed() ? segment->seal()->modified_ms : log_->log->last_modified().ms);
+  for (const SegmentPtr& segment : *log_->log->local().segments())
+    times.segments.emplace_back(segment->base_offset(), segment->sealed() ? segment->seal()->modified_ms : log_->log->local().active().modified().ms);
   return times;
 }
 
 Result<EpochEnd> Partition::end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const {
   MutexLock lock(*log_->mutex);
   if (const ErrorCode error = check_readable(current_leader_epoch, leader_only); error != ErrorCode::NONE) return Error{error, name_.str()};
-  return log_->log->end_of_epoch(asked);
+  return log_->log->reader().end_of_epoch(asked);
 }
 
 Result<Offset> Partition::delete_records(Offset before) {
@@ -420,7 +420,7 @@ Result<Offset> Partition::delete_records(Offset before) {
       return Error{ErrorCode::POLICY_VIOLATION, "the cleanup.policy of " + name_.topic + " has no delete: its records cannot be deleted"};
     target = before.value == -1 ? log.high_watermark() : before;
     if (target.value < 0) return Error{ErrorCode::OFFSET_OUT_OF_RANGE, "the offset " + std::to_string(before.value) + " is negative"};
-    if (const Status status = log.raise_log_start(target); !status) return status.error();
+    if (const Status status = log.retention().raise_log_start(target); !status) return status.error();
     collect(leading_->on_log_start(log.log_start()), after);
     wake_all(parked_followers_, after);  // they are to delete the records too
   }
@@ -445,7 +445,7 @@ Result<Offset> Partition::low_watermark(Offset target, const FetchWaiterPtr& wai
 std::optional<Partition::FetchFrom> Partition::fetch_from() const {
   MutexLock lock(*log_->mutex);
   const Log& log = *log_->log;
-  if (!following_ || log.fenced() || (guard_on("durable follower") && is_unsynced())) return std::nullopt;
+  if (!following_ || log.files().fenced() || (guard_on("durable follower") && is_unsynced())) return std::nullopt;
   const LeaderEpoch last = log.epochs().latest();
   // What was copied from the leader in this epoch need not be compared with its log. It could not: the older epochs there may not rise, if ZooKeeper
   // was rebuilt.
@@ -456,7 +456,7 @@ std::optional<Partition::FetchFrom> Partition::fetch_from() const {
 
 bool Partition::await_sync(OnCommitted done) {
   MutexLock lock(*log_->mutex);
-  if (!following_ || log_->log->fenced() || !is_unsynced()) return false;
+  if (!following_ || log_->log->files().fenced() || !is_unsynced()) return false;
   park_ack(parked_syncs_, {log_->log->log_end(), kNever, std::move(done)});
   return true;
 }
@@ -472,7 +472,7 @@ Result<Offset> Partition::batch_base(Offset offset) const {
   std::optional<ReadPlan> plan;
   {
     MutexLock lock(*log_->mutex);
-    auto planned = log_->log->plan_read({.offset = offset, .end = log_->log->log_end(), .bytes_max = 1, .min_one_message = true});
+    auto planned = log_->log->reader().plan_read({.offset = offset, .end = log_->log->log_end(), .bytes_max = 1, .min_one_message = true});
     if (!planned) return planned.error();
     plan = *std::move(planned);
   }
@@ -546,7 +546,7 @@ Status Partition::append_fetched(LeaderEpoch sent_under, Bytes batches, Offset l
     }
     const Offset log_start = std::min(leader_log_start, log.high_watermark());
     if (log_start > log.log_start()) {
-      if (const Status status = log.raise_log_start(log_start); !status) return status;
+      if (const Status status = log.retention().raise_log_start(log_start); !status) return status;
     }
   }
   perform(std::move(after));
@@ -596,9 +596,9 @@ Status Partition::truncate(LeaderEpoch sent_under, Truncation decide) {
     const WallTime now = surroundings_.clock.wall_now();
     Status status;
     if (effects.truncate_fully_and_start_at) {
-      status = log.truncate_fully_and_start_at(*effects.truncate_fully_and_start_at, now);
+      status = log.truncation().truncate_fully_and_start_at(*effects.truncate_fully_and_start_at, now);
     } else if (effects.truncate_to) {
-      status = log.truncate_to(*effects.truncate_to, now);
+      status = log.truncation().truncate_to(*effects.truncate_to, now);
     }
     if (!status) return status;
   }
@@ -607,7 +607,7 @@ Status Partition::truncate(LeaderEpoch sent_under, Truncation decide) {
 
 Status Partition::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) {
   return truncate(sent_under, [&](const Follower& follower, const Log& log) {
-    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(), log.end_of_epoch(leader.epoch)});
+    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(), log.reader().end_of_epoch(leader.epoch)});
   });
 }
 
@@ -686,7 +686,7 @@ Partition::State Partition::state() const {
   state.log_start = log.log_start();
   state.log_end = log.log_end();
   state.high_watermark = log.high_watermark();
-  state.bytes = log.size_bytes();
+  state.bytes = log.local().size_bytes();
   return state;
 }
 
@@ -727,13 +727,13 @@ void Partition::collect_acks(Afterwards& after) {
 
 bool Partition::is_unsynced() const {
   const Log& log = *log_->log;
-  return log.config()->durable() && log.recovery_point() < log.log_end();
+  return log.config()->durable() && log.local().recovery_point() < log.log_end();
 }
 
 // One at a time: what is appended while a flush waits for its turn is covered by it, what comes while it runs by the next.
 void Partition::want_flush(Afterwards& after) {
   const Log& log = *log_->log;
-  if (log_->flush_wanted || log.flushing() || log.fenced() || log.unflushed_messages() < log.config()->flush_messages) return;
+  if (log_->flush_wanted || log_->log->flusher().flushing() || log.files().fenced() || log.local().unflushed_messages() < log.config()->flush_messages) return;
   log_->flush_wanted = true;
   after.flush = true;
 }
@@ -743,9 +743,9 @@ void Partition::on_flushed() {
   {
     MutexLock lock(*log_->mutex);
     const Log& log = *log_->log;
-    if (leading_) collect(leading_->on_synced(log.recovery_point(), surroundings_.clock.now()), after);
+    if (leading_) collect(leading_->on_synced(log.local().recovery_point(), surroundings_.clock.now()), after);
     // A truncation may have taken what was waited for.
-    while (!parked_syncs_.empty() && std::min(parked_syncs_.front().required, log.log_end()) <= log.recovery_point()) {
+    while (!parked_syncs_.empty() && std::min(parked_syncs_.front().required, log.log_end()) <= log.local().recovery_point()) {
       after.acks.emplace_back(std::move(parked_syncs_.front().on_committed), ErrorCode::NONE);
       parked_syncs_.pop_front();
     }

@@ -120,7 +120,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch) EXCLUDES(*log_->mutex);
   Result<AppendPermit> permit_append(int16_t acks) EXCLUDES(*log_->mutex) { return permit_append(acks, std::nullopt); }
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
-  // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::append_as_leader.
+  // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::add_as_leader.
   static constexpr MonoTime kNever{INT64_MAX};
   struct Appended {
     AppendResult result;

@@ -61,7 +61,7 @@ TopicId ReplicaTable::topic_id_of_logs(const std::string& topic, int64_t created
     const PartitionLogPtr log = surroundings_.directories.logs().find({topic, index});
     if (!log) continue;
     MutexLock lock(*log->mutex);
-    const std::optional<PartitionMetadata>& stored = log->log->topic();
+    const std::optional<PartitionMetadata>& stored = log->log->topic().metadata();
     if (!stored) continue;
     if (stored->topic_created == created) return stored->topic_id;
     if (stored->topic_created < 0) probable = stored->topic_id;
@@ -135,7 +135,7 @@ ErrorCode ReplicaTable::reconcile_topic_id(const RoleChange& change) {
   {
     const PartitionLogPtr log = known->log();
     MutexLock lock(*log->mutex);
-    of_log = log->log->topic();
+    of_log = log->log->topic().metadata();
   }
   const bool is_same = is_same_topic(change, of_log);
   if (is_same && change.role.leader_epoch < known->leader_epoch()) return ErrorCode::STALE_CONTROLLER_EPOCH;
@@ -151,11 +151,11 @@ Status ReplicaTable::resolve_other_id(const RoleChange& change, const PartitionL
   Offset log_start, log_end;
   {
     MutexLock lock(*log->mutex);
-    is_same = is_same_topic(change, log->log->topic());
-    old_id = log->log->topic_id().value_or(TopicId()).str();
+    is_same = is_same_topic(change, log->log->topic().metadata());
+    old_id = log->log->topic().id().value_or(TopicId()).str();
     log_start = log->log->log_start();
     log_end = log->log->log_end();
-    if (is_same) log->log->adopt_topic({change.topic_id, change.topic_created});
+    if (is_same) log->log->topic().adopt({change.topic_id, change.topic_created});
   }
   if (is_same) {
     log_warn("The topic id of {} was replaced in ZooKeeper. The topic id in the log, {}, is changed to {}, and the log is kept", change.partition,

@@ -173,7 +173,7 @@ void Observer::verify(BrokerMachine& broker, const TopicPartition& name, Replica
     std::optional<Result<ReadPlan>> plan;
     {
       MutexLock lock(*held->mutex);
-      plan = held->log->plan_read({.offset = replica.verified, .end = end, .bytes_max = 1 << 20, .min_one_message = true, .aborted_transactions = false});
+      plan = held->log->reader().plan_read({.offset = replica.verified, .end = end, .bytes_max = 1 << 20, .min_one_message = true, .aborted_transactions = false});
     }
     Result<LogRead> read = !*plan ? Result<LogRead>(plan->error()) : (*plan)->run();
     if (!read || read->slice.length == 0) break;

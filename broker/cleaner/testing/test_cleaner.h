@@ -77,7 +77,7 @@ class CompactedLife {
   Log& log() NO_THREAD_SAFETY_ANALYSIS { return *partition->log; }
   Offset append(const KeyedBatch& batch) {
     BatchToAppend bytes = to_append(bytes_of_batch(batch));
-    auto result = log().append_as_leader(bytes, LeaderEpoch(0), AppendOrigin::CLIENT, loop.wall_now(), TransactionGuard::trusted());
+    auto result = testing::append_as_leader(log(), bytes, LeaderEpoch(0), AppendOrigin::CLIENT, loop.wall_now(), TransactionGuard::trusted());
     EXPECT_TRUE(result.ok()) << (result.ok() ? "" : result.error().message);
     log().set_high_watermark(log().log_end());
     return result.ok() ? result->last_offset : Offset();
@@ -86,7 +86,7 @@ class CompactedLife {
   Offset remove(const std::string& key) { return append({.records = {{key, std::nullopt}}}); }
   void end_transaction(ProducerId id, bool abort) {
     BatchToAppend marker = marker_to_append(id, ProducerEpoch(0), abort, 0, loop.wall_now().ms);
-    EXPECT_TRUE(log().append_as_leader(marker, LeaderEpoch(0), AppendOrigin::COORDINATOR, loop.wall_now()).ok());
+    EXPECT_TRUE(testing::append_as_leader(log(), marker, LeaderEpoch(0), AppendOrigin::COORDINATOR, loop.wall_now()).ok());
     log().set_high_watermark(log().log_end());
   }
   // Everything appended so far lies in sealed segments on the device.
@@ -95,7 +95,7 @@ class CompactedLife {
     EXPECT_TRUE(directories.upkeep().flush(partition).ok());
   }
   std::unique_ptr<Cleaning> begin_cleaning(size_t buffer_bytes = 200, size_t map_bytes_max = 1 << 20) {
-    CleaningPlan plan{partition, log().compaction_view(), {}, 0};
+    CleaningPlan plan{partition, log().compaction().view(), {}, 0};
     plan.first_dirty = plan.view.first_dirty.value_or(plan.view.log_start);
     plan.segments = plan.view.rewritable;
     Cleaning::Settings settings;
@@ -113,7 +113,7 @@ class CompactedLife {
       if (!state.ok()) return {};
       if (*state == Cleaning::State::going_on) continue;
       EXPECT_EQ(*state, Cleaning::State::done);
-      log().set_first_dirty(cleaning->end());
+      log().compaction().set_first_dirty(cleaning->end());
       run_all(pool, loop);
       return cleaning->end();
     }

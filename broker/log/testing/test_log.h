@@ -12,6 +12,7 @@
 #include "broker/disk/posix_disk.h"
 #include "broker/disk/testing/memory_disk.h"
 #include "broker/log/log_directories.h"
+#include "broker/log/testing/append_as_leader.h"
 #include "protocol/base/testing/manual_loop.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/control_record.h"
@@ -114,7 +115,7 @@ struct ReadBatch {
 inline std::vector<ReadBatch> read_all(const Log& log, Offset from, Offset end, int64_t bytes_max = 1 << 20) {
   std::vector<ReadBatch> batches;
   while (from < end) {
-    auto plan = log.plan_read({from, end, bytes_max, true, false});
+    auto plan = log.reader().plan_read({from, end, bytes_max, true, false});
     EXPECT_TRUE(plan.ok());
     auto read = plan->run();
     EXPECT_TRUE(read.ok()) << (read.ok() ? "" : read.error().message);
@@ -161,21 +162,21 @@ class LogOnMemory {
     opening.has_recovery_point = has_checkpoint;
     opening.open_segments = open_segments;
     opening.now = kNow;
-    return Log::open(disk, std::move(opening), &recovery);
+    return open_log(disk, std::move(opening), &recovery);
   }
   Result<AppendResult> append(const BatchSpec& spec = {}, LeaderEpoch epoch = LeaderEpoch(0), AppendOrigin origin = AppendOrigin::CLIENT) {
     BatchToAppend batch = to_append(batch_of(spec));
-    return log->append_as_leader(batch, epoch, origin, kNow, TransactionGuard::trusted());
+    return testing::append_as_leader(*log, batch, epoch, origin, kNow, TransactionGuard::trusted());
   }
   Result<AppendResult> append_marker(ProducerId id, ProducerEpoch epoch, bool abort, int32_t coordinator_epoch = 0) {
     BatchToAppend marker = marker_to_append(id, epoch, abort, coordinator_epoch);
-    return log->append_as_leader(marker, std::max(LeaderEpoch(0), log->epochs().latest()), AppendOrigin::COORDINATOR, kNow);
+    return testing::append_as_leader(*log, marker, std::max(LeaderEpoch(0), log->epochs().latest()), AppendOrigin::COORDINATOR, kNow);
   }
   Status flush() {
-    auto flush = log->begin_flush();
+    auto flush = log->flusher().begin_flush();
     if (!flush) return {};
     Status status = flush->run();
-    log->end_flush(*std::move(flush), status);
+    log->flusher().end_flush(*std::move(flush), status);
     return status;
   }
   std::vector<ReadBatch> all() const { return read_all(*log, log->log_start(), log->log_end()); }

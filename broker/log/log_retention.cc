@@ -1,0 +1,65 @@
+#include "broker/log/log_retention.h"
+
+#include <algorithm>
+
+namespace quokka {
+
+size_t LogRetention::expired_segments(WallTime now) const {
+  const auto& list = local_.list();
+  const auto end_of = [&](size_t i) {
+    return i + 1 < list.size() ? list[i + 1]->base_offset() : local_.end_offset();
+  };
+  const auto bytes_of_segment = [&](size_t i) {
+    return i + 1 < list.size() ? list[i]->seal()->bytes : local_.active().bytes();
+  };
+  const auto last_write = [&](size_t i) -> int64_t {
+    if (i + 1 == list.size())
+      return local_.active().largest_timestamp() >= 0 ? local_.active().largest_timestamp()
+                                                      : local_.active().modified().ms;
+    const auto largest = list[i]->largest_timestamp();
+    if (!largest) return now.ms;  // keep a segment that cannot be read
+    return *largest >= 0 ? *largest : list[i]->seal()->modified_ms;
+  };
+  size_t by_start = 0;
+  while (by_start + 1 < list.size() && end_of(by_start) <= offsets_.log_start()) ++by_start;
+  if (!config_->cleanup_delete) return by_start;
+
+  const size_t deletable = local_.active().bytes() == 0 ? list.size() - 1 : list.size();
+  size_t by_time = 0;
+  if (config_->retention_ms >= 0)
+    while (by_time < deletable && end_of(by_time) <= offsets_.high_watermark() &&
+           now.ms - last_write(by_time) > config_->retention_ms)
+      ++by_time;
+  size_t by_size = 0;
+  if (config_->retention_bytes >= 0) {
+    int64_t above = local_.size_bytes() - config_->retention_bytes;
+    while (by_size < deletable && end_of(by_size) <= offsets_.high_watermark() &&
+           above - bytes_of_segment(by_size) >= 0)
+      above -= bytes_of_segment(by_size++);
+  }
+  return std::max({by_start, by_time, by_size});
+}
+
+bool LogRetention::raise_log_start_past_expired(WallTime now) {
+  const size_t count = files_.fenced() || compaction_.replacing() ? 0 : expired_segments(now);
+  if (count == 0) return false;
+  const Offset start =
+      count < local_.segment_count() ? local_.list()[count]->base_offset() : local_.end_offset();
+  return start > offsets_.log_start() && raise_log_start(start).ok();
+}
+
+Result<RemovedSegments> LogRetention::apply(WallTime now) {
+  if (auto status = files_.refuse_if_fenced(); !status) return status.error();
+  if (compaction_.replacing()) return RemovedSegments();  // a replacement takes only milliseconds
+  const size_t count = expired_segments(now);
+  if (count == 0) return RemovedSegments();
+  // The log always has an active segment, because its name records the log end offset.
+  if (count == local_.segment_count())
+    if (auto status = local_.roll_at(local_.end_offset(), producers_, now); !status)
+      return status.error();
+  auto removed = local_.remove_oldest(count);
+  if (removed) offsets_.on_deleted_below(local_.start_offset());
+  return removed;
+}
+
+}  // namespace quokka

@@ -1,0 +1,54 @@
+// Removes records from the start of a log.
+#pragma once
+
+#include "broker/log/local_log.h"
+#include "broker/log/log_compaction.h"
+#include "broker/log/log_config.h"
+#include "broker/log/log_files.h"
+#include "broker/log/log_offsets.h"
+#include "broker/producer/producer_states.h"
+#include "protocol/base/result.h"
+#include "protocol/base/time.h"
+
+namespace quokka {
+
+// Decides which segments have expired, raises the log start offset and takes the segments out of
+// the log. Log owns it. LogUpkeep calls it periodically on a pool thread, and the replica calls
+// raise_log_start(). All calls need the partition lock.
+class LogRetention {
+ public:
+  LogRetention(LogFiles& files, LocalLog& local, LogOffsets& offsets, ProducerStates& producers,
+               const LogCompaction& compaction, const LogConfigPtr& config)
+      : files_(files),
+        local_(local),
+        offsets_(offsets),
+        producers_(producers),
+        compaction_(compaction),
+        config_(config) {}
+
+  // Serves DeleteRecords, and lets a follower adopt the leader's log start offset. Fails with
+  // OFFSET_OUT_OF_RANGE above the high watermark. The next apply() removes the segments.
+  Status raise_log_start(Offset offset) { return offsets_.raise_log_start(offset); }
+  // Raises the log start offset past the segments that apply() would remove, and returns whether it
+  // rose. Once it is checkpointed, a power failure cannot bring back only some of these segments.
+  bool raise_log_start_past_expired(WallTime now);
+  // Removes the segments below the log start offset and, with cleanup.policy=delete, those beyond
+  // retention.ms or retention.bytes. Records at or above the high watermark always stay. The files
+  // are only renamed; the caller removes them.
+  Result<RemovedSegments> apply(WallTime now);
+  // Forgets the producers that were idle for producer.id.expiration.ms.
+  void expire_producers(WallTime now) { producers_.expire(now); }
+
+ private:
+  // The number of oldest segments that may be removed. The active one counts unless it is empty.
+  size_t expired_segments(WallTime now) const;
+
+  LogFiles& files_;
+  LocalLog& local_;
+  LogOffsets& offsets_;
+  ProducerStates& producers_;
+  const LogCompaction& compaction_;
+  const LogConfigPtr& config_;
+};
+
+}  // namespace quokka
