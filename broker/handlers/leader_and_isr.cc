@@ -125,10 +125,10 @@ void read_configs(const Parts& parts, const std::set<std::string>& topics, std::
 void describe_log(const Parts& parts, const TopicPartition& name, PartitionError& answer) {
   const PartitionPtr partition = parts.replicas.find(name.topic, name.partition);
   if (!partition) return;
-  const Partition::LogEnd end = partition->describe_end();
+  const Partition::State end = partition->state();
   answer.newest_epoch = end.newest_epoch;
   answer.last_epoch = end.last_epoch;
-  answer.log_end = end.end;
+  answer.log_end = end.log_end;
 }
 
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence) {

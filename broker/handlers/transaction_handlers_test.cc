@@ -40,7 +40,7 @@ class TransactionHandlersTest : public testing::Test {
   }
   void append(int16_t epoch, int32_t sequence) {
     BatchToAppend to_append(batch(epoch, sequence), 1);
-    ASSERT_TRUE(partition()->append(std::move(to_append), LeaderEpoch(0), AppendOrigin::CLIENT, {}, {}, TransactionGuard::trusted()).ok());
+    ASSERT_TRUE(append_one(*partition(), {std::move(to_append), LeaderEpoch(0), AppendOrigin::CLIENT, {}, {}, TransactionGuard::trusted()}).ok());
   }
   PartitionPtr partition() { return broker_->replicas->find("orders", PartitionIndex(0)); }
 

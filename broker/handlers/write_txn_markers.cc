@@ -80,8 +80,8 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     const auto once = std::make_shared<Function<void(ErrorCode)>>(std::move(settle));
     const MonoTime give_up = loop_.now() + Duration::millis(parts_.settings->config.request_timeout_ms);
     const Result<Partition::Appended> appended =
-        partition->append(std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { (*once)(error); },
-                          {give_up, Partition::AckWhen::committed}, {});
+        append_one(*partition, {std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { (*once)(error); },
+                          {give_up, Partition::AckWhen::committed}});
     if (!appended)
       (*once)(appended.code());
     else if (!appended->waits)

@@ -122,20 +122,15 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
 }
 
 std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition) const {
-  const std::optional<Partition::Absences> absences = partition.absences();
-  if (!absences || absences->replicas.empty()) return std::nullopt;
+  const Partition::State state = partition.state();
+  if (state.absent.empty()) return std::nullopt;
   const ClusterViewPtr view = ports_.view.get();
   const PartitionView* seen = view->partition(partition.name());
   const MonoTime now = ports_.loop.now();
   std::vector<MonoTime> left;  // when each missing replica left the in-sync set
-  UnderReplicated facts{partition.name(),
-                        self_,
-                        absences->in_sync,
-                        absences->min_insync_replicas,
-                        absences->reassigning,
-                        {},
-                        {}};
-  for (const Leader::Absent& each : absences->replicas) {
+  UnderReplicated facts{
+      partition.name(), self_, state.in_sync, state.min_insync_replicas, state.reassigning, {}, {}};
+  for (const Leader::Absent& each : state.absent) {
     const bool is_registered = view->is_live(each.id);
     const bool has_failed_disk =
         seen != nullptr &&
@@ -143,15 +138,15 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
     MissingReplica missing{each.id, is_registered, is_registered && has_failed_disk,
                            now - each.last_fetch.value_or(each.since), std::nullopt};
     if (each.log_end.value >= 0)
-      missing.records_behind = std::max<int64_t>(absences->log_end - each.log_end, 0);
+      missing.records_behind = std::max<int64_t>(state.log_end - each.log_end, 0);
     facts.missing.push_back(missing);
     left.push_back(each.since);
   }
   std::ranges::sort(left);
   // Producers are refused since one replica too many has left.
-  const size_t replicas = absences->in_sync + left.size(),
-               needed = std::min(replicas, static_cast<size_t>(absences->min_insync_replicas));
-  const MonoTime since = left[absences->in_sync < needed ? replicas - needed : 0];
+  const size_t replicas = state.in_sync + left.size(),
+               needed = std::min(replicas, static_cast<size_t>(state.min_insync_replicas));
+  const MonoTime since = left[state.in_sync < needed ? replicas - needed : 0];
   facts.since = WallTime{ports_.loop.wall_now().ms - (now - since).to_millis()};
   return quokka::explain(facts);
 }
@@ -160,7 +155,7 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
 // on all replicas, so only the leader reports them.
 void OwnCauses::look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const {
   const WallTime now = ports_.loop.wall_now();
-  const bool leads = partition.leader() == self_;
+  const bool leads = partition.state().leader == self_;
   const auto add = [&found](std::optional<Problem> problem) {
     if (problem) found.problems.push_back(*std::move(problem));
   };

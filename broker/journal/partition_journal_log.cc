@@ -60,8 +60,8 @@ Result<JournalLog::Appended> PartitionJournalLog::append(LeaderEpoch epoch, std:
   BatchToAppend valid = std::get<BatchToAppend>(std::move(validation));
 
   auto shared = std::make_shared<Reached>(std::move(committed));
-  Result<Partition::Appended> appended = partition_->append(
-      std::move(valid), permit->leader_epoch, AppendOrigin::COORDINATOR, [shared](ErrorCode error) { (*shared)(error); }, {}, guard);
+  Result<Partition::Appended> appended = append_one(*partition_,
+      {std::move(valid), permit->leader_epoch, AppendOrigin::COORDINATOR, [shared](ErrorCode error) { (*shared)(error); }, {}, guard});
   if (!appended) {
     const bool leads_under_another = appended.code() == ErrorCode::NOT_LEADER_OR_FOLLOWER && partition_->permit_append(1).ok();
     return leads_under_another ? Error{ErrorCode::FENCED_LEADER_EPOCH, appended.error().message} : appended.error();

@@ -67,7 +67,7 @@ class IsrProposerTest : public ::testing::Test {
   bool waits_for_two() {
     const PartitionPtr partition = table_->find(kPartition.topic, kPartition.partition);
     BatchToAppend batch = testing::to_append(testing::batch_of({}));
-    const auto appended = partition->append(std::move(batch), partition->leader_epoch(), AppendOrigin::CLIENT, [](ErrorCode) {});
+    const auto appended = append_one(*partition, {std::move(batch), partition->leader_epoch(), AppendOrigin::CLIENT, [](ErrorCode) {}});
     EXPECT_TRUE(appended.ok());
     return appended.ok() && appended->waits;
   }

@@ -87,7 +87,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
     bool in_session = false;
     bool caught_up = false;   // with the leader's high watermark, by the last answer that brought something
     bool answered = false;
-    Partition::FetchFrom sent;  // as the session has it
+    FetchFrom sent;  // as the session has it
   };
   using Response = FetchResponse::FetchableTopicResponse::PartitionData;
 
@@ -128,7 +128,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   void take_over(const TopicPartition& name, Followed followed);
   bool collect_wishes(FetchRequest& request);
   void change_all_when_due(MonoTime now);
-  std::optional<Partition::FetchFrom> fetch_from(const TopicPartition& name, Followed& followed, MonoTime now);
+  std::optional<FetchFrom> fetch_from(const TopicPartition& name, Followed& followed, MonoTime now);
   void on_fetched(Result<Answer<FetchResponse>> answer);
   void on_partition(const TopicPartition& name, Followed& followed, const Response& data);
   void rest(Followed& followed, Duration duration) {
@@ -218,15 +218,15 @@ void ReplicaFetchers::Fetcher::change_all_when_due(MonoTime now) {
 }
 
 // nullopt: the partition is not fetched now.
-std::optional<Partition::FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartition& name, Followed& followed, MonoTime now) {
+std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartition& name, Followed& followed, MonoTime now) {
   if (followed.truncating || followed.resting_until > now) return std::nullopt;
-  std::optional<Partition::FetchFrom> from = followed.partition->fetch_from();
+  std::optional<FetchFrom> from = followed.partition->follower().fetch_from();
   // If the partition was synced between these two calls, nothing else would wake this fetcher.
-  if (!from && !await_sync(followed.partition)) from = followed.partition->fetch_from();
+  if (!from && !await_sync(followed.partition)) from = followed.partition->follower().fetch_from();
   if (!from) return std::nullopt;
   if (from->has_no_epochs && !followed.begun) {
     followed.sent = *from;
-    truncate(name, followed, [](Partition& partition, LeaderEpoch epoch) { return partition.truncate_without_epochs(epoch); });
+    truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.truncate_without_epochs(epoch); });
     return std::nullopt;
   }
   if (!followed.caught_up && ports_.throttle.holds_back(name.topic, name.partition, now)) {
@@ -251,7 +251,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
     const auto found = partitions_.find(*at);
     const TopicPartition& name = found->first;
     Followed& followed = found->second;
-    const std::optional<Partition::FetchFrom> from = fetch_from(name, followed, now);
+    const std::optional<FetchFrom> from = fetch_from(name, followed, now);
     followed.begun = followed.begun || from.has_value();
     if (!from) {
       if (followed.in_session) forgotten_.emplace(name, followed.partition->topic_id());
@@ -393,7 +393,7 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
 
 void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data) {
   const LeaderEpoch sent_under = followed.sent.leader_epoch;
-  const auto now_from = followed.partition->fetch_from();
+  const auto now_from = followed.partition->follower().fetch_from();
   if (!now_from) return;
   const bool is_answer = now_from->leader_epoch == sent_under && now_from->offset == followed.sent.offset;  // to the question asked last
   if (guard_on("H7 c") && !is_answer) return;
@@ -416,7 +416,7 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   const bool was_around_the_end = std::exchange(followed.was_around_the_end, false);
   if (guard_on("H9") && (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset.value >= 0)) {
     const EpochEnd leader{LeaderEpoch(data.diverging_epoch.epoch), data.diverging_epoch.end_offset};
-    return truncate(name, followed, [name, leader](Partition& partition, LeaderEpoch epoch) {
+    return truncate(name, followed, [name, leader](PartitionFollower& partition, LeaderEpoch epoch) {
       const Offset end = partition.log_end();
       const Status status = partition.truncate_diverging(epoch, leader);
       if (partition.log_end() < end)
@@ -426,7 +426,7 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     });
   }
   const Bytes records = data.records.bytes.value_or(Bytes());
-  if (!records.empty() && followed.partition->begin_before_the_end(records)) {
+  if (!records.empty() && followed.partition->follower().begin_before_the_end(records)) {
     log_info_every(Duration::seconds(10),
                    "Truncating {} to the start of a batch: the leader has one batch around offset {}, where this replica's log ends", name,
                    followed.sent.offset);
@@ -434,11 +434,11 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     if (was_around_the_end) rest(followed);  // the cut before this one did not help
     return truncate(name, followed,
                     [copy = std::vector<uint8_t>(records.begin(), records.end()), high_watermark = data.high_watermark,
-                     log_start = data.log_start_offset](Partition& partition, LeaderEpoch epoch) {
+                     log_start = data.log_start_offset](PartitionFollower& partition, LeaderEpoch epoch) {
                       return partition.append_around_the_end(epoch, copy, high_watermark, log_start);
                     });
   }
-  const Status status = followed.partition->append_fetched(sent_under, records, data.high_watermark, data.log_start_offset);
+  const Status status = followed.partition->follower().append_fetched(sent_under, records, data.high_watermark, data.log_start_offset);
   if (!status && status.code() != ErrorCode::FENCED_LEADER_EPOCH) {
     log_error_every(Duration::seconds(10), "Error while processing fetched data: records from broker {} for {} cannot be appended: {}", source_, name,
                     status.error().message);
@@ -446,14 +446,14 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   }
   if (status && (!records.empty() || !followed.answered)) {
     followed.answered = true;
-    followed.caught_up = followed.partition->log_end() >= data.high_watermark;
+    followed.caught_up = followed.partition->follower().log_end() >= data.high_watermark;
     ports_.throttle.record(name.topic, name.partition, records.size(), loop_.now());
   }
   await_sync(followed.partition);
 }
 
 bool ReplicaFetchers::Fetcher::await_sync(const PartitionPtr& partition) {
-  const bool waits = partition->await_sync([weak = weak_from_this(), &loop = loop_](ErrorCode) {
+  const bool waits = partition->follower().await_sync([weak = weak_from_this(), &loop = loop_](ErrorCode) {
     loop.post([weak] {
       const auto self = weak.lock();
       if (!self) return;
@@ -470,7 +470,7 @@ void ReplicaFetchers::Fetcher::truncate(const TopicPartition& name, Followed& fo
   followed.truncating = true;
   ports_.pool.run([weak = weak_from_this(), name, turn = followed.turn, partition = followed.partition, epoch = followed.sent.leader_epoch, truncation,
                    &loop = loop_]() mutable {
-    const Status status = truncation(*partition, epoch);
+    const Status status = truncation(partition->follower(), epoch);
     if (!status && status.code() != ErrorCode::FENCED_LEADER_EPOCH)
       log_error_every(Duration::seconds(10), "Failed to truncate the log of {} to match the leader's log: {}", name, status.error().message);
     loop.post([weak, name, turn, failed = !status] {
@@ -500,7 +500,7 @@ void ReplicaFetchers::Fetcher::ask_bounds(const TopicPartition& name, uint64_t t
       log_warn_every(Duration::seconds(10),
                      "The fetch offset of {} is out of range: the leader's log has offsets [{}, {}). Resetting the fetch offset", name, *earliest,
                      latest);
-      again->truncate(name, *still, [start = *earliest, latest](Partition& p, LeaderEpoch sent_under) {
+      again->truncate(name, *still, [start = *earliest, latest](PartitionFollower& p, LeaderEpoch sent_under) {
         return p.truncate_out_of_range(sent_under, start, latest);
       });
     });

@@ -37,8 +37,9 @@ class CurrentLeaders {
   void tell(std::string_view topic, PartitionIndex index, LeaderIdAndEpoch& into) {
     if (!enabled_) return;
     if (const PartitionPtr partition = replicas_.find(topic, index)) {
-      into.leader_id = partition->leader();
-      into.leader_epoch = partition->leader_epoch();
+      const Partition::State state = partition->state();
+      into.leader_id = state.leader;
+      into.leader_epoch = state.leader_epoch;
     } else if (const PartitionView* known = view_->partition(topic, index)) {
       into.leader_id = known->leader;
       into.leader_epoch = known->leader_epoch;

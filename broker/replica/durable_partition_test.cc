@@ -92,8 +92,8 @@ TEST(DurablePartitionTest, OneAcknowledgementWaitsForThisDeviceOnly) {
   BatchToAppend batch = testing::to_append(testing::batch_of({}));
   std::vector<ErrorCode> done;
   const auto appended =
-      broker.partition()->append(std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, [&](ErrorCode error) { done.push_back(error); },
-                                 {Partition::kNever, Partition::AckWhen::synced}, {});
+      append_one(*broker.partition(), {std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, [&](ErrorCode error) { done.push_back(error); },
+                                 {Partition::kNever, Partition::AckWhen::synced}});
   EXPECT_TRUE(appended->waits);
   EXPECT_TRUE(done.empty());
   broker.run();
@@ -104,22 +104,22 @@ TEST(DurablePartitionTest, OneAcknowledgementWaitsForThisDeviceOnly) {
 TEST(DurablePartitionTest, AFollowerAsksOnWhenWhatItHasIsOnItsDevice) {
   ReplicasOnMemory broker(flushed_every(1));
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->fetch_from());
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(0), Offset(0)).ok());
-  EXPECT_FALSE(broker.partition()->fetch_from());
+  ASSERT_TRUE(broker.partition()->follower().fetch_from());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(0), Offset(0)).ok());
+  EXPECT_FALSE(broker.partition()->follower().fetch_from());
   int synced = 0;
-  ASSERT_TRUE(broker.partition()->await_sync([&](ErrorCode) { ++synced; }));
+  ASSERT_TRUE(broker.partition()->follower().await_sync([&](ErrorCode) { ++synced; }));
   EXPECT_EQ(synced, 0);
   broker.run();
   EXPECT_EQ(synced, 1);
-  EXPECT_EQ(broker.partition()->fetch_from()->offset, Offset(3));
-  EXPECT_FALSE(broker.partition()->await_sync([](ErrorCode) {}));
+  EXPECT_EQ(broker.partition()->follower().fetch_from()->offset, Offset(3));
+  EXPECT_FALSE(broker.partition()->follower().await_sync([](ErrorCode) {}));
 }
 
 TEST(DurablePartitionTest, WhoLeadsWithAnUnsyncedEndSyncsItFirst) {
   ReplicasOnMemory broker(flushed_every(1));
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(0), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(0), Offset(0)).ok());
   ASSERT_EQ(broker.become(kOne, 1, {kOne}), ErrorCode::NONE);
   EXPECT_EQ(broker.high_watermark(), Offset(0));
   broker.run();
@@ -171,7 +171,7 @@ TEST(DurablePartitionTest, H66AfterAFailedSyncNothingIsAcknowledgedFromThatDirec
   const PartitionPtr other = broker.partition(1);
   ASSERT_NE(other, nullptr);
   BatchToAppend batch = testing::to_append(testing::batch_of({}));
-  ASSERT_TRUE(other->append(std::move(batch), LeaderEpoch(0), AppendOrigin::CLIENT, [&](ErrorCode error) { broker.acks.push_back(error); })->waits);
+  ASSERT_TRUE(append_one(*other, {std::move(batch), LeaderEpoch(0), AppendOrigin::CLIENT, [&](ErrorCode error) { broker.acks.push_back(error); }})->waits);
   broker.run();
   EXPECT_EQ(broker.acks.back(), ErrorCode::NONE);
   for (const MemoryDisk::Operation& operation : broker.disk.operations()) {

@@ -36,9 +36,20 @@ class Follower {
     bool ours_joins;   // our last batch begins where the one before it ends
   };
 
-  explicit Follower(LeaderEpoch leader_epoch) : leader_epoch_(leader_epoch) {}
+  // `forgot_epochs`: the log's leader epochs cannot be compared with the leader's (Log::follow_epoch).
+  explicit Follower(LeaderEpoch leader_epoch, bool forgot_epochs = false)
+      : leader_epoch_(leader_epoch), forgot_epochs_(forgot_epochs) {}
 
   LeaderEpoch leader_epoch() const { return leader_epoch_; }
+  bool forgot_epochs() const { return forgot_epochs_; }
+  // True if the last record of the log came from this leader in this leader epoch.
+  bool end_is_leaders() const { return end_is_leaders_; }
+  // As the leader reported it last; 0 before its first response.
+  Offset leaders_high_watermark() const { return leaders_high_watermark_; }
+
+  void on_appended() { end_is_leaders_ = true; }
+  void on_truncated() { end_is_leaders_ = false; }
+  void on_leaders_high_watermark(Offset reported) { leaders_high_watermark_ = reported; }
 
   // The leader's answer to a fetch named the largest epoch at or below ours that it knows, and its end there. Its high watermark and records
   // are not to be used (KAFKA-14704).
@@ -59,6 +70,9 @@ class Follower {
 
  private:
   const LeaderEpoch leader_epoch_;
+  const bool forgot_epochs_;
+  bool end_is_leaders_ = false;
+  Offset leaders_high_watermark_{0};
 };
 
 }  // namespace quokka

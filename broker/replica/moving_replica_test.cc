@@ -72,17 +72,21 @@ TEST(MovingReplica, AFollowerThatTruncatesMeanwhileHasTheLeadersRecords) {
   ReplicasOnMemory broker({}, kTwoDirectories);
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}, true), ErrorCode::NONE);
   ASSERT_TRUE(broker.partition()
-                  ->append_fetched(LeaderEpoch(0), leader_batches(0, 10, 0), Offset(5), Offset(0))
+                  ->follower()
+                  .append_fetched(LeaderEpoch(0), leader_batches(0, 10, 0), Offset(5), Offset(0))
                   .ok());
   hold_back(broker, true);
   ASSERT_EQ(broker.table->move(kPartition, "/b", true), ErrorCode::NONE);
   broker.run();
   ASSERT_EQ(place_of(broker), "/a");
   ASSERT_EQ(broker.become(kThree, 1, {kOne, kThree}), ErrorCode::NONE);
-  ASSERT_TRUE(
-      broker.partition()->truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(6)}).ok());
   ASSERT_TRUE(broker.partition()
-                  ->append_fetched(LeaderEpoch(1), leader_batches(6, 8, 1), Offset(14), Offset(0))
+                  ->follower()
+                  .truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(6)})
+                  .ok());
+  ASSERT_TRUE(broker.partition()
+                  ->follower()
+                  .append_fetched(LeaderEpoch(1), leader_batches(6, 8, 1), Offset(14), Offset(0))
                   .ok());
   hold_back(broker, false);
   broker.loop.advance(Duration::seconds(1));

@@ -3,9 +3,10 @@
 //
 // A request that has to wait is parked in the same hold in which its condition was checked. What wakes it is collected under the lock and called
 // after it; a callback only posts to the loop of the request.
+//
+// While this broker follows, PartitionFollower appends to the log and truncates it.
 #pragma once
 
-#include <boost/container/deque.hpp>
 #include <memory>
 #include <optional>
 #include <span>
@@ -18,6 +19,8 @@
 #include "broker/replica/isr_meters.h"
 #include "broker/replica/leader.h"
 #include "broker/replica/lost_registrations.h"
+#include "broker/replica/parked_requests.h"
+#include "broker/replica/partition_follower.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
@@ -41,14 +44,6 @@ struct PartitionRole {
 // Who asks, as far as reading is concerned.
 enum class Isolation { read_uncommitted, read_committed, log_end };
 
-// Waits for records: woken once, on any thread.
-class FetchWaiter {
- public:
-  virtual ~FetchWaiter() = default;
-  virtual void wake() = 0;
-};
-using FetchWaiterPtr = std::shared_ptr<FetchWaiter>;
-
 // Where proposed in-sync sets go. Any thread; answers come through Partition::on_isr_written.
 class Partition;
 class IsrProposals {
@@ -70,7 +65,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     LostRegistrations lost_registrations{};
   };
   // A produce's answer: NONE when enough replicas have it.
-  using OnCommitted = Function<void(ErrorCode)>;
+  using OnCommitted = AckCallback;
   // What a produce waits for: acks=all, or with acks=1 and flush.messages=1 this broker's own device.
   enum class AckWhen { committed, synced };
 
@@ -79,13 +74,12 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const TopicPartition& name() const { return name_; }
   const TopicId& topic_id() const { return topic_id_; }
   const PartitionLogPtr& log() const { return log_; }
-  // Before anything else: flushes of the log are told to the partition.
-  void attach() EXCLUDES(*log_->mutex);
+  // For the replica fetcher. The caller must keep the partition alive.
+  PartitionFollower& follower() { return follower_; }
 
   // --- Roles. One caller at a time: control requests run one after another.
   // Recorded only after the transition succeeded (KAFKA-9769). Returns whether this broker is a new leader, or follows anew.
-  Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
-  Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
+  Result<bool> take_role(const PartitionRole& role) EXCLUDES(*log_->mutex);
   // The controller gave or confirmed the role in this registration of the broker; -1 if it does not say in which.
   void confirm_role(BrokerEpoch registration) EXCLUDES(*log_->mutex);
   // One more registration was lost. A role that was given or confirmed in a later one stays confirmed.
@@ -93,18 +87,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // StopReplica, or a failed directory: no more reads or appends; everything parked is answered.
   void stop(ErrorCode for_waiters) EXCLUDES(*log_->mutex);
   LeaderEpoch leader_epoch() const EXCLUDES(*log_->mutex);
-  // What a controller must know whose ZooKeeper was restored from a backup and is older than the log.
-  struct LogEnd {
-    LeaderEpoch newest_epoch;  // that this replica knows: given to it, or in its log's checkpoint
-    LeaderEpoch last_epoch;    // of the last record
-    Offset end;
-  };
-  LogEnd describe_end() const EXCLUDES(*log_->mutex);
-  BrokerId leader() const EXCLUDES(*log_->mutex);
   void set_config(LogConfigPtr config) EXCLUDES(*log_->mutex);
   // False unless this broker leads.
   bool is_in_sync(BrokerId replica) const EXCLUDES(*log_->mutex);
-  Offset log_end() const EXCLUDES(*log_->mutex);
   // The registered brokers, ascending, as this broker was told last.
   void on_live_brokers(const std::vector<BrokerId>& live) EXCLUDES(*log_->mutex);
   LogConfigPtr config() const EXCLUDES(*log_->mutex);
@@ -117,11 +102,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR. `batch`: an idempotent client's,
   // which is refused too if one before it was.
-  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch) EXCLUDES(*log_->mutex);
-  Result<AppendPermit> permit_append(int16_t acks) EXCLUDES(*log_->mutex) { return permit_append(acks, std::nullopt); }
+  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {})
+      EXCLUDES(*log_->mutex);
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
   // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::add_as_leader.
-  static constexpr MonoTime kNever{INT64_MAX};
+  static constexpr MonoTime kNever = ParkedRequests::kNever;
   struct Appended {
     AppendResult result;
     bool waits = false;
@@ -142,11 +127,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   // Appends the batches in this order, with as few writes as possible, and sets `result` of each.
   void append_together(std::span<Append* const> appends) EXCLUDES(*log_->mutex);
-  Result<Appended> append(BatchToAppend batch, LeaderEpoch permitted, AppendOrigin origin, OnCommitted on_done, AckTerms terms,
-                          TransactionGuard guard) EXCLUDES(*log_->mutex);
-  Result<Appended> append(BatchToAppend batch, LeaderEpoch permitted, AppendOrigin origin, OnCommitted on_done) EXCLUDES(*log_->mutex) {
-    return append(std::move(batch), permitted, origin, std::move(on_done), {kNever, AckWhen::committed}, {});
-  }
   // Before the coordinator of a transactional batch is asked whether this partition takes part; nullopt: it need not be, the transaction is open here.
   // NOT_LEADER_OR_FOLLOWER.
   Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) EXCLUDES(*log_->mutex);
@@ -213,79 +193,45 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<Offset> low_watermark(Offset target = {}, const FetchWaiterPtr& waiter = nullptr)
       EXCLUDES(*log_->mutex);
 
-  // --- Follower. The fetcher's thread.
-  struct FetchFrom {
-    LeaderEpoch leader_epoch;
-    Offset offset;
-    LeaderEpoch last_fetched_epoch;  // -1: the leader need not compare it
-    Offset log_start;
-    bool has_no_epochs = false;  // that can be compared, and uncommitted records: truncate_without_epochs before the first fetch
-  };
-  // nullopt unless this broker follows and nothing is wrong with the log. With flush.messages=1 also while the log's end is not on the device: to
-  // ask from there on is to acknowledge what lies before.
-  std::optional<FetchFrom> fetch_from() const EXCLUDES(*log_->mutex);
-  // True if fetch_from waits for the device; `done` is called once it need not any more, on any thread.
-  bool await_sync(OnCommitted done) EXCLUDES(*log_->mutex);
-  // What the leader sent under `sent_under`. Errors: FENCED_LEADER_EPOCH (dropped), CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR.
-  Status append_fetched(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark, Offset leader_log_start) EXCLUDES(*log_->mutex);
-  // True if the first batch begins before the end of the log and reaches beyond it. append_around_the_end takes it.
-  bool begin_before_the_end(Bytes batches) const EXCLUDES(*log_->mutex);
-  // Pool threads: they truncate and wait for the device.
-  // As append_fetched, of a log that is cut before the first batch. What is missing before it then has to be fetched first: nothing is appended.
-  // CORRUPT_MESSAGE also if it cannot be told which of the two logs is damaged.
-  Status append_around_the_end(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark, Offset leader_log_start) EXCLUDES(*log_->mutex);
-  // Before the first fetch of a log that has records and no epoch, or epochs above the leader's (Log::follow_epoch).
-  Status truncate_without_epochs(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
-  Status truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) EXCLUDES(*log_->mutex);
-  Status truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start, Offset leader_end) EXCLUDES(*log_->mutex);
-
   // --- In-sync set.
   void on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, std::optional<CommittedPartitionState> answer) EXCLUDES(*log_->mutex);
   // Every replica_lag_max / 2.
   void on_tick() EXCLUDES(*log_->mutex);
 
-  // For metrics and views.
+  // A snapshot, taken in one hold of the lock.
   struct State {
     bool is_leader = false;
+    BrokerId leader;
+    LeaderEpoch leader_epoch;
     size_t replicas = 0;
     size_t in_sync = 0;
+    std::vector<Leader::Absent> absent;  // the assigned replicas that are not in the ISR
+    int32_t min_insync_replicas = 1;     // in effect: at most the number of replicas
     bool under_min_isr = false;
     bool at_min_isr = false;
     bool reassigning = false;  // false unless it leads
     int64_t lag = 0;           // of a follower: records up to the leader's high watermark, as told last, that it does not have
     size_t parked_produces = 0, parked_fetches = 0;
     Offset log_start, log_end, high_watermark;
+    // A controller needs these two if ZooKeeper was restored from a backup older than the log.
+    LeaderEpoch newest_epoch;  // that was given to this replica, or is in its log's checkpoint
+    LeaderEpoch last_epoch;    // of the last record
     int64_t bytes = 0;
   };
   State state() const EXCLUDES(*log_->mutex);
-  // Why the in-sync set is smaller than the assignment. nullopt unless this broker leads.
-  struct Absences {
-    std::vector<Leader::Absent> replicas;
-    size_t in_sync = 0;
-    int32_t min_insync_replicas = 1;  // that the leader asks for: no more than there are replicas
-    bool reassigning = false;
-    Offset log_end;
-  };
-  std::optional<Absences> absences() const EXCLUDES(*log_->mutex);
 
  private:
-  struct ParkedAck {
-    Offset required;  // acknowledged when the high watermark, or the end of what is synced, is here
-    MonoTime give_up;
-    OnCommitted on_committed;
-  };
-  struct ParkedDeletion {
-    Offset target;  // of the low watermark
-    FetchWaiterPtr waiter;
-  };
   // What is to be done after unlocking.
   struct Afterwards {
     std::optional<IsrProposal> proposal;
-    std::vector<std::pair<OnCommitted, ErrorCode>> acks;
-    std::vector<FetchWaiterPtr> wakes;
+    ReleasedRequests released;
     bool flush = false;
   };
 
+  // Makes the log report its flushes to this partition.
+  void attach() EXCLUDES(*log_->mutex);
+  Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
+  Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
   Leader::Settings leader_settings(const LogConfig& config) const;
   // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS if `for_all`.
   Status check_appendable(bool for_all) const REQUIRES(*log_->mutex);
@@ -298,25 +244,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<OffsetView> view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
   Offset end_for(Isolation isolation) const REQUIRES(*log_->mutex);
   void collect(const Leader::Effects& effects, Afterwards& after) REQUIRES(*log_->mutex);
-  void collect_deletions(Afterwards& after) REQUIRES(*log_->mutex);
   void collect_acks(Afterwards& after) REQUIRES(*log_->mutex);
-  // Takes no memory while it is unused, unlike std::deque, which matters with many partitions.
-  using ParkedAcks = boost::container::deque<ParkedAck>;
-  static void park_ack(ParkedAcks& parked, ParkedAck ack);
-  bool is_unsynced() const REQUIRES(*log_->mutex);
   void want_flush(Afterwards& after) REQUIRES(*log_->mutex);
   void on_flushed() EXCLUDES(*log_->mutex);
-  void wake_all(std::vector<FetchWaiterPtr>& waiters, Afterwards& after) REQUIRES(*log_->mutex);
-  void drop_parked(ErrorCode error, Afterwards& after) REQUIRES(*log_->mutex);
   void perform(Afterwards after) EXCLUDES(*log_->mutex);
-  // Pool; nobody but the caller changes the log meanwhile.
-  Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);  // of the batch that holds it, or of the next one
-  Result<Follower::AroundTheEnd> look_around_the_end(Offset leaders_base) const EXCLUDES(*log_->mutex);
-  // Before a truncation that cuts committed records: these are copied.
-  template <class Truncation>
-  Status keep_committed(Truncation decide) EXCLUDES(*log_->mutex);
-  template <class Truncation>
-  Status truncate(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
 
   const TopicPartition name_;
   const TopicId topic_id_;
@@ -331,17 +262,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   BrokerEpoch role_registration_ GUARDED_BY(*log_->mutex);  // in which the controller gave or confirmed the role last; -1 if it did not say
   bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
   bool reassigning_ GUARDED_BY(*log_->mutex) = false;
-  bool forgot_epochs_ GUARDED_BY(*log_->mutex) = false;     // of a follower: its log cannot be compared with the leader's
-  bool end_is_leaders_ GUARDED_BY(*log_->mutex) = false;    // of a follower: its last record came from this leader in this epoch
-  Offset leaders_high_watermark_ GUARDED_BY(*log_->mutex);  // of a follower; 0 until it is told
   RefusedBatches refused_ GUARDED_BY(*log_->mutex);
-  ParkedAcks parked_acks_ GUARDED_BY(*log_->mutex);                        // rising in `required`, as are the next
-  ParkedAcks parked_syncs_ GUARDED_BY(*log_->mutex);                       // for the device
-  std::vector<FetchWaiterPtr> parked_consumers_ GUARDED_BY(*log_->mutex);  // for the high watermark or the last stable offset
-  std::vector<FetchWaiterPtr> parked_followers_ GUARDED_BY(*log_->mutex);  // for the log end
-  std::vector<ParkedDeletion> parked_deletions_ GUARDED_BY(*log_->mutex);
+  ParkedRequests parked_ GUARDED_BY(*log_->mutex);
+  PartitionFollower follower_;
 };
 
 using PartitionPtr = std::shared_ptr<Partition>;
+
+// Partition::append_together for a single batch.
+Result<Partition::Appended> append_one(Partition& partition, Partition::Append append);
 
 }  // namespace quokka

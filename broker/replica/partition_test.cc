@@ -271,24 +271,24 @@ TEST(PartitionTest, ADeletionIsWokenByTheLastFollowerOrByTheLossOfLeadership) {
 TEST(PartitionTest, H20AFollowerBehindTheLeadersStartBeginsThereWithItsHighWatermark) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(2), Offset(0)).ok());
-  ASSERT_TRUE(broker.partition()->truncate_out_of_range(LeaderEpoch(0), Offset(50), Offset(60)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(2), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().truncate_out_of_range(LeaderEpoch(0), Offset(50), Offset(60)).ok());
   const auto state = broker.partition()->state();
   EXPECT_EQ(state.log_start, Offset(50));
   EXPECT_EQ(state.log_end, Offset(50));
   EXPECT_EQ(state.high_watermark, Offset(50));
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(50, 2, 0), Offset(51), Offset(50)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(50, 2, 0), Offset(51), Offset(50)).ok());
   EXPECT_EQ(broker.high_watermark(), Offset(51));
 }
 
 TEST(PartitionTest, ALeadersLogThatBeginsInsideABatchIsTakenWithTheWholeBatch) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->truncate_out_of_range(LeaderEpoch(0), Offset(7), Offset(20)).ok());
+  ASSERT_TRUE(broker.partition()->follower().truncate_out_of_range(LeaderEpoch(0), Offset(7), Offset(20)).ok());
   const auto sent = leader_batches(5, 2, 0, 5);
-  EXPECT_FALSE(broker.partition()->append_fetched(LeaderEpoch(0), sent, Offset(15), Offset(7)).ok());
-  ASSERT_TRUE(broker.partition()->begin_before_the_end(sent));
-  ASSERT_TRUE(broker.partition()->append_around_the_end(LeaderEpoch(0), sent, Offset(15), Offset(7)).ok());
+  EXPECT_FALSE(broker.partition()->follower().append_fetched(LeaderEpoch(0), sent, Offset(15), Offset(7)).ok());
+  ASSERT_TRUE(broker.partition()->follower().begin_before_the_end(sent));
+  ASSERT_TRUE(broker.partition()->follower().append_around_the_end(LeaderEpoch(0), sent, Offset(15), Offset(7)).ok());
   EXPECT_EQ(broker.partition()->state().log_start, Offset(7));
   EXPECT_EQ(broker.log_end(), Offset(15));
 }
@@ -297,21 +297,21 @@ TEST(PartitionTest, ALeadersLogThatBeginsInsideABatchIsTakenWithTheWholeBatch) {
 TEST(PartitionTest, ABatchThatEndsInsideOneOfTheLeadersGoes) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 2, 0, 5), Offset(5), Offset(0)).ok());
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(10 + 64, 1, 0, 5), Offset(5), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 2, 0, 5), Offset(5), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(10 + 64, 1, 0, 5), Offset(5), Offset(0)).ok());
   auto sent = leader_batches(75, 2, 0, 5);
-  EXPECT_FALSE(broker.partition()->append_fetched(LeaderEpoch(0), sent, Offset(85), Offset(0)).ok());
-  ASSERT_TRUE(broker.partition()->begin_before_the_end(sent));
+  EXPECT_FALSE(broker.partition()->follower().append_fetched(LeaderEpoch(0), sent, Offset(85), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().begin_before_the_end(sent));
   sent.back() ^= 1;
-  EXPECT_EQ(broker.partition()->append_around_the_end(LeaderEpoch(0), sent, Offset(85), Offset(0)).code(), ErrorCode::CORRUPT_MESSAGE);
+  EXPECT_EQ(broker.partition()->follower().append_around_the_end(LeaderEpoch(0), sent, Offset(85), Offset(0)).code(), ErrorCode::CORRUPT_MESSAGE);
   EXPECT_EQ(broker.log_end(), Offset(79)) << "nothing is cut for what cannot be trusted";
   sent.back() ^= 1;
-  ASSERT_TRUE(broker.partition()->append_around_the_end(LeaderEpoch(0), sent, Offset(85), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_around_the_end(LeaderEpoch(0), sent, Offset(85), Offset(0)).ok());
   EXPECT_EQ(broker.log_end(), Offset(10)) << "what lies between is fetched first";
   const auto next = leader_batches(10, 1, 0, 5);
-  EXPECT_FALSE(broker.partition()->begin_before_the_end(next));
+  EXPECT_FALSE(broker.partition()->follower().begin_before_the_end(next));
   // One that lies as the leader's does is kept.
-  ASSERT_TRUE(broker.partition()->append_around_the_end(LeaderEpoch(0), leader_batches(5, 2, 0, 10), Offset(25), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_around_the_end(LeaderEpoch(0), leader_batches(5, 2, 0, 10), Offset(25), Offset(0)).ok());
   EXPECT_EQ(broker.log_end(), Offset(25));
 }
 
@@ -319,14 +319,14 @@ TEST(PartitionTest, ABatchThatEndsInsideOneOfTheLeadersGoes) {
 TEST(PartitionTest, WhatIsCommittedAndJoinsIsNotCutForABatchOfTheLeaders) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0, 5), Offset(15), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0, 5), Offset(15), Offset(0)).ok());
   const auto sent = leader_batches(12, 1, 0, 10);
-  ASSERT_TRUE(broker.partition()->begin_before_the_end(sent));
-  EXPECT_EQ(broker.partition()->append_around_the_end(LeaderEpoch(0), sent, Offset(22), Offset(0)).code(), ErrorCode::CORRUPT_MESSAGE);
+  ASSERT_TRUE(broker.partition()->follower().begin_before_the_end(sent));
+  EXPECT_EQ(broker.partition()->follower().append_around_the_end(LeaderEpoch(0), sent, Offset(22), Offset(0)).code(), ErrorCode::CORRUPT_MESSAGE);
   EXPECT_EQ(broker.log_end(), Offset(15));
   // One that stands apart is ours that is damaged, committed or not.
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(20, 1, 0, 5), Offset(25), Offset(0)).ok());
-  ASSERT_TRUE(broker.partition()->append_around_the_end(LeaderEpoch(0), leader_batches(21, 1, 0, 10), Offset(31), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(20, 1, 0, 5), Offset(25), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_around_the_end(LeaderEpoch(0), leader_batches(21, 1, 0, 10), Offset(31), Offset(0)).ok());
   EXPECT_EQ(broker.log_end(), Offset(15));
 }
 
@@ -334,8 +334,8 @@ TEST(PartitionTest, H7AndH9WhatWasSentUnderAnotherEpochIsDropped) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
   ASSERT_EQ(broker.become(kThree, 1, {kThree}), ErrorCode::NONE);
-  EXPECT_EQ(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 1, 0), Offset(1), Offset(0)).code(), ErrorCode::FENCED_LEADER_EPOCH);
-  EXPECT_EQ(broker.partition()->truncate_diverging(LeaderEpoch(0), {LeaderEpoch(0), Offset(0)}).code(), ErrorCode::FENCED_LEADER_EPOCH);
+  EXPECT_EQ(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 1, 0), Offset(1), Offset(0)).code(), ErrorCode::FENCED_LEADER_EPOCH);
+  EXPECT_EQ(broker.partition()->follower().truncate_diverging(LeaderEpoch(0), {LeaderEpoch(0), Offset(0)}).code(), ErrorCode::FENCED_LEADER_EPOCH);
   EXPECT_EQ(broker.log_end(), Offset(0));
 }
 
@@ -343,11 +343,11 @@ TEST(PartitionTest, H23AFollowerTakesAnySequence) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
   const auto batch = testing::batch_of({.producer_id = ProducerId(9), .producer_epoch = ProducerEpoch(3), .base_sequence = 70, .leader_epoch = LeaderEpoch(0)});
-  EXPECT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), batch, Offset(0), Offset(0)).ok());
+  EXPECT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), batch, Offset(0), Offset(0)).ok());
   // Neither does it know better than the leader once it knows the producer.
   const auto next = testing::batch_of(
       {.producer_id = ProducerId(9), .producer_epoch = ProducerEpoch(3), .base_sequence = 90, .leader_epoch = LeaderEpoch(0), .base_offset = Offset(1)});
-  EXPECT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), next, Offset(0), Offset(0)).ok());
+  EXPECT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), next, Offset(0), Offset(0)).ok());
   EXPECT_EQ(broker.log_end(), Offset(2));
 }
 
@@ -356,7 +356,7 @@ Result<Partition::Appended> produce_sequence(ReplicasOnMemory& broker, int32_t s
   BatchToAppend batch = testing::to_append(testing::batch_of({.producer_id = ProducerId(9), .producer_epoch = ProducerEpoch(0), .base_sequence = sequence}));
   const auto permit = broker.partition()->permit_append(-1, idempotent_batch(batch.view()));
   if (!permit) return permit.error();
-  return broker.partition()->append(std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, [](ErrorCode) {});
+  return append_one(*broker.partition(), {std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, [](ErrorCode) {}});
 }
 
 TEST(PartitionTest, BatchesBehindARefusedOneOfTheSameAppendAreRefused) {
@@ -408,7 +408,7 @@ TEST(PartitionTest, BatchesBehindARefusedOneAreRefusedUntilItComesAgain) {
   EXPECT_EQ(produce_sequence(broker, 4).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   const auto taken = testing::batch_of(
       {.producer_id = ProducerId(9), .producer_epoch = ProducerEpoch(0), .base_sequence = 4, .leader_epoch = LeaderEpoch(4), .base_offset = Offset(4)});
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(4), taken, Offset(4), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(4), taken, Offset(4), Offset(0)).ok());
   ASSERT_EQ(broker.become(kOne, 5, {kOne, kTwo}), ErrorCode::NONE);
   EXPECT_TRUE(produce_sequence(broker, 5).ok());
   EXPECT_EQ(produce_sequence(broker, 7).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "nothing was refused";
@@ -417,7 +417,7 @@ TEST(PartitionTest, BatchesBehindARefusedOneAreRefusedUntilItComesAgain) {
 TEST(PartitionTest, H25AFollowerServesConsumersUpToItsHighWatermark) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(2), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(2), Offset(0)).ok());
   Partition::Read read;
   read.offset = Offset(0);
   read.bytes_max = 1 << 20;
@@ -433,32 +433,32 @@ TEST(PartitionTest, H25AFollowerServesConsumersUpToItsHighWatermark) {
   // A waiting consumer is woken by the leader's next word.
   const auto waiter = std::make_shared<testing::CountedWaiter>();
   ASSERT_TRUE(broker.partition()->park(waiter, Isolation::read_uncommitted, Offset(2), LeaderEpoch(0)));
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), {}, Offset(3), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), {}, Offset(3), Offset(0)).ok());
   EXPECT_EQ(waiter->wakes, 1);
 }
 
 TEST(PartitionTest, H26ALogWithoutEpochsIsCutToWhatIsCommittedFirst) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 4, -1), Offset(2), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 4, -1), Offset(2), Offset(0)).ok());
   ASSERT_EQ(broker.become(kThree, 1, {kThree}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->fetch_from()->has_no_epochs);
-  ASSERT_TRUE(broker.partition()->truncate_without_epochs(LeaderEpoch(1)).ok());
+  ASSERT_TRUE(broker.partition()->follower().fetch_from()->has_no_epochs);
+  ASSERT_TRUE(broker.partition()->follower().truncate_without_epochs(LeaderEpoch(1)).ok());
   EXPECT_EQ(broker.log_end(), Offset(2));
-  EXPECT_FALSE(broker.partition()->fetch_from()->has_no_epochs);
+  EXPECT_FALSE(broker.partition()->follower().fetch_from()->has_no_epochs);
 }
 
 // It has a flipped bit, or ZooKeeper was rebuilt.
 TEST(FollowerTest, AnEpochThatNobodyCanHaveWrittenIsForgottenAndItsRecordsStay) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 7, {kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(7), leader_batches(0, 4, 7), Offset(3), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(7), leader_batches(0, 4, 7), Offset(3), Offset(0)).ok());
   broker.directories->upkeep().write_checkpoints(Checkpoint::high_watermark);
   broker.restart(false);
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
-  EXPECT_EQ(broker.partition()->fetch_from()->last_fetched_epoch, LeaderEpoch()) << "the leader could not tell its end";
-  ASSERT_TRUE(broker.partition()->fetch_from()->has_no_epochs);
-  ASSERT_TRUE(broker.partition()->truncate_without_epochs(LeaderEpoch(0)).ok());
+  EXPECT_EQ(broker.partition()->follower().fetch_from()->last_fetched_epoch, LeaderEpoch()) << "the leader could not tell its end";
+  ASSERT_TRUE(broker.partition()->follower().fetch_from()->has_no_epochs);
+  ASSERT_TRUE(broker.partition()->follower().truncate_without_epochs(LeaderEpoch(0)).ok());
   EXPECT_EQ(broker.log_end(), Offset(3)) << "the high watermark: what is above it may part from the leader's log";
 }
 
@@ -475,7 +475,7 @@ TEST(FollowerTest, ALogWhoseEpochsBeganAnewIsCopied) {
   ASSERT_EQ(follower.become(kTwo, 4, {kTwo}), ErrorCode::NONE);
   const PartitionPtr copy = follower.partition();
   for (int i = 0; i < 20 && follower.log_end() < leader.log_end(); ++i) {
-    const auto from = copy->fetch_from();
+    const auto from = copy->follower().fetch_from();
     Partition::Read read;
     read.offset = from->offset;
     read.bytes_max = 1;
@@ -486,14 +486,14 @@ TEST(FollowerTest, ALogWhoseEpochsBeganAnewIsCopied) {
     const auto answer = leader.partition()->read(read);
     ASSERT_TRUE(answer.ok()) << answer.error().message;
     if (answer->diverging) {
-      ASSERT_TRUE(copy->truncate_diverging(LeaderEpoch(4), *answer->diverging).ok());
+      ASSERT_TRUE(copy->follower().truncate_diverging(LeaderEpoch(4), *answer->diverging).ok());
       continue;
     }
     const std::string records = testing::content(*answer->plan.run());
-    ASSERT_TRUE(copy->append_fetched(LeaderEpoch(4), bytes_of(records), Offset(0), Offset(0)).ok());
+    ASSERT_TRUE(copy->follower().append_fetched(LeaderEpoch(4), bytes_of(records), Offset(0), Offset(0)).ok());
   }
   EXPECT_EQ(follower.log_end(), Offset(7));
-  EXPECT_EQ(copy->fetch_from()->last_fetched_epoch, LeaderEpoch(4));
+  EXPECT_EQ(copy->follower().fetch_from()->last_fetched_epoch, LeaderEpoch(4));
 }
 
 // After an unclean election, or when ZooKeeper was restored from a backup.
@@ -502,10 +502,10 @@ TEST(FollowerTest, H1CommittedRecordsThatTheLeaderLacksAreKept) {
     ReplicasOnMemory broker;
     ASSERT_EQ(broker.become(kTwo, 3, {kTwo}), ErrorCode::NONE);
     const PartitionPtr follower = broker.partition();
-    ASSERT_TRUE(follower->append_fetched(LeaderEpoch(3), leader_batches(0, 5, 3), Offset(4), Offset(0)).ok());
+    ASSERT_TRUE(follower->follower().append_fetched(LeaderEpoch(3), leader_batches(0, 5, 3), Offset(4), Offset(0)).ok());
     ASSERT_EQ(broker.become(kThree, 4, {kThree}), ErrorCode::NONE);
-    const Status cut = out_of_range ? follower->truncate_out_of_range(LeaderEpoch(4), Offset(0), Offset(2))
-                                    : follower->truncate_diverging(LeaderEpoch(4), {LeaderEpoch(3), Offset(2)});
+    const Status cut = out_of_range ? follower->follower().truncate_out_of_range(LeaderEpoch(4), Offset(0), Offset(2))
+                                    : follower->follower().truncate_diverging(LeaderEpoch(4), {LeaderEpoch(3), Offset(2)});
     ASSERT_TRUE(cut.ok()) << cut.error().message;
     EXPECT_EQ(broker.log_end(), Offset(2));
     ASSERT_EQ(broker.strays(), 1u);
@@ -518,9 +518,9 @@ TEST(FollowerTest, H1CommittedRecordsThatTheLeaderLacksAreKept) {
       EXPECT_EQ(**kept, text_of(Bytes(all)));
     }
     // What is not committed is cut as ever.
-    ASSERT_TRUE(follower->append_fetched(LeaderEpoch(4), leader_batches(2, 3, 4), Offset(2), Offset(0)).ok());
+    ASSERT_TRUE(follower->follower().append_fetched(LeaderEpoch(4), leader_batches(2, 3, 4), Offset(2), Offset(0)).ok());
     ASSERT_EQ(broker.become(kTwo, 5, {kTwo}), ErrorCode::NONE);
-    ASSERT_TRUE(follower->truncate_diverging(LeaderEpoch(5), {LeaderEpoch(4), Offset(3)}).ok());
+    ASSERT_TRUE(follower->follower().truncate_diverging(LeaderEpoch(5), {LeaderEpoch(4), Offset(3)}).ok());
     EXPECT_EQ(broker.strays(), 1u);
   }
 }
@@ -529,10 +529,10 @@ TEST(FollowerTest, H1NothingIsCutWhileCommittedRecordsCannotBeKept) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 3, {kTwo}), ErrorCode::NONE);
   const PartitionPtr follower = broker.partition();
-  ASSERT_TRUE(follower->append_fetched(LeaderEpoch(3), leader_batches(0, 5, 3), Offset(4), Offset(0)).ok());
+  ASSERT_TRUE(follower->follower().append_fetched(LeaderEpoch(3), leader_batches(0, 5, 3), Offset(4), Offset(0)).ok());
   ASSERT_EQ(broker.become(kThree, 4, {kThree}), ErrorCode::NONE);
   broker.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.path.find("-stray/") != std::string::npos; });
-  EXPECT_FALSE(follower->truncate_diverging(LeaderEpoch(4), {LeaderEpoch(3), Offset(2)}).ok());
+  EXPECT_FALSE(follower->follower().truncate_diverging(LeaderEpoch(4), {LeaderEpoch(3), Offset(2)}).ok());
   EXPECT_EQ(broker.log_end(), Offset(5));
   EXPECT_EQ(broker.strays(), 0u) << "no half copy is left";
 }
@@ -551,13 +551,13 @@ TEST(ReplicaTableTest, H21ARoleOfAnEpochThatTheLogHasPassedIsRefusedAndTheEndTol
     broker.restart(false);
     EXPECT_EQ(broker.become(kTwo, 3, {kTwo}), controller_of_kafka ? ErrorCode::NONE : ErrorCode::STALE_CONTROLLER_EPOCH);
     EXPECT_EQ(broker.fetchers.following.size(), controller_of_kafka ? 1u : 0u);
-    const Partition::LogEnd end = broker.partition()->describe_end();
+    const Partition::State end = broker.partition()->state();
     EXPECT_EQ(end.newest_epoch, LeaderEpoch(7));
-    EXPECT_EQ(end.end, Offset(1));
+    EXPECT_EQ(end.log_end, Offset(1));
     if (controller_of_kafka) continue;
     EXPECT_EQ(end.last_epoch, LeaderEpoch(7));
     ASSERT_EQ(broker.become(kTwo, 8, {kTwo}), ErrorCode::NONE);
-    EXPECT_EQ(broker.partition()->fetch_from()->last_fetched_epoch, LeaderEpoch(7)) << "the leader compares it with its own log";
+    EXPECT_EQ(broker.partition()->follower().fetch_from()->last_fetched_epoch, LeaderEpoch(7)) << "the leader compares it with its own log";
   }
 }
 
@@ -566,13 +566,13 @@ TEST(ReplicaTableTest, H6EveryLeaderEpochBeginsAnew) {
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
   ASSERT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::NONE);
   EXPECT_EQ(broker.fetchers.follows, 2) << "the same leader, elected again: what lies between may differ";
-  EXPECT_EQ(broker.partition()->fetch_from()->leader_epoch, LeaderEpoch(1));
+  EXPECT_EQ(broker.partition()->follower().fetch_from()->leader_epoch, LeaderEpoch(1));
 }
 
 TEST(ReplicaTableTest, H22TheHighWatermarkIsKeptWhileTheLeaderIsAway) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
-  ASSERT_TRUE(broker.partition()->append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(3), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 3, 0), Offset(3), Offset(0)).ok());
   broker.directories->upkeep().flush_all();
   broker.directories->upkeep().write_checkpoints(Checkpoint::high_watermark);
   broker.restart(true);
@@ -597,7 +597,7 @@ TEST(ReplicaTableTest, H38AnEpochWhoseTransitionFailedIsNotRemembered) {
   EXPECT_EQ(broker.become(kOne, 4, {kOne}), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(broker.become(kTwo, 4, {kTwo}), ErrorCode::KAFKA_STORAGE_ERROR) << "not stale: 4 was not taken";
   EXPECT_EQ(broker.partition()->leader_epoch(), LeaderEpoch(3));
-  EXPECT_EQ(broker.partition()->leader(), kOne);
+  EXPECT_EQ(broker.partition()->state().leader, kOne);
 }
 
 TEST(ReplicaTableTest, H27ADelayedStopOfAnOlderEpochIsRefused) {

@@ -225,7 +225,6 @@ Result<PartitionPtr> ReplicaTable::find_or_create(const RoleChange& change) {
   Result<PartitionLogPtr> log = log_for(change);
   if (!log) return log.error();
   auto partition = std::make_shared<Partition>(change.partition, change.topic_id, *std::move(log), surroundings_);
-  partition->attach();
   put(change.partition, partition);
   return partition;
 }
@@ -249,7 +248,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
     if (partition.code() == ErrorCode::KAFKA_STORAGE_ERROR) put(change.partition, nullptr);
     return partition.code();
   }
-  if (const LeaderEpoch newest = (*partition)->describe_end().newest_epoch; newest > role.leader_epoch) {
+  if (const LeaderEpoch newest = (*partition)->state().newest_epoch; newest > role.leader_epoch) {
     // Our controllers ask all replicas what they have, and elect in a newer epoch. Kafka's give the same role again and again.
     if (guard_on("H21 g") && change.topic_created >= 0) return ErrorCode::STALE_CONTROLLER_EPOCH;
     log_error(
@@ -260,12 +259,12 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   }
   if (role.leader == surroundings_.self) {
     fetchers_.unfollow(change.partition);
-    const ErrorCode error = (*partition)->make_leader(role).code();
+    const ErrorCode error = (*partition)->take_role(role).code();
     (*partition)->confirm_role(change.registration);
     if (const LiveBrokers live = live_brokers()) (*partition)->on_live_brokers(*live);
     return error;
   }
-  const Result<bool> changed = (*partition)->make_follower(role);
+  const Result<bool> changed = (*partition)->take_role(role);
   if (!changed) return changed.code();
   if (role.leader.value < 0) {
     fetchers_.unfollow(change.partition);

@@ -84,10 +84,10 @@ TEST(ReplicaMetrics, TheLargestLagOfAFollower) {
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}, true, 0), ErrorCode::NONE);
   ASSERT_EQ(broker.become(kTwo, 0, {kTwo}, true, 1), ErrorCode::NONE);
   EXPECT_EQ(lag(broker), 0) << "not told yet";
-  ASSERT_TRUE(broker.partition(0)->append_fetched(LeaderEpoch(0), leader_batches(0, 2, 0), Offset(10), Offset(0)).ok());
-  ASSERT_TRUE(broker.partition(1)->append_fetched(LeaderEpoch(0), leader_batches(0, 2, 0), Offset(7), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition(0)->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 2, 0), Offset(10), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition(1)->follower().append_fetched(LeaderEpoch(0), leader_batches(0, 2, 0), Offset(7), Offset(0)).ok());
   EXPECT_EQ(lag(broker), 8);
-  ASSERT_TRUE(broker.partition(0)->append_fetched(LeaderEpoch(0), leader_batches(2, 8, 0), Offset(10), Offset(0)).ok());
+  ASSERT_TRUE(broker.partition(0)->follower().append_fetched(LeaderEpoch(0), leader_batches(2, 8, 0), Offset(10), Offset(0)).ok());
   EXPECT_EQ(lag(broker), 5);
   ASSERT_EQ(broker.become(kOne, 1, {kOne}, false, 1), ErrorCode::NONE);
   EXPECT_EQ(lag(broker), 0) << "a leader lags behind nobody";

@@ -96,7 +96,7 @@ class ReplicasOnMemory {
     BatchToAppend batch = to_append(batch_of({}));
     Partition::OnCommitted done;
     if (all) done = [this](ErrorCode error) { acks.push_back(error); };
-    return partition()->append(std::move(batch), permitted, AppendOrigin::CLIENT, std::move(done), {give_up}, {});
+    return append_one(*partition(), {std::move(batch), permitted, AppendOrigin::CLIENT, std::move(done), {give_up}});
   }
   size_t strays() {
     const auto entries = disk.list("/data");

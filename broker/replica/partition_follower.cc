@@ -1,0 +1,247 @@
+#include "broker/replica/partition_follower.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "broker/replica/group_commit.h"
+#include "protocol/base/guard.h"
+#include "protocol/base/log.h"
+#include "protocol/records/record_batch.h"
+
+namespace quokka {
+
+namespace {
+
+// Keeps damage from the leader's disk or from the network out of this log.
+Status check_batches(const TopicPartition& name, Bytes batches) {
+  BatchCursor cursor(batches);
+  while (const auto batch = cursor.next()) {
+    if (!batch->crc_is_valid())
+      return Error{ErrorCode::CORRUPT_MESSAGE, name.str() + ": the batch at offset " +
+                                                   std::to_string(batch->base_offset().value) +
+                                                   " from the leader has a wrong CRC"};
+  }
+  if (cursor.stop() == BatchCursor::Stop::CORRUPT)
+    return Error{ErrorCode::CORRUPT_MESSAGE,
+                 name.str() + ": records from the leader: " + std::string(cursor.why())};
+  return {};
+}
+
+// The offset from which the truncation would remove committed records. That happens only after an
+// unclean leader election, or when ZooKeeper has lost data.
+std::optional<Offset> committed_records_cut(const Follower::Effects& effects, const Log& log) {
+  if (log.high_watermark() == log.log_start()) return std::nullopt;
+  if (effects.truncate_fully_and_start_at)
+    return *effects.truncate_fully_and_start_at < log.log_end() ? std::optional(log.log_start())
+                                                                : std::nullopt;
+  return effects.truncate_to && *effects.truncate_to < log.high_watermark() ? effects.truncate_to
+                                                                            : std::nullopt;
+}
+
+}  // namespace
+
+PartitionFollower::PartitionFollower(const TopicPartition& name, const PartitionLogPtr& log,
+                                     std::optional<Follower>& following, ParkedRequests& parked,
+                                     LogDirectories& directories, Loop& clock)
+    : name_(name),
+      log_(log),
+      directories_(directories),
+      clock_(clock),
+      following_(following),
+      parked_(parked) {}
+
+std::optional<FetchFrom> PartitionFollower::fetch_from() const {
+  MutexLock lock(*log_->mutex);
+  const Log& log = *log_->log;
+  if (!following_ || log.files().fenced() || (guard_on("durable follower") && is_unsynced(log)))
+    return std::nullopt;
+  const LeaderEpoch last = log.epochs().latest();
+  const LeaderEpoch leader_epoch = following_->leader_epoch();
+  const bool forgot_epochs = following_->forgot_epochs();
+  // Records that were copied from the leader in this epoch need no comparison with its log. The
+  // comparison could even fail: if ZooKeeper was rebuilt, the older epochs there may not ascend.
+  const bool is_copy = guard_on("H21 f") && following_->end_is_leaders() && last != leader_epoch;
+  return FetchFrom{leader_epoch, log.log_end(), forgot_epochs || is_copy ? LeaderEpoch() : last,
+                   log.log_start(),
+                   (last.value < 0 || forgot_epochs) && log.log_end() > log.high_watermark()};
+}
+
+bool PartitionFollower::await_sync(AckCallback done) {
+  MutexLock lock(*log_->mutex);
+  if (!following_ || log_->log->files().fenced() || !is_unsynced(*log_->log)) return false;
+  parked_.park_until_flushed({log_->log->log_end(), ParkedRequests::kNever, std::move(done)});
+  return true;
+}
+
+Offset PartitionFollower::log_end() const {
+  MutexLock lock(*log_->mutex);
+  return log_->log->log_end();
+}
+
+bool PartitionFollower::begin_before_the_end(Bytes batches) const {
+  const auto first = BatchCursor(batches).next();
+  MutexLock lock(*log_->mutex);
+  const Offset end = log_->log->log_end();
+  return first && first->base_offset() < end && first->last_offset() >= end;
+}
+
+Result<Offset> PartitionFollower::batch_base(Offset offset) const {
+  std::optional<ReadPlan> plan;
+  {
+    MutexLock lock(*log_->mutex);
+    auto planned = log_->log->reader().plan_read(
+        {.offset = offset, .end = log_->log->log_end(), .bytes_max = 1, .min_one_message = true});
+    if (!planned) return planned.error();
+    plan = *std::move(planned);
+  }
+  const auto read = plan->run();
+  if (!read) return read.error();
+  return read->base_offset;
+}
+
+Result<Follower::AroundTheEnd> PartitionFollower::look_around_the_end(Offset leaders_base) const {
+  const auto [log_start, log_end] = [&] {
+    MutexLock lock(*log_->mutex);
+    return std::pair(log_->log->log_start(), log_->log->log_end());
+  }();
+  if (log_start == log_end) return Follower::AroundTheEnd{leaders_base, log_end, true};
+  const auto own = batch_base(std::max(leaders_base, log_start));
+  if (!own) return own.error();
+  const auto last = batch_base(Offset(log_end.value - 1));
+  if (!last) return last.error();
+  if (*last <= log_start) return Follower::AroundTheEnd{leaders_base, *own, true};
+  const auto before = batch_base(Offset(last->value - 1));
+  if (!before) return before.error();
+  return Follower::AroundTheEnd{leaders_base, *own, *before < *last};
+}
+
+Status PartitionFollower::append_around_the_end(LeaderEpoch sent_under, Bytes batches,
+                                                Offset leader_high_watermark,
+                                                Offset leader_log_start) {
+  // The CRC covers the length of the batch in offsets, so at most one batch of the log is at stake.
+  if (const Status status = check_batches(name_, batches); !status) return status;
+  const auto first = BatchCursor(batches).next();
+  if (!first) return {};
+  const Offset base = first->base_offset();
+  const auto around = look_around_the_end(base);
+  if (!around) return around.error();
+  bool refused = false;
+  const Status cut = truncate(sent_under, [&](const Follower& follower, const Log& log) {
+    const auto effects = follower.on_batch_around_the_end(
+        *around, {log.log_start(), log.log_end(), log.high_watermark(), {}});
+    refused = effects.refused;
+    return effects;
+  });
+  if (refused) {
+    return Error{
+        ErrorCode::CORRUPT_MESSAGE,
+        fmt::format(
+            "{}: the leader sends offsets {} to {} as one batch, and this replica's committed "
+            "records end inside it, at {}. One of the two logs is damaged, and neither is "
+            "truncated: if it is this one, stop this broker and delete the partition's directory, "
+            "which is then copied again from the leader; if it is the leader's, make another "
+            "replica the leader first",
+            name_.str(), base.value, first->last_offset().value, log_end().value)};
+  }
+  if (!cut || log_end() != base) return cut;
+  return append_fetched(sent_under, batches, leader_high_watermark, leader_log_start);
+}
+
+Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
+                                         Offset leader_high_watermark, Offset leader_log_start) {
+  if (const Status status = check_batches(name_, batches); !status) return status;
+  bool flush = false;
+  ReleasedRequests released;
+  {
+    MutexLock lock(*log_->mutex);
+    if (!following_ || (guard_on("H7 a") && !following_->accepts(sent_under)))
+      return Error{ErrorCode::FENCED_LEADER_EPOCH,
+                   name_.str() + ": the leader changed while the fetch was in flight"};
+    Log& log = *log_->log;
+    if (!batches.empty()) {
+      Result<AppendResult> result = log.append_as_follower(batches, clock_.wall_now());
+      if (!result) return result.error();
+      following_->on_appended();
+      flush = claim_flush(*log_);
+    }
+    following_->on_leaders_high_watermark(leader_high_watermark);
+    const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
+    if (high_watermark > log.high_watermark()) {
+      log.set_high_watermark(high_watermark);
+      parked_.release_consumers(released);
+    }
+    const Offset log_start = std::min(leader_log_start, log.high_watermark());
+    if (log_start > log.log_start()) {
+      if (const Status status = log.retention().raise_log_start(log_start); !status) return status;
+    }
+  }
+  if (flush) directories_.upkeep().flush_soon(log_);
+  released.notify();
+  return {};
+}
+
+template <class Truncation>
+Status PartitionFollower::keep_committed(Truncation decide) {
+  std::optional<Offset> from;
+  {
+    MutexLock lock(*log_->mutex);
+    if (following_) from = committed_records_cut(decide(*following_, *log_->log), *log_->log);
+  }
+  if (!guard_on("H1 b") || !from) return {};
+  const Result<std::string> path = directories_.logs().keep_records(log_, *from);
+  if (!path) return path.error();
+  log_error(
+      "Truncating {} below its high watermark: the leader does not have the committed records "
+      "from offset {} on, as after an unclean leader election or after ZooKeeper was restored "
+      "from a backup. The records are not deleted: they are kept in {}. {}",
+      name_, *from, *path, kHowToReadStray);
+  return {};
+}
+
+template <class Truncation>
+Status PartitionFollower::truncate(LeaderEpoch sent_under, Truncation decide) {
+  if (const Status kept = keep_committed(decide); !kept) return kept;
+  {
+    MutexLock lock(*log_->mutex);
+    if (!following_ || (guard_on("H7 b") && !following_->accepts(sent_under)))
+      return Error{ErrorCode::FENCED_LEADER_EPOCH,
+                   name_.str() + ": the leader changed while the fetch was in flight"};
+    Log& log = *log_->log;
+    const Follower::Effects effects = decide(*following_, log);
+    following_->on_truncated();
+    const WallTime now = clock_.wall_now();
+    Status status;
+    if (effects.truncate_fully_and_start_at) {
+      status =
+          log.truncation().truncate_fully_and_start_at(*effects.truncate_fully_and_start_at, now);
+    } else if (effects.truncate_to) {
+      status = log.truncation().truncate_to(*effects.truncate_to, now);
+    }
+    if (!status) return status;
+  }
+  return directories_.upkeep().finish_truncation(log_);
+}
+
+Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) {
+  return truncate(sent_under, [&](const Follower& follower, const Log& log) {
+    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
+                                          log.reader().end_of_epoch(leader.epoch)});
+  });
+}
+
+Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start,
+                                                Offset leader_end) {
+  return truncate(sent_under, [&](const Follower& follower, const Log& log) {
+    return follower.on_out_of_range(leader_start, leader_end,
+                                    {log.log_start(), log.log_end(), log.high_watermark(), {}});
+  });
+}
+
+Status PartitionFollower::truncate_without_epochs(LeaderEpoch sent_under) {
+  return truncate(sent_under, [&](const Follower& follower, const Log& log) {
+    return follower.on_no_epochs({log.log_start(), log.log_end(), log.high_watermark(), {}});
+  });
+}
+
+}  // namespace quokka

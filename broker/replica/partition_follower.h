@@ -1,0 +1,86 @@
+// Changes the log of a partition that this broker follows: it appends the leader's batches, and
+// truncates where the Follower core decides.
+//
+// A Partition owns it and assigns the role; both use the lock of the log. The partition's replica
+// fetcher calls it, on its event loop unless a method names the pool. It sends no requests.
+#pragma once
+
+#include <optional>
+
+#include "broker/log/log_directories.h"
+#include "broker/replica/follower.h"
+#include "broker/replica/parked_requests.h"
+#include "protocol/base/loop.h"
+#include "protocol/base/mutex.h"
+
+namespace quokka {
+
+// The position of a follower's next fetch.
+struct FetchFrom {
+  LeaderEpoch leader_epoch;
+  Offset offset;
+  LeaderEpoch last_fetched_epoch;  // -1 if the leader need not compare it
+  Offset log_start;
+  // The log has uncommitted records and no leader epochs that can be compared. Call
+  // truncate_without_epochs before the first fetch.
+  bool has_no_epochs = false;
+};
+
+// `sent_under` is the leader epoch of the fetch request. If the role has changed since then, a
+// method leaves the log unchanged and returns FENCED_LEADER_EPOCH.
+class PartitionFollower {
+ public:
+  // `following` is empty unless this broker follows. All arguments must outlive this object.
+  PartitionFollower(const TopicPartition& name, const PartitionLogPtr& log,
+                    std::optional<Follower>& following, ParkedRequests& parked,
+                    LogDirectories& directories, Loop& clock);
+  PartitionFollower(const PartitionFollower&) = delete;
+  PartitionFollower& operator=(const PartitionFollower&) = delete;
+
+  // nullopt unless this broker follows and the log is online. With flush.messages=1 it is also
+  // nullopt until the log is flushed, because a fetch acknowledges all records before its offset.
+  std::optional<FetchFrom> fetch_from() const EXCLUDES(*log_->mutex);
+  // True if fetch_from waits for a flush. `done` is then called when the wait ends, on any thread.
+  bool await_sync(AckCallback done) EXCLUDES(*log_->mutex);
+  Offset log_end() const EXCLUDES(*log_->mutex);
+  // Other errors: CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR.
+  Status append_fetched(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
+                        Offset leader_log_start) EXCLUDES(*log_->mutex);
+  // True if the first batch begins before the log end offset and reaches beyond it. Such batches
+  // go to append_around_the_end.
+  bool begin_before_the_end(Bytes batches) const EXCLUDES(*log_->mutex);
+
+  // --- Pool threads only: these methods truncate and wait for the fsync.
+  // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing
+  // is appended and the gap is fetched first. Also returns CORRUPT_MESSAGE if one of the two logs
+  // is damaged and it is not clear which.
+  Status append_around_the_end(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
+                               Offset leader_log_start) EXCLUDES(*log_->mutex);
+  // For a log that has records and no leader epoch, or epochs above the leader's.
+  Status truncate_without_epochs(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
+  Status truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) EXCLUDES(*log_->mutex);
+  Status truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start, Offset leader_end)
+      EXCLUDES(*log_->mutex);
+
+ private:
+  // These two read the log on the pool, while only their caller can change it. batch_base returns
+  // the base offset of the batch that holds `offset`, or of the next batch.
+  Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);
+  Result<Follower::AroundTheEnd> look_around_the_end(Offset leaders_base) const
+      EXCLUDES(*log_->mutex);
+  // Copies the committed records that the truncation would remove.
+  template <class Truncation>
+  Status keep_committed(Truncation decide) EXCLUDES(*log_->mutex);
+  template <class Truncation>
+  Status truncate(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
+
+  const TopicPartition& name_;
+  const PartitionLogPtr& log_;
+  LogDirectories& directories_;
+  Loop& clock_;
+
+  std::optional<Follower>& following_ GUARDED_BY(*log_->mutex);
+  ParkedRequests& parked_ GUARDED_BY(*log_->mutex);
+};
+
+}  // namespace quokka
