@@ -14,6 +14,7 @@
 #include "broker/connection_limit_updater.h"
 #include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/insight_pages.h"
+#include "broker/disk/cold_read_pool.h"
 #include "broker/disk/posix_disk.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
@@ -124,6 +125,8 @@ struct Broker::Parts final : public CallSource {
   SystemRandom random;
   PosixDisk disk;
   ThreadPool pool;
+  ThreadPool read_threads;
+  ColdReadPool cold_reads{read_threads};
   ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
   EventLoop coordination{"zookeeper"};
@@ -146,6 +149,7 @@ Broker::Parts::Parts(LoadedConfig loaded)
     : config(loaded.config),
       security(loaded.sources, config.listeners),
       pool(std::max(2, config.background_threads)),
+      read_threads(std::max(2, config.background_threads), ColdReadPool::kPendingMax, "read"),
       loops(config.num_network_threads + config.num_io_threads),
       node(std::move(loaded), node_ports()) {
   exec_at = coordination.now();
@@ -190,7 +194,7 @@ NodePorts Broker::Parts::node_ports() {
     settings.session_file = session_file;
     return std::make_unique<ZookeeperClient>(coordination, pool, settings);
   };
-  return {std::move(with_streams), {coordination, with_login(coordination_streams, coordination)}, pool, disk, random, open_session, *this};
+  return {std::move(with_streams), {coordination, with_login(coordination_streams, coordination)}, pool, cold_reads, disk, random, open_session, *this};
 }
 
 Streams& Broker::Parts::with_login(Streams& plain, Loop& loop) {
@@ -220,7 +224,7 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
   if (const Status resolved = connection_limits.resolve_hosts(node.config()); !resolved) return resolved.error();
   server = std::make_unique<Server>(server_settings(node.config(), connection_limits.limits(node.config())), handled_keys(),
-                                    Server::Ports{loops, pool, handler, metrics, &node.refusals()});
+                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals()});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
   // Logins to other brokers were made before the settings in ZooKeeper were read, and may need a first token of the identity provider.
@@ -255,6 +259,7 @@ Result<std::vector<ListenerEndpoint>> Broker::Parts::set_listeners(const Listene
 
 void Broker::Parts::reconfigure(const BrokerConfig& now) {
   pool.resize(std::max(2, now.background_threads));
+  read_threads.resize(std::max(2, now.background_threads));
   if (!server) return;
   server->use_loops(now.num_network_threads + now.num_io_threads);
   server->set_connection_limits(connection_limits.limits(now));
@@ -344,6 +349,7 @@ void Broker::Parts::stop() {
   loops.stop();
   coordination.stop();
   pool.stop();
+  read_threads.stop();
   if (admin) admin->stop();
 }
 

@@ -9,10 +9,10 @@ constexpr std::string_view kRoot = "root";
 
 // Of the broker's components those that log.
 constexpr std::string_view kComponents[] = {
-    "admin",    "authorizer", "broker", "cleaner", "client",       "config",  "configs",
-    "control",  "controller", "disk",   "group",   "handlers",     "journal", "log",
-    "net",      "node",       "peers",  "quota",   "registration", "replica", "runner",
-    "security", "session",    "topics", "txn"};
+    "admin",   "authorizer", "broker",  "cleaner", "client", "config",       "configs",
+    "control", "controller", "disk",    "fetch",   "group",  "handlers",     "journal",
+    "log",     "net",        "node",    "peers",   "quota",  "registration", "replica",
+    "runner",  "security",   "session", "topics",  "txn"};
 
 struct KafkaLogger {
   std::string_view name;  // of a package or class; loggers below it are the component's as well

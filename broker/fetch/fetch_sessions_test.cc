@@ -25,7 +25,7 @@ FetchNews news(int64_t high_watermark, bool records = false, ErrorCode error = E
   return {error, Offset(high_watermark), Offset(0), records, false};
 }
 
-class FetchSessionsTest : public testing::Test {
+class FetchSessionsTest : public ::testing::Test {
  protected:
   FetchContext open(int32_t id, int32_t epoch, std::vector<FetchWish> wishes, std::vector<FetchWish> forgotten = {}, bool ids = false,
                     bool follower = false) {

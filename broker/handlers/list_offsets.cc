@@ -2,12 +2,13 @@
 //
 // Version 0 answers the base offsets of segments; 1 one offset with its timestamp; 2 isolation level; 4 leader epochs; 5 OFFSET_NOT_AVAILABLE; 7 the
 // largest timestamp (-3); 8 the start of the local log (-4); 9 the end of tiered storage (-5), which does not exist here: -1.
-// A timestamp is searched on the pool, since it may read what is not in the page cache. A replica id counts only from the brokers' listener.
+// A timestamp is searched on the cold read pool, since it may read what is not in the page cache. A replica id counts only from the brokers' listener.
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "broker/disk/cold_read_pool.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/replica/current_leaders.h"
@@ -25,7 +26,6 @@ namespace {
 struct Parts {
   ReplicaTable& replicas;
   ViewHolder& view;
-  Pool& pool;
   const Access access;
 };
 
@@ -69,6 +69,11 @@ class OffsetSearch {
     return false;
   }
   void run();
+  // Like run(), but each search by timestamp gets an error that clients retry.
+  void run_without_disk() {
+    may_read_disk_ = false;
+    run();
+  }
 
  private:
   bool is_client() const { return replica_id_.value == -1; }
@@ -86,6 +91,7 @@ class OffsetSearch {
   const ClusterViewPtr view_;
   BrokerId replica_id_{-1};
   Isolation isolation_ = Isolation::read_uncommitted;
+  bool may_read_disk_ = true;
   std::vector<std::unique_ptr<std::vector<int64_t>>> old_style_;  // what the answer of version 0 borrows
 };
 
@@ -110,6 +116,10 @@ void OffsetSearch::answer_time(const Partition& partition, const PartitionWish& 
       wish.current_leader_epoch, is_leader_only(), wish.timestamp == kLargestTimestamp ? std::nullopt : std::optional(wish.timestamp));
   if (!search) {
     answer.error_code = search.code();
+    return;
+  }
+  if (!may_read_disk_) {
+    answer.error_code = unavailable();
     return;
   }
   const Result<std::optional<TimestampedOffset>> found = search->plan.run();
@@ -213,12 +223,12 @@ void OffsetSearch::run() {
   reply(std::move(call_), response);
 }
 
-void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Pool& pool,
+void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, ColdReadPool& cold_reads,
             const Access& access) {
-  const Parts parts{replicas, view, pool, access};
+  const Parts parts{replicas, view, access};
   auto search = std::make_shared<OffsetSearch>(parts, std::move(call), std::move(decoded));
   if (search->may_wait_for_disk()) {
-    parts.pool.run([search] { search->run(); });
+    if (!cold_reads.try_run([search] { search->run(); })) search->run_without_disk();
   } else {
     search->run();
   }

@@ -351,11 +351,12 @@ TEST_F(RecordHandlersTest, AFetchOfWhatIsNotInMemoryGoesThroughThePoolOnce) {
   for (const bool cold : {false, true}) {
     broker_->disk.set_cold(cold);
     CallUnderTest call(cluster_.loop, fetch_request(topics), 12);
-    const size_t before = broker_->pool.tasks;
+    const size_t before = broker_->read_threads.tasks, others_before = broker_->pool.tasks;
     handle_fetch(*broker_->services, call.take());
     EXPECT_EQ(call.outcome().is_done(), !cold) << "the loop does not wait for the device";
     cluster_.loop.run_ready();
-    EXPECT_EQ(broker_->pool.tasks - before, cold ? 1u : 0u);
+    EXPECT_EQ(broker_->read_threads.tasks - before, cold ? 1u : 0u);
+    EXPECT_EQ(broker_->pool.tasks, others_before);
     EXPECT_TRUE(call.outcome().body);
     EXPECT_GT(call.outcome().file_bytes, 0u);
   }
@@ -365,6 +366,39 @@ TEST_F(RecordHandlersTest, AFetchOfWhatIsNotInMemoryGoesThroughThePoolOnce) {
   CallUnderTest call(cluster_.loop, fetch_request(at_end), 12);
   handle_fetch(*broker_->services, call.take());
   EXPECT_TRUE(call.outcome().is_done());
+}
+
+TEST_F(RecordHandlersTest, AnOldClientGetsTheSameConvertedRecordsFromAColdDisk) {
+  const std::vector<uint8_t> batch = one_record();
+  ASSERT_EQ(produce("orders", Bytes(batch)), ErrorCode::NONE);
+  const std::vector<FetchPartition> wish{partition(0)};
+  const auto records = [&] {
+    const auto answer = fetch({topic("orders", wish)}, 0, 3);
+    const Bytes bytes = answer->response.responses[0].partitions[0].records.bytes.value();
+    return std::vector<uint8_t>(bytes.begin(), bytes.end());
+  };
+  const std::vector<uint8_t> warm = records();
+  EXPECT_FALSE(warm.empty());
+  broker_->disk.set_cold(true);
+  EXPECT_EQ(records(), warm);
+  EXPECT_EQ(broker_->read_threads.tasks, 1u);
+}
+
+TEST_F(RecordHandlersTest, ATimestampSearchGetsARetriableErrorWhileTheColdReadPoolIsFull) {
+  using Topic = ListOffsetsRequest::ListOffsetsTopic;
+  std::vector<Topic::ListOffsetsPartition> partitions(1);
+  partitions[0].timestamp = 1;
+  const std::vector<Topic> topics{{"orders", partitions}};
+  ListOffsetsRequest request;
+  request.replica_id = BrokerId(-1);
+  request.topics = topics;
+  const auto search = [&] {
+    const auto answer = broker_->ask<ListOffsetsResponse>(handle_list_offsets, request, 9);
+    return answer->response.topics[0].partitions[0].error_code;
+  };
+  while (broker_->cold_reads.try_run([] {})) continue;
+  EXPECT_EQ(search(), ErrorCode::OFFSET_NOT_AVAILABLE);
+  EXPECT_EQ(search(), ErrorCode::NONE);
 }
 
 // Broker 2 fetches both partitions, of which one is throttled.

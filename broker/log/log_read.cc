@@ -82,6 +82,7 @@ Result<LogRead> ReadPlan::run() const {
     }
     read.slice = {std::move(*file), *start, length};
     read.base_offset = first.base_offset;
+    read.first_batch_bytes = first.bytes;
     if (request_.aborted_transactions) {
       auto aborted = collect_aborted(index, *start + length, first.base_offset);
       if (!aborted) return explained(segment, aborted.error());

@@ -27,6 +27,7 @@ struct ReadRequest {
 struct LogRead {
   FileSlice slice;        // length 0: nothing to read
   Offset base_offset;     // of the first batch; the offset asked for if there is none
+  int64_t first_batch_bytes = 0;  // its full size
   bool first_batch_incomplete = false;  // bytes_max cuts the first batch
   std::vector<AbortedTransaction> aborted;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "broker/disk/cold_read_pool.h"
 #include "broker/net/connection_call.h"
 #include "broker/security/principal_mapping.h"
 #include "protocol/base/guard.h"
@@ -562,7 +563,8 @@ void Connection::send() {
 
 void Connection::begin_cold_read() {
   writing_ = true;
-  lane_.server.pool.run([cold = writer_.cold_read(), loop = &lane_.loop, weak = weak_from_this()] {
+  const bool accepted = lane_.server.cold_reads.try_run([cold = writer_.cold_read(), loop = &lane_.loop, weak = weak_from_this()] {
+    if (weak.expired()) return;
     cold->fill();
     loop->post([cold, weak] {
       auto self = weak.lock();
@@ -572,6 +574,13 @@ void Connection::begin_cold_read() {
       self->writing_ = false;
       self->pump();
     });
+  });
+  if (accepted) return;
+  // A response that is partly sent cannot report an error, so it waits for room in the pool.
+  constexpr Duration kBackoff = Duration::millis(20);
+  lane_.loop.call_after(kBackoff, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self && self->state_.sends_answers()) self->begin_cold_read();
   });
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <future>
 #include <random>
 
 #include "broker/net/response_writer.h"
@@ -35,7 +36,10 @@ class TestFile final : public File {
     ssize_t got = ::pread(fd_, into.data(), into.size(), position);
     return static_cast<size_t>(std::max<ssize_t>(got, 0));
   }
-  bool is_cached(int64_t, int64_t) const override { return !cold; }
+  bool is_cached(int64_t, int64_t) const override {
+    ++probes;
+    return !cold;
+  }
   Status write_at(Bytes, int64_t) override { return {}; }
   Status write_parts_at(std::span<const Bytes>, int64_t) override { return {}; }
   Status truncate(int64_t size) override {
@@ -51,6 +55,7 @@ class TestFile final : public File {
 
   mutable std::atomic<int> reads{0};
   mutable std::atomic<bool> read_on_loop_while_cold{false};
+  mutable std::atomic<int> probes{0};
   std::atomic<bool> cold{false};
   std::atomic<bool> broken{false};
   const Loop* reader_loop = nullptr;
@@ -184,6 +189,25 @@ TEST_F(FileResponse, ADeviceThatFailsClosesTheConnection) {
   ranges = {{0, 100000}};
   serve(1);
   EXPECT_FALSE(client->receive_frame().has_value());
+}
+
+TEST_F(FileResponse, AColdResponseWaitsForRoomInAFullPool) {
+  file->cold = true;
+  ranges = {{0, 100000}};
+  serve(0);
+  std::promise<void> release;
+  const std::shared_future<void> released = release.get_future().share();
+  while (server->cold_reads.try_run([released] { released.wait(); })) continue;
+  client->send(request(1, 4, 0, ""));
+  EXPECT_TRUE(eventually([&] { return file->probes > 0; }));
+  // The loops have finished the turn in which the read was rejected.
+  for (size_t i = 0; i < server->loops.size(); ++i) {
+    std::promise<void> ran;
+    server->loops.at(i).post([&ran] { ran.set_value(); });
+    ran.get_future().wait();
+  }
+  release.set_value();
+  expect_answers(1);
 }
 
 TEST_F(FileResponse, APeerThatLeavesDuringAColdReadIsForgotten) {

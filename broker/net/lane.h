@@ -17,6 +17,7 @@
 
 namespace quokka {
 
+class ColdReadPool;
 class Connection;
 
 // What all lanes of a server share. It is constant, and the objects that it refers to may be used on any thread.
@@ -24,6 +25,7 @@ struct ServerContext {
   const ServerSettings& settings;
   const ServedKeys& served;
   Pool& pool;
+  ColdReadPool& cold_reads;
   CallHandler& handler;
   Registry& metrics;
   std::shared_ptr<RequestBudget> budget;

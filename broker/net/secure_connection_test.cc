@@ -88,9 +88,10 @@ class SecureConnection : public ::testing::Test {
   Duration session_max{};
   EventLoops loops{1};
   ThreadPool pool{1};
+  ColdReadPool cold_reads{pool};
   Registry registry;
   RecordingHandler handler;
-  Server server{{}, ServedKeys{3, 17, 18, 36}, {loops, pool, handler, registry}};
+  Server server{{}, ServedKeys{3, 17, 18, 36}, {loops, pool, cold_reads, handler, registry}};
   uint16_t port = 0;
   WaitingLoop loop;
 };

@@ -18,12 +18,15 @@ namespace quokka {
 
 class Refusals;
 
+class ColdReadPool;
+
 class Server {
  public:
   // All outlive it, and the loops are stopped before it is destroyed.
   struct Ports {
     EventLoops& loops;
     Pool& pool;
+    ColdReadPool& cold_reads;
     CallHandler& handler;
     Registry& metrics;
     Refusals* refusals = nullptr;  // records the clients that are refused; may be nullptr

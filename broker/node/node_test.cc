@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "broker/disk/cold_read_pool.h"
 #include "broker/disk/testing/memory_disk.h"
 #include "broker/node/subsystem_list.h"
 #include "broker/request/testing/call_for_test.h"
@@ -114,7 +115,7 @@ struct NodeTest : testing::Test {
       if (mute) session->hold();
       return session;
     };
-    node = std::make_unique<Node>(std::move(loaded), NodePorts{{{loop, streams}}, {loop, streams}, pool, disk, random, open, calls});
+    node = std::make_unique<Node>(std::move(loaded), NodePorts{{{loop, streams}}, {loop, streams}, pool, cold_reads, disk, random, open, calls});
   }
   // The answer of the start, if it has come almost at once.
   std::optional<Status> start() {
@@ -147,6 +148,7 @@ struct NodeTest : testing::Test {
   ManualLoop zookeeper_loop;
   ManualLoop loop;
   PoolOnLoop pool{loop};
+  ColdReadPool cold_reads{pool};
   NoStreams streams{loop};
   MemoryDisk disk;
   CountedRandom random;
@@ -478,7 +480,7 @@ struct RecordedSubsystem final : Subsystem {
 };
 
 TEST_F(NodeTest, AStopEndsThePreparationAndSubsystemsAreDestroyedInReverse) {
-  NodeContext context(config(), {{{loop, streams}}, {loop, streams}, pool, disk, random, {}, calls});
+  NodeContext context(config(), {{{loop, streams}}, {loop, streams}, pool, cold_reads, disk, random, {}, calls});
   auto subsystems = std::make_unique<SubsystemList>(context);
   subsystems->add<RecordedSubsystem>("a", steps);
   subsystems->add<RecordedSubsystem>("b", steps);

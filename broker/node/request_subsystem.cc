@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/disk/cold_read_pool.h"
+#include "broker/fetch/segment_source.h"
 #include "broker/node/deleted_topics.h"
 
 namespace quokka {
@@ -23,9 +25,14 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
     : context_(context),
       traffic_(context.metrics()),
       fetch_sessions_(fetch_session_settings(context.config()), context.ports().random),
+      fetch_reader_(context.self(), context.services().get<ReplicaTable>(), context.view(),
+                    context.services().get<ReplicationThrottle>(), fetch_sessions_,
+                    context.ports().cold_reads),
       topic_creator_({context.loop(), context.services().get<ZookeeperSession>(),
                       context.configuration(), context.view(), context.ports().random}) {
-  context.services().provide(traffic_, fetch_sessions_, scratches_, topic_creator_);
+  fetch_reader_.add_source(std::make_unique<SegmentSource>());
+  context.services().provide(traffic_, fetch_reader_, context.ports().cold_reads, scratches_,
+                             topic_creator_);
 }
 
 void RequestSubsystem::tick() {

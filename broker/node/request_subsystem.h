@@ -1,7 +1,7 @@
 // The subsystem for state that request handlers share.
 #pragma once
 
-#include "broker/fetch/fetch_sessions.h"
+#include "broker/fetch/fetch_reader.h"
 #include "broker/metrics/traffic.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/subsystem/node_context.h"
@@ -9,8 +9,9 @@
 
 namespace quokka {
 
-// Owns the parts that exist only to serve clients' requests: fetch sessions, traffic meters,
-// scratch buffers and topic creation. The node owns it and calls it on the coordination loop.
+// Owns the parts that exist only to serve clients' requests: the fetch reader with its sessions
+// and sources, traffic meters, scratch buffers and topic creation. The node owns it and calls it on
+// the coordination loop.
 class RequestSubsystem final : public Subsystem {
  public:
   explicit RequestSubsystem(NodeContext& context);
@@ -21,6 +22,7 @@ class RequestSubsystem final : public Subsystem {
   NodeContext& context_;
   Traffic traffic_;
   FetchSessions fetch_sessions_;
+  FetchReader fetch_reader_;
   ScratchPool scratches_;
   TopicCreator topic_creator_;
   TickInterval deleted_topics_check_{Duration::seconds(30)};

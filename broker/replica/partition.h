@@ -150,6 +150,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset high_watermark;
     Offset last_stable_offset;
     Offset log_start;
+    Offset local_log_start;             // where the local segments begin
     Offset end;                         // of what may be read now: park against it
   };
   // Errors: NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, OFFSET_NOT_AVAILABLE, KAFKA_STORAGE_ERROR,

@@ -19,6 +19,7 @@
 
 namespace quokka {
 
+class ColdReadPool;
 struct BrokerConfig;
 struct ConfigSnapshot;
 struct ConfigSources;
@@ -64,6 +65,7 @@ struct NodePorts {
   std::vector<LoopWithStreams> loops;  // of connections and fetchers; at least one
   LoopWithStreams coordination;        // of the ZooKeeper session and the controller
   Pool& pool;
+  ColdReadPool& cold_reads;  // on other threads than `pool`
   Disk& disk;
   Random& random;
   // On the coordination loop. `connect` is a connect string.

@@ -13,6 +13,7 @@ namespace quokka {
 
 class Authorizer;
 class ClientQuotas;
+class ColdReadPool;
 class ConfigStore;
 class Configuration;
 class ControlRequests;
@@ -20,7 +21,7 @@ class ControllerChannel;
 class ControllerRunner;
 class DelegationTokenStore;
 class Explainer;
-class FetchSessions;
+class FetchReader;
 class GroupCoordinator;
 class LogDirectories;
 class Loop;
@@ -101,7 +102,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,
                                      // requests
-                                     FetchSessions, TopicCreator, Traffic, ScratchPool,
+                                     FetchReader, ColdReadPool, TopicCreator, Traffic, ScratchPool,
                                      // diagnosis
                                      Explainer> {};
 

@@ -1,14 +1,17 @@
 #include "integration-tests/simulation/broker_machine.h"
 
+#include "broker/disk/cold_read_pool.h"
+
 namespace quokka::simulation {
 
 namespace {
 constexpr size_t kLoops = 2;
+constexpr size_t kColdReadsMax = 3;  // so few that a hang fills the pool
 }
 
 // One life of the broker's process. Loops stop first, so that no task outlives what it refers to.
 struct BrokerMachine::Life {
-  Life(BrokerMachine& owner, Machine& machine, Network& network) : coordination(machine), pool(machine) {
+  Life(BrokerMachine& owner, Machine& machine, Network& network) : coordination(machine), pool(machine), read_threads(machine) {
     for (size_t i = 0; i < kLoops; ++i) loops.push_back(std::make_unique<SimulatedLoop>(machine));
     std::vector<LoopWithStreams> with_streams;
     std::vector<Loop*> plain;
@@ -23,6 +26,7 @@ struct BrokerMachine::Life {
     node = std::make_unique<Node>(owner.config_, NodePorts{std::move(with_streams),
                                                            {coordination, *streams.back()},
                                                            pool,
+                                                           cold_reads,
                                                            owner.disk_,
                                                            machine.agenda.draw,
                                                            [this, &owner](const std::string&, const SessionFile&) { return open_session(owner); },
@@ -32,6 +36,7 @@ struct BrokerMachine::Life {
     for (const auto& loop : loops) loop->stop();
     coordination.stop();
     pool.stop();
+    read_threads.stop();
   }
 
   // A start finds the session of the process before it and ends it, unless it cannot read its file.
@@ -47,7 +52,8 @@ struct BrokerMachine::Life {
 
   std::vector<std::unique_ptr<SimulatedLoop>> loops;
   SimulatedLoop coordination;
-  SimulatedPool pool;
+  SimulatedPool pool, read_threads;
+  ColdReadPool cold_reads{read_threads, kColdReadsMax};
   std::unique_ptr<DistantLoop> zookeeper_loop;
   std::vector<std::unique_ptr<Streams>> streams;
   std::unique_ptr<BrokerServer> server;
@@ -178,6 +184,16 @@ void BrokerMachine::reconnect_session() {
 void BrokerMachine::lose_zookeeper_writes(size_t count, bool performed) {
   if (alive_ && alive_->session != nullptr) alive_->session->lose_writes(count, performed);
 }
+
+void BrokerMachine::hang_reads(Duration span) {
+  if (!alive_) return;
+  cold_until_ = around_.agenda.now() + span;
+  alive_->read_threads.hang_until(cold_until_);
+  disk_.set_cold(true);
+  around_.agenda.at(cold_until_, [this] { disk_.set_cold(around_.agenda.now() < cold_until_); });
+}
+
+uint64_t BrokerMachine::hung_reads() const { return alive_ ? alive_->read_threads.delayed() : 0; }
 
 void BrokerMachine::fail_disk(const std::string& operation, int64_t operations, bool drops) {
   disk_fault_ = operation;

@@ -55,6 +55,11 @@ class BrokerMachine {
   // what it should have written.
   void fail_disk(const std::string& operation, int64_t operations, bool drops);
   void heal_disk() { disk_fault_.clear(); }
+  // For so long the page cache is empty and cold reads hang. The first few time out, and the pool
+  // rejects the others. No effect while down.
+  void hang_reads(Duration span);
+  // The number of cold reads that have hung since the last start.
+  uint64_t hung_reads() const;
   // A sync failed that way, and the process goes on.
   bool has_dropped_data() const { return has_dropped_data_; }
 
@@ -84,6 +89,7 @@ class BrokerMachine {
   uint64_t life_ = 0;
   int64_t last_session_ = 0;  // of the life before
   bool observed_ = false;
+  MonoTime cold_until_{};
   std::string disk_fault_;
   int64_t disk_fault_after_ = 0;
   bool disk_fault_drops_ = false;

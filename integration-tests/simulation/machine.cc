@@ -105,6 +105,10 @@ void SimulatedPool::run_later(const std::shared_ptr<State>& state, uint64_t id, 
     const auto alive = weak.lock();
     if (!alive || !alive->waiting.contains(id)) return;
     if (alive->machine.is_paused()) return run_later(alive, id, alive->machine.paused_until);
+    if (alive->machine.agenda.now() < alive->hung_until) {
+      ++alive->delayed;
+      return run_later(alive, id, alive->hung_until);
+    }
     const auto found = alive->waiting.extract(id);
     alive->machine.agenda.touched = alive->machine.id;
     Task work = std::move(found.mapped());

@@ -74,6 +74,10 @@ class SimulatedPool final : public Pool {
 
   void stop();
   void run(Task work) override;
+  // Nothing runs until then, as if all threads waited for a hung disk.
+  void hang_until(MonoTime when) { state_->hung_until = when; }
+  // The number of tasks that a hang has delayed.
+  uint64_t delayed() const { return state_->delayed; }
 
  private:
   struct State {
@@ -82,6 +86,8 @@ class SimulatedPool final : public Pool {
     bool stopped = false;
     std::map<uint64_t, Task> waiting;
     uint64_t next = 1;
+    MonoTime hung_until{};
+    uint64_t delayed = 0;
   };
   static void run_later(const std::shared_ptr<State>& state, uint64_t id, MonoTime when);
   std::shared_ptr<State> state_;

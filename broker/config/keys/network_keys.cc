@@ -15,7 +15,7 @@ constexpr ConfigKey kNetworkRows[] = {
      "listeners."},
     {"background.threads", int32, "10", cluster_wide, at_least(1), at_once(FIELD(BrokerConfig, background_threads)),
      "Number of threads for blocking disk I/O, such as fsync and retention. Quokka uses at least "
-     "2."},
+     "2, and as many again for reads that miss the page cache."},
     {"connections.max.idle.ms", int64, "600000", read_only, any_value, at_start(FIELD(BrokerConfig, connections_max_idle_ms)),
      "Idle time after which a connection is closed. A negative value disables the timeout."},
     {"control.plane.listener.name", text, nullptr, read_only, any_value, no_effect,

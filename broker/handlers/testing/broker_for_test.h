@@ -13,8 +13,10 @@
 #include "broker/config/configuration.h"
 #include "broker/config/topic_configs.h"
 #include "broker/control/control_requests.h"
+#include "broker/disk/cold_read_pool.h"
 #include "broker/disk/testing/memory_disk.h"
-#include "broker/fetch/fetch_sessions.h"
+#include "broker/fetch/fetch_reader.h"
+#include "broker/fetch/segment_source.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handlers.h"
 #include "broker/journal/partition_journal_log.h"
@@ -72,7 +74,7 @@ struct OneProblem final : Explainer {
 
 // One broker of a RunnerCluster: what its handlers need besides the controller's runner.
 struct BrokerForTest {
-  BrokerForTest(RunnerCluster& cluster, RunnerCluster::Node& n, Properties properties) : node(n), pool(cluster.loop), random(cluster.random) {
+  BrokerForTest(RunnerCluster& cluster, RunnerCluster::Node& n, Properties properties) : node(n), pool(cluster.loop), read_threads(cluster.loop), random(cluster.random) {
     properties.try_emplace("zookeeper.connect", "localhost:2181");
     set_properties(std::move(properties));
     LogDirectories::Settings settings;
@@ -109,13 +111,15 @@ struct BrokerForTest {
     rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
     token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->config),
                                                          DelegationTokenStore::Ports{*n.session, loop, random, tokens});
+    fetch_reader = std::make_unique<FetchReader>(n.id_, *replicas, n.view, leader_throttle, fetch_sessions, cold_reads);
+    fetch_reader->add_source(std::make_unique<SegmentSource>());
     services = std::make_unique<Services>();
     services->provide(loop, pool, configuration, topic_configs, n.view, *directories);
     services->provide(*n.session, identity, features, consumer_protocol, *configs);
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
-    services->provide(fetch_sessions, *topic_creator, traffic, scratches, explainer);
+    services->provide(*fetch_reader, cold_reads, *topic_creator, traffic, scratches, explainer);
   }
 
   void set_properties(Properties properties) {
@@ -151,7 +155,8 @@ struct BrokerForTest {
 
   RunnerCluster::Node& node;
   MemoryDisk disk;
-  PoolOnLoop pool;
+  PoolOnLoop pool, read_threads;
+  ColdReadPool cold_reads{read_threads, 2};
   Random& random;
   NoProposals proposals;
   NoFetchers fetchers;
@@ -186,6 +191,7 @@ struct BrokerForTest {
   DelegationTokens tokens;
   std::unique_ptr<DelegationTokenStore> token_store;
   std::unique_ptr<TopicCreator> topic_creator;
+  std::unique_ptr<FetchReader> fetch_reader;
   OneProblem explainer;
   std::unique_ptr<Services> services;
 };

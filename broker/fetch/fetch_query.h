@@ -1,0 +1,102 @@
+// The input and output of FetchReader, in terms that are independent of any API version.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "broker/fetch/fetch_sessions.h"
+#include "broker/fetch/record_source.h"
+
+namespace quokka {
+
+// The terms that apply to all partitions of a fetch. The strings must live as long as the
+// FetchRequester.
+struct FetchQuery {
+  Isolation isolation = Isolation::read_uncommitted;
+  // If false, the fetch fails with UNKNOWN_SERVER_ERROR unless all its partitions are unknown, as
+  // in Kafka.
+  bool has_valid_isolation = true;
+  bool uses_topic_ids = false;
+
+  int64_t bytes_min = 0;
+  int64_t bytes_max = 0;
+  // The first batch of the fetch is returned whole even if it exceeds the limits, and a partition
+  // never returns just a part of its first batch (KIP-74).
+  bool guarantees_progress = true;
+  bool into_memory = false;  // return buffers instead of file slices
+
+  // The fetch waits for `bytes_min` until then.
+  MonoTime deadline;
+  // How long the fetch waits for its cold reads. This is separate from the deadline, because a
+  // client that does not want to wait for new records must still get the old ones.
+  Duration cold_read_timeout = Duration::seconds(2);
+
+  BrokerId replica{-1};  // not negative if a follower fetches
+  BrokerEpoch replica_epoch;
+  bool leader_only = true;
+
+  std::string_view rack;           // the consumer's client.rack
+  bool redirects_to_rack = false;  // prefer a replica in that rack (KIP-392)
+  std::string_view listener;       // on which the consumer must be able to reach that replica
+
+  bool is_from_replica() const { return replica.value >= 0; }
+};
+
+// The result of reading one partition. After an error, there are no records and the offsets are
+// meaningless.
+struct PartitionRead {
+  ErrorCode error = ErrorCode::NONE;
+  Offset high_watermark, last_stable_offset, log_start;
+  Offset end;  // of the offsets that this read was allowed to return
+  // With either of these there are no records.
+  std::optional<EpochEnd> diverging;
+  std::optional<BrokerId> preferred_replica;
+  SourceRecords records;
+};
+
+struct FetchedPartition {
+  PartitionPtr replica;                      // nullptr if the lookup failed
+  ErrorCode lookup_error = ErrorCode::NONE;  // the reason for that, which is also in `read`
+  PartitionRead read;
+  bool is_reported = true;  // false if the client's fetch session knows all of this already
+
+  // The cluster has no such partition. This error alone does not end the wait for other partitions.
+  bool is_unknown() const {
+    return lookup_error == ErrorCode::UNKNOWN_TOPIC_ID ||
+           lookup_error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  }
+};
+
+// Valid during FetchRequester::on_fetched, which may move the records out.
+struct FetchResult {
+  int32_t session_id = 0;  // 0 without a session
+  // Both have the same order. They leave out the idle partitions of a session.
+  std::span<const FetchWish> wishes;
+  std::span<FetchedPartition> partitions;
+};
+
+// The request handler's side of one fetch. All calls come on the fetch's event loop. A fetch ends
+// with one call of on_fetched or on_failed, unless it is cancelled or reserve_memory fails.
+class FetchRequester {
+ public:
+  virtual ~FetchRequester() = default;
+
+  virtual bool may_read(std::string_view topic) const = 0;
+  // The fetch now holds state for this many partitions, which with a session can be far more than
+  // the request names. Returning false ends the fetch without another call.
+  virtual bool reserve_memory(size_t partitions) = 0;
+  // May replace the records with a format that the client understands, or return the error for the
+  // partition. The converted size counts against the limits.
+  virtual ErrorCode convert(const FetchWish& /*wish*/, const Partition& /*partition*/,
+                            SourceRecords& /*records*/) {
+    return ErrorCode::NONE;
+  }
+
+  virtual void on_fetched(const FetchResult& result) = 0;
+  // The fetch failed as a whole: its session is invalid, or its isolation level.
+  virtual void on_failed(ErrorCode error) = 0;
+};
+
+}  // namespace quokka

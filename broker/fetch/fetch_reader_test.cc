@@ -1,0 +1,237 @@
+#include "broker/fetch/fetch_reader.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+
+#include "broker/disk/cold_read_pool.h"
+#include "broker/fetch/segment_source.h"
+#include "broker/quota/replication_throttle.h"
+#include "broker/replica/testing/partition_for_test.h"
+#include "coord/view/cluster_view.h"
+#include "protocol/base/testing/log_capture.h"
+
+namespace quokka::testing {
+namespace {
+
+// The local segments, with a page cache and faults that the test controls.
+struct ScriptedSource final : SegmentSource {
+  Offset start_offset(const SourceRead& /*read*/) const override { return start; }
+  std::optional<Result<SourceRecords>> try_read(const SourceRead& read) override {
+    if (read.partition.name().partition.value < cold_partitions) return std::nullopt;
+    ++reads;
+    return SegmentSource::try_read(read);
+  }
+  Result<SourceRecords> read_blocking(const SourceRead& read, MonoTime deadline) override {
+    if (before_read) before_read(read);
+    ++reads;
+    if (error != ErrorCode::NONE) return Error{error, "the source failed"};
+    return SegmentSource::read_blocking(read, deadline);
+  }
+
+  Offset start{0};
+  int cold_partitions = 0;
+  ErrorCode error = ErrorCode::NONE;
+  std::function<void(const SourceRead&)> before_read;
+  int reads = 0;
+};
+
+struct RecordingRequester final : FetchRequester {
+  bool may_read(std::string_view /*topic*/) const override { return true; }
+  bool reserve_memory(size_t /*partitions*/) override { return true; }
+  void on_fetched(const FetchResult& result) override {
+    EXPECT_TRUE(bytes.empty()) << "a fetch completes once";
+    for (const FetchedPartition& partition : result.partitions) {
+      bytes.push_back(partition.read.records.bytes());
+      errors.push_back(partition.read.error);
+    }
+  }
+  void on_failed(ErrorCode /*error*/) override { ADD_FAILURE(); }
+
+  std::vector<int64_t> bytes;  // empty until the fetch completes
+  std::vector<ErrorCode> errors;
+};
+
+// Broker 1 leads two partitions with three batches each. The cold read pool takes one read.
+class FetchReaderTest : public ::testing::Test {
+ protected:
+  using Sizes = std::vector<int64_t>;
+
+  void SetUp() override {
+    ClusterUpdate update;
+    update.brokers = {BrokerView{kOne, {}, std::nullopt}};
+    update.topics.push_back({kPartition.topic, on_.topic_id, std::vector<PartitionView>(2)});
+    for (const int32_t index : {0, 1}) {
+      update.topics[0].partitions[static_cast<size_t>(index)].index = PartitionIndex(index);
+      ASSERT_EQ(on_.become(kOne, 0, {kOne}, true, index), ErrorCode::NONE);
+      for (int i = 0; i < 3; ++i) append(index);
+    }
+    view_.apply(update);
+    source_ = &add_source();
+    query_.bytes_min = 1;
+    query_.bytes_max = 1 << 20;
+    query_.deadline = on_.loop.now();
+  }
+
+  void append(int32_t index) {
+    ASSERT_TRUE(append_one(*on_.partition(index), {to_append(batch_of({})), LeaderEpoch(0)}));
+  }
+  ScriptedSource& add_source() {
+    auto source = std::make_unique<ScriptedSource>();
+    ScriptedSource& added = *source;
+    reader_.add_source(std::move(source));
+    return added;
+  }
+  std::shared_ptr<RecordingRequester> fetch(int64_t offset = 0) {
+    FetchSessions::Request wanted;
+    for (const int32_t index : {0, 1}) {
+      FetchWish& wish = wanted.wishes.emplace_back();
+      wish.topic = std::make_shared<const std::string>(kPartition.topic);
+      wish.partition = PartitionIndex(index);
+      wish.fetch_offset = Offset(offset);
+      wish.partition_bytes_max = 1 << 20;
+    }
+    auto requester = std::make_shared<RecordingRequester>();
+    pending_ = reader_.fetch(on_.loop, std::move(wanted), query_, requester);
+    return requester;
+  }
+  std::shared_ptr<RecordingRequester> fetch_and_run() {
+    auto requester = fetch();
+    run();
+    return requester;
+  }
+  void run() { run_all(read_threads_, on_.loop); }
+
+  const int64_t batch_ = static_cast<int64_t>(batch_of({}).size());
+  LogCapture log_;
+  ReplicasOnMemory on_;
+  ViewHolder view_;
+  TopicConfigs topic_configs_{ConfigSources()};
+  ReplicationThrottle throttle_{{ReplicaSide::leader, kOne}, topic_configs_};
+  FetchSessions sessions_{{}, on_.random};
+  ManualPool read_threads_;
+  ColdReadPool cold_reads_{read_threads_, 1};
+  FetchReader reader_{kOne, *on_.table, view_, throttle_, sessions_, cold_reads_};
+  ScriptedSource* source_ = nullptr;
+  FetchQuery query_;
+  std::weak_ptr<PendingFetch> pending_;
+};
+
+TEST_F(FetchReaderTest, AWarmFetchCompletesAtOnce) {
+  EXPECT_EQ(fetch()->bytes, (Sizes{3 * batch_, 3 * batch_}));
+  EXPECT_TRUE(pending_.expired());
+}
+
+TEST_F(FetchReaderTest, TheResultOfAColdReadIsUsedWithoutASecondRead) {
+  source_->cold_partitions = 2;
+  source_->before_read = [this](const SourceRead&) { source_->cold_partitions = 0; };
+  const auto requester = fetch();
+  EXPECT_TRUE(requester->bytes.empty());
+  run();
+  EXPECT_EQ(requester->bytes, (Sizes{3 * batch_, 3 * batch_}));
+  EXPECT_EQ(source_->reads, 2);
+}
+
+TEST_F(FetchReaderTest, ColdAndWarmPartitionsObeyTheSameLimits) {
+  const std::vector<std::pair<int64_t, Sizes>> limits{
+      {1, {batch_, 0}},
+      {batch_ + 5, {batch_ + 5, 0}},
+      {4 * batch_ - 1, {3 * batch_, 0}},
+      {4 * batch_ + 5, {3 * batch_, batch_ + 5}},
+  };
+  for (const int cold : {0, 1, 2}) {
+    source_->cold_partitions = cold;
+    for (const auto& [bytes_max, sizes] : limits) {
+      query_.bytes_max = bytes_max;
+      EXPECT_EQ(fetch_and_run()->bytes, sizes) << cold << " cold, limit " << bytes_max;
+    }
+  }
+}
+
+TEST_F(FetchReaderTest, AtTheTimeoutAFetchReturnsThePartitionsThatAreRead) {
+  source_->cold_partitions = 2;
+  source_->before_read = [this](const SourceRead& read) {
+    if (read.partition.name().partition.value == 1) on_.loop.advance(query_.cold_read_timeout);
+  };
+  const auto requester = fetch_and_run();
+  EXPECT_EQ(requester->bytes, (Sizes{3 * batch_, 0}));
+  EXPECT_EQ(requester->errors[1], ErrorCode::NONE);
+}
+
+TEST_F(FetchReaderTest, AReadThatIsStillQueuedAtTheTimeoutIsSkipped) {
+  source_->cold_partitions = 2;
+  const auto requester = fetch();
+  on_.loop.advance(query_.cold_read_timeout);
+  EXPECT_EQ(requester->bytes, (Sizes{0, 0}));
+  run();
+  EXPECT_EQ(source_->reads, 0);
+}
+
+TEST_F(FetchReaderTest, ARejectedFetchWaitsForItsDeadlineSoThatTheClientDoesNotSpin) {
+  source_->cold_partitions = 2;
+  query_.deadline = on_.loop.now() + Duration::millis(500);
+  const auto accepted = fetch(), rejected = fetch();
+  EXPECT_EQ(read_threads_.waiting(), 1u);
+  on_.loop.advance(Duration::millis(499));
+  EXPECT_TRUE(rejected->bytes.empty());
+  on_.loop.advance(Duration::millis(1));
+  EXPECT_EQ(rejected->bytes, (Sizes{0, 0}));
+  run();
+  EXPECT_EQ(accepted->bytes, (Sizes{3 * batch_, 3 * batch_}));
+  EXPECT_EQ(fetch_and_run()->bytes, accepted->bytes) << "the pool has room again";
+}
+
+TEST_F(FetchReaderTest, AFailingSourceFailsOnlyItsPartition) {
+  source_->cold_partitions = 1;
+  source_->error = ErrorCode::KAFKA_STORAGE_ERROR;
+  const auto requester = fetch_and_run();
+  EXPECT_EQ(requester->errors, (std::vector{ErrorCode::KAFKA_STORAGE_ERROR, ErrorCode::NONE}));
+  EXPECT_EQ(requester->bytes, (Sizes{0, 3 * batch_}));
+}
+
+TEST_F(FetchReaderTest, ASegmentThatIsReplacedDuringAColdReadDoesNotResetTheConsumer) {
+  source_->cold_partitions = 1;
+  source_->error = ErrorCode::OFFSET_OUT_OF_RANGE;
+  EXPECT_EQ(fetch_and_run()->errors[0], ErrorCode::NONE);
+}
+
+TEST_F(FetchReaderTest, LeadershipIsCheckedAgainAfterAColdRead) {
+  source_->cold_partitions = 1;
+  const auto requester = fetch();
+  ASSERT_EQ(on_.become(kTwo, 1, {kOne, kTwo}), ErrorCode::NONE);
+  run();
+  ASSERT_EQ(requester->bytes, (Sizes{0, 3 * batch_}));
+  EXPECT_EQ(requester->errors[0], ErrorCode::NOT_LEADER_OR_FOLLOWER);
+}
+
+TEST_F(FetchReaderTest, RecordsThatArriveDuringAColdReadCountTowardsTheMinimum) {
+  source_->cold_partitions = 1;
+  query_.bytes_min = 7 * batch_;
+  query_.deadline = on_.loop.now() + Duration::seconds(10);
+  const auto requester = fetch();
+  append(0);
+  run();
+  EXPECT_EQ(requester->bytes, (Sizes{4 * batch_, 3 * batch_}));
+}
+
+TEST_F(FetchReaderTest, ACancelledFetchReleasesItsRequesterWhileTheReadHangs) {
+  source_->cold_partitions = 2;
+  const auto requester = fetch();
+  pending_.lock()->cancel();
+  EXPECT_EQ(requester.use_count(), 1);
+  run();
+  EXPECT_EQ(source_->reads, 0);
+  EXPECT_TRUE(requester->bytes.empty());
+}
+
+TEST_F(FetchReaderTest, OffsetsBelowTheStartOfASourceGoToTheNextOne) {
+  source_->start = Offset(2);
+  const ScriptedSource& archive = add_source();
+  EXPECT_EQ(fetch(1)->bytes, (Sizes{2 * batch_, 2 * batch_}));
+  EXPECT_EQ(std::pair(source_->reads, archive.reads), std::pair(0, 2));
+  EXPECT_EQ(fetch(2)->bytes, (Sizes{batch_, batch_}));
+  EXPECT_EQ(std::pair(source_->reads, archive.reads), std::pair(2, 2));
+}
+
+}  // namespace
+}  // namespace quokka::testing

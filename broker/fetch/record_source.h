@@ -1,0 +1,58 @@
+// The interface between fetches and the places where records are stored.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/disk/file_slice.h"
+#include "broker/replica/partition.h"
+#include "protocol/records/aborted_transaction.h"
+
+namespace quokka {
+
+// Consecutive batches of one partition, either in a file or in memory. They begin at a batch
+// boundary, possibly below the fetch offset. A byte limit may cut the last batch.
+struct SourceRecords {
+  FileSlice slice;  // unused if there is a buffer
+  std::unique_ptr<uint8_t[]> buffer;
+  int64_t buffer_bytes = 0;
+
+  Offset base_offset;             // of the first batch
+  int64_t first_batch_bytes = 0;  // its full size, even if it is cut
+  // For read_committed. It may list more transactions than the batches contain.
+  std::vector<AbortedTransaction> aborted;
+  // More records follow in another file or object, so waiting for new ones would not add any here.
+  bool has_more = false;
+
+  int64_t bytes() const { return buffer ? buffer_bytes : slice.length; }
+  void truncate(int64_t bytes) { (buffer ? buffer_bytes : slice.length) = bytes; }
+};
+
+// One read of one partition that has passed the checks of leadership, epochs and offsets.
+struct SourceRead {
+  const Partition& partition;
+  Partition::Read request;
+  // The partition's offsets at one moment. No record at or above `snapshot.end` may be returned.
+  Partition::ReadAnswer snapshot;
+  bool into_memory = false;  // the caller needs a buffer, not a file slice
+};
+
+// Stores a range of offsets of each partition. FetchReader owns its sources, and all event loops
+// and cold read threads call them concurrently. A source does not wait for new records.
+class RecordSource {
+ public:
+  virtual ~RecordSource() = default;
+
+  // The first offset that this source has of the partition. It can be above the log start offset,
+  // which is the first offset in any source. Must not block.
+  virtual Offset start_offset(const SourceRead& read) const = 0;
+  // Runs on an event loop. Returns nullopt if the read would block.
+  virtual std::optional<Result<SourceRecords>> try_read(const SourceRead& read) = 0;
+  // Runs on the cold read pool and may block. A result after `deadline` is discarded, so a source
+  // that can interrupt its I/O should give up then.
+  virtual Result<SourceRecords> read_blocking(const SourceRead& read, MonoTime deadline) = 0;
+};
+
+}  // namespace quokka
