@@ -37,5 +37,16 @@ TEST_F(SimulationTest, WhatIsAcknowledgedIsKept) {
   EXPECT_GT(faults, 30u);
 }
 
+// The reads hang for two minutes, so a step of the failover that waits for one cannot pass.
+TEST_F(SimulationTest, HungColdReadsDoNotDelayAFailover) {
+  RunSettings settings;
+  settings.only = Fault::reads_hang;
+  const FailoverReport report = World(settings).fail_over_while_reads_hang();
+  ASSERT_FALSE(report.violation) << *report.violation;
+  EXPECT_GT(report.hung_reads_before, 0u);
+  EXPECT_GT(report.hung_reads_after, 0u);
+  EXPECT_LT(report.duration.to_millis(), 4000);
+}
+
 }  // namespace
 }  // namespace quokka::simulation

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "broker/replica/replica_table.h"
+
 namespace quokka::simulation {
 
 namespace {
@@ -62,6 +64,7 @@ const char* name(Fault fault) {
     case Fault::reassign: return "reassign";
     case Fault::elect_preferred: return "elect_preferred";
     case Fault::change_topics: return "change_topics";
+    case Fault::reads_hang: return "reads_hang";
   }
   return "";
 }
@@ -83,7 +86,8 @@ World::World(RunSettings settings)
   shape_.durable = agenda_.draw.one_in(3);
   // Each run has its own mix: what happens rarely beside everything else happens often without it.
   for (size_t i = 0; i < kFaults; ++i) {
-    if (agenda_.draw.one_in(2)) chosen_.push_back(static_cast<Fault>(i));
+    const bool is_by_seed = static_cast<Fault>(i) == Fault::reads_hang;
+    if (is_by_seed ? settings_.seed % 4 == 1 : agenda_.draw.one_in(2)) chosen_.push_back(static_cast<Fault>(i));
   }
   if (settings_.only) chosen_ = {*settings_.only};
   if (agenda_.draw.one_in(3)) {
@@ -372,6 +376,13 @@ bool World::disturb_broker(Fault fault) {
       restart_later(id, Duration::seconds(15), Duration::seconds(40));
       return true;
     }
+    case Fault::reads_hang: {
+      if (!is_up) return false;
+      const Duration span = draw.span(Duration::millis(100), Duration::seconds(15));
+      trace(fmt::format("cold reads of {} hang for {} ms", target.host(), span.to_millis()));
+      target.hang_reads(span);
+      return true;
+    }
     case Fault::clock_step: {
       const int64_t by_ms = draw.between(-3600, 3600) * 1000;
       trace(fmt::format("the clock of {} steps by {} s", target.host(), by_ms / 1000));
@@ -470,6 +481,56 @@ RunReport World::run() {
   }
   report.faults = faults_;
   if (report.violation) trace("VIOLATED " + *report.violation);
+  return report;
+}
+
+PartitionPtr World::leader_of(const TopicPartition& partition) {
+  for (const auto& each : brokers_) {
+    const LeaderEpoch epoch = observer_.leads(partition, each->id());
+    if (epoch.value < 0 || each->state() != BrokerMachine::State::up) continue;
+    PartitionPtr replica = each->node()->replicas()->find(partition.topic, partition.partition);
+    if (replica && replica->leader_epoch() == epoch) return replica;
+  }
+  return nullptr;
+}
+
+FailoverReport World::fail_over_while_reads_hang() {
+  const Duration limit = Duration::seconds(120);
+  const TopicPartition partition{shape_.topic, PartitionIndex(0)};
+  begin();
+  // The first segment is sealed then, so a read from offset 0 needs the disk.
+  const auto has_rolled = [&] {
+    const PartitionPtr leader = leader_of(partition);
+    return leader && leader->state().bytes > 21000;
+  };
+  FailoverReport report;
+  const auto await = [&](const std::string& what, const std::function<bool()>& condition) {
+    if (run_until(agenda_.now() + limit, condition)) return true;
+    report.violation = history_.violation().value_or("liveness: no " + what);
+    return false;
+  };
+  if (!await("second segment", has_rolled)) return report;
+  for (auto& each : brokers_) each->hang_reads(limit);
+  for (int id = 50; id < 55; ++id) {
+    readers_.push_back(std::make_unique<Reader>(agenda_, network_, shape_, id, history_));
+    readers_.back()->start();
+  }
+  BrokerMachine& old_leader = broker(leader_of(partition)->state().leader.value);
+  run_until(agenda_.now() + Duration::seconds(3));
+  report.hung_reads_before = old_leader.hung_reads();
+
+  const MonoTime failed = agenda_.now();
+  old_leader.expire_session();
+  old_leader.kill();
+  if (!await("new leader", [&] { return leader_of(partition) != nullptr; })) return report;
+  const PartitionPtr leader = leader_of(partition);
+  const Offset end = leader->state().log_end;
+  if (!await("new commit", [&] { return leader->state().high_watermark > end; })) return report;
+  report.duration = agenda_.now() - failed;
+
+  run_until(agenda_.now() + Duration::seconds(3));
+  report.hung_reads_after = broker(leader->state().leader.value).hung_reads();
+  report.violation = history_.violation();
   return report;
 }
 

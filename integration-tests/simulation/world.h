@@ -39,8 +39,9 @@ enum class Fault {
   reassign,
   elect_preferred,
   change_topics,       // others than the one that is written to
+  reads_hang,          // cold reads of one broker time out or are rejected
 };
-inline constexpr size_t kFaults = 20;
+inline constexpr size_t kFaults = 21;
 const char* name(Fault fault);
 
 struct RunSettings {
@@ -67,12 +68,21 @@ struct RunReport {
   std::array<uint64_t, kFaults> faults{};
 };
 
+struct FailoverReport {
+  std::optional<std::string> violation;
+  uint64_t hung_reads_before = 0, hung_reads_after = 0;  // on the old and on the new leader
+  // From the end of the leader's session until a new leader has committed new records.
+  Duration duration;
+};
+
 class World {
  public:
   explicit World(RunSettings settings);
   ~World();
 
   RunReport run();
+  // In place of run(): kills a leader while cold reads hang on all brokers, and no other fault occurs.
+  FailoverReport fail_over_while_reads_hang();
 
  private:
   void begin();
@@ -101,6 +111,8 @@ class World {
   int any_broker();
   std::string any_host();
   void move_later();
+  // The replica that leads in the leader epoch that ZooKeeper has, or nullptr.
+  PartitionPtr leader_of(const TopicPartition& partition);
   void trace(const std::string& what);
   // What brokers logged in the last event, with simulated time.
   void trace_log();
