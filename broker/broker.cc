@@ -167,7 +167,7 @@ void Broker::Parts::look_at_certificates() {
 
 // Runs on the pool, because asking for the free space blocks when a disk hangs.
 void Broker::Parts::sample_history() {
-  History::MachineUse use{cpu_and_memory()};
+  MetricHistory::MachineUse use{cpu_and_memory()};
   for (const std::string& directory : config.log_dirs) {
     const Result<int64_t> all = disk.total_bytes(directory), free = disk.free_bytes(directory);
     if (!all || !free || (use.disk_bytes > 0 && static_cast<double>(*free) >= use.disk_free_bytes)) continue;
@@ -175,7 +175,7 @@ void Broker::Parts::sample_history() {
     use.disk_free_bytes = static_cast<double>(*free);
   }
   node.traffic()->history().sample(coordination.now(), coordination.wall_now(), use);
-  coordination.post([this] { coordination.call_after(History::kInterval, [this] { pool.run([this] { sample_history(); }); }); });
+  coordination.post([this] { coordination.call_after(MetricHistory::kInterval, [this] { pool.run([this] { sample_history(); }); }); });
 }
 
 NodePorts Broker::Parts::node_ports() {

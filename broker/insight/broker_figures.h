@@ -13,7 +13,7 @@ namespace quokka {
 
 struct BrokerFigures {
   BrokerId broker;
-  std::string history;  // History::json
+  std::string history;  // MetricHistory::json
   std::vector<Traffic::TopicRate> busiest_topics;
 };
 

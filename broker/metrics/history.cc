@@ -51,7 +51,7 @@ boost::json::value rounded(double value) {
 
 }  // namespace
 
-History::History(Registry& registry)
+MetricHistory::MetricHistory(Registry& registry)
     : meters_{&registry.meter("kafka_server_BrokerTopicMetrics", "MessagesInPerSec"),
               &registry.meter("kafka_server_BrokerTopicMetrics", "BytesInPerSec"),
               &registry.meter("kafka_server_BrokerTopicMetrics", "BytesOutPerSec"),
@@ -65,7 +65,7 @@ History::History(Registry& registry)
   static_assert(kColumnNames.size() == kColumns + 1);
 }
 
-void History::sample(MonoTime now, WallTime wall, const MachineUse& use) {
+void MetricHistory::sample(MonoTime now, WallTime wall, const MachineUse& use) {
   const double seconds = static_cast<double>(std::max<int64_t>(1, (now - counted_at_).us)) / 1e6;
   const auto rate_of = [seconds](double difference) {
     return static_cast<float>(difference / seconds);
@@ -95,7 +95,7 @@ void History::sample(MonoTime now, WallTime wall, const MachineUse& use) {
   if (samples_.size() > kSamplesMax) samples_.pop_front();
 }
 
-std::string History::json(WallTime after) const {
+std::string MetricHistory::json(WallTime after) const {
   boost::json::array samples;
   {
     MutexLock lock(mutex_);

@@ -16,7 +16,7 @@
 namespace quokka {
 
 // Takes 30 KB.
-class History {
+class MetricHistory {
  public:
   static constexpr Duration kInterval = Duration::seconds(10);
   static constexpr size_t kSamplesMax = 360;
@@ -28,7 +28,7 @@ class History {
   };
 
   // `registry` outlives it.
-  explicit History(Registry& registry);
+  explicit MetricHistory(Registry& registry);
 
   // Every kInterval, by one caller at a time. The first call only begins to count.
   void sample(MonoTime now, WallTime wall, const MachineUse& use) EXCLUDES(mutex_);

@@ -10,8 +10,8 @@ namespace {
 
 class HistoryTest : public ::testing::Test {
  protected:
-  void sample(History::MachineUse use = {}) {
-    now_ = now_ + History::kInterval;
+  void sample(MetricHistory::MachineUse use = {}) {
+    now_ = now_ + MetricHistory::kInterval;
     history_.sample(now_, wall_now(), use);
   }
   WallTime wall_now() const { return {1'700'000'000'000 + now_.us / 1000}; }
@@ -30,7 +30,7 @@ class HistoryTest : public ::testing::Test {
   }
 
   Registry registry_;
-  History history_{registry_};
+  MetricHistory history_{registry_};
   MonoTime now_{77'000'000};
 };
 
@@ -65,9 +65,9 @@ TEST_F(HistoryTest, ATimeThatNobodyMeasuredIsNull) {
 }
 
 TEST_F(HistoryTest, KeepsAnHourAndTellsWhatIsNew) {
-  for (size_t i = 0; i < History::kSamplesMax + 10; ++i) sample();
+  for (size_t i = 0; i < MetricHistory::kSamplesMax + 10; ++i) sample();
   const boost::json::array all = samples();
-  ASSERT_EQ(all.size(), History::kSamplesMax);
+  ASSERT_EQ(all.size(), MetricHistory::kSamplesMax);
   EXPECT_EQ(all.back().at(0), wall_now().ms);
   EXPECT_EQ(all.front().at(0), wall_now().ms - 359 * 10'000);
   EXPECT_EQ(samples({wall_now().ms - 10'000}).size(), 1u);

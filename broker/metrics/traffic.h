@@ -22,7 +22,7 @@ class Traffic {
  public:
   explicit Traffic(Registry& registry) : registry_(registry), all_(meters({})), history_(registry) {}
 
-  History& history() { return history_; }
+  MetricHistory& history() { return history_; }
 
   // Average records and bytes that clients produced per second, over the last minute.
   struct TopicRate {
@@ -119,7 +119,7 @@ class Traffic {
 
   Registry& registry_;
   const Meters all_;
-  History history_;
+  MetricHistory history_;
   Mutex mutex_;
   std::map<std::string, Meters, std::less<>> topics_ GUARDED_BY(mutex_);
   uint64_t removals_begun_ GUARDED_BY(mutex_) = 0;

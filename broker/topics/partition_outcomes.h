@@ -13,6 +13,7 @@
 
 namespace quokka {
 
+inline namespace partition_outcomes {  // Another ByTopic is linked into the same test programs.
 // Topics with their partitions, in order. `topics` borrows from `partitions`, and both from `all`.
 template <class Topic, class Partition>
 struct ByTopic {
@@ -34,6 +35,7 @@ struct ByTopic {
     for (size_t i = 0; i < topics.size(); ++i) topics[i].*list = partitions[i];
   }
 };
+}  // namespace partition_outcomes
 
 // Kafka says nothing where there is no error.
 inline std::optional<std::string_view> message_of(const PartitionOutcome& outcome) {

@@ -21,6 +21,7 @@ struct Tenure {
   std::set<int32_t> partitions;
 };
 
+inline namespace client_tests {  // Another GroupMember is linked into the same test programs.
 class GroupMember final : private RdKafka::RebalanceCb {
  public:
   // Begins to poll. Auto-commit is off: every record is committed, synchronously, once it was read.
@@ -56,6 +57,7 @@ class GroupMember final : private RdKafka::RebalanceCb {
   std::map<int32_t, int64_t> committed_;
   std::thread thread_;
 };
+}  // namespace client_tests
 
 // A consumer that is a member of the group as soon as it subscribes. Destroyed without close(), it is gone without a word to the group.
 std::unique_ptr<RdKafka::KafkaConsumer> make_group_consumer(const std::string& bootstrap, const std::string& group, const ClientKeys& keys,

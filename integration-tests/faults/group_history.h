@@ -10,12 +10,14 @@
 
 namespace quokka {
 
+inline namespace fault_tests {  // Another GroupOffset is linked into the same test programs.
 // An offset of the group that a member committed, or was told; of one monotonic clock.
 struct GroupOffset {
   int32_t partition = 0;
   int64_t offset = 0;
   int64_t invoked_ns = 0, completed_ns = 0;
 };
+}  // namespace fault_tests
 
 // What a generation of a group gave to a member, and what the member read until it was taken away.
 struct Ownership {

@@ -50,12 +50,14 @@ struct StoredBatch {
   bool operator==(const StoredBatch&) const = default;
 };
 
+inline namespace fault_tests {  // Another ReplicaLog is linked into the same test programs.
 struct ReplicaLog {
   int32_t broker = 0;
   int32_t partition = 0;
   int64_t high_watermark = 0;  // as checkpointed
   std::vector<StoredBatch> batches;  // as they lie in the files
 };
+}  // namespace fault_tests
 
 struct ControllerClaim {
   int32_t broker = 0;
