@@ -21,6 +21,7 @@
 #include "broker/zookeeper_access.h"
 #include "protocol/base/log.h"
 #include "protocol/base/secret_text.h"
+#include "protocol/base/version.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
 
@@ -83,6 +84,7 @@ int run(const CommandLine& command_line, const StartEnvironment& environment, co
                             environment.java_properties);
   if (!zookeeper) return refuse(zookeeper.error().message);
   if (const Status status = open_log(environment.log); !status) return refuse(status.error().message);
+  log_info("Starting {}", version_text());
   if (!environment.ignored.empty()) log_info("Ignoring environment variables that only have a meaning for Java: {}", environment.ignored);
   for (const std::string& warning : config->remarks.warnings) log_warn("{}", warning);
   if (!config->remarks.not_acted_upon.empty()) {
@@ -136,7 +138,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (command_line->version) {
-    std::puts("quokka-broker, speaks the protocol of Apache Kafka 3.9");
+    std::printf("quokka-broker, speaks the protocol of Apache Kafka 3.9 (%s)\n", version_text().c_str());
     return 0;
   }
   if (command_line->config_reference) {

@@ -14,6 +14,7 @@
 #include "broker/replica/replica_table.h"
 #include "coord/znodes/config.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/base/version.h"
 
 namespace quokka {
 namespace {
@@ -114,6 +115,7 @@ AdminAnswer Dashboard::cluster(const std::string&) {
   for (const auto& [id, broker] : now.brokers) brokers.push_back(object_of(id, broker));
   return json_answer({{"cluster_id", ports_.cluster_id},
                       {"broker", ports_.self.value},
+                      {"version", version_text()},
                       {"controller", now.view->controller().value},
                       {"now_ms", ports_.wall_now().ms},
                       {"topics", now.view->topic_count()},
@@ -195,7 +197,7 @@ AdminAnswer Dashboard::history(const std::string& query) {
       brokers.push_back(std::move(history));
     }
     late->set(json_answer(
-        {{"interval_ms", History::kInterval.to_millis()}, {"brokers", std::move(brokers)}}));
+        {{"interval_ms", MetricHistory::kInterval.to_millis()}, {"brokers", std::move(brokers)}}));
     MutexLock lock(mutex_);
     rates_ = rates;
   });

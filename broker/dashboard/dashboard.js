@@ -89,6 +89,7 @@ function showHealth() {
   const live = cluster.brokers.filter((broker) => broker.is_live).length;
   show(at('facts'), `${counted(live, 'broker')}, ${cluster.controller < 0 ? 'no controller' : `controller ${cluster.controller}`}, ` +
     `${counted(cluster.topics, 'topic')}, ${counted(cluster.partitions, 'partition')}`);
+  show(at('version'), cluster.version);
   show(at('place'), [{ text: 'cluster ', kind: 'wide' }, name(cluster.cluster_id), ` from broker ${cluster.broker}`]);
 
   const all = alike(problems);

@@ -116,9 +116,9 @@ TEST_F(DashboardPagesTest, BusyTopicsComeBeforeIdleOnes) {
                {{"b", 2, 20}, {"__consumer_offsets", 9, 9}}},
               {BrokerId(3), "{}", {{"b", 1, 10}, {"gone", 1, 1}}},
               {BrokerId(4), "no JSON", {}}};
-  EXPECT_EQ(
-      json::serialize(json_of("/api/history", "after=5")),
-      R"({"interval_ms":10000,"brokers":[{"columns":["at_ms"],"samples":[[5]],"broker":1},{"broker":3}]})");
+  EXPECT_EQ(json::serialize(json_of("/api/history", "after=5")),
+            R"({"interval_ms":10000,"brokers":[{"columns":["at_ms"],"samples":[[5]],)"
+            R"("broker":1},{"broker":3}]})");
   EXPECT_EQ(asked_after_.ms, 5);
   EXPECT_EQ(topics(), "lost behind b A __consumer_offsets ");
   EXPECT_EQ(json_of("/api/topics", "search=b").at("topics").at(1).at("records_per_second"), 3.0)

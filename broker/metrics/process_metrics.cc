@@ -11,6 +11,8 @@
 #include <sstream>
 #include <utility>
 
+#include "protocol/base/version.h"
+
 namespace quokka {
 namespace {
 
@@ -80,6 +82,9 @@ std::string render_process_metrics(const std::string& root) {
   line("process_open_fds", "gauge", files.open, "Open file descriptors");
   line("process_max_fds", "gauge", files.allowed, "File descriptors that may be open");
   line("process_start_time_seconds", "gauge", start_seconds(root), "When this process started, in seconds since 1970");
+  out << "# HELP quokka_build_info The version and commit of this broker.\n"
+      << "# TYPE quokka_build_info gauge\n"
+      << "quokka_build_info{version=\"" << kVersion << "\",commit=\"" << kCommit << "\"} 1\n";
   return out.str();
 }
 

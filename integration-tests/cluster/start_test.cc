@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "integration-tests/cluster/local_cluster.h"
+#include "protocol/base/version.h"
 
 namespace quokka {
 namespace {
@@ -88,8 +89,27 @@ TEST_F(StartTest, ScriptRunsInTheForegroundAndSigtermStopsCleanly) {
   EXPECT_NE(said.find("num.partitions?"), std::string::npos) << "an unknown key gets the nearest known one\n" << said;
   EXPECT_NE(said.find("sasl.login.connect.timeout.ms"), std::string::npos) << "a key without effect is named\n" << said;
   EXPECT_NE(said.find("KAFKA_HEAP_OPTS"), std::string::npos) << said;
+  EXPECT_NE(said.find("Starting " + version_text() + "\n"), std::string::npos) << said;
   EXPECT_NE(said.find("broker 8"), std::string::npos) << "the override won\n" << said;
   EXPECT_EQ(text_of_file(directory_ + "/logs/server.log"), said) << "the same lines in LOG_DIR";
+}
+
+TEST_F(StartTest, ProgramsAndMetricsShowOneVersion) {
+  const auto version_of = [&](std::vector<std::string> command) {
+    Child child;
+    command.push_back("--version");
+    std::filesystem::remove(directory_ + "/version");
+    child.start(command, directory_ + "/version", {{"QUOKKA_BIN", program_directory()}});
+    EXPECT_EQ(child.wait(30'000), 0);
+    return child.output();
+  };
+  EXPECT_EQ(version_of({program_directory() + "/quokka-tools"}), version_text() + "\n");
+  // Scripts take the first word for Kafka's version.
+  EXPECT_EQ(version_of({"scripts/kafka-topics.sh"}), "3.9.0 (Quokka) " + version_text() + "\n");
+  EXPECT_TRUE(version_of({program_directory() + "/quokka-broker"}).ends_with("(" + version_text() + ")\n"));
+  LocalCluster cluster({.brokers = 1});
+  EXPECT_EQ(cluster.metric(1, std::string("quokka_build_info{version=\"") + kVersion + "\",commit=\"" + kCommit + "\"}"), 1);
+  EXPECT_NE(cluster.page(1, "/api/cluster").find(version_text()), std::string::npos);
 }
 
 TEST_F(StartTest, SigtermEndsAStartThatWaitsForZookeeper) {

@@ -6,8 +6,10 @@ WORKDIR /source
 COPY scripts/packages.sh scripts/
 RUN bash -c '. scripts/packages.sh && install_packages dpkg-dev $(build_packages "$(debian_release)")'
 COPY . .
-ARG VERSION=0
-RUN make -s -j"$(nproc)" tar VERSION="$VERSION" && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
+# The build context has no .git, so the commit is an argument.
+ARG VERSION
+ARG COMMIT=unknown
+RUN make -s -j"$(nproc)" tar COMMIT="$COMMIT" ${VERSION:+VERSION="$VERSION"} && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
 
 FROM $DEBIAN-slim
 # The broker loads libcurl when the URL of an identity provider is configured.

@@ -37,9 +37,10 @@ mkdir "$tree/DEBIAN"
 for script in postinst prerm postrm; do install -m 755 "$package/$script.sh" "$tree/DEBIAN/$script"; done
 (cd "$tree" && find etc -type f -printf '/%p\n' | sort) > "$tree/DEBIAN/conffiles"
 (cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) > "$tree/DEBIAN/md5sums"
+# Earlier packages had dates as versions, such as 0.20261224. The epoch makes this one an upgrade.
 cat > "$tree/DEBIAN/control" <<END
 Package: quokka
-Version: $version
+Version: 1:$version
 Architecture: $(dpkg --print-architecture)
 Maintainer: The Quokka project <quokka@packages.invalid>
 Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
