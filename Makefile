@@ -1,6 +1,7 @@
 # Quokka's build: one file, non-recursive. `make -j2` builds a release; VARIANT=debug|asan|tsan builds beside it.
 #
-#   all unit-test integration-test install-test mixed-test faults simulation broken-guards check tidy format asan tsan thread-safety fuzz bench install deb tar clean
+#   all unit-test integration-test install-test mixed-test short-mixed-test faults simulation broken-guards check tidy format
+#   compile_commands.json asan tsan thread-safety fuzz bench install deb tar clean
 #
 # Sources are found by their place and name: x_test.cc is a unit test of its folder, x_fuzz.cc a libFuzzer target, x_bench.cc a benchmark,
 # a main.cc a program; all else goes into the library of its top-level folder.
@@ -14,6 +15,8 @@ FUZZ_SECONDS ?= 60
 FUZZ_SEED ?= 1
 
 OUT := build/$(VARIANT)
+VERSION ?= $(shell sed -n 's/.* kVersion = "\(.*\)";/\1/p' protocol/base/version.h)
+COMMIT ?= $(shell git rev-parse --short=7 HEAD 2> /dev/null || echo unknown)
 
 CPPFLAGS += -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DTHREADED
 CXXFLAGS += -std=c++20 -pthread -Wall -Wextra -Wconversion -Wshadow $(if $(filter 1-release,$(WERROR)-$(VARIANT)),-Werror)
@@ -35,7 +38,7 @@ else ifeq ($(VARIANT),asan)
   # Of clang, which builds it in half the time; good for the fuzzers too, and locks are analysed by the way.
   CXX := $(CLANGXX)
   CPPFLAGS += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
-  CXXFLAGS += -O0 -g1 -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined \
+  CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined \
     -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
   TEST_CXXFLAGS := -Wno-thread-safety
 else ifeq ($(VARIANT),debug)
@@ -51,6 +54,9 @@ else
   $(error VARIANT is one of release, debug, asan, tsan, guards; not '$(VARIANT)')
 endif
 
+# Some forty test programs are linked, and mold takes a tenth of the default linker's time for each.
+QUICK_LINKER := $(if $(and $(shell command -v mold),$(filter debug asan,$(VARIANT))),-fuse-ld=mold)
+
 SOURCES := $(sort $(shell find protocol coord broker tools integration-tests -name '*.cc' 2>/dev/null))
 TESTS := $(filter %_test.cc,$(SOURCES))
 FUZZERS := $(filter %_fuzz.cc,$(SOURCES))
@@ -62,7 +68,7 @@ LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOA
 
 # Sources of one folder are compiled in batches, up to BATCH of them as if they were one file, because most of the time goes into what they all
 # include. So their anonymous namespaces must not have a name twice. `make clean; make BATCH=1` compiles each source alone.
-BATCH ?= 12
+BATCH ?= 24
 empty :=
 space := $(empty) $(empty)
 # A batch is one word: a.cc|b.cc|c.cc.
@@ -92,7 +98,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: all unit-programs unit-test integration-programs integration-test install-test mixed-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench install deb tar clean
+.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -120,7 +126,7 @@ $(OUT)/%.h.gch: protocol/base/%.h
 define compile
 	@mkdir -p $(@D)
 	@echo "c++   $(firstword $(1))$(if $(word 2,$(1)), to $(notdir $(lastword $(1))))"
-	@$(CCACHE) $(CXX) $(CPPFLAGS) $(CXXFLAGS) $(3) $(call include_precompiled,$(2)) \
+	@$(CCACHE) $(CXX) $(CPPFLAGS) $(CXXFLAGS) $(OPTIMIZATION) $(3) $(call include_precompiled,$(2)) \
 	  $(addprefix -include ,$(filter-out $(lastword $(1)),$(1))) -MMD -MP -c $(lastword $(1)) -o $@
 endef
 $(OUT)/%_test.o: %_test.cc $(TEST_PRECOMPILED)
@@ -133,8 +139,24 @@ $(call object_of,$(1)): $(call sources_in,$(1)) $(if $(filter %_test.cc,$(call s
 endef
 $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rule,$(batch)))))
 
+# These folders are on no path of a record, and -O1 shortens the first build.
+RARELY_RUN := broker/admin broker/config broker/dashboard broker/insight broker/node coord/causes coord/configs coord/registration \
+  tools/commands
+ifeq ($(VARIANT),release)
+$(filter $(addsuffix /%,$(RARELY_RUN:%=$(OUT)/%)),$(foreach room,$(ROOMS),$(call library_of,$(room)))): OPTIMIZATION := -O1
+endif
+
 # The page of the dashboard is compiled in.
 $(filter $(OUT)/broker/dashboard/%,$(call library_of,broker)): $(wildcard broker/dashboard/*.html broker/dashboard/*.css broker/dashboard/*.js)
+
+# The file is written only when the commit has changed, so that nothing is linked again without need.
+$(OUT)/commit.cc: always
+	@mkdir -p $(@D)
+	@echo 'namespace quokka { extern const char* const kCommit = "$(COMMIT)"; }' > $@.$$$$; \
+	  if cmp -s $@.$$$$ $@; then rm $@.$$$$; else mv $@.$$$$ $@; fi
+$(OUT)/commit.o: $(OUT)/commit.cc
+	@$(CXX) -c $< -o $@
+$(OUT)/libprotocol.a: $(OUT)/commit.o
 
 define archive_rule
 $(OUT)/lib$(1).a: $(call library_of,$(1))
@@ -143,7 +165,7 @@ $(OUT)/lib$(1).a: $(call library_of,$(1))
 endef
 $(foreach r,$(ROOMS),$(eval $(call archive_rule,$(r))))
 
-LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(CXXFLAGS) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
+LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(CXXFLAGS) $(QUICK_LINKER) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 
 $(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(call archives,broker coord protocol)
 	$(LINK) $(LIBS)
@@ -183,18 +205,27 @@ $(filter $(OUT)/integration-tests/%,$(BENCH_PROGRAMS)): BENCH_LIBS := -lrdkafka+
 ROOM ?=
 unit-programs: $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 unit-test: unit-programs
-	@scripts/dev/run-tests.sh -j "$$(nproc)" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
+	@scripts/dev/run_tests.py -j "$$(nproc)" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 # Those of mixed/ need a tree of Apache Kafka. `GTEST_FILTER='*Killed*' make mixed-test RUNS=2`: 24 kills, twice 6 in each of two clusters.
 MIXED_TEST := $(OUT)/integration-tests/mixed/integration-tests
 integration-programs: all $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 install-test: all $(PORTABLE_PROGRAMS)
 	@integration-tests/promises/install-test.sh
+# Integration tests mostly wait, so more of them run at a time than there are CPUs.
+TEST_JOBS ?= 3
 integration-test: integration-programs
-	@scripts/dev/run-tests.sh $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
-mixed-test: all $(MIXED_TEST)
+	@scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
+mixed-program: all $(MIXED_TEST)
+RUN_MIXED_TEST = QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
+mixed-test: mixed-program
 	@if why=$$(integration-tests/mixed/lay-out-kafka.sh build/kafka-tree); \
-	then QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run-tests.sh $(MIXED_TEST); \
+	then $(RUN_MIXED_TEST) --timeout 3600; \
 	else echo "mixed-test skipped: $$why"; fi
+# The form that CI runs. It fails if Kafka's jars cannot be fetched.
+SHORT_MIXED_TESTS := MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction
+short-mixed-test: mixed-program
+	@integration-tests/mixed/lay-out-kafka.sh build/kafka-tree
+	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=TwoQuokkaOneKafka/%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
 
 # `make simulation SEEDS=1-100`: whole clusters in one thread, from seeds, in two processes. TRACE=1 tells what happens,
 # ONLY=kill causes no other fault, which happen for DISTURBED seconds.
@@ -224,9 +255,14 @@ check:
 	@scripts/check.sh --no-install
 
 tidy:
-	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh
+	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
 format:
 	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh --fix
+# For editors and clangd. It lists each source alone, although the build compiles them in batches.
+compile_commands.json:
+	@{ separator='['; for source in $(SOURCES); do \
+	  printf '%s\n{"directory": "%s", "file": "%s", "command": "%s -c %s"}' "$$separator" '$(CURDIR)' $$source \
+	    '$(CXX) $(CPPFLAGS) -std=c++20 -Wall -Wextra' $$source; separator=,; done; printf '\n]\n'; } > $@
 # For tidy.sh: the sources that are compiled together, on a line.
 batches:
 	@printf '%s\n' $(foreach batch,$(BATCHES),'$(batch)')
@@ -248,7 +284,7 @@ bench: $(BENCH_PROGRAMS) all
 	@scripts/bench.py
 
 # What belongs to the tree stays there.
-USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh scripts/dev/tidy.sh scripts/run-%.sh,$(wildcard scripts/*.sh))
+USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh,$(wildcard scripts/*.sh))
 BIN := $(DESTDIR)$(PREFIX)/bin
 SHARED := $(DESTDIR)$(PREFIX)/share/quokka
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
@@ -272,7 +308,6 @@ install: all
 	[ "$(PREFIX)" = /usr ] || [ -e "$(DESTDIR)$(PREFIX)/config" ] || ln -sfn share/quokka/config "$(DESTDIR)$(PREFIX)/config"
 
 # Packages are built for the machines they are built on: Debian's, and any Linux whose C library is not older.
-VERSION ?= $(shell TZ=UTC git log -1 --format=%cd --date=format-local:0.%Y%m%d.%H%M%S 2> /dev/null || echo 0)
 deb: all
 	+@scripts/package/make-deb.sh "$(VERSION)"
 tar: all $(PORTABLE_PROGRAMS)

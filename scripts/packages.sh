@@ -43,14 +43,21 @@ run_packages() { echo zookeeper default-jre-headless kcat procps; }
 
 test_packages() {
   local clang="clang"
-  [ "$1" = 12 ] && clang="clang-14 libclang-rt-14-dev clang-format-14 clang-tidy-14"
+  [ "$1" = 12 ] && clang="clang-14 libclang-rt-14-dev"
   [ "$1" = 13 ] && clang="clang libclang-rt-19-dev"
   # A realm of Kerberos with its tools, and what librdkafka logs in to it with.
   local kerberos="krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit"
-  echo libgtest-dev libgmock-dev librdkafka-dev libbenchmark-dev "$kerberos" "$clang" python3-minimal python3-venv shellcheck git dpkg-dev chromium-driver ccache
+  echo libgtest-dev libgmock-dev librdkafka-dev libbenchmark-dev "$kerberos" "$clang" python3 git chromium-driver ccache mold
 }
 
-# For tidy.sh, which does without them if this fails. Debian 12 has no ruff.
+# What check.sh --all needs besides: linters, the Debian package's tools, and Maven for Apache Kafka's jars.
+full_check_packages() {
+  local version=14
+  [ "$1" = 13 ] && version=19
+  echo clang-format-$version clang-tidy-$version python3-venv shellcheck dpkg-dev maven
+}
+
+# For tidy.sh, which names them if they are missing. Debian 12 has no ruff.
 install_python_tools() {
   local tools=build/python-tools
   if [ -x $tools/bin/ruff ] && [ -x $tools/bin/mypy ]; then return; fi

@@ -94,11 +94,15 @@ bool eventually(int timeout_ms, const std::function<bool()>& condition) {
 }
 
 int free_port() {
-  // Programs that run at the same time begin at different places.
-  static int next = first_port + static_cast<int>(static_cast<unsigned>(::getpid()) * 97 % (end_port - first_port));
-  for (int tried = 0; tried < end_port - first_port; ++tried) {
-    int port = next;
-    next = next + 1 < end_port ? next + 1 : first_port;
+  // Programs that scripts/dev/run_tests.py runs at the same time have separate ranges. Others begin at different places.
+  constexpr int ranges = 8;
+  static const char* const range = ::getenv("QUOKKA_PORT_RANGE");
+  static const int count = (end_port - first_port) / (range ? ranges : 1);
+  static const int first = first_port + (range ? std::atoi(range) % ranges * count : 0);
+  static int next = static_cast<int>(static_cast<unsigned>(::getpid()) * 97 % static_cast<unsigned>(count));
+  for (int tried = 0; tried < count; ++tried) {
+    int port = first + next;
+    next = (next + 1) % count;
     if (can_bind(port)) return port;
   }
   throw std::runtime_error("no free port on 127.0.0.1");

@@ -1,13 +1,18 @@
 #!/usr/bin/env bash
-# usage: tidy.sh [--fix]
+# usage: tidy.sh [--fix | --require-linters]
 #
 # Checks the structure of the whole tree (tidy.py), and files that are not in older-files.txt also with the tools of their languages: clang-format,
 # clang-tidy, ruff, mypy and shellcheck. With --fix they are formatted first. The last line is "tidy: ok", or the exit status is not 0.
+# A linter that is not installed is named on the last line, and with --require-linters it is a failure.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 command -v python3 > /dev/null || { echo "tidy: python3 is needed: apt-get install python3-minimal" >&2; exit 1; }
 PATH=$PWD/build/python-tools/bin:$PATH
 failed=0 missing=""
+# Debian 12 has version 14, whose formatting is binding. Debian 13 has 19.
+llvm=14
+if ! command -v clang-format-14 > /dev/null && command -v clang-format-19 > /dev/null; then llvm=19; fi
+export llvm
 
 newer_files() {  # patterns...
   git ls-files --cached --others --exclude-standard -- "$@" | sort -u | grep -vxFf scripts/older-files.txt | while read -r file; do
@@ -45,13 +50,20 @@ python_without_tests=$(grep -vE '^integration-tests/|_test\.py$' <<< "$python" |
 scripts=$(newer_files '*.sh' .ci/run)
 
 if [ "${1:-}" = --fix ]; then
-  check "$sources" 100 clang-format-14 -i
+  check "$sources" 100 "clang-format-$llvm" -i
   check "$python" 100 ruff check --quiet --fix-only --config .ruff.toml
   check "$python" 100 ruff format --quiet --config .ruff.toml
 fi
 python3 scripts/dev/tidy.py || failed=1
+python3 scripts/dev/check_classes.py || failed=1
+python3 -B scripts/dev/dev_scripts_test.py 2>&1 | sed "/^OK$/d;/^Ran /d;/^[-.]*$/d" || failed=1
 python3 scripts/dev/check_links.py || failed=1
-check "$sources" 100 clang-format-14 --dry-run --Werror
+if [ $llvm = 14 ]; then
+  check "$sources" 100 clang-format-14 --dry-run --Werror
+else
+  echo "tidy: formatting is not checked, because clang-format $llvm formats differently from version 14"
+fi
+command -v "clang-tidy-$llvm" > /dev/null || missing+=" clang-tidy-$llvm"
 # Seconds for each file, so only for what changed. Most of them go into what the files include, so those that are compiled together are looked at
 # together: all but the last are included in it.
 read -r -a flags <<< "${CPPFLAGS:--I.}"
@@ -71,14 +83,18 @@ check "$tidied" 1 bash -c '
   IFS=" " read -r -a flags <<< "$tidy_flags"
   for source in "${sources[@]:0:${#sources[@]}-1}"; do flags+=(--extra-arg=-include "--extra-arg=$source"); done
   # Its standard error counts warnings in headers of others.
-  command -v clang-tidy-14 > /dev/null || exit 0
-  exec clang-tidy-14 --quiet --config-file=.clang-tidy --header-filter="$tidy_headers" --extra-arg=-std=c++20 "${flags[@]}" "${sources[-1]}" 2> /dev/null
+  command -v "clang-tidy-$llvm" > /dev/null || exit 0
+  exec "clang-tidy-$llvm" --quiet --config-file=.clang-tidy --header-filter="$tidy_headers" --extra-arg=-std=c++20 "${flags[@]}" "${sources[-1]}" 2> /dev/null
 ' tidy
 check "$python" 100 ruff check --quiet --config .ruff.toml
 check "$python" 100 ruff format --quiet --check --config .ruff.toml
 check "$python_without_tests" 1000 mypy --strict --no-error-summary --cache-dir build/mypy
 check "$scripts" 100 shellcheck -x
 
-if [ -n "$missing" ]; then echo "tidy: not installed, so not run:$missing"; fi
-if [ "$failed" = 1 ]; then exit 1; fi
-echo "tidy: ok"
+if [ -n "$missing" ]; then
+  echo "tidy: incomplete, because these linters are not installed:$missing. scripts/check.sh --all installs them."
+  if [ "${1:-}" = --require-linters ]; then failed=1; fi
+elif [ "$failed" = 0 ]; then
+  echo "tidy: ok"
+fi
+exit "$failed"
