@@ -78,10 +78,11 @@ class DelegationTokenStoreTest : public ::testing::Test {
 };
 
 TEST_F(DelegationTokenStoreTest, ReadsWhatKafkaWrote) {
-  server.put(
-      "/delegation_token/tokens/_JBCqoB6TCy6amM_DNWgEw",
-      R"({"issueTimestamp":1798044207824,"renewers":["User%3Abob"],"tokenRequester":"User%3Aalice","tokenId":"_JBCqoB6TCy6amM_DNWgEw",)"
-      R"("owner":"User%3Aalice","expiryTimestamp":1798130607824,"maxTimestamp":1798649007824,"version":3})");
+  server.put("/delegation_token/tokens/_JBCqoB6TCy6amM_DNWgEw",
+             R"({"issueTimestamp":1798044207824,"renewers":["User%3Abob"],)"
+             R"("tokenRequester":"User%3Aalice","tokenId":"_JBCqoB6TCy6amM_DNWgEw",)"
+             R"("owner":"User%3Aalice","expiryTimestamp":1798130607824,)"
+             R"("maxTimestamp":1798649007824,"version":3})");
   const TokenBroker broker(server, loop, 1);
   ASSERT_TRUE(broker.started);
   ASSERT_EQ(broker.tokens.all().size(), 1u);

@@ -33,7 +33,8 @@ class JaasLoginsTest : public ::testing::Test {
 
   static constexpr const char* kPlain = "plain.sasl.jaas.config";
   const std::string file_ = R"(KafkaServer {
-      org.apache.kafka.common.security.scram.ScramLoginModule required username="broker" password="x";
+      org.apache.kafka.common.security.scram.ScramLoginModule required
+        username="broker" password="x";
       org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="say \"hush\"";
     };)";
 

@@ -62,12 +62,12 @@ class RuleStoreTest : public ::testing::Test {
 };
 
 TEST_F(RuleStoreTest, ReadsWhatKafkaWrote) {
-  server.put(
-      "/kafka-acl/Topic/orders",
-      R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})");
-  server.put(
-      "/kafka-acl-extended/prefixed/TransactionalId/or",
-      R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"10.0.0.1"}]})");
+  server.put("/kafka-acl/Topic/orders",
+             R"({"version":1,"acls":[{"principal":"User:alice",)"
+             R"("permissionType":"Allow","operation":"Read","host":"*"}]})");
+  server.put("/kafka-acl-extended/prefixed/TransactionalId/or",
+             R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow",)"
+             R"("operation":"All","host":"10.0.0.1"}]})");
   Broker broker(server, loop);
   ASSERT_TRUE(broker.started);
   EXPECT_TRUE(broker.allows(Operation::read, ResourceType::topic, "orders"));
@@ -79,9 +79,9 @@ TEST_F(RuleStoreTest, AChangeReachesTheOtherBrokers) {
   Broker one(server, loop), other(server, loop);
   ASSERT_TRUE(add(one, kOrders, kRead));
   ASSERT_TRUE(add(one, kPrefix, {"User:alice", "*", Operation::write, Permission::allow}));
-  EXPECT_EQ(
-      server.data("/kafka-acl/Topic/orders"),
-      R"({"acls":[{"principal":"User:alice","permissionType":"Allow","host":"*","operation":"Read"}],"version":1})");
+  EXPECT_EQ(server.data("/kafka-acl/Topic/orders"),
+            R"({"acls":[{"principal":"User:alice","permissionType":"Allow",)"
+            R"("host":"*","operation":"Read"}],"version":1})");
   EXPECT_EQ(server.data("/kafka-acl-changes/acl_changes_0000000000"), "TOPIC:orders");
   EXPECT_EQ(server.children("/kafka-acl-extended-changes").size(), 1u);
   for (const Broker* broker : {&one, &other}) {
@@ -174,12 +174,12 @@ TEST_F(RuleStoreTest, AnAclThatWasStoredWithoutANotificationReachesTheOthersWhen
 
 TEST_F(RuleStoreTest, RulesThatCannotBeReadAllowNothing) {
   LogCapture log;
-  server.put(
-      "/kafka-acl/Topic/*",
-      R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow","operation":"All","host":"*"}]})");
-  server.put(
-      "/kafka-acl/Topic/orders",
-      R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Forbid","operation":"All","host":"*"}]})");
+  server.put("/kafka-acl/Topic/*",
+             R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Allow",)"
+             R"("operation":"All","host":"*"}]})");
+  server.put("/kafka-acl/Topic/orders",
+             R"({"version":1,"acls":[{"principal":"User:*","permissionType":"Forbid",)"
+             R"("operation":"All","host":"*"}]})");
   Broker broker(server, loop);
   EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"));
   EXPECT_TRUE(broker.allows(Operation::read, ResourceType::topic, "other"));
@@ -188,9 +188,9 @@ TEST_F(RuleStoreTest, RulesThatCannotBeReadAllowNothing) {
 
 TEST_F(RuleStoreTest, AfterAnExpiredSessionAllIsReadAgain) {
   Broker broker(server, loop);
-  server.put(
-      "/kafka-acl/Topic/orders",
-      R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]})");
+  server.put("/kafka-acl/Topic/orders",
+             R"({"version":1,"acls":[{"principal":"User:alice",)"
+             R"("permissionType":"Allow","operation":"Read","host":"*"}]})");
   loop.run_ready();
   EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"))
       << "nobody has notified of it";

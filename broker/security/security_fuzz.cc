@@ -30,7 +30,8 @@ namespace {
 
 constexpr WallTime kNow{1'700'000'000'000};
 constexpr std::string_view kClaims =
-    R"({"sub":"alice","aud":["kafka"],"iss":"us","iat":1699999000,"scope":["a"],"nbf":1699999999.5,"exp":1700000100})";
+    R"({"sub":"alice","aud":["kafka"],"iss":"us","iat":1699999000,)"
+    R"("scope":["a"],"nbf":1699999999.5,"exp":1700000100})";
 constexpr std::string_view kHeader = R"({"alg":"RS256","kid":"k1","typ":"JWT"})";
 constexpr std::string_view kPlainLogin("\0alice\0wonderland", 17);
 
@@ -179,8 +180,8 @@ const std::vector<Parser>& parsers() {
       {read_header, std::string(kHeader)},
       {read_key_set, logins().issuer.key_set()},
       {read_credential, encode(logins().credential)},
-      {read_jaas,
-       R"(org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password='a "b" \n' user_alice=c; // end)"},
+      {read_jaas, R"(org.apache.kafka.common.security.plain.PlainLoginModule required )"
+                  R"(username="admin" password='a "b" \n' user_alice=c; // end)"},
       {read_keys, file("broker.pem")},
       {read_keys, file("broker.jks")},
       {read_keys, file("trust.jks")},

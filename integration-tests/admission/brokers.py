@@ -13,10 +13,19 @@ import clients
 
 START_TIMEOUT_S = 120
 # The variables from which a JVM, or Quokka in its place, takes options.
-JVM_VARIABLES = ("KAFKA_", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "EXTRA_ARGS", "LOG_DIR")
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(JVM_VARIABLES)}
+JVM_VARIABLES = (
+    "KAFKA_",
+    "JAVA_TOOL_OPTIONS",
+    "JDK_JAVA_OPTIONS",
+    "_JAVA_OPTIONS",
+    "EXTRA_ARGS",
+    "LOG_DIR",
+)
+ENVIRONMENT = {
+    name: value for name, value in os.environ.items() if not name.startswith(JVM_VARIABLES)
+}
 
-_ports = iter(range(10_000 + os.getpid() % 20 * 200, 20_000))
+_ports = iter(range(12_000 + os.getpid() % 20 * 200, 20_000))
 _ports_lock = threading.Lock()
 
 
@@ -42,7 +51,13 @@ def create_znodes(zookeeper, znodes):
     with socket.create_connection((host, int(port)), clients.TIMEOUT_S) as connection:
         clients.exchange(connection, struct.pack(">iqiq", 0, 0, 20_000, 0) + buffer(bytes(16)))
         for path in sorted(paths):
-            create = struct.pack(">ii", 1, 1) + buffer(path.encode()) + buffer(znodes.get(path, "").encode()) + open_acl + bytes(4)
+            create = (
+                struct.pack(">ii", 1, 1)
+                + buffer(path.encode())
+                + buffer(znodes.get(path, "").encode())
+                + open_acl
+                + bytes(4)
+            )
             if error := struct.unpack_from(">i", clients.exchange(connection, create), 12)[0]:
                 raise RuntimeError(f"ZooKeeper does not create {path}: error {error}")
         clients.exchange(connection, struct.pack(">ii", 2, -11))
@@ -64,7 +79,12 @@ class Quokka:
         """Yields whether the broker has started."""
         command = [self.program, properties, "--override", "quokka.admin.port=-1"]
         with open(properties.with_name("log"), "wb") as log:
-            broker = subprocess.Popen(command, stdout=log, stderr=log, env={**ENVIRONMENT, "KAFKA_OPTS": " ".join(jvm_options)})
+            broker = subprocess.Popen(
+                command,
+                stdout=log,
+                stderr=log,
+                env={**ENVIRONMENT, "KAFKA_OPTS": " ".join(jvm_options)},
+            )
         try:
             yield self._await_start(broker, internal_port)
             if broker.poll() not in (None, 1):
@@ -77,7 +97,10 @@ class Quokka:
     def _await_start(broker, port):
         deadline = time.monotonic() + START_TIMEOUT_S
         while time.monotonic() < deadline:
-            with contextlib.suppress(ConnectionError), socket.create_connection(("127.0.0.1", port), START_TIMEOUT_S) as connection:
+            with (
+                contextlib.suppress(ConnectionError),
+                socket.create_connection(("127.0.0.1", port), START_TIMEOUT_S) as connection,
+            ):
                 clients.may_describe_acls(connection)
                 return True
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -116,8 +139,24 @@ class Kafka:
 
     def _launch(self, jvm_options):
         driver = Path(__file__).with_name("KafkaBrokers.java")
-        command = ["java", "-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *jvm_options, "-cp", f"{self.tree}/libs/*", driver]
-        return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=ENVIRONMENT)
+        command = [
+            "java",
+            "-Xmx1g",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            *jvm_options,
+            "-cp",
+            f"{self.tree}/libs/*",
+            driver,
+        ]
+        return subprocess.Popen(
+            command,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            text=True,
+            env=ENVIRONMENT,
+        )
 
     @staticmethod
     def _ask(jvm, line):

@@ -53,12 +53,17 @@ def exchange(connection, frame):
 
 
 def request(connection, api_key, version, body):
-    return exchange(connection, struct.pack(">hhi", api_key, version, 1) + string("admission") + body)[4:]
+    return exchange(
+        connection, struct.pack(">hhi", api_key, version, 1) + string("admission") + body
+    )[4:]
 
 
 def may_describe_acls(connection):
     any_acl = struct.pack(">bhbhhbb", 1, -1, 1, -1, -1, 1, 1)
-    return struct.unpack_from(">h", request(connection, 29, 1, any_acl), 4)[0] in (NO_ERROR, SECURITY_DISABLED)
+    return struct.unpack_from(">h", request(connection, 29, 1, any_acl), 4)[0] in (
+        NO_ERROR,
+        SECURITY_DISABLED,
+    )
 
 
 def sasl_step(connection, message):
@@ -73,10 +78,19 @@ def authenticate_scram(connection, client):
     first = f"n={client.user},r=nonce"
     challenge = sasl_step(connection, f"n,,{first}".encode()).decode()
     fields = dict(part.split("=", 1) for part in challenge.split(","))
-    salted = hashlib.pbkdf2_hmac("sha256", client.password.encode(), base64.b64decode(fields["s"]), int(fields["i"]))
+    salted = hashlib.pbkdf2_hmac(
+        "sha256", client.password.encode(), base64.b64decode(fields["s"]), int(fields["i"])
+    )
     key, final = hmac.digest(salted, b"Client Key", "sha256"), f"c=biws,r={fields['r']}"
-    signature = hmac.digest(hashlib.sha256(key).digest(), f"{first},{challenge},{final}".encode(), "sha256")
-    sasl_step(connection, final.encode() + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True))))
+    signature = hmac.digest(
+        hashlib.sha256(key).digest(), f"{first},{challenge},{final}".encode(), "sha256"
+    )
+    sasl_step(
+        connection,
+        final.encode()
+        + b",p="
+        + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True))),
+    )
 
 
 def authenticate(connection, client, credentials):

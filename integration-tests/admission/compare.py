@@ -22,7 +22,10 @@ from credentials import Credentials
 
 HERE = Path(__file__).parent
 NO_START, NOBODY = "no start", "nobody"
-RECORDED_HEADING = "# What Apache Kafka 3.9.1 on Java 17 does with each row of table.py: the clients that it admits.\n"
+RECORDED_HEADING = (
+    "# What Apache Kafka 3.9.1 on Java 17 does with each row of table.py: the "
+    "clients that it admits.\n"
+)
 # Small and quick brokers.
 BASE_KEYS = {
     "broker.id": "1",
@@ -54,7 +57,9 @@ def admitted_in(outcome):
 
 def as_property(value):
     """Kafka reads the file as ISO-8859-1, so anything else is escaped."""
-    return "".join(c if " " <= c <= "~" else f"\\u{ord(c):04x}" for c in value.replace("\\", "\\\\"))
+    return "".join(
+        c if " " <= c <= "~" else f"\\u{ord(c):04x}" for c in value.replace("\\", "\\\\")
+    )
 
 
 def try_row(setup, broker, zookeeper, credentials):
@@ -64,28 +69,39 @@ def try_row(setup, broker, zookeeper, credentials):
     internal_port, port = brokers.free_port(), brokers.free_port()
 
     def filled(value):
-        value = value.replace("<dir>", str(credentials.directory)).replace("<zookeeper>", zookeeper + chroot)
+        value = value.replace("<dir>", str(credentials.directory)).replace(
+            "<zookeeper>", zookeeper + chroot
+        )
         return re.sub(r"<file:(.*?)>", lambda match: credentials.text(match[1]), value)
 
     keys = {
         **BASE_KEYS,
         "zookeeper.connect": "<zookeeper>",
         "log.dirs": str(home / "data"),
-        "listeners": f"INTERNAL://127.0.0.1:{internal_port},CLIENT://{f'[{setup.host}]' if ':' in setup.host else setup.host}:{port}",
+        "listeners": f"INTERNAL://127.0.0.1:{internal_port},"
+        f"CLIENT://{f'[{setup.host}]' if ':' in setup.host else setup.host}:{port}",
         "listener.security.protocol.map": f"INTERNAL:PLAINTEXT,CLIENT:{setup.protocol}",
         **setup.keys,
     }
-    (home / "server.properties").write_text("".join(f"{key}={as_property(filled(value))}\n" for key, value in keys.items()))
+    (home / "server.properties").write_text(
+        "".join(f"{key}={as_property(filled(value))}\n" for key, value in keys.items())
+    )
     options = [filled(each) for each in setup.jvm_options]
     if setup.jaas_file:
         (home / "jaas.conf").write_text(setup.jaas_file)
         options.append(f"-Djava.security.auth.login.config={home}/jaas.conf")
-    brokers.create_znodes(zookeeper, {chroot: "", **{chroot + path: value for path, value in setup.znodes.items()}})
+    brokers.create_znodes(
+        zookeeper, {chroot: "", **{chroot + path: value for path, value in setup.znodes.items()}}
+    )
     with broker.running(home / "server.properties", options, internal_port) as has_started:
         outcome = NO_START
         if has_started:
             uses_tls = setup.protocol.endswith("SSL")
-            admitted = [name for name, each in setup.clients.items() if clients.is_admitted(each, (setup.host, port), uses_tls, credentials)]
+            admitted = [
+                name
+                for name, each in setup.clients.items()
+                if clients.is_admitted(each, (setup.host, port), uses_tls, credentials)
+            ]
             outcome = " ".join(admitted) or NOBODY
     return outcome, (home / "log").read_text(errors="replace").strip().rpartition("\n")[2]
 
@@ -115,19 +131,39 @@ def main():
     kind.add_argument("--quokka", metavar="PROGRAM", help="the quokka-broker to test")
     kind.add_argument("--kafka", metavar="TREE", help="a directory with Kafka's jars in libs/")
     parser.add_argument("--zookeeper", required=True, metavar="HOST:PORT")
-    parser.add_argument("--only", default="", metavar="REGEX", help="run the rows whose names match")
-    parser.add_argument("--record", action="store_true", help="write Kafka's outcomes instead of comparing them")
+    parser.add_argument(
+        "--only", default="", metavar="REGEX", help="run the rows whose names match"
+    )
+    parser.add_argument(
+        "--record", action="store_true", help="write Kafka's outcomes instead of comparing them"
+    )
     arguments = parser.parse_args()
     if arguments.record and not arguments.kafka:
         parser.error("--record needs --kafka")
 
     all_rows = table.rows()
-    chosen = {name: setup for name, setup in all_rows.items() if re.search(arguments.only, name) and (":" not in setup.host or has_ipv6())}
+    chosen = {
+        name: setup
+        for name, setup in all_rows.items()
+        if re.search(arguments.only, name) and (":" not in setup.host or has_ipv6())
+    }
     broker = brokers.Kafka(arguments.kafka) if arguments.kafka else brokers.Quokka(arguments.quokka)
     try:
-        with tempfile.TemporaryDirectory(prefix="quokka-admission-") as directory, ThreadPoolExecutor(broker.threads) as pool:
+        with (
+            tempfile.TemporaryDirectory(prefix="quokka-admission-") as directory,
+            ThreadPoolExecutor(broker.threads) as pool,
+        ):
             credentials = Credentials(Path(directory))
-            results = dict(zip(chosen, pool.map(lambda each: try_row(each, broker, arguments.zookeeper, credentials), chosen.values()), strict=True))
+            results = dict(
+                zip(
+                    chosen,
+                    pool.map(
+                        lambda each: try_row(each, broker, arguments.zookeeper, credentials),
+                        chosen.values(),
+                    ),
+                    strict=True,
+                )
+            )
     finally:
         broker.close()
 
@@ -138,7 +174,9 @@ def main():
         (HERE / "kafka-outcomes.tsv").write_text(RECORDED_HEADING + "".join(lines))
         return 0
     differences = read_outcomes("differences.tsv")
-    mistakes = [f"{name}: there is no such row" for name in (recorded | differences) if name not in all_rows]
+    mistakes = [
+        f"{name}: there is no such row" for name in (recorded | differences) if name not in all_rows
+    ]
     for name, (outcome, last_words) in results.items():
         kafkas = recorded.get(name, "not recorded")
         if arguments.kafka:
@@ -146,8 +184,14 @@ def main():
         else:
             mistake = mistake_of_quokka(outcome, kafkas, differences.get(name))
         if mistake:
-            mistakes.append(f"{name}: {mistake}" + (f"\n    {last_words}" if outcome == NO_START else ""))
-    print(*mistakes, f"{len(results)} of {len(all_rows)} rows ran, {len(mistakes)} are wrong", sep="\n")
+            mistakes.append(
+                f"{name}: {mistake}" + (f"\n    {last_words}" if outcome == NO_START else "")
+            )
+    print(
+        *mistakes,
+        f"{len(results)} of {len(all_rows)} rows ran, {len(mistakes)} are wrong",
+        sep="\n",
+    )
     return 1 if mistakes or not results else 0
 
 

@@ -45,8 +45,15 @@ def scram_credential(password):
     salt = b"salt"
     salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, 4096)
     stored = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
-    parts = {"salt": salt, "stored_key": stored, "server_key": hmac.digest(salted, b"Server Key", "sha256")}
-    return "".join(f"{name}={base64.b64encode(value).decode()}," for name, value in parts.items()) + "iterations=4096"
+    parts = {
+        "salt": salt,
+        "stored_key": stored,
+        "server_key": hmac.digest(salted, b"Server Key", "sha256"),
+    }
+    return (
+        "".join(f"{name}={base64.b64encode(value).decode()}," for name, value in parts.items())
+        + "iterations=4096"
+    )
 
 
 class Credentials:
@@ -61,11 +68,25 @@ class Credentials:
         self._openssl(f"{export} -nokeys -in root.crt -out unmarked.p12")
         self._write_jks("root.jks", trusted=["root"])
         self._write_jks("key-entry.jks", chain=["broker", "middle", "root"])
-        self._openssl(f"pkcs8 -topk8 -in broker.key -v1 PBE-SHA1-3DES -passout pass:{STORE_PASSWORD} -out encrypted.key")
-        (directory / "encrypted.pem").write_text(self.text("encrypted.key") + self.text("broker.chain"))
+        self._openssl(
+            f"pkcs8 -topk8 -in broker.key -v1 PBE-SHA1-3DES -passout pass:{STORE_PASSWORD} "
+            "-out encrypted.key"
+        )
+        (directory / "encrypted.pem").write_text(
+            self.text("encrypted.key") + self.text("broker.chain")
+        )
         self._openssl("genrsa -out other-token.key 2048")
-        modulus = bytes.fromhex(self._openssl("rsa -in broker.key -noout -modulus").decode().split("=")[1])
-        key = {"kty": "RSA", "kid": "k", "use": "sig", "alg": "RS256", "n": base64_url(modulus), "e": "AQAB"}
+        modulus = bytes.fromhex(
+            self._openssl("rsa -in broker.key -noout -modulus").decode().split("=")[1]
+        )
+        key = {
+            "kty": "RSA",
+            "kid": "k",
+            "use": "sig",
+            "alg": "RS256",
+            "n": base64_url(modulus),
+            "e": "AQAB",
+        }
         (directory / "jwks.json").write_text(json.dumps({"keys": [key]}))
         (directory / "no-tls13.security").write_text("jdk.tls.disabledAlgorithms=TLSv1.3\n")
         (directory / "dns.security").write_text("networkaddress.cache.ttl=30\n")
@@ -74,30 +95,66 @@ class Credentials:
         return (self.directory / name).read_text()
 
     def token(self, changes):
-        """A JWT for alice. A change to None removes the claim, and integers are seconds from now."""
-        claims = {"sub": "alice", "iss": "issuer", "aud": "kafka", "iat": -3600, "exp": 3600, **changes}
+        """A JWT for alice. A change to None removes the claim. Integers are seconds from now."""
+        claims = {
+            "sub": "alice",
+            "iss": "issuer",
+            "aud": "kafka",
+            "iat": -3600,
+            "exp": 3600,
+            **changes,
+        }
         key = claims.pop("key", "broker.key")
         now = int(time.time())
-        claims = {name: now + value if isinstance(value, int) else value for name, value in claims.items() if value is not None}
+        claims = {
+            name: now + value if isinstance(value, int) else value
+            for name, value in claims.items()
+            if value is not None
+        }
         header = {"alg": "RS256" if key else "none", "kid": "k"}
         signed = ".".join(base64_url(json.dumps(part).encode()) for part in (header, claims))
-        return signed + "." + (base64_url(self._openssl(f"dgst -sha256 -sign {key}", stdin=signed.encode())) if key else "")
+        return (
+            signed
+            + "."
+            + (
+                base64_url(self._openssl(f"dgst -sha256 -sign {key}", stdin=signed.encode()))
+                if key
+                else ""
+            )
+        )
 
     def _openssl(self, command, *more, stdin=None):
-        return subprocess.run(["openssl", *command.split(), *more], input=stdin, cwd=self.directory, check=True, capture_output=True).stdout
+        return subprocess.run(
+            ["openssl", *command.split(), *more],
+            input=stdin,
+            cwd=self.directory,
+            check=True,
+            capture_output=True,
+        ).stdout
 
     def _issue(self, name, issuer, subject, extensions):
         (self.directory / "extensions").write_text(extensions + "\n")
         key = "rsa:2048" if name == "broker" else EC_KEY
-        self._openssl(f"req -new -utf8 -newkey {key} -nodes -keyout {name}.key -out {name}.csr -subj", subject)
-        signer = f"-CA {issuer}.crt -CAkey {issuer}.key -CAcreateserial" if issuer else f"-signkey {name}.key"
-        self._openssl(f"x509 -req -in {name}.csr {signer} -days {0 if name == 'expired' else 30} -extfile extensions -out {name}.crt")
+        self._openssl(
+            f"req -new -utf8 -newkey {key} -nodes -keyout {name}.key -out {name}.csr -subj", subject
+        )
+        signer = (
+            f"-CA {issuer}.crt -CAkey {issuer}.key -CAcreateserial"
+            if issuer
+            else f"-signkey {name}.key"
+        )
+        self._openssl(
+            f"x509 -req -in {name}.csr {signer} -days {0 if name == 'expired' else 30} "
+            f"-extfile extensions -out {name}.crt"
+        )
         chain = self.text(f"{name}.crt") + (self.text(f"{issuer}.chain") if issuer else "")
         (self.directory / f"{name}.chain").write_text(chain)
         (self.directory / f"{name}.pem").write_text(self.text(f"{name}.key") + chain)
 
     def _write_jks(self, name, trusted=(), chain=()):
-        """The key of the key entry is a placeholder, because a truststore's keys are never decrypted."""
+        """The key of the key entry is a placeholder, because a truststore's keys are never
+        decrypted.
+        """
 
         def text(value):
             return struct.pack(">H", len(value)) + value.encode()
@@ -106,9 +163,19 @@ class Credentials:
             der = ssl.PEM_cert_to_DER_cert(self.text(f"{of}.crt"))
             return text("X.509") + struct.pack(">I", len(der)) + der
 
-        entries = [struct.pack(">I", 2) + text(each) + bytes(8) + certificate(each) for each in trusted]
+        entries = [
+            struct.pack(">I", 2) + text(each) + bytes(8) + certificate(each) for each in trusted
+        ]
         if chain:
-            entries.append(struct.pack(">I", 1) + text("key") + bytes(8) + struct.pack(">II", 0, len(chain)) + b"".join(map(certificate, chain)))
+            entries.append(
+                struct.pack(">I", 1)
+                + text("key")
+                + bytes(8)
+                + struct.pack(">II", 0, len(chain))
+                + b"".join(map(certificate, chain))
+            )
         body = struct.pack(">III", 0xFEEDFEED, 2, len(entries)) + b"".join(entries)
-        digest = hashlib.sha1(STORE_PASSWORD.encode("utf-16-be") + b"Mighty Aphrodite" + body).digest()
+        digest = hashlib.sha1(
+            STORE_PASSWORD.encode("utf-16-be") + b"Mighty Aphrodite" + body
+        ).digest()
         (self.directory / name).write_bytes(body + digest)

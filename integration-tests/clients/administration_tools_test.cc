@@ -173,9 +173,8 @@ TEST_F(AdministrationTools, WhatIsWrittenIsVerified) {
   const std::vector<std::string> reading = {"--topic",        "verified", "--group-id", "verifying",
                                             "--max-messages", "100",      "--verbose"};
   const std::string read = run("kafka-verifiable-consumer", reading);
-  EXPECT_TRUE(has(
-      read,
-      R"("name":"partitions_assigned","partitions":[{"topic":"verified","partition":0},{"topic":"verified","partition":1}]})"))
+  EXPECT_TRUE(has(read, R"("name":"partitions_assigned","partitions":[{"topic":"verified",)"
+                        R"("partition":0},{"topic":"verified","partition":1}]})"))
       << read;
   EXPECT_TRUE(has(read, R"("name":"record_data","key":"9","value":"7.99","topic":"verified")"))
       << read;

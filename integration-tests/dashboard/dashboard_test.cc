@@ -114,19 +114,22 @@ TEST_F(DashboardTest, ShowsProblemsAndThatTheBrokerDoesNotAnswer) {
 TEST_F(DashboardTest, FormatsNumbersSizesAndTimes) {
   browser->open(url());
   const auto written = browser->run(R"(return import('/dashboard/words.js').then((words) => [
-    words.amount(0), words.amount(999.7), words.amount(12345), words.bytes(1536), words.bytesPerSecond(2.5e9), words.percent(12.34),
-    words.milliseconds(0.04), words.milliseconds(1500), words.count(1234567), words.duration(0.42), words.duration(119), words.duration(7200),
+    words.amount(0), words.amount(999.7), words.amount(12345), words.bytes(1536),
+    words.bytesPerSecond(2.5e9), words.percent(12.34),
+    words.milliseconds(0.04), words.milliseconds(1500), words.count(1234567),
+    words.duration(0.42), words.duration(119), words.duration(7200),
     words.counted(1, 'broker'), words.counted(2, 'broker')]))");
-  EXPECT_EQ(
-      written,
-      R"(["0","1 k","12.3 k","1.54 kB","2.5 GB/s","12.3 %","0.04 ms","1.5 s","1,234,567","0.4 s","119 s","2 h","1 broker","2 brokers"])");
+  EXPECT_EQ(written, R"(["0","1 k","12.3 k","1.54 kB","2.5 GB/s","12.3 %","0.04 ms","1.5 s",)"
+                     R"("1,234,567","0.4 s","119 s","2 h","1 broker","2 brokers"])");
 }
 
 TEST_F(DashboardTest, AddsUpBrokersThatTakeSamplesAtDifferentMoments) {
   browser->open(url());
   const auto sums = browser->run(R"(return import('/dashboard/figures.js').then(({ together }) => {
-    const samples = (from, records, time) => [0, 1, 2, 3].map((i) => ({ at_ms: from + 10000 * i, records_in: records, produce_ms_p99: time }));
-    return together([samples(103000, 10, 5), samples(107000, 1, null)], 10000).map((each) => [each.at_ms, each.records_in, each.produce_ms_p99]);
+    const samples = (from, records, time) => [0, 1, 2, 3]
+      .map((i) => ({ at_ms: from + 10000 * i, records_in: records, produce_ms_p99: time }));
+    return together([samples(103000, 10, 5), samples(107000, 1, null)], 10000)
+      .map((each) => [each.at_ms, each.records_in, each.produce_ms_p99]);
   }))");
   EXPECT_EQ(sums, "[[110000,11,5],[120000,11,5],[130000,11,5]]");
 }

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """usage: documented-commands.py TREE [TRANSCRIPT]
 
-Types the commands of a transcript, by default documented-commands.txt, as a person does in the folder of an installed tree. They run in a network and
-a process namespace of their own: the ports are those of Apache Kafka's documentation, and no server outlives the test.
+Types the commands of a transcript, by default documented-commands.txt, as a person does in the
+folder of an installed tree. They run in a network and a process namespace of their own: the
+ports are those of Apache Kafka's documentation, and no server outlives the test.
 
-A transcript has a command, and below it what it prints. Lines may be left out, and blanks do not count.
+A transcript has a command, and below it what it prints. Lines may be left out, and blanks do not
+count.
 
     $ command    runs to its end, and must succeed
     ! command    the same, and must fail
@@ -76,7 +78,14 @@ class Terminal:
     def start(self, step: Step) -> tuple[subprocess.Popen[str], Path]:
         output = self.folder / f"output-{step.line}"
         with output.open("w") as file:
-            process = subprocess.Popen(["bash", "-c", step.command], cwd=self.folder, stdin=subprocess.PIPE, stdout=file, stderr=file, text=True)
+            process = subprocess.Popen(
+                ["bash", "-c", step.command],
+                cwd=self.folder,
+                stdin=subprocess.PIPE,
+                stdout=file,
+                stderr=file,
+                text=True,
+            )
         assert process.stdin
         process.stdin.write(step.typed)
         process.stdin.close()
@@ -88,13 +97,21 @@ class Terminal:
             started, process = self.background.pop()
             process.send_signal(signal.SIGINT)
             code = process.wait(TIMEOUT_S)
-            return None if code in (0, 130, -signal.SIGINT) else f"{started.command} ended with status {code}"
+            return (
+                None
+                if code in (0, 130, -signal.SIGINT)
+                else f"{started.command} ended with status {code}"
+            )
         deadline = time.monotonic() + TIMEOUT_S
         while True:
             process, output = self.start(step)
             if step.kind == "&":
                 self.background.append((step, process))
-                while not prints(output.read_text(), step.expected) and process.poll() is None and time.monotonic() < deadline:
+                while (
+                    not prints(output.read_text(), step.expected)
+                    and process.poll() is None
+                    and time.monotonic() < deadline
+                ):
                     time.sleep(0.05)
             else:
                 process.wait(TIMEOUT_S)
@@ -142,7 +159,10 @@ def main() -> None:
         steps = steps_of(transcript)
         for step in steps:
             if wrong := terminal.run(step):
-                print(f"{transcript.name}:{step.line}: {step.command or step.kind}: {wrong}", file=sys.stderr)
+                print(
+                    f"{transcript.name}:{step.line}: {step.command or step.kind}: {wrong}",
+                    file=sys.stderr,
+                )
                 failed += 1
     print(f"{len(steps) - failed} of {len(steps)} documented commands do what they should")
     sys.exit(min(failed, 1))

@@ -4,14 +4,19 @@
 Writes into FOLDER, testdata/<commit of the release>, what a release promises:
 
 - `offers.txt`: what it offers to clients and people, for offers_test.cc.
-- `stopped/` and `killed/`: what it leaves on disk, for stored_cluster_test.cc, after a clean stop, and after a second start and kill -9. Each has
-  `servers.tar.gz`, the directories of the ZooKeeper server and the broker, and what clients read there: `records.tsv`, `offsets.tsv`, `topics.txt`.
-- `format.txt`: the version of this layout. A folder without it has version 1. Version 2 adds dynamic configs, quotas, credentials, ACLs and a move
-  between log directories, for stored_state.cc, with three more files in `stopped/` and `killed/`: `broker.properties` (the configs that the
-  broker needs to read them), `described.txt` (commands and what they printed) and `token.txt` (id and HMAC of a delegation token).
+- `stopped/` and `killed/`: what it leaves on disk, for stored_cluster_test.cc, after a
+  clean stop, and after a second start and kill -9. Each has `servers.tar.gz`, the
+  directories of the ZooKeeper server and the broker, and what clients read there:
+  `records.tsv`, `offsets.tsv`, `topics.txt`.
+- `format.txt`: the version of this layout. A folder without it has version 1. Version 2
+  adds dynamic configs, quotas, credentials, ACLs and a move between log directories, for
+  stored_state.cc, with three more files in `stopped/` and `killed/`: `broker.properties`
+  (the configs that the broker needs to read them), `described.txt` (commands and what they
+  printed) and `token.txt` (id and HMAC of a delegation token).
 
-TREE is a checkout of the release in which `make` has run. Needs confluent-kafka for Python, and the integration tests of this tree, built.
-VARIANT names the build of both trees if it is not the release build.
+TREE is a checkout of the release in which `make` has run. Needs confluent-kafka for Python, and
+the integration tests of this tree, built. VARIANT names the build of both trees if it is not the
+release build.
 """
 
 import gzip
@@ -138,8 +143,12 @@ class Cluster:
         # ZooKeeper's log takes 64 MB at once unless it is told otherwise.
         environment = os.environ | {"KAFKA_OPTS": "-Dzookeeper.preAllocSize=64"}
         command = [str(self.scripts / script), *arguments]
-        with tempfile.TemporaryFile("w+") as output:  # not a pipe: servers in the background keep it open
-            subprocess.run(command, input=text, text=True, env=environment, stdout=output, check=True)
+        with tempfile.TemporaryFile(
+            "w+"
+        ) as output:  # not a pipe: servers in the background keep it open
+            subprocess.run(
+                command, input=text, text=True, env=environment, stdout=output, check=True
+            )
             output.seek(0)
             return output.read()
 
@@ -149,7 +158,16 @@ class Cluster:
 
     def start(self) -> None:
         ports = ["--zookeeper-port", str(self.zookeeper_port)]
-        self.run("cluster-start.sh", "--dir", str(self.directory), "--brokers", "1", "--zookeepers", "1", *ports)
+        self.run(
+            "cluster-start.sh",
+            "--dir",
+            str(self.directory),
+            "--brokers",
+            "1",
+            "--zookeepers",
+            "1",
+            *ports,
+        )
 
     def stop(self, *how: str) -> None:
         self.run("cluster-stop.sh", "--dir", str(self.directory), *how)
@@ -166,7 +184,9 @@ class Cluster:
 
     def client(self, keys: dict[str, Any]) -> dict[str, Any]:
         # The producers of open transactions outlive the broker, and would log that it is gone.
-        return {"bootstrap.servers": self.bootstrap, "log_level": 0} | {key.replace("_", "."): value for key, value in keys.items()}
+        return {"bootstrap.servers": self.bootstrap, "log_level": 0} | {
+            key.replace("_", "."): value for key, value in keys.items()
+        }
 
 
 def write_records(cluster: Cluster, round_name: str) -> None:
@@ -174,30 +194,55 @@ def write_records(cluster: Cluster, round_name: str) -> None:
         producer = cluster.producer(compression_type=codec, linger_ms=100)
         for i in range(20):
             value = f"{codec} {round_name} {i} " + "x" * 50
-            producer.produce("codecs", value, key=f"key {i}", partition=partition, timestamp=FIRST_TIMESTAMP_MS + i, headers={"number": str(i)})
+            producer.produce(
+                "codecs",
+                value,
+                key=f"key {i}",
+                partition=partition,
+                timestamp=FIRST_TIMESTAMP_MS + i,
+                headers={"number": str(i)},
+            )
         producer.flush(TIMEOUT_S)
     producer = cluster.producer(linger_ms=0, batch_num_messages=5)
     for i in range(UPDATES):
-        producer.produce("segments", f"{round_name} {i} " + "y" * 50, partition=0, timestamp=FIRST_TIMESTAMP_MS + 1000 * i)
+        producer.produce(
+            "segments",
+            f"{round_name} {i} " + "y" * 50,
+            partition=0,
+            timestamp=FIRST_TIMESTAMP_MS + 1000 * i,
+        )
         # The last update of every seventh key deletes it.
         value = None if i >= 80 and i % 7 == 0 else f"{round_name} {i} " + "z" * 50
-        producer.produce("compacted", value, key=f"key {i % 20}", partition=0, timestamp=FIRST_TIMESTAMP_MS + i)
+        producer.produce(
+            "compacted", value, key=f"key {i % 20}", partition=0, timestamp=FIRST_TIMESTAMP_MS + i
+        )
         if i % 10 == 0:
             producer.flush(TIMEOUT_S)
     producer.flush(TIMEOUT_S)
     lines = "".join(f"key {i}\tline {i} {round_name}\n" for i in range(20))
     words = ["--topic", "lines", "--property", "parse.key=true"]
-    cluster.run("kafka-console-producer.sh", "--bootstrap-server", cluster.bootstrap, *words, text=lines)
+    cluster.run(
+        "kafka-console-producer.sh", "--bootstrap-server", cluster.bootstrap, *words, text=lines
+    )
 
 
 def write_transactions(cluster: Cluster, round_name: str) -> Producer:
-    """Returns the producer of the transaction that stays open: the end of the producer would abort it."""
+    """Returns the producer of the transaction that stays open: the end of the producer would abort
+    it.
+    """
     for end in ("committed", "aborted", "open"):
-        producer = cluster.producer(transactional_id=f"{end} {round_name}", transaction_timeout_ms=900_000)
+        producer = cluster.producer(
+            transactional_id=f"{end} {round_name}", transaction_timeout_ms=900_000
+        )
         producer.init_transactions(TIMEOUT_S)
         producer.begin_transaction()
         for i in range(10):
-            producer.produce("transactions", f"{end} {round_name} {i}", partition=i % 2, timestamp=FIRST_TIMESTAMP_MS + i)
+            producer.produce(
+                "transactions",
+                f"{end} {round_name} {i}",
+                partition=i % 2,
+                timestamp=FIRST_TIMESTAMP_MS + i,
+            )
         producer.flush(TIMEOUT_S)
         if end == "committed":
             producer.commit_transaction(TIMEOUT_S)
@@ -214,13 +259,23 @@ def commit_offsets(cluster: Cluster, group: str, offset: int, **keys: str) -> No
         if time.monotonic() > deadline:
             raise TimeoutError(f"{group} gets no partitions")
         consumer.poll(0.1)
-    consumer.commit(offsets=[TopicPartition("codecs", p, offset + p) for p in range(len(CODECS))], asynchronous=False)
+    consumer.commit(
+        offsets=[TopicPartition("codecs", p, offset + p) for p in range(len(CODECS))],
+        asynchronous=False,
+    )
     consumer.close()
 
 
 def read_all(cluster: Cluster, topic: str) -> list[str]:
-    """Everything in the topic, aborted and open transactions included: topic, partition, offset, timestamp, key, value, headers."""
-    settings = {"group.id": "unused", "enable.auto.commit": False, "enable.partition.eof": True, "isolation.level": "read_uncommitted"}
+    """Everything in the topic, aborted and open transactions included: topic, partition, offset,
+    timestamp, key, value, headers.
+    """
+    settings = {
+        "group.id": "unused",
+        "enable.auto.commit": False,
+        "enable.partition.eof": True,
+        "isolation.level": "read_uncommitted",
+    }
     consumer = Consumer(cluster.client(settings))
     partitions = TOPICS[topic][0]
     consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for p in range(partitions)])
@@ -235,8 +290,17 @@ def read_all(cluster: Cluster, topic: str) -> list[str]:
             ended += 1
             continue
         headers = ",".join(f"{name}={value.decode()}" for name, value in message.headers() or [])
-        texts = ["null" if text is None else text.decode() for text in (message.key(), message.value())]
-        row = [topic, message.partition(), message.offset(), message.timestamp()[1], *texts, headers]
+        texts = [
+            "null" if text is None else text.decode() for text in (message.key(), message.value())
+        ]
+        row = [
+            topic,
+            message.partition(),
+            message.offset(),
+            message.timestamp()[1],
+            *texts,
+            headers,
+        ]
         rows.append((message.partition(), message.offset(), "\t".join(map(str, row))))
     consumer.close()
     return [text for _, _, text in sorted(rows)]
@@ -266,22 +330,67 @@ def create_token(cluster: Cluster) -> str:
     """Returns the id and the HMAC of a delegation token of alice, on one line."""
     client = cluster.directory / "alice.properties"
     jaas = f'{SCRAM_MODULE} username="alice" password="of-alice";'
-    client.write_text(properties_text({"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "SCRAM-SHA-256", "sasl.jaas.config": jaas}))
-    words = ["--command-config", str(client), "--create", "--max-life-time-period", "-1", "--renewer-principal", "User:bob"]
-    table = cluster.run("kafka-delegation-tokens.sh", "--bootstrap-server", cluster.sasl_bootstrap, *words)
+    client.write_text(
+        properties_text(
+            {
+                "security.protocol": "SASL_PLAINTEXT",
+                "sasl.mechanism": "SCRAM-SHA-256",
+                "sasl.jaas.config": jaas,
+            }
+        )
+    )
+    words = [
+        "--command-config",
+        str(client),
+        "--create",
+        "--max-life-time-period",
+        "-1",
+        "--renewer-principal",
+        "User:bob",
+    ]
+    table = cluster.run(
+        "kafka-delegation-tokens.sh", "--bootstrap-server", cluster.sasl_bootstrap, *words
+    )
     return " ".join(table.splitlines()[-1].split()[:2]) + "\n"
 
 
 def moved_bytes(cluster: Cluster) -> int:
-    return sum(file.stat().st_size for file in cluster.directory.glob("broker-1/*/segments-0.*-future/*.log"))
+    return sum(
+        file.stat().st_size
+        for file in cluster.directory.glob("broker-1/*/segments-0.*-future/*.log")
+    )
 
 
 def begin_move(cluster: Cluster) -> None:
-    """Leaves segments-0 partly copied to the other log directory: at one byte a second only the first step runs, and at zero none."""
-    target = next(cluster.directory / each for each in LOG_DIRS if not (cluster.directory / each / "segments-0").exists())
+    """Leaves segments-0 partly copied to the other log directory: at one byte a second only the
+    first step runs, and at zero none.
+    """
+    target = next(
+        cluster.directory / each
+        for each in LOG_DIRS
+        if not (cluster.directory / each / "segments-0").exists()
+    )
     plan = cluster.directory / "move.json"
-    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "segments", "partition": 0, "replicas": [1], "log_dirs": [str(target)]}]}))
-    cluster.tool("kafka-reassign-partitions.sh --execute --replica-alter-log-dirs-throttle 1", "--reassignment-json-file", str(plan))
+    plan.write_text(
+        json.dumps(
+            {
+                "version": 1,
+                "partitions": [
+                    {
+                        "topic": "segments",
+                        "partition": 0,
+                        "replicas": [1],
+                        "log_dirs": [str(target)],
+                    }
+                ],
+            }
+        )
+    )
+    cluster.tool(
+        "kafka-reassign-partitions.sh --execute --replica-alter-log-dirs-throttle 1",
+        "--reassignment-json-file",
+        str(plan),
+    )
     deadline = time.monotonic() + TIMEOUT_S
     while moved_bytes(cluster) == 0:
         if time.monotonic() > deadline:
@@ -291,7 +400,9 @@ def begin_move(cluster: Cluster) -> None:
 
 
 def pack(directory: Path, archive: Path) -> None:
-    """The data of both servers, with nothing in the archive that tells of this machine or this hour but what the servers wrote."""
+    """The data of both servers, with nothing in the archive that tells of this machine or this hour
+    but what the servers wrote.
+    """
 
     def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
         entry.uid = entry.gid = 0
@@ -299,12 +410,18 @@ def pack(directory: Path, archive: Path) -> None:
         entry.mtime = FIRST_TIMESTAMP_MS // 1000
         return entry
 
-    with open(archive, "wb") as file, gzip.GzipFile("", "wb", mtime=0, fileobj=file) as packed, tarfile.open(fileobj=packed, mode="w") as tar:
+    with (
+        open(archive, "wb") as file,
+        gzip.GzipFile("", "wb", mtime=0, fileobj=file) as packed,
+        tarfile.open(fileobj=packed, mode="w") as tar,
+    ):
         for data in (*LOG_DIRS, "zookeeper-1/data"):
             for path in sorted((directory / data).rglob("*")):
                 entry = anonymous(tar.gettarinfo(path, str(path.relative_to(directory))))
                 content = path.read_bytes() if path.is_file() else b""
-                if path.name == ".zookeeper-session":  # It names the host and an inode, which never match in a test.
+                if (
+                    path.name == ".zookeeper-session"
+                ):  # It names the host and an inode, which never match in a test.
                     content = re.sub(rb"place=.*", b"place=elsewhere 0:0", content)
                 if bytes(directory) in content:
                     raise ValueError(f"{path} contains a path of this machine")
@@ -316,11 +433,19 @@ def save(cluster: Cluster, folder: Path, offset: int, token: str, *how_to_stop: 
     folder.mkdir(exist_ok=True)
     records = [row for topic in TOPICS for row in read_all(cluster, topic)]
     (folder / "records.tsv").write_text("\n".join(records) + "\n")
-    rows = [f"{group}\tcodecs\t{p}\t{offset + p}" for group in ("classic", "consumer") for p in range(len(CODECS))]
+    rows = [
+        f"{group}\tcodecs\t{p}\t{offset + p}"
+        for group in ("classic", "consumer")
+        for p in range(len(CODECS))
+    ]
     (folder / "offsets.tsv").write_text("\n".join(rows) + "\n")
-    (folder / "topics.txt").write_text(cluster.run("kafka-topics.sh", "--bootstrap-server", cluster.bootstrap, "--describe"))
+    (folder / "topics.txt").write_text(
+        cluster.run("kafka-topics.sh", "--bootstrap-server", cluster.bootstrap, "--describe")
+    )
     (folder / "broker.properties").write_text(properties_text(SECURITY))
-    (folder / "described.txt").write_text("".join(f"$ {command}\n{cluster.tool(command)}" for command in DESCRIPTIONS))
+    (folder / "described.txt").write_text(
+        "".join(f"$ {command}\n{cluster.tool(command)}" for command in DESCRIPTIONS)
+    )
     (folder / "token.txt").write_text(token)
     cluster.stop(*how_to_stop)
     if moved_bytes(cluster) == 0:
@@ -329,10 +454,20 @@ def save(cluster: Cluster, folder: Path, offset: int, token: str, *how_to_stop: 
 
 
 def write_offers(tree: Path, file: Path) -> None:
-    program = Path(__file__).resolve().parents[2] / "build" / VARIANT / "integration-tests/promises/integration-tests"
+    program = (
+        Path(__file__).resolve().parents[2]
+        / "build"
+        / VARIANT
+        / "integration-tests/promises/integration-tests"
+    )
     programs = os.environ.get("QUOKKA_BIN", str(tree.resolve() / "build" / VARIANT))
     environment = os.environ | {"QUOKKA_BIN": programs, "QUOKKA_WRITE_OFFERS": str(file.resolve())}
-    subprocess.run([program, "--gtest_filter=OffersTest.*", "--gtest_brief=1"], cwd=tree, env=environment, check=True)
+    subprocess.run(
+        [program, "--gtest_filter=OffersTest.*", "--gtest_brief=1"],
+        cwd=tree,
+        env=environment,
+        check=True,
+    )
 
 
 def write_round(cluster: Cluster, name: str, offset: int) -> Producer:

@@ -119,8 +119,8 @@ void StoredState::expect_quota(const ClientKeys& client, const std::string& labe
 void StoredState::expect_move_finishes() const {
   std::filesystem::path from = cluster_.data_directory(1), to = cluster_.data_directory(1) + "-2";
   if (!std::filesystem::exists(from / "segments-0")) std::swap(from, to);
-  const std::string lag =
-      R"(kafka_server_ReplicaAlterLogDirsManager_Value{name="MaxLag",clientId="ReplicaAlterLogDirs"})";
+  const std::string lag = R"(kafka_server_ReplicaAlterLogDirsManager_Value{name="MaxLag",)"
+                          R"(clientId="ReplicaAlterLogDirs"})";
   ASSERT_GT(cluster_.metric(1, lag).value_or(0), 0) << "the stored throttle holds the move back";
 
   run_tool(

@@ -36,7 +36,8 @@ TEST(Jaas, MistakesAreNamedWithoutSecrets) {
 TEST(Jaas, FilesHaveSections) {
   const std::string file = R"(// Of the brokers
     KafkaServer {
-      org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="hush";
+      org.apache.kafka.common.security.plain.PlainLoginModule required
+        username="admin" password="hush";
       org.apache.kafka.common.security.scram.ScramLoginModule required;
     };
     Client { org.apache.zookeeper.server.auth.DigestLoginModule required

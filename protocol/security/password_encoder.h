@@ -1,7 +1,8 @@
 // Encrypts the passwords among the settings that ZooKeeper holds, byte for byte as Kafka's
 // PasswordEncoder does:
 //
-//   initializationVector:<base64>,keyLength:<bits>,salt:<base64>,keyFactoryAlgorithm:<name>,cipherAlgorithm:<name>,iterations:<n>,passwordLength:<n>,
+//   initializationVector:<base64>,keyLength:<bits>,salt:<base64>,keyFactoryAlgorithm:<name>,
+//   cipherAlgorithm:<name>,iterations:<n>,passwordLength:<n>,
 //   encryptedPassword:<base64>
 //
 // keyLength, keyFactoryAlgorithm and iterations say how PBKDF2 makes the key from the secret and

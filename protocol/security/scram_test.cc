@@ -83,8 +83,8 @@ TEST(Scram, FirstMessagesThatAreNone) {
 }
 
 TEST(Scram, AClientSaysThatItHasADelegationToken) {
-  const std::string jaas =
-      R"(org.apache.kafka.common.security.scram.ScramLoginModule required username="id" password="HMAC")";
+  const std::string jaas = R"(org.apache.kafka.common.security.scram.ScramLoginModule required )"
+                           R"(username="id" password="HMAC")";
   for (const auto& [option, is_token] : {std::pair(R"( tokenauth="true";)", true),
                                          {R"( tokenauth="false";)", false},
                                          {";", false}}) {
