@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "protocol/base/secret_text.h"
+#include "protocol/base/version.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
 #include "tools/commands/tools.h"
@@ -95,6 +96,10 @@ int main(int argc, char** argv) {
     if (tool != nullptr) arguments.erase(arguments.begin());
   }
   if (tool != nullptr) return tool->run(arguments);
+  if (arguments.size() == 1 && arguments.front() == "--version") {
+    std::cout << quokka::version_text() << "\n";
+    return 0;
+  }
   if (arguments.size() == 1 && arguments.front() == "--names") return print_names();
   if (arguments.size() == 2 && arguments.front() == "--man" && find(arguments.back()) != nullptr)
     return find(arguments.back())->run({"--help", "man"});

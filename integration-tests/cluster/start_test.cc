@@ -104,8 +104,7 @@ TEST_F(StartTest, ProgramsAndMetricsShowOneVersion) {
     return child.output();
   };
   EXPECT_EQ(version_of({program_directory() + "/quokka-tools"}), version_text() + "\n");
-  // Scripts take the first word for Kafka's version.
-  EXPECT_EQ(version_of({"scripts/kafka-topics.sh"}), "3.9.0 (Quokka) " + version_text() + "\n");
+  EXPECT_EQ(version_of({"scripts/kafka-topics.sh"}), "3.9.0 (Quokka)\n" + version_text() + "\n");
   EXPECT_TRUE(version_of({program_directory() + "/quokka-broker"}).ends_with("(" + version_text() + ")\n"));
   LocalCluster cluster({.brokers = 1});
   EXPECT_EQ(cluster.metric(1, std::string("quokka_build_info{version=\"") + kVersion + "\",commit=\"" + kCommit + "\"}"), 1);

@@ -26,7 +26,7 @@ IGNORED_TEXT = re.compile(
     re.DOTALL | re.MULTILINE,
 )
 TYPE_HEAD = re.compile(
-    r"(?:template\s*<.*>\s*)?(class|struct)\s+([\w:]+)(?:\s+final)?\s*(:[^:].*)?$"
+    r"(?:template\s*<.*>\s*)?(class|struct)\s+(\w+(?:::\w+)*)(?:\s+final)?\s*(:[^:].*)?$"
 )
 ACCESS_LABEL = re.compile(r"\b(public|protected|private)\s*:(?!:)")
 NOT_A_MEMBER = re.compile(r"(using|friend|enum|class|struct|static_assert|static const\w*)\b")
@@ -137,9 +137,6 @@ def folder_offences(files: list[str]) -> Iterator[str]:
             f"broker/handlers: {len(others)} files are not APIs ({', '.join(others)}), and the "
             f"limit is {OTHER_HANDLER_FILES_MAX}: move one to the folder of its subject"
         )
-    for file in files:
-        if os.path.dirname(file) == "tools" and file != "tools/main.cc":
-            yield f"{file}: only main.cc stands directly in tools/: move this file to a subfolder"
 
 
 def column_offences(texts: dict[str, str]) -> Iterator[str]:

@@ -26,8 +26,8 @@ struct LoadedGroup {
   int16_t join_version = 0, sync_version = 0, heartbeat_version = 0, leave_version = 0;
 };
 
-// Carries the requests of one GroupMember, which fetches no records. The run and the group outlive
-// it. `on_assigned` is called after each rebalance.
+// Carries the requests of one GroupMemberCore, which fetches no records. The run and the group
+// outlive it. `on_assigned` is called after each rebalance.
 class MemberConnection {
  public:
   MemberConnection(LoadRun& run, const LoadedGroup& group, std::unique_ptr<Stream> stream,
@@ -57,7 +57,7 @@ class MemberConnection {
   }
 
  private:
-  using State = GroupMember::State;
+  using State = GroupMemberCore::State;
 
   template <class Request>
   void send(const Request& request, int16_t version) {
@@ -107,7 +107,7 @@ class MemberConnection {
   LoadRun& run_;
   const LoadedGroup& group_;
   const std::function<void()> on_assigned_;
-  GroupMember member_;
+  GroupMemberCore member_;
   std::vector<uint8_t> frame_;  // Of the request in flight.
   FrameConnection connection_;
   bool has_partitions_ = false;

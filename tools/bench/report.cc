@@ -40,7 +40,7 @@ BenchReport::BenchReport(bool is_json, bool has_brokers)
   std::fflush(stdout);
 }
 
-void BenchReport::add(const Workload& workload, const LoadResult& result) {
+void BenchReport::add(const BenchWorkload& workload, const LoadResult& result) {
   const std::string line = json_of(workload, result);
   lines_ += line + "\n";
   curves_.push_back({std::string(workload.name), result.latencies});
@@ -63,7 +63,7 @@ Status BenchReport::write_files(const std::string& directory) const {
   return {};
 }
 
-std::string BenchReport::json_of(const Workload& workload, const LoadResult& result) const {
+std::string BenchReport::json_of(const BenchWorkload& workload, const LoadResult& result) const {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   boost::json::object line{{"workload", workload.name},
                            {"records_per_second", per_second(result.records, result.took)},
@@ -84,7 +84,7 @@ std::string BenchReport::json_of(const Workload& workload, const LoadResult& res
   return boost::json::serialize(line);
 }
 
-void BenchReport::print_row(const Workload& workload, const LoadResult& result) const {
+void BenchReport::print_row(const BenchWorkload& workload, const LoadResult& result) const {
   std::printf("%-21s ", std::string(workload.name).c_str());
   if (!workload.counted.empty()) {
     std::printf("%lld %s in %.3f s", static_cast<long long>(result.requests),

@@ -18,14 +18,14 @@ class BenchReport {
   // `has_brokers`: the processor time of brokers is measured.
   BenchReport(bool is_json, bool has_brokers);
 
-  void add(const Workload& workload, const LoadResult& result);
+  void add(const BenchWorkload& workload, const LoadResult& result);
   // Writes results.json, a line for each workload, and latencies.svg. INVALID_REQUEST: the
   // directory cannot be made or written to.
   Status write_files(const std::string& directory) const;
 
  private:
-  std::string json_of(const Workload& workload, const LoadResult& result) const;
-  void print_row(const Workload& workload, const LoadResult& result) const;
+  std::string json_of(const BenchWorkload& workload, const LoadResult& result) const;
+  void print_row(const BenchWorkload& workload, const LoadResult& result) const;
 
   const bool is_json_, has_brokers_;
   std::string lines_;  // of JSON

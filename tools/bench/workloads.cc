@@ -7,43 +7,43 @@ namespace quokka {
 namespace {
 
 // A batch of one byte at most has one record.
-constexpr Workload kWorkloads[] = {
+constexpr BenchWorkload kWorkloads[] = {
     {.name = "produce",
      .purpose = "produces as the other options specify",
-     .kind = Workload::Kind::WRITE,
+     .kind = BenchWorkload::Kind::WRITE,
      .connections = 4},
     {.name = "fetch",
      .purpose = "fetches such records repeatedly",
-     .kind = Workload::Kind::READ,
+     .kind = BenchWorkload::Kind::READ,
      .connections = 4},
     {.name = "produce-100b",
      .purpose = "records of 100 bytes in batches of 16 KiB",
-     .kind = Workload::Kind::WRITE},
+     .kind = BenchWorkload::Kind::WRITE},
     {.name = "produce-1kib",
      .purpose = "records of 1 KiB in batches of 64 KiB",
-     .kind = Workload::Kind::WRITE,
+     .kind = BenchWorkload::Kind::WRITE,
      .record_bytes = 1024,
      .batch_bytes = 65536},
     {.name = "produce-single",
      .purpose = "one record in each request, over 100 connections",
-     .kind = Workload::Kind::WRITE,
+     .kind = BenchWorkload::Kind::WRITE,
      .connections = 100,
      .in_flight = 1,
      .batch_bytes = 1},
     {.name = "produce-replicated",
      .purpose = "produce-100b with three replicas and acks=all",
-     .kind = Workload::Kind::WRITE,
+     .kind = BenchWorkload::Kind::WRITE,
      .acks = -1,
      .replicas = 3},
     {.name = "end-to-end",
      .purpose = "the latency from scheduled send to fetch, at 10,000 records of 1 KiB per second",
-     .kind = Workload::Kind::END_TO_END,
+     .kind = BenchWorkload::Kind::END_TO_END,
      .record_bytes = 1024,
      .batch_bytes = 1,
      .rate = 10000},
     {.name = "end-to-end-replicated",
      .purpose = "end-to-end with 5,000 records per second, three replicas and acks=all",
-     .kind = Workload::Kind::END_TO_END,
+     .kind = BenchWorkload::Kind::END_TO_END,
      .record_bytes = 1024,
      .batch_bytes = 1,
      .acks = -1,
@@ -51,57 +51,57 @@ constexpr Workload kWorkloads[] = {
      .rate = 5000},
     {.name = "catch-up-1",
      .purpose = "reads from the page cache over one connection",
-     .kind = Workload::Kind::READ,
+     .kind = BenchWorkload::Kind::READ,
      .connections = 1},
     {.name = "catch-up-2",
      .purpose = "catch-up-1 over two connections",
-     .kind = Workload::Kind::READ,
+     .kind = BenchWorkload::Kind::READ,
      .connections = 2},
     {.name = "cold-read",
      .purpose = "reads from the disk over two connections; needs --log-dirs",
-     .kind = Workload::Kind::COLD_READ,
+     .kind = BenchWorkload::Kind::COLD_READ,
      .connections = 2},
     {.name = "connections",
      .purpose = "10,000 connections, each with one request",
-     .kind = Workload::Kind::CONNECTIONS,
+     .kind = BenchWorkload::Kind::CONNECTIONS,
      .counted = "connections",
      .connections = 10000,
      .in_flight = 32},
     {.name = "group",
      .purpose =
          "a group of 100 members with as many partitions, until every member has its assignment",
-     .kind = Workload::Kind::GROUPS,
+     .kind = BenchWorkload::Kind::GROUPS,
      .counted = "members",
      .connections = 100},
     {.name = "groups",
      .purpose = "group with 100 groups of 10 members",
-     .kind = Workload::Kind::GROUPS,
+     .kind = BenchWorkload::Kind::GROUPS,
      .counted = "members",
      .connections = 10,
      .groups = 100},
     {.name = "leaders",
      .purpose = "waits until all partitions of --topic have a leader that serves them",
-     .kind = Workload::Kind::LEADERS,
+     .kind = BenchWorkload::Kind::LEADERS,
      .counted = "partitions"},
 };
 
 }  // namespace
 
-const Workload* workload_named(std::string_view name) {
-  const auto* found = std::ranges::find(kWorkloads, name, &Workload::name);
+const BenchWorkload* workload_named(std::string_view name) {
+  const auto* found = std::ranges::find(kWorkloads, name, &BenchWorkload::name);
   return found == std::end(kWorkloads) ? nullptr : found;
 }
 
 std::vector<std::string_view> workload_names() {
   std::vector<std::string_view> names;
-  for (const Workload& each : kWorkloads) names.push_back(each.name);
+  for (const BenchWorkload& each : kWorkloads) names.push_back(each.name);
   return names;
 }
 
 std::string workloads_text() {
   std::string text =
       "Comma-separated workloads to run. Default: " + std::string(kDefaultWorkloads) + ".";
-  for (const Workload& each : kWorkloads)
+  for (const BenchWorkload& each : kWorkloads)
     text.append(" ").append(each.name).append(": ").append(each.purpose).append(".");
   return text;
 }

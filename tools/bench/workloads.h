@@ -8,7 +8,7 @@
 
 namespace quokka {
 
-struct Workload {
+struct BenchWorkload {
   enum class Kind { WRITE, READ, COLD_READ, END_TO_END, CONNECTIONS, GROUPS, LEADERS };
 
   std::string_view name;
@@ -29,7 +29,7 @@ struct Workload {
 inline constexpr std::string_view kDefaultWorkloads = "produce,fetch";
 
 // nullptr if there is none.
-const Workload* workload_named(std::string_view name);
+const BenchWorkload* workload_named(std::string_view name);
 std::vector<std::string_view> workload_names();
 // Their names and purposes, for --help.
 std::string workloads_text();

@@ -11,6 +11,7 @@
 #include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
+#include "protocol/base/version.h"
 #include "tools/cli/usage_forms.h"
 
 namespace quokka {
@@ -238,7 +239,9 @@ std::optional<int> take_options(const ToolUsage& usage, const std::vector<std::s
     return 0;
   }
   if (options.has("version")) {
-    std::cout << "3.9.0 (Quokka)\n";
+    // Scripts parse standard output for Kafka's version, so it has no second number.
+    std::cout << "3.9.0 (Quokka)" << std::endl;
+    std::cerr << version_text() << "\n";
     return 0;
   }
   constexpr std::string_view kDeprecated = "DEPRECATED";

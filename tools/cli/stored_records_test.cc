@@ -29,11 +29,11 @@ const std::vector<uint8_t> kOffsetValue =
 
 TEST(StoredRecords, CommittedOffsetsAreShownInTheNewAndInTheOldForm) {
   constexpr const char* kNew = "org.apache.kafka.tools.consumer.OffsetsMessageFormatter";
-  EXPECT_EQ(
-      shown_by(kNew, kOffsetKey, kOffsetValue),
-      R"({"key":{"version":1,"data":{"group":"billing","topic":"orders","partition":3}},)"
-      R"("value":{"version":3,"data":{"offset":12,"leaderEpoch":5,"metadata":"note","commitTimestamp":1700000000000}}})"
-      "\n");
+  EXPECT_EQ(shown_by(kNew, kOffsetKey, kOffsetValue),
+            R"({"key":{"version":1,"data":{"group":"billing","topic":"orders","partition":3}},)"
+            R"("value":{"version":3,"data":{"offset":12,"leaderEpoch":5,)"
+            R"("metadata":"note","commitTimestamp":1700000000000}}})"
+            "\n");
   EXPECT_TRUE(shown_by(kNew, kOffsetKey, std::nullopt).ends_with("\"value\":null}\n"));
   EXPECT_EQ(shown_by(kNew, versioned(GroupMetadataKey{"billing"}, 2), std::nullopt), "")
       << "a group is no offset";

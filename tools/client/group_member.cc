@@ -47,7 +47,7 @@ std::vector<uint8_t> encode_assignment(const std::set<TopicPartition>& assigned)
 }  // namespace
 
 template <class Request>
-Request GroupMember::request_of_member() const {
+Request GroupMemberCore::request_of_member() const {
   Request request;
   request.group_id = settings_.group;
   request.member_id = id_;
@@ -55,7 +55,8 @@ Request GroupMember::request_of_member() const {
   return request;
 }
 
-JoinGroupRequest GroupMember::join(const std::set<std::string>& topics, std::string_view reason) {
+JoinGroupRequest GroupMemberCore::join(const std::set<std::string>& topics,
+                                       std::string_view reason) {
   encoded_.clear();
   encoded_.push_back(encode_subscription(topics));
   protocols_.clear();
@@ -71,7 +72,7 @@ JoinGroupRequest GroupMember::join(const std::set<std::string>& topics, std::str
   return request;
 }
 
-void GroupMember::on_joined(const JoinGroupResponse& joined) {
+void GroupMemberCore::on_joined(const JoinGroupResponse& joined) {
   if (joined.error_code == ErrorCode::MEMBER_ID_REQUIRED) id_ = joined.member_id;
   if (joined.error_code != ErrorCode::NONE) return;
   id_ = joined.member_id;
@@ -82,15 +83,15 @@ void GroupMember::on_joined(const JoinGroupResponse& joined) {
     for (const auto& member : joined.members) subscribers_.push_back(decode_subscriber(member));
 }
 
-std::set<std::string> GroupMember::topics_to_assign() const {
+std::set<std::string> GroupMemberCore::topics_to_assign() const {
   std::set<std::string> topics;
   for (const SubscribedMember& member : subscribers_)
     topics.insert(member.topics.begin(), member.topics.end());
   return topics;
 }
 
-SyncGroupRequest GroupMember::sync(const JoinGroupResponse& joined,
-                                   const PartitionCounts& partitions) {
+SyncGroupRequest GroupMemberCore::sync(const JoinGroupResponse& joined,
+                                       const PartitionCounts& partitions) {
   encoded_.clear();
   assignments_.clear();
   // A static leader that returns finds its group unchanged, and assigns nothing (KIP-814).
@@ -114,7 +115,7 @@ SyncGroupRequest GroupMember::sync(const JoinGroupResponse& joined,
   return request;
 }
 
-Result<std::set<TopicPartition>> GroupMember::on_synced(Bytes assignment) {
+Result<std::set<TopicPartition>> GroupMemberCore::on_synced(Bytes assignment) {
   std::set<TopicPartition> assigned;
   if (!assignment.empty()) {
     Arena arena = Arena::for_frame(assignment.size());
@@ -131,13 +132,13 @@ Result<std::set<TopicPartition>> GroupMember::on_synced(Bytes assignment) {
   return assigned;
 }
 
-HeartbeatRequest GroupMember::heartbeat() const {
+HeartbeatRequest GroupMemberCore::heartbeat() const {
   auto request = request_of_member<HeartbeatRequest>();
   request.generation_id = generation_;
   return request;
 }
 
-LeaveGroupRequest GroupMember::leave(int16_t version, std::optional<std::string_view> reason) {
+LeaveGroupRequest GroupMemberCore::leave(int16_t version, std::optional<std::string_view> reason) {
   leaving_.member_id = id_;
   leaving_.reason = reason;
   LeaveGroupRequest request;
@@ -150,12 +151,12 @@ LeaveGroupRequest GroupMember::leave(int16_t version, std::optional<std::string_
   return request;
 }
 
-void GroupMember::reset() {
+void GroupMemberCore::reset() {
   state_ = State::OUT;
   is_leader_ = false;
 }
 
-void GroupMember::on_error(ErrorCode code) {
+void GroupMemberCore::on_error(ErrorCode code) {
   reset();
   if (code == ErrorCode::UNKNOWN_MEMBER_ID) id_.clear();
   if (code == ErrorCode::UNKNOWN_MEMBER_ID || code == ErrorCode::ILLEGAL_GENERATION)

@@ -36,12 +36,12 @@ struct GroupMemberSettings {
 };
 
 // One thread. A request borrows from the member and from the arguments: encode it at once.
-class GroupMember {
+class GroupMemberCore {
  public:
   enum class State { OUT, JOINING, SYNCING, MEMBER };
 
   // `settings` outlives the member.
-  explicit GroupMember(const GroupMemberSettings& settings) : settings_(settings) {}
+  explicit GroupMemberCore(const GroupMemberSettings& settings) : settings_(settings) {}
 
   JoinGroupRequest join(const std::set<std::string>& topics, std::string_view reason = {});
   // Also takes the member id from MEMBER_ID_REQUIRED. Every error goes to on_error() next.

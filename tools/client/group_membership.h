@@ -1,6 +1,6 @@
 // A member of a consumer group, of the classic protocol: joins, assigns if it leads, shows that it is there, commits what was read, leaves.
 //
-// GroupMember keeps the state of the protocol. This class sends its requests over a BlockingClient.
+// GroupMemberCore keeps the state of the protocol. This class sends its requests over a BlockingClient.
 //
 // Before it joins again it lets go of all its partitions and commits (the eager way of rebalancing), beside members that keep theirs, too. There is no
 // thread behind it: whoever owns it calls poll() often enough for a heartbeat within the session time-out.
@@ -54,7 +54,7 @@ class GroupMembership {
   const Status& reached() const { return reached_; }
 
  private:
-  using State = GroupMember::State;
+  using State = GroupMemberCore::State;
   // Shared with the requests under way, which may outlive the member. What comes for an earlier attempt is dropped.
   struct Answers {
     uint64_t attempt = 0;
@@ -92,7 +92,7 @@ class GroupMembership {
   const std::function<void(const std::string&)> warn_;
   std::set<std::string> topics_;
 
-  GroupMember member_{settings_};
+  GroupMemberCore member_{settings_};
   std::string reason_;  // of joining again
   bool heartbeat_under_way_ = false;
   MonoTime retry_at_{}, heartbeat_due_{}, session_ends_{}, commit_due_{}, topics_due_{};

@@ -92,10 +92,11 @@ std::optional<std::string> mistake_in(const Options& options) {
     return "--acks " + acks + ": it must be 1 or all";
   const std::string workloads = options.text_or("workloads", kDefaultWorkloads);
   for (const std::string_view each : between_commas(workloads)) {
-    const Workload* workload = workload_named(each);
-    if (workload != nullptr && workload->kind == Workload::Kind::LEADERS && !options.has("topic"))
+    const BenchWorkload* workload = workload_named(each);
+    if (workload != nullptr && workload->kind == BenchWorkload::Kind::LEADERS &&
+        !options.has("topic"))
       return "--workloads leaders: --topic is needed";
-    if (workload != nullptr && workload->kind == Workload::Kind::COLD_READ &&
+    if (workload != nullptr && workload->kind == BenchWorkload::Kind::COLD_READ &&
         !options.has("log-dirs"))
       return "--workloads cold-read: --log-dirs is needed";
     if (workload != nullptr) continue;
@@ -126,7 +127,7 @@ class Bench {
     BenchReport report(options_.has("json"), !brokers_.empty());
     const std::string workloads = options_.text_or("workloads", kDefaultWorkloads);
     for (const std::string_view name : between_commas(workloads)) {
-      const Workload& workload = *workload_named(name);
+      const BenchWorkload& workload = *workload_named(name);
       const Result<LoadResult> result = measure(workload);
       if (!result) return result.error();
       report.add(workload, *result);
@@ -140,7 +141,7 @@ class Bench {
     return static_cast<int32_t>(options_.number(name).value_or(otherwise));
   }
 
-  LoadSettings settings_of(const Workload& workload) const {
+  LoadSettings settings_of(const BenchWorkload& workload) const {
     LoadSettings load;
     load.client = client_;
     load.connections = number("connections", workload.connections);
@@ -158,12 +159,12 @@ class Bench {
     return load;
   }
 
-  Result<LoadResult> measure(const Workload& workload) const {
+  Result<LoadResult> measure(const BenchWorkload& workload) const {
     LoadSettings load = settings_of(workload);
     const ProgressLine line;
     load.on_progress = line.of(workload.name);
-    if (workload.kind == Workload::Kind::LEADERS) return time_until_led();
-    if (workload.kind == Workload::Kind::CONNECTIONS) return connection_load(load);
+    if (workload.kind == BenchWorkload::Kind::LEADERS) return time_until_led();
+    if (workload.kind == BenchWorkload::Kind::CONNECTIONS) return connection_load(load);
     if (const auto topic = options_.text("topic")) {
       load.topic = *topic;
       return measure(workload, load);
@@ -174,7 +175,8 @@ class Bench {
                            static_cast<int16_t>(number("replication-factor", workload.replicas)));
     if (!topic) return topic.error();
     load.topic = (*topic)->name();
-    if (workload.kind == Workload::Kind::READ || workload.kind == Workload::Kind::COLD_READ) {
+    if (workload.kind == BenchWorkload::Kind::READ ||
+        workload.kind == BenchWorkload::Kind::COLD_READ) {
       LoadSettings filling = load;
       filling.bytes_max = kFillBytes;
       filling.on_progress = line.of("filling the topic");
@@ -183,11 +185,11 @@ class Bench {
     return measure(workload, load);
   }
 
-  Result<LoadResult> measure(const Workload& workload, LoadSettings& load) const {
-    if (workload.kind == Workload::Kind::WRITE) return write_load(load);
-    if (workload.kind == Workload::Kind::END_TO_END) return end_to_end_load(load);
-    if (workload.kind == Workload::Kind::GROUPS) return group_load(load);
-    if (workload.kind == Workload::Kind::COLD_READ) {
+  Result<LoadResult> measure(const BenchWorkload& workload, LoadSettings& load) const {
+    if (workload.kind == BenchWorkload::Kind::WRITE) return write_load(load);
+    if (workload.kind == BenchWorkload::Kind::END_TO_END) return end_to_end_load(load);
+    if (workload.kind == BenchWorkload::Kind::GROUPS) return group_load(load);
+    if (workload.kind == BenchWorkload::Kind::COLD_READ) {
       const std::string directories = options_.text_or("log-dirs", "");
       const auto names = between_commas(directories);
       if (const Status dropped = drop_from_page_cache({names.begin(), names.end()}, load.topic);

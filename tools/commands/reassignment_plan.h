@@ -1,7 +1,8 @@
 // Which brokers are to hold the replicas of partitions, in the JSON of kafka-reassign-partitions,
 // and which throttles such moves need. PURE.
 //
-//   {"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2],"log_dirs":["any","/data/2"]}]}
+//   {"version":1,"partitions":[
+//     {"topic":"orders","partition":0,"replicas":[1,2],"log_dirs":["any","/data/2"]}]}
 #pragma once
 
 #include <map>

@@ -16,15 +16,17 @@ TopicPartition partition(const char* topic, int32_t index) {
 
 TEST(ReassignmentPlan, IsReadAndWrittenAsKafkasToolDoes) {
   const auto plan = parse_reassignment_plan(
-      R"({"version":1,"partitions":[{"topic":"b","partition":1,"replicas":[2,1]},{"topic":"a","partition":0,"replicas":[1,3],"log_dirs":["any","/d"]}]})");
+      R"({"version":1,"partitions":[{"topic":"b","partition":1,"replicas":[2,)"
+      R"(1]},{"topic":"a","partition":0,"replicas":[1,3],"log_dirs":["any",)"
+      R"("/d"]}]})");
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->replicas, (ReplicaAssignments{{partition("a", 0), brokers({1, 3})},
                                                 {partition("b", 1), brokers({2, 1})}}));
   EXPECT_EQ(plan->directories,
             (std::map<Replica, std::string>{{{BrokerId(3), partition("a", 0)}, "/d"}}));
-  EXPECT_EQ(
-      text_of({{partition("a", 0), brokers({1, 3})}}),
-      R"({"version":1,"partitions":[{"topic":"a","partition":0,"replicas":[1,3],"log_dirs":["any","any"]}]})");
+  EXPECT_EQ(text_of({{partition("a", 0), brokers({1, 3})}}),
+            R"({"version":1,"partitions":[{"topic":"a","partition":0,"replicas":[1,)"
+            R"(3],"log_dirs":["any","any"]}]})");
 }
 
 TEST(ReassignmentPlan, MistakesAreNamed) {
@@ -43,11 +45,10 @@ TEST(ReassignmentPlan, MistakesAreNamed) {
   EXPECT_NE(mistake(R"([{"topic":"a","partition":0,"replicas":[1],"log_dirs":[]}])")
                 .find("Size of replicas"),
             std::string::npos);
-  EXPECT_NE(
-      mistake(
-          R"([{"topic":"a","partition":0,"replicas":[1]},{"topic":"a","partition":0,"replicas":[2]}])")
-          .find("duplicate"),
-      std::string::npos);
+  EXPECT_NE(mistake(R"([{"topic":"a","partition":0,"replicas":[1]},{"topic":"a",)"
+                    R"("partition":0,"replicas":[2]}])")
+                .find("duplicate"),
+            std::string::npos);
   EXPECT_FALSE(parse_reassignment_plan("{"));
   EXPECT_FALSE(parse_reassignment_plan(R"({"version":2})"));
   EXPECT_FALSE(parse_topics_to_move(R"({"version":1})"));
