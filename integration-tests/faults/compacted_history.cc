@@ -10,7 +10,7 @@
 namespace quokka {
 namespace {
 
-constexpr int64_t never = std::numeric_limits<int64_t>::max();
+constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
 constexpr int64_t timestamp_step_ns = 1'000'000;  // records carry milliseconds
 
 class CompactedChecker {
@@ -94,7 +94,7 @@ class CompactedChecker {
 
   // The first time at which a later record of its key may have taken its place.
   int64_t superseded_ns(const Update& update) const {
-    int64_t first = never;
+    int64_t first = kNever;
     for (const Update* other : of_key_.at({update.send.partition, update.key}))
       if (may_follow(*other, update)) first = std::min(first, other->send.invoked_ns);
     return first;

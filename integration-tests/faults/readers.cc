@@ -17,7 +17,7 @@
 namespace quokka {
 namespace {
 
-constexpr int patience_ms = 90'000, commit_interval_ms = 100;
+constexpr int reader_timeout_ms = 90'000, commit_interval_ms = 100;
 
 using Positions = std::vector<RdKafka::TopicPartition*>;
 
@@ -92,7 +92,7 @@ class Readers::Member final : private RdKafka::RebalanceCb {
     int64_t committed_ns = monotonic_ns();
     while (!ended_) {
       if (still_) {
-        eventually(patience_ms, [&] { return !still_ || ended_; });
+        eventually(reader_timeout_ms, [&] { return !still_ || ended_; });
         commit();
       }
       const std::unique_ptr<RdKafka::Message> message(consumer_->consume(50));
@@ -176,7 +176,7 @@ class Readers::Member final : private RdKafka::RebalanceCb {
 
 Readers::Readers(const ReadersOptions& options) : options_(options), offsets_(static_cast<size_t>(options.partitions)) {
   for (int i = 0; i < options_.members; ++i) add();
-  if (!wait_for_every_partition(patience_ms)) throw std::runtime_error("the group does not begin: some partitions are not committed");
+  if (!wait_for_every_partition(reader_timeout_ms)) throw std::runtime_error("the group does not begin: some partitions are not committed");
 }
 
 Readers::~Readers() {
@@ -224,7 +224,7 @@ std::vector<std::string> Readers::stop(const History& first) {
     end = std::max(end, polled.offset + 1);
   }
   const auto committed_in_all = [&] { return std::accumulate(offsets_.begin(), offsets_.end(), int64_t{0}); };
-  const bool all = eventually_while_rising(patience_ms, committed_in_all, [&] {
+  const bool all = eventually_while_rising(reader_timeout_ms, committed_in_all, [&] {
     for (size_t i = 0; i < ends.size(); ++i)
       if (offsets_[i] < ends[i]) return false;
     return true;
