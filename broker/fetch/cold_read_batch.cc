@@ -10,11 +10,11 @@ void ColdReadBatch::add(size_t index, PartitionPtr partition, RecordSource& sour
   entries_.push_back({index, std::move(partition), source, std::move(read), std::nullopt});
 }
 
-void ColdReadBatch::run(int64_t bytes_max, MonoTime deadline) {
+void ColdReadBatch::run(RunningReads& running, int64_t bytes_max, MonoTime deadline) {
   int64_t bytes = 0;
   for (Entry& entry : entries_) {
     if (is_abandoned_ || bytes >= bytes_max) return;
-    entry.result = entry.source.read_blocking(entry.read, deadline);
+    entry.result = running.run(entry.source, entry.read, deadline);
     if (entry.result->ok()) bytes += (*entry.result)->bytes();
     ++finished_;
   }

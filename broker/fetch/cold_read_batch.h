@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/fetch/record_source.h"
+#include "broker/fetch/running_reads.h"
 
 namespace quokka {
 
@@ -19,7 +20,7 @@ class ColdReadBatch {
   // Call it before run(), with ascending `index`, the position of the partition in the fetch.
   void add(size_t index, PartitionPtr partition, RecordSource& source, SourceRead read);
   // Stops early once it has read `bytes_max` or the batch is abandoned.
-  void run(int64_t bytes_max, MonoTime deadline);
+  void run(RunningReads& running, int64_t bytes_max, MonoTime deadline);
   // No further read begins.
   void abandon() { is_abandoned_ = true; }
 

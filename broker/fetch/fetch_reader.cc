@@ -18,16 +18,15 @@ class FetchOperation final : public PendingFetch,
                              public std::enable_shared_from_this<FetchOperation> {
  public:
   FetchOperation(Loop& loop, const PartitionReader& reader, ColdReadPool& cold_reads,
-                 FetchContext context, const FetchQuery& query,
-                 std::shared_ptr<FetchRequester> requester)
+                 RunningReads& running_reads, FetchContext context, const FetchQuery& query)
       : loop_(loop),
         reader_(reader),
         cold_reads_(cold_reads),
+        running_reads_(running_reads),
         context_(std::move(context)),
-        query_(query),
-        requester_(std::move(requester)) {}
+        query_(query) {}
 
-  void start();
+  void start(std::shared_ptr<FetchRequester> requester);
   void expire() override;
   void cancel() override;
 
@@ -68,6 +67,7 @@ class FetchOperation final : public PendingFetch,
   Loop& loop_;
   const PartitionReader& reader_;
   ColdReadPool& cold_reads_;
+  RunningReads& running_reads_;
   FetchContext context_;
   FetchQuery query_;
   std::shared_ptr<FetchRequester> requester_;  // nullptr once the fetch has ended
@@ -80,7 +80,8 @@ class FetchOperation final : public PendingFetch,
   Loop::TimerId timer_ = 0;  // for the cold read timeout if cold_ is set, else for the deadline
 };
 
-void FetchOperation::start() {
+void FetchOperation::start(std::shared_ptr<FetchRequester> requester) {
+  requester_ = std::move(requester);
   if (!look_up_new_partitions()) return;
   if (!query_.has_valid_isolation &&
       (context_.has_quiet || !std::ranges::all_of(partitions_, &FetchedPartition::is_unknown)))
@@ -180,6 +181,7 @@ int64_t FetchOperation::read_partition(size_t index, FetchPass& pass, ColdReadBa
   if (!records) records = source.try_read(*read);
   if (!records) {
     if (read->request.bytes_max == 0 && !read->request.min_one_message) return 0;
+    if (running_reads_.is_stalled(source, *read, pass.now)) return 0;
     if (!cold_) cold_ = std::make_shared<ColdReadBatch>();
     cold_->add(index, replica, source, *std::move(read));
     return 0;
@@ -214,14 +216,15 @@ int64_t FetchOperation::apply_limit(const Partition::Read& request, SourceRecord
 // records, so that the client does not retry before its deadline.
 bool FetchOperation::start_cold_reads() {
   const MonoTime deadline = loop_.now() + query_.cold_read_timeout;
-  const bool is_accepted = cold_reads_.try_run([batch = cold_, bytes_max = query_.bytes_max,
-                                                deadline, loop = &loop_, weak = weak_from_this()] {
-    batch->run(bytes_max, deadline);
-    loop->post([batch, weak] {
-      const auto self = weak.lock();
-      if (self && self->cold_ == batch) self->end_cold_reads();
-    });
-  });
+  const bool is_accepted =
+      cold_reads_.try_run([batch = cold_, bytes_max = query_.bytes_max, deadline,
+                           running = &running_reads_, loop = &loop_, weak = weak_from_this()] {
+        batch->run(*running, bytes_max, deadline);
+        loop->post([batch, weak] {
+          const auto self = weak.lock();
+          if (self && self->cold_ == batch) self->end_cold_reads();
+        });
+      });
   if (!is_accepted) {
     log_warn_every(Duration::seconds(10),
                    "Postponing a fetch of records that are not in the page cache: too many such "
@@ -326,8 +329,8 @@ std::weak_ptr<PendingFetch> FetchReader::fetch(Loop& loop, FetchSessions::Reques
     return {};
   }
   const auto operation = std::make_shared<FetchOperation>(
-      loop, partition_reader_, cold_reads_, std::move(context), query, std::move(requester));
-  operation->start();
+      loop, partition_reader_, cold_reads_, running_reads_, std::move(context), query);
+  operation->start(std::move(requester));
   return operation;
 }
 

@@ -6,6 +6,7 @@
 
 #include "broker/fetch/fetch_query.h"
 #include "broker/fetch/partition_reader.h"
+#include "broker/fetch/running_reads.h"
 
 namespace quokka {
 
@@ -56,6 +57,7 @@ class FetchReader {
   PartitionReader partition_reader_;
   FetchSessions& sessions_;
   ColdReadPool& cold_reads_;
+  RunningReads running_reads_;
 };
 
 }  // namespace quokka

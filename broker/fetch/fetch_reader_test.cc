@@ -158,6 +158,19 @@ TEST_F(FetchReaderTest, AtTheTimeoutAFetchReturnsThePartitionsThatAreRead) {
   EXPECT_EQ(requester->errors[1], ErrorCode::NONE);
 }
 
+TEST_F(FetchReaderTest, RepeatedFetchesTakeNoFurtherThreadWhileADiskHangs) {
+  source_->cold_partitions = 2;
+  source_->before_read = [this](const SourceRead&) {
+    on_.loop.advance(query_.cold_read_timeout);
+    EXPECT_EQ(fetch()->bytes, (Sizes{0, 0}));
+    EXPECT_EQ(read_threads_.waiting(), 0u);
+    EXPECT_FALSE(log_.contains("too many such reads"));
+  };
+  EXPECT_EQ(fetch_and_run()->bytes, (Sizes{0, 0}));
+  source_->before_read = nullptr;
+  EXPECT_EQ(fetch_and_run()->bytes, (Sizes{3 * batch_, 3 * batch_}));
+}
+
 TEST_F(FetchReaderTest, AReadThatIsStillQueuedAtTheTimeoutIsSkipped) {
   source_->cold_partitions = 2;
   const auto requester = fetch();
