@@ -1,9 +1,9 @@
 // AlterReplicaLogDirs (key 34), versions 0-2: moves replicas of this broker to other log
 // directories.
 //
-// Answered when the moves have begun; DescribeLogDirs shows how far they are. In order with the
-// requests of the controller, which create and remove replicas. Of a partition that is named
-// several times the last directory counts.
+// The response is sent when the moves have begun, and DescribeLogDirs shows their progress. The
+// request is serialized with the controller's requests, which create and remove replicas. If it
+// names a partition several times, the last directory applies.
 #include <map>
 #include <string>
 #include <string_view>

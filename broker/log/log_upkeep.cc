@@ -211,8 +211,8 @@ bool LogUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
     segments = log->log->local().segments();
     config = log->log->config();
   }
-  // The decision needs the timestamps of old segments. They are read here, without the lock, as far
-  // as the decision will look.
+  // Time-based retention needs the timestamps of old segments. Reading them may block, so they are
+  // loaded here, without the lock, for the segments that retention will examine.
   for (const SegmentPtr& segment : *segments) {
     if (!segment->sealed() || !config->cleanup_delete || config->retention_ms < 0) break;
     const auto largest = segment->largest_timestamp();
