@@ -56,8 +56,8 @@ class AppendRun {
            next->base_sequence == int64_t{last_of_producer_->last_sequence} + 1;
   }
 
-  // The log calls this after it has written the run, or has failed to. A failure stays, so that
-  // whoever appends learns of it at the end.
+  // The log calls this after it has written the run, or has failed to. A failure is kept, so that
+  // the appending thread can check for it at the end.
   void on_written(Status status) {
     parts_.clear();
     extent_ = {};

@@ -91,7 +91,7 @@ TEST_F(AppendRunTest, AFailureBeforeTheLastBatchIsReportedAtTheEnd) {
 TEST_F(AppendRunTest, TransactionalBatchesAreCheckedOneByOne) {
   BatchSpec spec = idempotent(1, 0);
   spec.transactional = true;
-  // The log refuses a transactional batch about which the transaction's coordinator was not asked.
+  // The log rejects a transactional batch that has not been verified with the coordinator.
   EXPECT_EQ(add(spec).code(), ErrorCode::INVALID_TXN_STATE);
   ASSERT_TRUE(add(idempotent(1, 0)).ok());
   spec.base_sequence = 1;

@@ -44,9 +44,8 @@ Status CheckpointFile::write(const std::function<OffsetCheckpoint()>& collect) {
   {
     MutexLock lock(mutex_);
     if (written_.content == content && written_.durable) {
-      written_.turn = std::max(
-          written_.turn,
-          turn);  // a writer that collected before this one must not replace the file any more
+      // A writer that collected earlier must no longer replace the file.
+      written_.turn = std::max(written_.turn, turn);
       return {};
     }
     if (when_empty_ == WhenEmpty::leave_out && offsets.empty() && written_.turn == 0 && !stored_)

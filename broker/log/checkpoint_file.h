@@ -22,8 +22,8 @@ class CheckpointFile {
 
   const std::string& path() const { return path_; }
 
-  // --- Start-up, before anything is written. One thread.
-  // Reads the file. After an error, and if the file does not exist, there are no stored offsets.
+  // --- Start-up, on one thread, before anything is written.
+  // Reads the file. After an error, or if the file does not exist, there are no stored offsets.
   Status read();
   // Whether read() found a file that it could use.
   bool is_stored() const { return stored_.has_value(); }
@@ -33,16 +33,16 @@ class CheckpointFile {
   std::optional<Offset> stored_offset(const TopicPartition& partition) const;
 
   // --- Pool.
-  // Calls `collect` and replaces the file by the offsets that it returns. If several threads write,
-  // the offsets that were collected last win. When this returns successfully, these offsets or
-  // later ones are durable.
+  // Calls `collect` and replaces the file with the offsets that it returns. If several threads
+  // write, the offsets that were collected last win. When this returns successfully, these offsets
+  // or later ones are durable.
   Status write(const std::function<OffsetCheckpoint()>& collect) EXCLUDES(mutex_);
-  // Whether the file on the disk has an offset of this partition.
+  // Returns true if the file on disk has an entry for this partition.
   bool has_entry(const TopicPartition& partition) EXCLUDES(mutex_);
 
  private:
   struct Written {
-    uint64_t turn = 0;  // 0: nothing was written since the start
+    uint64_t turn = 0;  // 0 if nothing has been written since start-up
     std::string content;
     bool durable = false;
   };
@@ -56,8 +56,8 @@ class CheckpointFile {
   std::optional<OffsetCheckpoint> stored_;  // constant after read()
 
   Mutex mutex_;
-  uint64_t last_turn_ GUARDED_BY(mutex_) =
-      0;  // orders writers by the time at which they began to collect
+  // Orders concurrent writers by the time at which they began to collect.
+  uint64_t last_turn_ GUARDED_BY(mutex_) = 0;
   Written written_ GUARDED_BY(mutex_);
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kLoadingTurn = Duration::millis(5);
 constexpr int32_t kThreadsWithoutDisk = 4;
-// is_in_memory() looks at the last bytes of so many logs at most.
+// is_in_memory() probes the tail of at most this many logs.
 constexpr size_t kLogsProbed = 64;
 constexpr int64_t kBytesProbed = 1 << 20;
 
@@ -41,8 +41,8 @@ void DirectoryLoader::prepare(Part& part) {
   LogDirectory& directory = part.directory;
   if (!directory.offline())
     if (auto status = find_logs(part); !status) directory.health()->fail(status.error().message);
-  // Some disks are slow when several threads read, so num.recovery.threads.per.data.dir bounds
-  // recovery. Loading a clean log reads nearly nothing.
+  // Some disks are slow under concurrent reads, so num.recovery.threads.per.data.dir limits
+  // recovery. Loading a clean log reads almost nothing.
   const bool reads_disk = !directory.was_clean() && !directory.offline() && !is_in_memory(part);
   int workers = 0;
   {
@@ -57,9 +57,8 @@ void DirectoryLoader::prepare(Part& part) {
     ports_.scheduler.run([self = shared_from_this(), &part] { self->load_some(part); });
 }
 
-// After a crash of the broker alone, the page cache still has what it wrote last. Many logs may be
-// empty and say nothing, and those of one topic stand together, so the logs that are looked at are
-// spread over all.
+// If only the broker process crashed, its last writes are still in the page cache. The sample is
+// spread over all logs, because empty logs give no evidence and the logs of one topic are adjacent.
 bool DirectoryLoader::is_in_memory(Part& part) {
   std::vector<std::string> probed;
   {
@@ -104,7 +103,7 @@ Status DirectoryLoader::find_logs(Part& part) {
 Result<bool> DirectoryLoader::examine(const LogDirectory& directory, const DirectoryEntry& entry) {
   const std::string path = directory.path() + "/" + entry.name;
   const auto name = parse_directory_name(entry.name);
-  // People move partitions to other disks and leave a symbolic link.
+  // Operators sometimes move a partition to another disk and leave a symbolic link.
   const bool is_directory = entry.is_directory || (name && ports_.disk.list(path).ok());
   if (!is_directory) {
     if (LogDirectory::is_unfinished(entry.name))
@@ -151,8 +150,8 @@ std::optional<DirectoryLoader::ToLoad> DirectoryLoader::take_next(Part& part) {
   return next;
 }
 
-// Loads logs for a few milliseconds, at least one, and then continues as a new task, so that other
-// work of the pool has its turn too.
+// Loads at least one log and keeps loading for a few milliseconds. It then continues as a new task,
+// so that it does not starve other work on the pool.
 void DirectoryLoader::load_some(Part& part) {
   const MonoTime end = ports_.scheduler.now() + kLoadingTurn;
   std::vector<Progress> all;
@@ -239,7 +238,8 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   opening.log_start = stored(Checkpoint::log_start).value_or(Offset(0));
   opening.high_watermark = stored(Checkpoint::high_watermark).value_or(Offset(0));
   opening.first_dirty = stored(Checkpoint::first_dirty);
-  // A log that was an OfflineLog, or that a person copied here, was not closed with the others.
+  // A log without a recovery point was an OfflineLog or was copied here by an operator, so the
+  // clean shutdown marker does not apply to it.
   if (guard_on("H59 d") && directory.checkpoint(Checkpoint::recovery_point).is_stored() &&
       !recovery_point)
     opening.clean = false;
@@ -274,7 +274,7 @@ void DirectoryLoader::finish() {
   std::string reasons;
   for (LogDirectory& directory : ports_.directories) {
     if (!directory.offline()) continue;
-    directory.take_failure();  // the report says it
+    directory.take_failure();  // the load report includes this failure
     report.offline.push_back(ports_.logs.describe_failure(directory));
     reasons += (reasons.empty() ? "" : "; ") + report.offline.back().reason;
   }

@@ -1,6 +1,6 @@
-// Loads the logs in all log directories at the start of the broker, on the pool: the directories in
-// parallel, and in each of them as many logs at a time as num.recovery.threads.per.data.dir says,
-// or more where no disk has to be read. LogDirectories makes one; it lives as long as its tasks.
+// Loads the logs of all log directories on the pool when the broker starts. Directories are loaded
+// in parallel. Each one uses num.recovery.threads.per.data.dir threads, or more if loading hardly
+// reads from the disk. LogDirectories creates the loader, which lives as long as its tasks.
 #pragma once
 
 #include <deque>
@@ -23,16 +23,16 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
  public:
   struct Settings {
     int32_t threads_per_directory = 1;
-    // The settings of a topic. Called on pool threads, several at once.
+    // Returns the config of a topic. Several pool threads may call it at once.
     std::function<LogConfigPtr(const std::string& topic)> config_of;
   };
-  // All of them outlive the loader's tasks.
+  // The loader's dependencies. They must outlive its tasks.
   struct Ports {
     Disk& disk;
     LogScheduler& scheduler;
     Random& random;
     std::deque<LogDirectory>& directories;
-    LogTable& logs;  // where the loaded logs go
+    LogTable& logs;  // receives the loaded logs
   };
   // Reported after each log.
   struct Progress {
@@ -40,29 +40,29 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
     size_t partitions_done = 0;  // in this directory
     size_t partitions_total = 0;
     TopicPartition partition;  // the one that was loaded last
-    Log::Recovery recovery;    // what was done to open it
+    Log::Recovery recovery;    // the recovery that this log needed
   };
   struct Report {
     size_t partitions = 0;
     std::vector<FailedDirectory> offline;  // directories that cannot be used
-    std::vector<OfflineLog> offline_logs;  // in the others
-    std::vector<std::string> notes;        // sentences for the broker's log: what was ignored
+    std::vector<OfflineLog> offline_logs;  // unusable logs in online directories
+    std::vector<std::string> notes;        // messages to log about what was ignored
   };
   using OnProgress = Function<void(const Progress&)>;
   using OnLoaded = Function<void(Result<Report>)>;
 
-  // Both functions run on the loop. `loaded` gets an error if no directory can be used, or if there
-  // are too few file descriptors.
+  // Both callbacks run on the loop. `loaded` receives an error if no directory can be used, or if
+  // there are too few file descriptors.
   DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress, OnLoaded loaded);
 
   void start();
 
  private:
   struct ToLoad {
-    std::string name;  // of the partition's directory
+    std::string name;  // the name of the partition's directory
     bool is_elsewhere = false;
   };
-  // What is left to do in one directory.
+  // The loading progress of one log directory.
   struct Part {
     explicit Part(LogDirectory& of) : directory(of) {}
 
@@ -71,13 +71,13 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
     std::deque<ToLoad> to_load GUARDED_BY(mutex);
     size_t total GUARDED_BY(mutex) = 0;
     size_t done GUARDED_BY(mutex) = 0;
-    int workers GUARDED_BY(mutex) = 0;  // chains of load_some
+    int workers GUARDED_BY(mutex) = 0;  // the number of running load_some() chains
   };
 
   void prepare(Part& part);
   Status find_logs(Part& part);
   bool is_in_memory(Part& part);
-  // Returns whether the entry of the directory is a log to load.
+  // Returns true if the directory entry is a log that must be loaded.
   Result<bool> examine(const LogDirectory& directory, const DirectoryEntry& entry);
   void load_some(Part& part);
   std::optional<ToLoad> take_next(Part& part);
@@ -92,7 +92,7 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
   const Settings settings_;
   std::deque<Part> parts_;
 
-  // The loop's own.
+  // Only the loop accesses these callbacks.
   OnProgress on_progress_;
   OnLoaded on_loaded_;
 

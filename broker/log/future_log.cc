@@ -9,7 +9,7 @@ std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which) {
     case Checkpoint::high_watermark:
       return log.high_watermark();
     case Checkpoint::log_start:
-      // Otherwise it is in the name of the first segment.
+      // No entry is needed if the base offset of the first segment implies the log start offset.
       return log.log_start() > log.local().segments()->front()->base_offset()
                  ? std::optional(log.log_start())
                  : std::nullopt;

@@ -1,5 +1,6 @@
-// A copy of a partition's log in another log directory, "<topic>-<partition>.<32 hex>-future", that
-// takes the place of the original when it has caught up. LogMoves fills it, LogTable keeps it.
+// A copy of a partition's log in another log directory, named "<topic>-<partition>.<32
+// hex>-future". It replaces the original once it has caught up. LogMoves fills it, and LogTable
+// owns it.
 #pragma once
 
 #include <array>
@@ -13,41 +14,41 @@
 
 namespace quokka {
 
-// What a checkpoint keeps of a log; nullopt: nothing.
+// Returns the log's entry for the given checkpoint file, or nullopt if it needs none.
 std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which);
 
-// The log has no lock: one thread at a time works on it, between begin_work() and end_work(). What
-// others are told is how it was at the end of the last work.
+// No lock protects the log itself. One worker thread at a time has exclusive access to it, between
+// begin_work() and end_work(). Other threads use view(), a snapshot that end_work() refreshes.
 class FutureLog {
  public:
   struct View {
     int64_t bytes = 0;
     Offset log_end;
-    std::array<std::optional<Offset>, 4> checkpointed;  // by Checkpoint
+    std::array<std::optional<Offset>, 4> checkpointed;  // indexed by Checkpoint
   };
 
   explicit FutureLog(std::shared_ptr<Log> copy);
 
   const TopicPartition partition;
-  const DirectoryHealthPtr health;  // of its log directory
+  const DirectoryHealthPtr health;  // the health of its log directory
 
   // --- Pool.
-  // False if somebody works on the log, or nobody may any more.
+  // Returns false if another thread is working on the log, or after stop_work() or give_up().
   bool begin_work() EXCLUDES(mutex_);
-  // True if the copy was given up meanwhile, so that the caller has to remove its files.
+  // Returns true if give_up() was called in the meantime. The caller must then remove the files.
   bool end_work() EXCLUDES(mutex_);
   // Prevents further work on the log, and waits until the work in progress has ended.
   void stop_work() EXCLUDES(mutex_);
-  // The next three: for whoever works on the log, or has stopped the work.
+  // Only the current worker, or the caller of stop_work(), may use the next four functions.
   Log& log() { return *log_; }
   bool has_log() const { return log_ != nullptr; }
-  // The log is a partition's current one from now on.
+  // Releases the log so that it can become the partition's current log.
   std::shared_ptr<Log> hand_over() { return std::exchange(log_, nullptr); }
   void update_view() EXCLUDES(mutex_);
 
   // --- Any thread.
-  // Nobody needs the copy any more. True if nobody works on it, so that the caller has to remove
-  // its files.
+  // Abandons the copy. Returns true if the caller must remove its files, which is the case on the
+  // first call if no thread is working on the log.
   bool give_up() EXCLUDES(mutex_);
   bool is_given_up() const EXCLUDES(mutex_);
   View view() const EXCLUDES(mutex_);

@@ -10,8 +10,8 @@ namespace quokka {
 
 namespace {
 
-// Up to where both logs have the same batches, by their leader epochs. The start of the copy if it
-// cannot be told.
+// Returns the offset up to which both logs have the same batches, judging by their leader epochs.
+// Returns the start of the copy if that offset cannot be determined.
 Offset shared_end(const Log& copy, const Log& original) {
   Offset end = copy.log_end();
   LeaderEpoch epoch = copy.epochs().latest();
@@ -86,7 +86,7 @@ Status LogCopy::truncate(const Original& original, WallTime now) {
 Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime now) {
   Log& copy = future_->log();
   const auto read = plan.run();
-  // Truncated meanwhile: the next step follows.
+  // If the original was truncated in the meantime, the next step truncates the copy.
   if (!read)
     return read.code() == ErrorCode::NOT_LEADER_OR_FOLLOWER ? Status() : Status(read.error());
   if (read->slice.length == 0) return copy.skip_to(original.log_end, now);
@@ -102,7 +102,7 @@ Status LogCopy::append(const ReadPlan& plan, const Original& original, WallTime 
                      read->slice.file->path() + " is damaged: its CRC is wrong"};
   }
   if (copy.log_start() == copy.log_end()) {
-    // The log start may lie inside a batch (DeleteRecords).
+    // The log start offset may lie inside a batch (DeleteRecords).
     if (read->base_offset < copy.log_end())
       if (auto status = copy.truncation().truncate_fully_and_start_at(read->base_offset, now);
           !status)

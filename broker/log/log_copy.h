@@ -1,6 +1,6 @@
-// Copies the batches of a partition's log into its future log, piece by piece, while the log is
-// written. It follows what the original truncates, so that the copy never has a batch that the
-// original does not have. LogMoves owns it.
+// Copies the batches of a partition's log into its future log in steps, while appends continue. It
+// repeats every truncation of the original, so that the copy never keeps a batch that the original
+// does not have. LogMoves owns it.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,14 @@
 
 namespace quokka {
 
-// Pool; the caller works on the future log (FutureLog::begin_work).
+// It runs on the pool. The caller must have exclusive access to the future log
+// (FutureLog::begin_work).
 class LogCopy {
  public:
   enum class Outcome {
     going_on,
-    truncated,  // the copy is shorter now. That has to be durable before the next step
-    caught_up,  // the copy had all that the original had when the step began
+    truncated,  // the copy was truncated, which must be made durable before the next step
+    caught_up,  // the copy has everything that the original had when the step began
   };
 
   LogCopy(PartitionLogPtr original, FutureLogPtr future)
@@ -27,21 +28,21 @@ class LogCopy {
   // Copies up to 1 MiB, or one batch if it is larger. Errors: KAFKA_STORAGE_ERROR, and
   // CORRUPT_MESSAGE if a batch of the original is damaged.
   Result<Outcome> step(WallTime now);
-  // Bytes copied since the last call.
+  // Returns the number of bytes copied since the last call.
   int64_t take_copied_bytes() { return std::exchange(copied_bytes_, 0); }
-  // What was copied so far is on the device.
+  // Fsyncs everything that has been copied so far.
   Status flush();
   bool wants_flush() const { return unflushed_bytes_ >= kFlushedBytes; }
-  // The caller holds the lock of the partition. Copies what the last steps have left, if it is
-  // little: it was just written and lies in the page cache. True if the copy is complete now, and
-  // has on the device what the original has there.
+  // Copies the remainder if it is small; it was just written, so it is in the page cache. The
+  // caller must hold the partition lock. Returns true if the copy is now complete and is fsynced at
+  // least as far as the original.
   Result<bool> finish(Log& original, WallTime now);
 
  private:
   static constexpr int64_t kStepBytes = 1 << 20;
   static constexpr int64_t kRestBytes = 256 << 10;
   static constexpr int64_t kFlushedBytes = 64 << 20;
-  // The original as it was when a read of it was planned.
+  // A snapshot of the original log, taken when a read was planned.
   struct Original {
     LogConfigPtr config;
     Offset log_start, log_end, high_watermark;
@@ -55,8 +56,9 @@ class LogCopy {
 
   const PartitionLogPtr original_;
   const FutureLogPtr future_;
-  bool is_compared_ = false;   // with the original: the copy may be from before a restart
-  std::optional<Offset> cut_;  // the copy has to be truncated to it before anything else
+  // Whether the copy has been compared with the original. It may date from before a restart.
+  bool is_compared_ = false;
+  std::optional<Offset> cut_;  // a pending truncation of the copy, which is applied first
   int64_t copied_bytes_ = 0;
   int64_t unflushed_bytes_ = 0;
 };

@@ -61,7 +61,7 @@ Result<LogDirectories::Identity> LogDirectories::open() {
 }
 
 Status LogDirectories::refuse_duplicates() {
-  std::map<std::string, std::string> paths;  // by identity
+  std::map<std::string, std::string> paths;  // keyed by Disk::identity
   for (const LogDirectory& directory : directories_) {
     const std::string& path = directory.path();
     if (!disk_.make_directories(path)) continue;  // LogDirectory::open reports it
@@ -77,7 +77,7 @@ Status LogDirectories::refuse_duplicates() {
 }
 
 Status LogDirectories::expect_logs(const std::vector<TopicPartition>& partitions) {
-  if (any_offline()) return {};  // they may be there
+  if (any_offline()) return {};  // the partitions may be in the offline directory
   std::vector<std::string> missing;
   for (const TopicPartition& partition : partitions) {
     const bool is_there =
@@ -192,12 +192,12 @@ std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
 void LogDirectories::stop() { scheduler_.stop(); }
 
 void LogDirectories::close() {
-  // Before any log is closed: a copy could take its place.
+  // Stop the moves first, because a future log could otherwise replace a log that is being closed.
   for (const FutureLogPtr& future : logs_.futures()) future->stop_work();
   for (LogDirectory& directory : directories_) {
     if (directory.offline()) continue;
     if (guard_on("H59 c") && !directory.loaded()) {
-      // Nothing was changed: what was clean still is.
+      // Nothing was changed, so a directory that was clean is still clean.
       if (directory.was_clean()) directory.mark_clean_shutdown();
     } else if (logs_.close_all_in(directory) && !directory.offline()) {
       directory.mark_clean_shutdown();

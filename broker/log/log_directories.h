@@ -1,11 +1,10 @@
-// The log directories of a broker, from its start to its stop. This class opens and closes them,
-// and owns the parts that the rest of the broker uses: logs() finds, creates and deletes logs
-// (LogTable), upkeep() flushes them and does the regular work (LogUpkeep), moves() takes them to
-// another directory (LogMoves).
+// Opens and closes the log directories of a broker, and owns the parts that the rest of the broker
+// uses: logs() finds, creates and deletes logs (LogTable), upkeep() flushes them and runs periodic
+// tasks (LogUpkeep), and moves() moves them between directories (LogMoves).
 //
-// A directory that fails (an I/O error, a failed sync) goes offline until the broker starts again,
-// and the others stay in use. What waits for a disk runs on the Pool, timers and reports run on the
-// Loop.
+// After an I/O error or a failed fsync, a directory is offline until the broker restarts. The other
+// directories stay in use (JBOD). Blocking disk I/O runs on the Pool; timers and callbacks run on
+// the Loop.
 #pragma once
 
 #include <deque>
@@ -29,12 +28,12 @@ class LogDirectories {
   struct Settings {
     std::vector<std::string> log_dirs;           // log.dirs
     int32_t recovery_threads_per_directory = 1;  // num.recovery.threads.per.data.dir
-    std::optional<int32_t>
-        move_threads;  // num.replica.alter.log.dirs.threads; nullopt: one for each directory
-    Duration flush_interval =
-        Duration::seconds(1);  // data and recovery points reach the device about so often
-    Duration flush_check_interval =
-        Duration::seconds(1);  // log.flush.scheduler.interval.ms, for flush.ms below the above
+    // The value of num.replica.alter.log.dirs.threads. nullopt means one for each directory.
+    std::optional<int32_t> move_threads;
+    // The approximate interval at which records and recovery points are fsynced.
+    Duration flush_interval = Duration::seconds(1);
+    // The value of log.flush.scheduler.interval.ms, for topics with flush.ms below flush_interval.
+    Duration flush_check_interval = Duration::seconds(1);
     Duration
         recovery_point_interval{};  // log.flush.offset.checkpoint.interval.ms; 0: with every flush
     Duration high_watermark_interval =
@@ -47,17 +46,17 @@ class LogDirectories {
     Duration initial_delay =
         Duration::seconds(30);  // before the first retention (log.initial.task.delay.ms)
   };
-  // What the directories say about the broker and the cluster that they belong to.
+  // The cluster id and broker id that are stored in the directories, and related findings.
   struct Identity {
     std::optional<std::string> cluster_id;
     std::optional<BrokerId> broker_id;
-    std::optional<std::string>
-        first_place;  // of the lock on the first of log.dirs (DirectoryLock::place); nullopt if
-                      // that directory is offline
-    bool has_unowned_logs =
-        false;  // a directory has partitions, and its meta.properties does not say whose
-    bool has_empty_directory = false;  // without meta.properties and partitions: new, or the mount
-                                       // point of a disk that is missing
+    // DirectoryLock::place of the first entry of log.dirs. nullopt if that directory is offline.
+    std::optional<std::string> first_place;
+    // Some directory has partitions, but no meta.properties that identifies their owner.
+    bool has_unowned_logs = false;
+    // Some directory has neither meta.properties nor partitions. It is either new or the mount
+    // point of a missing disk.
+    bool has_empty_directory = false;
   };
   // For DescribeLogDirs.
   struct DirectoryView {
@@ -77,34 +76,35 @@ class LogDirectories {
   using LoadReport = DirectoryLoader::Report;
   using Failed = FailedDirectory;
 
-  // All references outlive this. `random` draws segment jitter and names of deleted directories.
+  // All references must outlive this object. `random` supplies segment jitter and the names of
+  // deleted directories.
   LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& random, Settings settings);
   ~LogDirectories();
   LogDirectories(const LogDirectories&) = delete;
   LogDirectories& operator=(const LogDirectories&) = delete;
 
-  // --- Start, in this order.
+  // --- Start-up, in this order.
   // Pool. Creates and locks the directories and reads their meta.properties. A directory that
-  // cannot be read or written goes offline. An error must stop the start: another process holds a
-  // directory, log.dirs names one twice, two directories contradict each other, or all are offline.
+  // cannot be read or written goes offline. An error must abort start-up. It means that another
+  // process has locked a directory, log.dirs lists one twice, two directories contradict each
+  // other, or all of them are offline.
   Result<Identity> open();
-  // Pool. These partitions have records that no other live broker has. If one of them is in no
-  // directory, its disk is missing, and the empty directories go offline. Returns an error if no
-  // directory is left.
+  // Pool. `partitions` have records that no other live broker has. If one of them is not in any
+  // directory, its disk is missing, so the empty directories go offline. Returns an error if no
+  // directory remains online.
   Status expect_logs(const std::vector<TopicPartition>& partitions);
-  // Pool. Refuses identities that differ from what meta.properties says, and writes the file where
-  // it is missing.
+  // Pool. Rejects ids that differ from those in meta.properties, and writes the file where it is
+  // missing.
   Status bind_identity(const std::string& cluster_id, BrokerId broker_id);
-  // Loop. num.recovery.threads.per.data.dir may be stored in ZooKeeper, so that it is known only
-  // now.
+  // Loop. num.recovery.threads.per.data.dir can be a dynamic config in ZooKeeper, so its value is
+  // not known before this point.
   void set_recovery_threads(int32_t per_directory) {
     settings_.recovery_threads_per_directory = per_directory;
   }
-  // Loop. Loads every log on the pool. Both functions run on the loop.
+  // Loop. Loads every log on the pool. `progress` and `done` run on the loop.
   void load(std::function<LogConfigPtr(const std::string& topic)> config_of,
             DirectoryLoader::OnProgress progress, DirectoryLoader::OnLoaded done);
-  // Loop. Starts the timers of the regular work. `on_offline` runs on the loop when a directory
-  // fails.
+  // Loop. Starts the periodic tasks. `on_offline` runs on the loop when a directory fails.
   void start(Function<void(const Failed&)> on_offline);
 
   // --- Any thread.
@@ -112,17 +112,18 @@ class LogDirectories {
   LogUpkeep& upkeep() { return upkeep_; }
   LogMoves& moves() { return moves_; }
   std::vector<DirectoryHealthPtr> directories() const;
-  // True if a directory is offline, so that a partition that is not found may be there and must not
-  // be created elsewhere.
+  // Returns true if any directory is offline. A partition that is not found may then be in that
+  // directory, and must not be created elsewhere.
   bool any_offline() const;
   // Pool.
   std::vector<DirectoryView> describe() const;
 
-  // --- Stop, in this order.
+  // --- Shutdown, in this order.
   // Loop. Stops the timers.
   void stop();
-  // Pool. Closes every log, writes checkpoints, and leaves the mark of a clean shutdown in
-  // directories where all went well or nothing was changed. Nobody uses a log any more.
+  // Pool. Closes every log and writes the checkpoints. Writes the clean shutdown marker in each
+  // directory that closed without an error, or that was clean and has not changed. No log may be in
+  // use any more.
   void close();
 
  private:
@@ -131,8 +132,8 @@ class LogDirectories {
   Disk& disk_;
   Random& random_;
   Settings settings_;
-  std::deque<LogDirectory>
-      directories_;  // in the order of log.dirs; none is added or removed after construction
+  // In the order of log.dirs. No element is added or removed after construction.
+  std::deque<LogDirectory> directories_;
   LogScheduler scheduler_;
   LogTable logs_;
   LogUpkeep upkeep_;

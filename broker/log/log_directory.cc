@@ -17,7 +17,7 @@ constexpr std::string_view kFirstDirtyOffsets = "cleaner-offset-checkpoint";
 
 }  // namespace
 
-// Kafka creates the cleaner's checkpoint when a log was compacted for the first time.
+// Like Kafka, Quokka creates the cleaner's checkpoint only after the first compaction.
 LogDirectory::LogDirectory(Disk& disk, const std::string& path)
     : disk_(disk),
       health_(std::make_shared<DirectoryHealth>(path)),
@@ -132,7 +132,7 @@ Result<std::vector<std::string>> LogDirectory::begin_loading(
   return notes;
 }
 
-// "<name>.tmp" and "<name>.<number>.tmp".
+// Matches "<name>.tmp" and "<name>.<number>.tmp".
 bool LogDirectory::is_unfinished(std::string_view name) {
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);

@@ -1,6 +1,5 @@
-// One entry of log.dirs: the lock on it, the cluster and broker that it belongs to, and its
-// checkpoints. DirectoryHealth says whether it may still be used. LogDirectories owns it; which
-// logs it holds is known to LogTable.
+// One entry of log.dirs: its lock file, its meta.properties and its checkpoints. DirectoryHealth
+// records whether it is online. LogDirectories owns it, and LogTable tracks the logs in it.
 #pragma once
 
 #include <array>
@@ -18,7 +17,7 @@
 
 namespace quokka {
 
-// The offsets of all logs of a directory that a file keeps.
+// The checkpoint files of a directory. Each one stores one offset per log.
 enum class Checkpoint { recovery_point, high_watermark, log_start, first_dirty };
 
 class LogDirectory {
@@ -29,42 +28,41 @@ class LogDirectory {
   const std::string& path() const { return health_->path(); }
   const DirectoryHealthPtr& health() const { return health_; }
   bool offline() const { return health_->offline(); }
-  // An operation in this directory has failed. The directory goes offline, unless there was no file
-  // descriptor: then only the operation has failed.
+  // Handles a failed operation in this directory. The directory goes offline, unless the process
+  // merely ran out of file descriptors.
   void on_error(const Error& error);
   // Returns true once after the directory went offline, so that one caller reports it.
   bool take_failure() { return offline() && !reported_.exchange(true); }
   CheckpointFile& checkpoint(Checkpoint which) { return checkpoints_[static_cast<size_t>(which)]; }
 
-  // --- Start, one thread, in this order.
+  // --- Start-up, on one thread, in this order.
   // Creates and locks the directory and reads meta.properties. A directory that cannot be read or
-  // written goes offline. An error must stop the start: another process holds the lock, or
-  // meta.properties is invalid or of a KRaft broker.
+  // written goes offline. An error must abort start-up. It means that another process holds the
+  // lock, or that meta.properties is invalid or belongs to a KRaft broker.
   Status open();
-  // What meta.properties says. Known after open(), like the next three.
+  // The content of meta.properties. This function and the next three are valid after open().
   const MetaProperties& meta() const { return meta_; }
   bool has_unowned_logs() const {
     return has_unowned_logs_;
-  }  // there are partitions, and meta.properties does not say whose
+  }  // true if there are partitions, but no meta.properties that identifies their owner
   bool is_empty() const { return is_empty_; }  // neither meta.properties nor partitions
   std::string lock_place() EXCLUDES(mutex_);   // DirectoryLock::place
-  // Refuses identities that differ from what meta.properties says, and writes the file if it does
-  // not have both.
+  // Rejects ids that differ from those in meta.properties, and writes the file unless it already
+  // has both ids.
   Status bind_identity(const std::string& cluster_id, BrokerId broker_id, WallTime now);
-  // Removes the mark of a clean shutdown, since a crash while logs are loaded must not look like
-  // one, and reads the checkpoints. Returns a sentence for each checkpoint that is damaged; the
-  // logs are loaded without it.
+  // Reads the checkpoints and removes the clean shutdown marker, because a crash during loading
+  // must not look like a clean shutdown. Returns a message for each damaged checkpoint; the logs
+  // are loaded without it.
   Result<std::vector<std::string>> begin_loading(const std::vector<DirectoryEntry>& entries);
   bool was_clean() const { return was_clean_; }  // the last shutdown was clean
   void finish_loading() { loaded_ = true; }
 
-  // Whether the replacement of a file of the directory, for example a checkpoint, was interrupted
-  // and left this file.
+  // Returns true if `name` is a temporary file left by an interrupted atomic write, for example of
+  // a checkpoint.
   static bool is_unfinished(std::string_view name);
 
   // --- Pool.
-  // Creates the lock file anew if somebody deleted it. The directory goes offline if the lock is
-  // lost.
+  // Recreates the lock file if it was deleted. The directory goes offline if the lock is lost.
   void renew_lock() EXCLUDES(mutex_);
 
   // --- Shutdown, one thread.
@@ -78,8 +76,8 @@ class LogDirectory {
 
   Disk& disk_;
   const DirectoryHealthPtr health_;
-  std::array<CheckpointFile, 4> checkpoints_;  // by Checkpoint
-  std::atomic<bool> reported_{false};          // that it is offline
+  std::array<CheckpointFile, 4> checkpoints_;  // indexed by Checkpoint
+  std::atomic<bool> reported_{false};          // the failure has been reported
   std::atomic<bool> loaded_{false};
 
   // Written at start-up by one thread, constant while logs are loaded and afterwards.

@@ -1,5 +1,4 @@
-// The metrics that Kafka has of each partition's log (kafka.log:type=Log): Size, LogStartOffset and
-// LogEndOffset.
+// Kafka's per-partition log metrics (kafka.log:type=Log): Size, LogStartOffset and LogEndOffset.
 #pragma once
 
 #include "broker/log/log_table.h"
@@ -7,7 +6,7 @@
 
 namespace quokka {
 
-// Any thread. Takes the lock of each partition for a moment.
+// Any thread. Briefly takes the lock of each partition.
 void collect_log_metrics(const LogTable& logs, MetricSink& sink);
 
 }  // namespace quokka

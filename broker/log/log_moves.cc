@@ -9,14 +9,14 @@ namespace quokka {
 
 namespace {
 
-constexpr Duration kIoPauseMax = Duration::seconds(1);  // then the rate is looked at again
-constexpr Duration kLater = Duration::millis(500);      // until a cleaner has finished
+constexpr Duration kIoPauseMax = Duration::seconds(1);  // then the rate is checked again
+constexpr Duration kLater = Duration::millis(500);      // the wait for the cleaner to finish
 constexpr Duration kAfterFailure = Duration::seconds(30);
 constexpr int kLastSteps = 16;
 
 }  // namespace
 
-// --- Which log moves when
+// --- Scheduling of moves
 
 void LogMoves::resume() {
   for (const FutureLogPtr& future : ports_.logs.futures()) {
@@ -40,7 +40,7 @@ Status LogMoves::move(const PartitionLogPtr& log, const std::string& directory) 
     ports_.logs.give_up_future(log->partition);
   }
   {
-    // A copy that was not given up in time takes the place of the log under this lock.
+    // A copy that was abandoned too late replaces the log under this lock.
     MutexLock lock(*log->mutex);
     if (log->log->files().health() == wanted->health()) return {};
   }
@@ -123,7 +123,7 @@ void LogMoves::set_rate(int64_t bytes_per_second) {
 
 void LogMoves::step(const MovePtr& move) {
   if (const Duration pause = io_pause(); pause.us > 0) return continue_with(move, pause);
-  if (!move->future->begin_work()) return end(move, {});  // it was given up, or the broker stops
+  if (!move->future->begin_work()) return end(move, {});  // abandoned, or shutting down
   const Result<Outcome> outcome = work(*move);
   count_io(move->copying.take_copied_bytes());
   if (move->future->end_work()) {
@@ -146,7 +146,7 @@ void LogMoves::on_failure(const MovePtr& move, const Error& error) {
     return end(move, {});
   }
   if (move->original->health()->offline()) {
-    // The copy stays: it may be all that is left (LogTable::create).
+    // Keep the copy, because it may hold the only remaining records (see LogTable::create).
     log_error("Stopped moving {} from {}, which is offline, to {}", move->original->partition, from,
               to);
     return end(move, {});
@@ -180,8 +180,8 @@ Result<LogMoves::Outcome> LogMoves::work(Move& move) {
   return *copied == LogCopy::Outcome::caught_up ? take_place(move) : Outcome::going_on;
 }
 
-// Else a power loss could bring back what was truncated, below a recovery point that says that it
-// is right.
+// Makes a truncation of the copy durable. Otherwise a power failure could bring the truncated
+// records back below the recovery point, where recovery trusts them.
 Status LogMoves::settle_truncation(Move& move) {
   if (auto status = move.copying.flush(); !status) return status;
   move.future->update_view();
@@ -195,8 +195,7 @@ Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
     if (move.original->being_cleaned) return Outcome::later;
   }
   if (auto status = prepare(move); !status) return status.error();
-  // Meanwhile nothing more counts as synced, so that the copy can have on the device all that the
-  // original has there.
+  // Freeze the recovery point of the original, so that the copy can be fsynced at least as far.
   ports_.upkeep.hold_flushes(move.original);
   const auto replaced = replace(move);
   Status synced;
@@ -213,7 +212,7 @@ Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
   return Outcome::done;
 }
 
-// All that takes time and can be done before.
+// Does the slow parts of the replacement in advance, while the original is still being flushed.
 Status LogMoves::prepare(Move& move) {
   if (auto status = move.copying.flush(); !status) return status;
   if (std::exchange(move.is_prepared, true)) return {};
@@ -222,8 +221,8 @@ Status LogMoves::prepare(Move& move) {
     MutexLock lock(*move.original->mutex);
     original = move.original->log->files().directory();
   }
-  // If the original has taken another's place itself, nothing may say so any more: the two could
-  // name each other.
+  // If the original once replaced another log, remove its marker file first. Otherwise the two logs
+  // could name each other as replaced.
   const std::string file = "/" + std::string(kReplacedDirectories);
   Status status = ports_.disk.remove(original + file);
   if (status) status = ports_.disk.sync_directory(original);
@@ -245,8 +244,8 @@ Status LogMoves::fail(const DirectoryHealthPtr& directory, const Error& error) {
   return error;
 }
 
-// The copy names the original as replaced. Now the original names the copy too, so that neither is
-// removed, should both have their names at the next start.
+// The copy's marker file names the original as replaced. This makes the original name the copy too,
+// so that the next start removes neither if it finds both under the partition's name.
 void LogMoves::note_that_original_stays(Move& move) {
   std::string original;
   {
@@ -280,8 +279,8 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
   if (auto status = copy.files().place()->rename(
           ports_.disk, move.future->health->path() + "/" + copy.files().partition().str());
       !status) {
-    // The new name may have reached the disk although the call failed, so the directory must not be
-    // used before the next start looks at it.
+    // The rename may have reached the disk although the call failed, so the directory must stay
+    // offline until the next start examines it.
     move.future->health->fail(status.error().message);
     return status.error();
   }

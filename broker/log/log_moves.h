@@ -1,19 +1,24 @@
-// Moves logs from one log directory to another while they are written and read
-// (AlterReplicaLogDirs). LogDirectories owns it.
+// Moves logs between log directories while they are being written and read (AlterReplicaLogDirs).
+// LogDirectories owns it.
 //
-// A move copies the log into a future log (LogCopy). When that has caught up it takes the place of
-// the original:
+// A move copies the log into a future log (LogCopy). Once the copy has caught up, it replaces the
+// original. A move of t-0 from /a to /b passes through these states:
 //
-//   /a/t-0   /b/t-0.<id>-future          the copy has a file that names /a/t-0
-//   (kReplacedDirectories), and is on the device as far as the original is /a/t-0   /b/t-0 under
-//   the lock of the partition, with the last records; /b is synced /a/t-0.<id>-delete   /b/t-0 only
-//   now, so that a crash leaves one of the two at least; /a is synced, and the file is removed
+// 1. /a/t-0 and /b/t-0.<id>-future
+//    The copy has a marker file (kReplacedDirectories) that names /a/t-0, and is fsynced as far as
+//    the original.
+// 2. /a/t-0 and /b/t-0
+//    The copy receives the last records and is renamed under the partition lock. Then /b is
+//    fsynced.
+// 3. /a/t-0.<id>-delete and /b/t-0
+//    The original is renamed only now, so that a crash leaves at least one of the two logs. Then /a
+//    is fsynced and the marker file is removed.
 //
-// If the broker ends between the last two, there are two logs, and the next start removes the one
-// that the other names. Kafka leaves the same state there, and asks for a person.
+// If the broker stops in state 2, the partition has two logs, and the next start removes the one
+// that the marker file names. Kafka can leave the same state, but requires a manual repair.
 //
-// So many moves run at a time as num.replica.alter.log.dirs.threads says, in steps on the pool. One
-// that fails is tried again after a pause.
+// At most num.replica.alter.log.dirs.threads moves run at a time, in steps on the pool. A failed
+// move is retried after a delay.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +37,7 @@ namespace quokka {
 
 class LogMoves {
  public:
-  // All outlive it.
+  // The dependencies of LogMoves. They must outlive it.
   struct Ports {
     Disk& disk;
     LogScheduler& scheduler;
@@ -44,13 +49,14 @@ class LogMoves {
   LogMoves(const LogMoves&) = delete;
   LogMoves& operator=(const LogMoves&) = delete;
 
-  // Loop, once. Goes on with moves that were not finished when the broker ended.
+  // Loop, once. Resumes the moves that were in progress when the broker stopped.
   void resume();
-  // Pool, one caller at a time. Begins to move the log to another of log.dirs, and ends a move to
-  // any other; none is left if the log is there already. LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR
-  // (any directory is offline, since a copy may lie there), INVALID_TOPIC_EXCEPTION.
+  // Pool, one caller at a time. Starts moving the log to `directory`, and cancels a move to any
+  // other directory. If the log is already there, no move remains. Errors: LOG_DIR_NOT_FOUND,
+  // INVALID_TOPIC_EXCEPTION, and KAFKA_STORAGE_ERROR if any directory is offline, because it may
+  // hold a copy.
   Status move(const PartitionLogPtr& log, const std::string& directory);
-  // Any thread. replica.alter.log.dirs.io.max.bytes.per.second, for all moves together.
+  // Any thread. Sets replica.alter.log.dirs.io.max.bytes.per.second, which all moves share.
   void set_rate(int64_t bytes_per_second) EXCLUDES(mutex_);
   void collect(MetricSink& sink) const;
 
@@ -61,7 +67,7 @@ class LogMoves {
     const PartitionLogPtr original;
     const FutureLogPtr future;
     LogCopy copying;
-    bool is_prepared = false;  // to take the place of the original
+    bool is_prepared = false;  // prepare() has run for this move
   };
   using MovePtr = std::shared_ptr<Move>;
   enum class Outcome { going_on, later, done };
@@ -79,7 +85,7 @@ class LogMoves {
   Result<Outcome> take_place(Move& move);
   Status prepare(Move& move);
   Status fail(const DirectoryHealthPtr& directory, const Error& error);
-  // The log whose place was taken; nullptr if the copy is not ready yet.
+  // Returns the replaced log, or nullptr if the copy is not ready yet.
   Result<std::shared_ptr<Log>> replace(Move& move);
   void note_that_original_stays(Move& move);
   void finish(Move& move, Log& replaced);

@@ -1,5 +1,5 @@
-// Moves of logs between log directories while they are written, and what is left if the broker dies
-// at any moment of one.
+// Tests moves between log directories during appends, and recovery from a crash at any point of a
+// move.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -28,7 +28,7 @@ LogConfig small_segments() {
   return config;
 }
 
-// One life of a broker with the directories /a and /b.
+// One run of a broker, from start to stop, with the log directories /a and /b.
 class TwoDisks {
  public:
   explicit TwoDisks(Disk& disk, LogConfig config = small_segments())
@@ -69,7 +69,7 @@ class TwoDisks {
     return created ? *created : nullptr;
   }
   PartitionLogPtr find() { return directories.logs().find(kT0); }
-  // NO lock: one thread.
+  // No lock is needed, because the test has only one thread.
   Log& log() NO_THREAD_SAFETY_ANALYSIS { return *find()->log; }
   bool append(const testing::BatchSpec& spec = {}, int epoch = 0) {
     BatchToAppend batch = to_append(batch_of(spec));
@@ -106,7 +106,7 @@ class TwoDisks {
 
 const std::vector<std::string> kOnlyT0{"t-0"};
 
-// One log, in /a.
+// The fixture has one log, in /a.
 class LogMoves : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -158,7 +158,7 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
   EXPECT_TRUE(broker.names("/a").front().ends_with("-delete"));
   broker.advance(Duration::seconds(61));
   EXPECT_TRUE(broker.names("/a").empty());
-  // The batch that was appended last is recognised when it comes again.
+  // A retry of the last batch is recognized as a duplicate.
   BatchToAppend again = to_append(batch_of({.records = 2,
                                             .producer_id = ProducerId(7),
                                             .producer_epoch = ProducerEpoch(0),
@@ -169,7 +169,7 @@ TEST_F(LogMoves, ALogMovesWithAllThatIsKnownOfIt) {
   EXPECT_TRUE(duplicate->duplicate);
 }
 
-// Work of the pool goes on step by step, and something is appended between any two.
+// The pool runs one task at a time, with an append after each.
 TEST_F(LogMoves, ALogIsWrittenMeanwhile) {
   append(100);
   ASSERT_TRUE(broker.move("/b").ok());
@@ -185,7 +185,7 @@ TEST_F(LogMoves, ALogIsWrittenMeanwhile) {
   ASSERT_TRUE(broker.append());
 }
 
-// A read that was planned before the log moved, and opens its files only afterwards.
+// A read is planned before the move, and opens its files only afterwards.
 TEST_F(LogMoves, ReadersGoOn) {
   append(100);
   broker.directories.upkeep().flush_all();
@@ -205,7 +205,7 @@ TEST_F(LogMoves, ReadersGoOn) {
 
 TEST_F(LogMoves, H70TheCopyFollowsATruncation) {
   append(50);
-  broker.find()->being_cleaned = true;  // so the copy is complete and does not take the place
+  broker.find()->being_cleaned = true;  // lets the copy catch up but not replace the log
   ASSERT_TRUE(broker.move("/b").ok());
   broker.run();
   ASSERT_EQ(broker.directories.logs().find_future(kT0)->view().log_end, Offset(50));
@@ -243,7 +243,7 @@ TEST_F(LogMoves, H70ASyncOfTheOriginalSyncsTheCopyToo) {
   EXPECT_EQ(copy.finish(broker.log(), kNow).value(), false);
   ASSERT_TRUE(copy.flush().ok());
   EXPECT_EQ(copy.finish(broker.log(), kNow).value(), true);
-  // The last records need not be: a power loss may take them from the original too.
+  // The last records need no fsync, because a power failure could take them from the original too.
   ASSERT_TRUE(broker.append());
   EXPECT_EQ(copy.finish(broker.log(), kNow).value(), true);
   EXPECT_EQ((*future)->log().log_end(), Offset(2));
@@ -315,7 +315,7 @@ TEST_F(LogMoves, ADirectoryThatFailsEndsTheMoveAndTheOriginalLivesOn) {
   EXPECT_EQ(broker.move("/b").code(), ErrorCode::KAFKA_STORAGE_ERROR);
 }
 
-// The original is lost with its disk. What was copied of it is better than nothing.
+// The original is lost with its disk, and a partial copy is better than nothing.
 TEST(LogMoveLives, ACopyWithoutItsOriginalIsUsed) {
   MemoryDisk disk;
   {
@@ -339,8 +339,8 @@ TEST(LogMoveLives, ACopyWithoutItsOriginalIsUsed) {
   EXPECT_EQ(broker.names("/b"), kOnlyT0);
 }
 
-// A replica that is created anew while its old directory is away must not find its old log beside
-// the new one when that comes back.
+// A replica is recreated while its old directory is offline. When that directory comes back, the
+// partition must not end up with two logs.
 TEST(LogMoveLives, TheLogOfADirectoryThatComesBackIsRemovedIfItWasReplaced) {
   MemoryDisk disk;
   {
@@ -365,8 +365,8 @@ TEST(LogMoveLives, TheLogOfADirectoryThatComesBackIsRemovedIfItWasReplaced) {
 
 // --- Crashes
 
-// A broker dies at one operation of a move, while records are written. Returns the names of the
-// operations before it.
+// Crashes a broker at one disk operation of a move, while records are being appended. Returns the
+// names of the preceding operations.
 std::vector<std::string> die_at(size_t operation, Death death) {
   MemoryDisk disk;
   std::optional<DiskDeath> dying;
@@ -387,7 +387,7 @@ std::vector<std::string> die_at(size_t operation, Death death) {
       while (broker.loop.run_ready() > 0) {
       }
       if (dying->has_come()) break;
-      // A log is only written up to a point: the operations of a move are to be finite.
+      // Limit the appends, so that the move has a finite number of operations.
       if (sequence < 20 &&
           broker.append({.producer_id = ProducerId(7),
                          .producer_epoch = ProducerEpoch(0),
@@ -418,7 +418,7 @@ std::vector<std::string> die_at(size_t operation, Death death) {
                  at_least.begin() + static_cast<ptrdiff_t>(std::min(at_least.size(), left.size())),
                  left.begin()))
       << where;
-  // A move that is not finished goes on.
+  // An unfinished move resumes.
   EXPECT_TRUE(broker.append({}, 1)) << where;
   const auto wanted = broker.all();
   const bool unfinished = broker.directories.logs().find_future(kT0) != nullptr;

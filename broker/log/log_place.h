@@ -1,6 +1,6 @@
-// Where the files of a log are. The directory is renamed when the log is deleted, or when it takes
-// the place of the log that it was copied from. Readers that hold segments of the log meanwhile
-// find a file that they open later at its new place.
+// The current location of a log's files. The directory is renamed when the log is deleted, and when
+// a future log replaces its original. Readers that still hold segments use this class to open their
+// files at the new location.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@
 
 namespace quokka {
 
-// Any thread. A log shares it with its segments.
+// Any thread may call it. A log shares it with its segments.
 class LogPlace {
  public:
   // Without `open_segments` the number of open files has no bound.
@@ -36,16 +36,18 @@ class LogPlace {
     MutexLock lock(mutex_);
     return directory_;
   }
-  // Not durable before the directory above is synced. After an error the files are where they were.
+  // The rename is not durable until the parent directory is fsynced. After an error the location is
+  // unchanged.
   Status rename(Disk& disk, const std::string& to) EXCLUDES(mutex_) {
-    // Whoever did not find a file asks for the directory again, and must not be told the old one.
+    // The lock covers the rename, because a reader that misses a file calls directory() again and
+    // must then get the new name.
     MutexLock lock(mutex_);
     if (auto status = disk.rename(directory_, to); !status) return status;
     directory_ = to;
     return {};
   }
-  // Looks for files in the directory, and does it again if the directory was renamed meanwhile: a
-  // file that is not found may be elsewhere.
+  // Runs `look`, which accesses files in the directory. Runs it again if the directory was renamed
+  // in the meantime, because a file that was not found may exist under the new name.
   template <class Look>
   auto look(Look look) const EXCLUDES(mutex_) {
     while (true) {
@@ -57,7 +59,7 @@ class LogPlace {
 
  private:
   const std::shared_ptr<OpenSegments> open_segments_;
-  mutable Mutex mutex_;  // a leaf
+  mutable Mutex mutex_;  // No other lock is taken under it.
   DirectoryHealthPtr health_ GUARDED_BY(mutex_);
   std::string directory_ GUARDED_BY(mutex_);
 };

@@ -1,5 +1,5 @@
-// Time and threads for the work on log directories: runs it on the pool, once, after a delay or
-// regularly. LogDirectories owns it.
+// Provides the clock and the threads for work on log directories. It runs tasks on the pool
+// immediately, after a delay or periodically. LogDirectories owns it.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@ namespace quokka {
 
 class LogScheduler {
  public:
-  // Both outlive it.
+  // The pool and the loop must outlive the scheduler.
   LogScheduler(Pool& pool, Loop& loop)
       : pool_(pool), loop_(loop), running_(std::make_shared<bool>(true)) {}
   ~LogScheduler() { *running_ = false; }
@@ -20,24 +20,26 @@ class LogScheduler {
   // --- Any thread.
   MonoTime now() const { return loop_.now(); }
   WallTime wall_now() const { return loop_.wall_now(); }
-  // Runs the work on the pool, also after stop().
+  // Runs the work on the pool, even after stop().
   void run(Task work) { pool_.run(std::move(work)); }
-  // Runs the work on the pool after the delay. After stop() nothing begins.
+  // Runs the work on the pool after the delay, unless stop() has been called by then.
   void run_after(Duration delay, Task work);
   // Runs the task on the loop. After stop() it does nothing.
   void post(Task task);
 
   // --- Loop.
-  // Runs the work on the pool, first after `initial_delay` and then `interval` after each end, so
-  // that slow disks do not pile work up. Without an interval it runs once, as in Kafka.
+  // Runs the work on the pool, first after `initial_delay` and then `interval` after the end of
+  // each run, so that runs do not pile up on a slow disk. Without an interval it runs once, as in
+  // Kafka.
   void run_every(Duration initial_delay, Duration interval, Task work);
   void stop() { *running_ = false; }
 
  private:
   Pool& pool_;
   Loop& loop_;
-  const std::shared_ptr<bool> running_;  // the loop's own; tasks that are left on the loop look at
-                                         // it before they touch anything else
+  // Only the loop accesses this flag. Tasks that are still queued on the loop check it before they
+  // touch the scheduler.
+  const std::shared_ptr<bool> running_;
 };
 
 }  // namespace quokka

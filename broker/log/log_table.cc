@@ -11,14 +11,14 @@
 namespace quokka {
 namespace {
 
-// Waits while another thread flushes the log. This thread belongs to the pool and may wait.
+// Blocks while another thread flushes the log. Only pool threads may call it.
 void await_flush(const PartitionLogPtr& log) {
   MutexLock lock(*log->mutex);
   while (log->log->flusher().flushing()) log->await_flush_event();
 }
 
-// Fences the log and waits for a flush that is running: it knows the directory by a name that is
-// about to disappear or to become another log's.
+// Fences the log and waits for the flush in progress. That flush uses the directory's current name,
+// which is about to disappear or to pass to another log.
 void end_flushes(const PartitionLogPtr& log) {
   {
     MutexLock lock(*log->mutex);
@@ -27,7 +27,8 @@ void end_flushes(const PartitionLogPtr& log) {
   if (guard_on("deletion")) await_flush(log);
 }
 
-// Runs what `begin` returns for each log, and passes the results to `end`. False if anything fails.
+// Runs the Flush that `begin` returns for each log, and passes its result to `end`. Returns false
+// if anything fails.
 template <class Begin, class End>
 bool run_flushes(Disk& disk, const LogDirectory& directory,
                  const std::vector<PartitionLogPtr>& logs, Begin begin, End end) {
@@ -207,7 +208,8 @@ std::vector<const NewLog*> LogTable::make_durable_directories(
         return status;
     return {};
   };
-  // The names come after the content, so that no crash leaves a file without it.
+  // The files get their final names only after their content is durable, so that a crash cannot
+  // leave an empty partition.metadata.
   Status status = disk_.sync_all_after(parent, write);
   if (status) status = disk_.sync_all_after(parent, finish);
   if (status) return made;
@@ -239,7 +241,7 @@ Status LogTable::refuse_offline(const TopicPartition& partition,
                offline->second.reason};
 }
 
-// The most free space; of equals the first in log.dirs.
+// Picks the directory with the most free space. In a tie, the first one in log.dirs wins.
 Result<LogDirectory*> LogTable::choose(const std::optional<std::string>& wanted) const {
   LogDirectory* best = nullptr;
   int64_t most = -1;
@@ -328,7 +330,7 @@ Result<std::string> LogTable::rename_away(const TopicPartition& partition,
 
 Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
   end_flushes(log);
-  // It is fenced, so that no other takes its place any more.
+  // The log is fenced now, so a future log can no longer replace it.
   const std::string path =
       log->health()->path() + "/" + marked_directory_name(log->partition, draw_unique(), kind);
   std::shared_ptr<LogPlace> place;
@@ -376,7 +378,7 @@ Result<std::string> LogTable::keep_records(const PartitionLogPtr& log, Offset fr
       marked_directory_name(log->partition, draw_unique(), DirectoryName::Kind::stray);
   const Status copied = copy_records(disk_, log, from, path);
   if (copied) return path;
-  // The caller tries again, and half a copy each time would fill the disk.
+  // The caller retries, and a partial copy from every attempt would fill the disk.
   (void)disk_.remove_tree(path);
   return copied.error();
 }
@@ -389,7 +391,7 @@ Uuid LogTable::draw_unique() {
 OffsetCheckpoint LogTable::collect(LogDirectory& directory, Checkpoint which) const {
   OffsetCheckpoint offsets;
   if (which == Checkpoint::high_watermark && !guard_on("H22")) return offsets;
-  // Of future logs too: they keep their entries when they take the place of the original.
+  // Future logs are included, so that their entries exist when they replace the originals.
   for (const FutureLogPtr& each : futures())
     if (const auto offset = each->view().checkpointed[static_cast<size_t>(which)];
         offset && each->health == directory.health())
@@ -401,8 +403,8 @@ OffsetCheckpoint LogTable::collect(LogDirectory& directory, Checkpoint which) co
     if (const auto offset = checkpointed_offset(*each->log, which))
       offsets.insert_or_assign(offsets.end(), each->partition, *offset);
   }
-  // Offsets of an OfflineLog are kept until somebody repairs it. Only its recovery point is not:
-  // the whole log has to be recovered then.
+  // The offsets of an OfflineLog are kept until an operator repairs it. Its recovery point is
+  // dropped, because the whole log must be recovered after the repair.
   if (which == Checkpoint::recovery_point) return offsets;
   MutexLock lock(mutex_);
   for (const auto& [partition, log] : offline_logs_) {
@@ -424,7 +426,8 @@ Status LogTable::write_checkpoint(LogDirectory& directory, Checkpoint which) {
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
 }
 
-// What a checkpoint says of an earlier log of that name is not true of a new one.
+// Removes the checkpoint entries of an earlier log of the same name, which do not apply to the new
+// log.
 Status LogTable::forget_in_checkpoints(LogDirectory& directory, const TopicPartition& partition) {
   for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
                                  Checkpoint::log_start, Checkpoint::first_dirty}) {
@@ -436,7 +439,7 @@ Status LogTable::forget_in_checkpoints(LogDirectory& directory, const TopicParti
 
 bool LogTable::close_all_in(LogDirectory& directory) {
   const std::vector<PartitionLogPtr> logs = all_in(directory);
-  // A flush that has begun lacks what has changed since, and no other begins beside it.
+  // A flush in progress misses the latest changes, and a second one cannot start until it ends.
   for (const PartitionLogPtr& each : logs) await_flush(each);
   bool closed = run_flushes(
       disk_, directory, logs,

@@ -1,8 +1,8 @@
-// The logs of this broker and the log directories that they are in. Creates, deletes and sets aside
-// logs. LogDirectories owns it.
+// Tracks the logs of this broker and the log directory of each. It creates and deletes logs, and
+// renames stray ones. LogDirectories owns it.
 //
-// A partition has at most one current log: find() returns it, or it is an OfflineLog. Beside it
-// there may be a future log, a copy that is to take its place in another directory.
+// A partition has at most one current log: either find() returns it, or it is an OfflineLog. It may
+// also have a future log, a copy in another directory that will replace the current log.
 #pragma once
 
 #include <deque>
@@ -25,29 +25,29 @@
 
 namespace quokka {
 
-// Ends messages about strays.
+// This text is appended to log messages about stray partitions.
 inline constexpr std::string_view kHowToReadStray =
     "To read them: create a topic whose only replica is on this broker, stop the broker, replace "
     "the directory of the new partition by this one, "
     "delete partition.metadata in it if there is one, and start the broker";
 
-// A partition whose log cannot be used although its directory can: the log is damaged, unreadable
-// or in two directories. Its files stay as they are, it is reported as an offline replica, and no
-// other log takes its place until a person repairs it or its topic is deleted.
+// A partition whose log is unusable although its log directory is online: the log is damaged,
+// unreadable or present in two directories. Its files are left untouched and it is reported as an
+// offline replica. No other log replaces it until an operator repairs it or its topic is deleted.
 struct OfflineLog {
   TopicPartition partition;
-  std::vector<std::string>
-      paths;           // of its directories; empty if something that is no directory has its name
-  std::string reason;  // names the path, and says what to do
+  // The log's directories. Empty if a file that is not a directory has the partition's name.
+  std::vector<std::string> paths;
+  std::string reason;  // includes the path and the remedy
   LogConfigPtr config;
   std::optional<PartitionMetadata> topic;  // nullopt if it is not known
 };
 
-// A log directory that cannot be used until the broker starts again.
+// A log directory that is offline until the broker restarts.
 struct FailedDirectory {
   std::string directory;
   std::string reason;
-  std::vector<TopicPartition> partitions;  // whose logs are in it, as far as they were loaded
+  std::vector<TopicPartition> partitions;  // the partitions that had been loaded from it
 };
 
 struct NewLog {
@@ -57,7 +57,8 @@ struct NewLog {
 
 class LogTable {
  public:
-  // All references outlive this. `random` draws segment jitter and names of deleted directories.
+  // All references must outlive this object. `random` supplies segment jitter and the names of
+  // deleted directories.
   LogTable(Disk& disk, LogScheduler& scheduler, Random& random,
            std::deque<LogDirectory>& directories)
       : disk_(disk),
@@ -87,70 +88,73 @@ class LogTable {
   std::optional<PartitionMetadata> offline_topic(const TopicPartition& partition) const
       EXCLUDES(mutex_);
   // Removes files, and whole directories whose name ends in -delete, after the delay. If the broker
-  // stops before, they are removed after its next start.
+  // stops earlier, they are removed after its next start.
   void remove_later(std::vector<std::string> paths, Duration delay);
 
-  // --- Pool. These wait for the device and take the lock of the partition themselves.
-  // Creates the log in the online directory with the most free space, unless `directory` names one.
-  // Returns an existing log as it is. If there is only a future log, it becomes the partition's: it
-  // has a beginning of the records that are lost with the original. Errors: KAFKA_STORAGE_ERROR
-  // (also for an OfflineLog), LOG_DIR_NOT_FOUND, INVALID_TOPIC_EXCEPTION, INCONSISTENT_TOPIC_ID.
+  // --- Pool. These functions block on disk I/O and take the partition lock themselves.
+  // Creates the log in `directory`, or by default in the online directory with the most free space.
+  // Returns an existing log unchanged. If only a future log exists, it becomes the current log,
+  // because it holds a prefix of the records that were lost with the original. Errors:
+  // KAFKA_STORAGE_ERROR (also for an OfflineLog), LOG_DIR_NOT_FOUND, INVALID_TOPIC_EXCEPTION,
+  // INCONSISTENT_TOPIC_ID.
   Result<PartitionLogPtr> create(const TopicPartition& partition,
                                  const std::optional<PartitionMetadata>& topic, LogConfigPtr config,
                                  const std::optional<std::string>& directory = std::nullopt);
-  // Makes the directories of logs that create() is called for next, if they do not exist. One log
-  // takes three syncs of some milliseconds each, and a topic may have ten thousand partitions;
-  // these take two together. What fails is left to create(). A prepared log stays where it was
-  // prepared.
+  // Creates the missing directories of many logs at once, ahead of the calls to create(). A single
+  // log costs three fsyncs of several milliseconds each, and a topic may have ten thousand
+  // partitions; this function needs two syncs for the whole batch. Failures are left to create(). A
+  // prepared log stays in the log directory that is chosen here.
   void prepare(const std::vector<NewLog>& logs) EXCLUDES(mutex_);
-  // Forgets the log if its directory is offline, so that the replica can be created in another. Its
-  // files stay.
+  // Drops the log from the table if its directory is offline, so that the replica can be created in
+  // another directory. Its files are not removed.
   void forget_offline(const TopicPartition& partition) EXCLUDES(mutex_);
-  // Renames the directory at once and removes it after file.delete.delay.ms.
+  // Renames the directory immediately and removes it after file.delete.delay.ms. Fails with
   // UNKNOWN_TOPIC_OR_PARTITION if there is no log.
   Status remove(const TopicPartition& partition);
   // Renames the directory and keeps it, because the topic of the log does not exist any more.
   // Returns the new path.
   Result<std::string> set_aside_stray(const TopicPartition& partition);
-  // Copies the records from `from` on into a directory that is named like a stray. Returns its
-  // path. Nobody truncates the log meanwhile.
+  // Copies the records at and above `from` into a directory that is named like a stray partition,
+  // and returns its path. The log must not be truncated during the call.
   Result<std::string> keep_records(const PartitionLogPtr& log, Offset from);
   // Writes the offsets of all logs in the directory. They are durable when this returns
   // successfully.
   Status write_checkpoint(LogDirectory& directory, Checkpoint which);
   // Closes the logs in the directory and writes its checkpoints. Returns false if anything failed.
-  // Nobody uses the logs any more.
+  // The logs must no longer be in use.
   bool close_all_in(LogDirectory& directory);
 
-  // --- Future logs, at most one for a partition. log_table_futures.cc
-  // Any thread. nullptr if there is none.
+  // --- Future logs, at most one per partition (log_table_futures.cc).
+  // Any thread. Returns nullptr if there is none.
   FutureLogPtr find_future(const TopicPartition& partition) const EXCLUDES(mutex_);
   std::vector<FutureLogPtr> futures() const EXCLUDES(mutex_);
-  // Pool, as all that follows. An empty copy of the log, to be filled. KAFKA_STORAGE_ERROR,
-  // INVALID_TOPIC_EXCEPTION (the name of its directory is too long).
+  // Pool, like all functions below. Creates an empty future log. Errors: KAFKA_STORAGE_ERROR, and
+  // INVALID_TOPIC_EXCEPTION if the name of its directory is too long.
   Result<FutureLogPtr> create_future(const PartitionLogPtr& original, LogDirectory& directory);
-  // Removes the copy, if there is one, and its files once nobody works on it.
+  // Abandons the future log, if there is one. Its files are removed once no thread is working on
+  // it.
   void give_up_future(const TopicPartition& partition);
-  // Forgets it, because it is the partition's log now or its directory is offline. Files stay.
+  // Drops the future log from the table, because it has become the current log or its directory is
+  // offline. Its files are not removed.
   void forget_future(const FutureLogPtr& future) EXCLUDES(mutex_);
   void remove_files(FutureLog& future);
-  // A log whose place was taken. Renames its directory at once and removes it after
-  // file.delete.delay.ms, so that reads can end.
+  // Disposes of a log that its future log has replaced. Renames the directory immediately and
+  // removes it after file.delete.delay.ms, so that reads in progress can finish.
   Status remove_replaced(Log& log);
 
   // --- Start-up, pool, before logs are loaded.
-  // Removes logs whose place was taken (kReplacedDirectories) by one in another directory shortly
-  // before the broker ended.
+  // Removes each log that was replaced by one in another directory (kReplacedDirectories) but had
+  // not been removed when the broker stopped.
   void remove_replaced_logs();
 
-  // --- Start-up, pool: what DirectoryLoader found. If a partition has several logs, all of them
-  // are one OfflineLog: only a person can tell which is right.
+  // --- Start-up, pool. DirectoryLoader adds the logs that it finds. Several logs of one partition
+  // become a single OfflineLog, because only an operator can decide which one is correct.
   void add(const PartitionLogPtr& log) EXCLUDES(mutex_);
   void add_future(const FutureLogPtr& future) EXCLUDES(mutex_);
   void add_offline(OfflineLog log) EXCLUDES(mutex_);
 
  private:
-  // Returns logs_ for a change, and drops the list that all() keeps.
+  // Returns logs_ for modification, and invalidates the list that all() caches.
   std::map<TopicPartition, PartitionLogPtr>& changing_logs() REQUIRES(mutex_) {
     listed_.reset();
     return logs_;
@@ -158,8 +162,8 @@ class LogTable {
   Status refuse_offline(const TopicPartition& partition,
                         const std::optional<PartitionMetadata>& topic) const EXCLUDES(mutex_);
   Result<LogDirectory*> choose(const std::optional<std::string>& wanted) const;
-  // Returns the logs whose directories it made, without those that were there. Returns none if
-  // anything fails.
+  // Returns the logs whose directories it created, which excludes those that already existed.
+  // Returns an empty list if anything fails.
   std::vector<const NewLog*> make_durable_directories(const std::string& parent,
                                                       const std::vector<const NewLog*>& logs);
   // nullptr if the log was not prepared.
@@ -167,7 +171,7 @@ class LogTable {
   Result<std::unique_ptr<Log>> create_in(LogDirectory& directory, const std::string& name,
                                          const TopicPartition& partition, LogConfigPtr config,
                                          bool is_prepared = false);
-  // nullptr if there is no future log that could be the partition's.
+  // Makes the future log the current one. Returns nullptr if there is no suitable future log.
   Result<PartitionLogPtr> adopt_future(const TopicPartition& partition,
                                        const std::optional<PartitionMetadata>& topic,
                                        const std::optional<std::string>& wanted);
@@ -192,13 +196,13 @@ class LogTable {
 
   mutable Mutex mutex_;
   std::map<TopicPartition, PartitionLogPtr> logs_ GUARDED_BY(mutex_);
-  // The list that all() returns, or nullptr after a change of logs_. It is kept because every
-  // second all logs are looked at, and a map of ten thousand is slow to walk.
+  // The cached result of all(), or nullptr after logs_ has changed. All logs are scanned every
+  // second, and a map with ten thousand entries is slow to iterate.
   mutable std::shared_ptr<const std::vector<PartitionLogPtr>> listed_ GUARDED_BY(mutex_);
   std::map<TopicPartition, FutureLogPtr> future_logs_ GUARDED_BY(mutex_);
   std::map<TopicPartition, OfflineLog> offline_logs_ GUARDED_BY(mutex_);
-  std::map<TopicPartition, LogDirectory*> prepared_
-      GUARDED_BY(mutex_);  // what prepare() has made and create() has not used yet
+  // The logs that prepare() has set up and create() has not used yet.
+  std::map<TopicPartition, LogDirectory*> prepared_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

@@ -1,4 +1,4 @@
-// LogTable: logs that take the place of others in another directory.
+// The part of LogTable that manages future logs and replaced logs.
 #include <algorithm>
 
 #include "broker/log/log_table.h"
@@ -56,7 +56,7 @@ void LogTable::add_future(const FutureLogPtr& future) {
     MutexLock lock(mutex_);
     if (future_logs_.emplace(future->partition, future).second) return;
   }
-  // Somebody changed the destination just before the broker ended.
+  // A second future log exists if the destination was changed just before the broker stopped.
   (void)future->give_up();
   remove_files(*future);
 }
@@ -129,8 +129,8 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
   return changing_logs().emplace(partition, std::move(adopted)).first->second;
 }
 
-// A log that is created while a directory is offline may have an older one there, which must not
-// come back with the directory.
+// A log that is created while a directory is offline may have a predecessor in that directory. The
+// marker file keeps the predecessor from being used when the directory comes back.
 Status LogTable::note_offline_directories(const Log& log) {
   std::string paths;
   for (const LogDirectory& directory : directories_)
@@ -149,7 +149,7 @@ void LogTable::remove_replaced_logs() {
   for (const LogDirectory& directory : directories_) {
     if (directory.offline()) continue;
     const auto entries = disk_.list(directory.path());
-    if (!entries) continue;  // whoever loads the directory says so
+    if (!entries) continue;  // DirectoryLoader reports the error
     for (const DirectoryEntry& entry : *entries) {
       const auto name = parse_directory_name(entry.name);
       if (name && name->kind == DirectoryName::Kind::partition)
@@ -161,7 +161,7 @@ void LogTable::remove_replaced_logs() {
       if (all.size() > 1) remove_replaced_by(partition, path, all);
 }
 
-// Whether the log in `path` was to take the place of the one in `other`.
+// Returns true if the marker file of the log in `path` names the log in `other` as replaced.
 bool LogTable::names_as_replaced(const std::string& path, const std::string& other) {
   const auto text = disk_.read_file(path + "/" + std::string(kReplacedDirectories));
   if (!text || !text->has_value()) return false;
@@ -171,7 +171,8 @@ bool LogTable::names_as_replaced(const std::string& path, const std::string& oth
   return false;
 }
 
-// If anything fails here, the partition has two logs, and is offline until a person removes one.
+// If anything fails here, the partition keeps two logs and is offline until an operator removes
+// one.
 void LogTable::remove_replaced_by(const TopicPartition& partition, const std::string& path,
                                   const std::vector<std::string>& all) {
   const auto topic_of = [this](const std::string& directory) {
@@ -183,7 +184,7 @@ void LogTable::remove_replaced_by(const TopicPartition& partition, const std::st
   for (const std::string& replaced : all) {
     if (replaced == path || !names_as_replaced(path, replaced) || names_as_replaced(replaced, path))
       continue;
-    // The log of a topic that was deleted and created again is kept for a person, as everywhere.
+    // A log of an earlier topic with the same name is kept as a stray for the operator.
     const auto kind = topic_of(replaced) == topic_of(path) ? DirectoryName::Kind::deleted
                                                            : DirectoryName::Kind::stray;
     const std::string after =

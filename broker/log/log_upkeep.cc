@@ -95,13 +95,12 @@ void LogUpkeep::release_flushes(const PartitionLogPtr& log) {
   log->notify_flush_event();
   (void)flush(log);
   if (on_flushed)
-    on_flushed();  // also if there was nothing to flush: another log may have taken the place of
-                   // this one
+    on_flushed();  // even if nothing was flushed, because the log may have been replaced
 }
 
 Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
   const auto failed = [&log](const Error& error) {
-    // Nothing may be appended on top of what a power loss could bring back.
+    // Fence the log, because a power failure could bring truncated records back under new ones.
     MutexLock lock(*log->mutex);
     log->log->fence();
     return error;
@@ -125,7 +124,7 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
           logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::log_start);
       !status)
     return failed(status.error());
-  // Records that take the place of those truncated are not compacted.
+  // The records that will be appended at the truncated offsets must count as dirty.
   if (auto status = checkpoint_first_dirty(log); !status) return failed(status.error());
   return {};
 }
@@ -173,7 +172,7 @@ void LogUpkeep::write_checkpoints(Checkpoint which) {
   report_failures();
 }
 
-// Closes sealed segments that nobody read since the last call.
+// Closes the sealed segments that have not been read since the last call.
 void LogUpkeep::close_idle_segments() {
   logs_.open_segments()->relieve_shortage();
   const auto logs = logs_.all();

@@ -1,9 +1,9 @@
-// The regular work on logs and log directories: flushes, checkpoints, retention, expiry of
-// producers, renewal of locks. LogDirectories owns it and runs it by its timers. A log can also be
-// flushed out of turn.
+// Performs the periodic work on logs and log directories: flushes, checkpoints, retention, producer
+// id expiration and renewal of lock files. LogDirectories owns it and calls it from timers. A log
+// can also be flushed on demand.
 //
-// Whoever finds that a directory has failed only marks it (DirectoryHealth). This class reports it,
-// once.
+// Code that detects a directory failure only marks the directory offline (DirectoryHealth). This
+// class reports the failure, exactly once.
 #pragma once
 
 #include <deque>
@@ -23,7 +23,7 @@ class LogUpkeep {
  public:
   enum class RecoveryPoints { with_flush, by_timer };  // when their checkpoint is written
 
-  // All references outlive this.
+  // All references must outlive this object.
   LogUpkeep(Disk& disk, LogScheduler& scheduler, std::deque<LogDirectory>& directories,
             LogTable& logs, RecoveryPoints recovery_points)
       : disk_(disk),
@@ -34,7 +34,7 @@ class LogUpkeep {
   LogUpkeep(const LogUpkeep&) = delete;
   LogUpkeep& operator=(const LogUpkeep&) = delete;
 
-  // Loop. Whom to tell, on the loop, when a directory goes offline.
+  // Loop. Sets the callback that runs on the loop when a directory goes offline.
   void set_on_offline(Function<void(const FailedDirectory&)> on_offline) {
     on_offline_ = std::move(on_offline);
   }
@@ -42,34 +42,35 @@ class LogUpkeep {
   // --- Any thread.
   // Flushes the log on the pool.
   void flush_soon(PartitionLogPtr log);
-  // Reports directories that have failed. Flushes and checkpoints do it too, so this is for those
-  // who cannot wait a second.
+  // Reports failed directories. Periodic flushes and checkpoints do so too, so this is only for
+  // callers that cannot wait a second.
   void report_failures();
 
-  // --- One log. Pool: these wait for the device and take the lock of the partition themselves.
-  // Flushes the log and returns its recovery point: the log end at the time of the call, or less if
-  // another flush was running. KAFKA_STORAGE_ERROR: its directory is offline now.
+  // --- One log. Pool. These functions block on disk I/O and take the partition lock themselves.
+  // Flushes the log and returns its recovery point. That is the log end offset at the time of the
+  // call, or less if another flush was in progress. KAFKA_STORAGE_ERROR means that the log
+  // directory is now offline.
   Result<Offset> flush(const PartitionLogPtr& log);
-  // No flush of the log runs or begins from here on, until the other is called. That flushes it,
-  // and tells who waits for it.
+  // hold_flushes() waits for the flush in progress and blocks new ones. release_flushes() allows
+  // them again, flushes the log and calls its on_flushed callback.
   void hold_flushes(const PartitionLogPtr& log);
   void release_flushes(const PartitionLogPtr& log);
-  // After truncate_to or truncate_fully_and_start_at and before the next append. Leader epochs and
-  // recovery point are durable when this returns.
+  // Must be called after truncate_to or truncate_fully_and_start_at, before the next append. The
+  // leader epochs and the recovery point are durable when this returns.
   Status finish_truncation(const PartitionLogPtr& log);
-  // The first dirty offsets of all logs in the directory of this one are durable when this returns.
+  // Durably writes the first dirty offsets of all logs that share this log's directory.
   Status checkpoint_first_dirty(const PartitionLogPtr& log);
 
   // --- All logs. Pool.
   void renew_locks();
   void flush_all();
-  void flush_due();  // logs whose flush.ms has passed
+  void flush_due();  // flushes the logs whose flush.ms has elapsed
   void write_checkpoints(Checkpoint which);
   void apply_retention(WallTime now);
   void expire_producers();
 
  private:
-  // A flush of one log that has begun.
+  // A flush of one log that is in progress.
   struct Begun {
     PartitionLogPtr log;
     std::shared_ptr<Log> flushed;
@@ -77,11 +78,12 @@ class LogUpkeep {
   };
 
   bool needs_flush(const PartitionLogPtr& log, bool by_time) const;
-  // nullopt if there is nothing to flush, or nothing may be flushed.
+  // Returns nullopt if there is nothing to flush or the log may not be flushed now.
   std::optional<Begun> begin_flush(const PartitionLogPtr& log);
   // Returns the recovery point.
   Offset end_flush(Begun begun, const Status& status);
-  // Flushes them, those with unsynced batches one by one. It ends early if one of these fails.
+  // Flushes the logs. Those with unsynced batches are flushed one at a time, and the function
+  // returns early if one of them fails.
   void flush_logs(const LogDirectory& directory, const std::vector<PartitionLogPtr>& logs);
   void close_idle_segments();
   // Returns whether the log start offset rose.
@@ -93,7 +95,7 @@ class LogUpkeep {
   std::deque<LogDirectory>& directories_;
   LogTable& logs_;
   const RecoveryPoints recovery_points_;
-  Function<void(const FailedDirectory&)> on_offline_;  // the loop's own
+  Function<void(const FailedDirectory&)> on_offline_;  // only the loop accesses it
 };
 
 }  // namespace quokka

@@ -26,8 +26,8 @@ Result<std::shared_ptr<File>> OpenSegments::open(Disk& disk, const std::string& 
 }
 
 void OpenSegments::relieve_shortage() {
-  // Some files stay open however long the shortage lasts. Their descriptors would go to others,
-  // and no segment could take its turn any more.
+  // Some files stay open however long the shortage lasts. Otherwise other users would take their
+  // descriptors, and no segment could be opened any more.
   constexpr size_t kFilesKept = 16;
   close_down_to(std::max(count() * 7 / 8, std::min(kFilesKept, files_max_ / 2)));
 }
@@ -43,7 +43,7 @@ void OpenSegments::remove(uint64_t id) {
 }
 
 void OpenSegments::close_down_to(size_t files) {
-  // After so many visits every file has used up its chances, unless it is pinned or in use.
+  // After this many visits every file has used up its chances, unless it is pinned or in use.
   for (size_t visits = count() * (SegmentFile::kChancesMax + 1); visits > 0; --visits) {
     std::weak_ptr<const SegmentFile> next;
     {

@@ -21,27 +21,27 @@ class PartitionLog {
 
   const std::shared_ptr<Mutex> mutex = std::make_shared<Mutex>();
   const TopicPartition partition;
-  // A copy in another log directory may take its place, see replace_log(). What has begun with one
-  // log ends with it.
+  // A future log may replace it, see replace_log(). An operation must finish on the same Log object
+  // on which it started.
   std::shared_ptr<Log> log GUARDED_BY(*mutex);
   // Group commit: a flush was requested and has not begun. It will include everything that is
   // appended until then.
   bool flush_wanted GUARDED_BY(*mutex) = false;
-  // No flush begins, and so nothing more counts as synced, while the log is replaced (log_moves.h).
+  // Set while the log is being replaced (log_moves.h). No flush starts, so the recovery point does
+  // not advance.
   bool flushes_held GUARDED_BY(*mutex) = false;
-  // A cleaner works on the segments; meanwhile the log is not replaced.
+  // Set while the cleaner works on the segments. The log is not replaced during that time.
   bool being_cleaned GUARDED_BY(*mutex) = false;
   MonoTime last_flush GUARDED_BY(*mutex);
-  // Called after every flush, also after one that failed, on the thread that ran it and without the
-  // lock.
+  // Called after every flush, even a failed one, on the flushing thread and without the lock.
   std::function<void()> on_flushed GUARDED_BY(*mutex);
 
-  // Any thread. Of the log directory that the log is in.
+  // Any thread. Returns the health of the log directory that currently holds the log.
   DirectoryHealthPtr health() const EXCLUDES(health_mutex_) {
     MutexLock lock(health_mutex_);
     return health_;
   }
-  // Returns the log from before.
+  // Returns the previous log.
   std::shared_ptr<Log> replace_log(std::shared_ptr<Log> by) REQUIRES(*mutex) {
     MutexLock lock(health_mutex_);
     health_ = by->files().health();
@@ -56,7 +56,7 @@ class PartitionLog {
 
  private:
   std::condition_variable_any flush_event_;
-  mutable Mutex health_mutex_;  // a leaf
+  mutable Mutex health_mutex_;  // No other lock is taken under it.
   DirectoryHealthPtr health_ GUARDED_BY(health_mutex_);
 };
 using PartitionLogPtr = std::shared_ptr<PartitionLog>;

@@ -13,7 +13,7 @@ namespace {
 constexpr int64_t kChunkBytes = 4 << 20;
 constexpr int64_t kFileBytes = 512 << 20;
 
-// The whole batches at the beginning of what was read.
+// The complete batches at the start of a buffer.
 struct Batches {
   Offset base, next;
   size_t bytes = 0;

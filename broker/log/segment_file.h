@@ -44,7 +44,7 @@ class SegmentFile final : public File, public std::enable_shared_from_this<Segme
 
   // The path at the time of construction. It is meant for messages.
   const std::string& path() const override { return path_; }
-  // Tells only whether the file is open now. Use borrow_fd() for a system call.
+  // Indicates only whether the file is open now. Use borrow_fd() for a system call.
   int fd() const override { return borrow_fd().fd; }
   BorrowedFd borrow_fd() const override;
   Result<int64_t> size() const override;

@@ -1,4 +1,4 @@
-// The files of segments: failed reads are reported, and the number of descriptors has a bound.
+// Tests that failed segment reads are reported, and that the number of open files is bounded.
 #include <functional>
 #include <map>
 #include <string>
@@ -130,7 +130,7 @@ TEST(OpenSegments, AnAppendThatCannotOpenItsSegmentAcknowledgesNothingAndMayBeRe
   EXPECT_TRUE(on.append().ok());
 }
 
-// The log directory of a broker, from one start on.
+// A broker's log directory, opened and loaded as at start-up.
 struct LoadedDirectory {
   explicit LoadedDirectory(Disk& disk) : directories(disk, pool, loop, random, settings()) {
     EXPECT_TRUE(directories.open().ok());

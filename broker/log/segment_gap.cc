@@ -21,7 +21,8 @@ bool was_synced(const LogEvidence& log, const SegmentEvidence& segment) {
   return log.recovery_point && segment.end < *log.recovery_point;
 }
 
-// People delete indexes and snapshots, and copy bare segments. A missing file proves nothing then.
+// Operators sometimes delete indexes and snapshots, or copy bare segments. A missing file proves
+// nothing in that case.
 bool missing_files_count(const LogEvidence& log) {
   const bool was_never_flushed = log.has_topic_id && !log.has_epoch_checkpoint;
   if (log.has_derived_files || was_never_flushed || log.is_checkpointed_in_first_segment)

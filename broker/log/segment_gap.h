@@ -1,8 +1,8 @@
-// Decides whether a gap between two segments is a tail that a power failure took. It is pure.
+// Pure functions that decide whether a gap between two segments is a tail lost in a power failure.
 //
-// Nothing orders the writes of two files, so a new segment can reach the disk while the one before
-// it ends early, between two batches. Compaction leaves the same picture. The files around the gap
-// tell the two apart:
+// Writes to different files are not ordered, so a new segment can reach the disk while the previous
+// one ends early, at a batch boundary. Compaction leaves gaps that look the same. The files around
+// the gap distinguish the two cases:
 //
 // - A flush writes a segment's indexes, and the producer snapshot at its end, only after it has
 //   synced the segment. Both Quokka's and Kafka's cleaner leave these files in place.
