@@ -1,4 +1,4 @@
-// For tests: a broker on a MemoryDisk dies at any one operation that changes the disk.
+// Simulates a broker crash at a chosen operation that modifies a MemoryDisk.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -13,13 +13,14 @@
 
 namespace quokka::testing {
 
-// How a broker dies. With `power_lost_names_kept` the device has the latest names of directories,
-// but only the synced content of files.
+// The kind of crash. With `power_lost_names_kept`, the disk keeps the latest directory entries, but
+// only the fsynced content of files.
 enum class Death { killed, power_lost, power_lost_names_kept };
 
 class DiskDeath {
  public:
-  // From the operation with this number on, counted from now, all fail.
+  // Makes the modifying operation number `operation`, counted from now, and all later operations
+  // fail.
   DiskDeath(MemoryDisk& disk, size_t operation, Death death) : disk_(disk), death_(death) {
     disk.set_fault([this, operation](const MemoryDisk::Operation& each) {
       static const std::set<std::string_view> changes_nothing{"read", "open",          "exists",
@@ -38,8 +39,8 @@ class DiskDeath {
   DiskDeath& operator=(const DiskDeath&) = delete;
 
   bool has_come() const { return dead_; }
-  // The broker is dead now, and the disk works again for the next one. `directories` are those
-  // whose names power_lost_names_kept keeps.
+  // Completes the crash and makes the disk usable for the next broker. power_lost_names_kept
+  // preserves the entries of `directories`.
   void bury(std::initializer_list<const char*> directories) {
     disk_.set_fault(nullptr);
     if (death_ == Death::power_lost_names_kept) {
@@ -50,7 +51,7 @@ class DiskDeath {
     else
       disk_.lose_power();
   }
-  // The operations up to the death, with the one that failed.
+  // The names of the modifying operations that succeeded before the crash.
   const std::vector<std::string>& names() const { return names_; }
   const std::string& where() const { return where_; }
 
@@ -62,8 +63,9 @@ class DiskDeath {
   std::string where_;
 };
 
-// Runs a test that dies at operation 0, 1 and so on until it comes to its end alive. `die_at`
-// returns DiskDeath::names(). Returns the names of all operations at which it died.
+// Runs a test with a crash at operation 0, 1 and so on, until it finishes without crashing.
+// `die_at` must return DiskDeath::names(). Returns the names of the operations that directly
+// preceded a crash.
 template <class DieAt>
 std::set<std::string> die_at_each(Death death, DieAt die_at) {
   std::set<std::string> died_at;

@@ -57,8 +57,8 @@ std::string MemoryContent::after_power_loss(Random& random) const {
   const auto up_to = [&random](size_t most) {
     return static_cast<size_t>(random.next() % (most + 1));
   };
-  // Writeback mostly goes in order, so some first changes arrive whole. That is also the outcome
-  // which is hardest to detect, because it leaves no damaged batch.
+  // Writeback mostly proceeds in order, so a prefix of the changes reaches the disk intact. That is
+  // also the hardest outcome to detect, because it leaves no damaged batch.
   const size_t whole = up_to(3) == 0 ? changes_.size() : up_to(changes_.size());
   const bool is_in_order = up_to(1) == 0;
   for (size_t i = 0; i < (is_in_order ? whole : changes_.size()); ++i) {

@@ -26,7 +26,8 @@ class MemoryContent {
   void write(size_t position, std::string_view bytes);
   void truncate(size_t size);
   void sync();
-  // Plays a failed fsync: the unsynced bytes stay readable, but count as clean and are not written.
+  // Simulates a failed fsync: the unsynced bytes stay readable, but count as clean and are never
+  // written.
   void drop_unsynced();
   // Takes the clean bytes of [first, end) from the page cache, so that reads see the disk there.
   void evict(size_t first, size_t end);
