@@ -6,7 +6,7 @@
 namespace quokka {
 
 void report_refusal(ErrorCode error, BrokerId by, ApiKey request, const std::string& user) {
-  // A leader refuses fetches of replicas with TOPIC_AUTHORIZATION_FAILED.
+  // A leader denies replica fetches with TOPIC_AUTHORIZATION_FAILED.
   if (error != ErrorCode::CLUSTER_AUTHORIZATION_FAILED &&
       error != ErrorCode::TOPIC_AUTHORIZATION_FAILED)
     return;

@@ -1,4 +1,4 @@
-// Tells whoever reads the log of a broker why others refuse its requests.
+// Logs why other brokers deny this broker's requests.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@
 
 namespace quokka {
 
-// Once a minute if `error` says that this broker lacks ClusterAction. `user` is the principal by
-// which it logs in, "" if that is not known.
+// Logs an error, at most once a minute, if `error` means that this broker lacks the ClusterAction
+// permission. `user` is the principal that it authenticates as, or empty if that is unknown.
 void report_refusal(ErrorCode error, BrokerId by, ApiKey request, const std::string& user);
 
 }  // namespace quokka
