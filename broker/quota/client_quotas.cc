@@ -6,12 +6,12 @@
 namespace quokka {
 namespace {
 
-constexpr double kMicrosPerPercent = 1e4;  // of a thread, in a second
+constexpr double kMicrosPerPercent = 1e4;  // 1% of one thread for one second
 constexpr Duration kThrottleMax = Duration::seconds(3600);
-constexpr size_t kAccountsMax = 10000;  // of a kind
-constexpr size_t kClientsMax = 10000;   // whose accounts are found at once
+constexpr size_t kAccountsMax = 10000;  // per kind of quota
+constexpr size_t kClientsMax = 10000;   // entries in the lookup cache
 constexpr size_t kShownMax = 1000;
-constexpr std::string_view kNobody = "%";  // no name in ZooKeeper's form
+constexpr std::string_view kNobody = "%";  // never a valid escaped name
 constexpr std::string_view kDefault = znodes::kDefaultEntity;
 
 constexpr std::string_view kKeys[] = {"producer_byte_rate", "consumer_byte_rate",
@@ -64,7 +64,7 @@ std::string_view ClientQuotas::user_of(const Peer& peer) const {
 std::optional<ClientQuotas::Found> ClientQuotas::find_limit(size_t kind, const Name& who) const {
   const Name of_user{who.user, {}}, of_client{{}, who.client};
   const std::string_view client =
-      who.client.empty() ? kNobody : who.client;  // "" would stand for no client at all
+      who.client.empty() ? kNobody : who.client;  // "" would select the user-level quota
   struct Step {
     Name limits;
     const Name& account;
@@ -92,8 +92,8 @@ ClientQuotas::Windows ClientQuotas::windows_of(const BrokerConfig& config) {
   return windows;
 }
 
-// Time is known only afterwards, and one slow request must not cost minutes. So this throttle is no
-// longer than a sample, as in Kafka.
+// Request time is known only after the request, and one slow request must not cause minutes of
+// throttling. As in Kafka, that throttle time is therefore capped at one sample.
 QuotaAccount::Rules ClientQuotas::rules_of(QuotaKind kind) const {
   return {kind == QuotaKind::mutation ? windows_.mutations : windows_.average,
           kind == QuotaKind::request ? windows_.sample : kThrottleMax};
@@ -141,8 +141,8 @@ ClientQuotas::Client ClientQuotas::search_accounts(const Name& who, MonoTime now
   return client;
 }
 
-// Some clients use a new client id each time, so accounts are removed here. The new version makes
-// all clients look up their accounts again: nobody goes on charging one that was removed.
+// Evicts accounts, because some clients use a new client id every time. Incrementing the version
+// makes all clients look up their accounts again, so that none keeps charging an evicted one.
 void ClientQuotas::make_room(ByName<AccountPtr>& accounts, MonoTime now) {
   if (now - cleaned_at_ > Duration::seconds(1)) {
     cleaned_at_ = now;

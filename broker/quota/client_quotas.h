@@ -1,12 +1,19 @@
-// Limits what single users and clients take: bytes produced, bytes fetched, time of the broker, and
+// Enforces the quotas of users and client ids on bytes produced, bytes fetched, request time, and
 // partitions created or deleted (producer_byte_rate, consumer_byte_rate, request_percentage,
-// controller_mutation_rate). A client that takes more is throttled: it gets its answer, and its
-// connection is muted until what it took within the window fits the quota.
+// controller_mutation_rate). A client that exceeds a quota is throttled: it gets its response, and
+// its connection is muted until its usage within the window is back within the quota.
 //
-// The quota that counts is the first of these that sets the key, as in Kafka: user and client id,
-// user with the default of its clients, user, default user with the client id, default user with
-// the default of its clients, default user, client id, default client id. Clients of one user share
-// a quota of the user; all other quotas are for each client id of its own.
+// As in Kafka, the first of these entities that sets the key applies:
+//   1. user and client id
+//   2. user and default client id
+//   3. user
+//   4. default user and client id
+//   5. default user and default client id
+//   6. default user
+//   7. client id
+//   8. default client id
+// All clients of a user share a quota of level 3 or 6. The other levels count each client id
+// separately.
 #pragma once
 
 #include <array>
@@ -33,35 +40,37 @@ namespace quokka {
 
 enum class QuotaKind : uint8_t { produce, fetch, request, mutation };
 
-// Any thread.
+// Any thread may call it.
 class ClientQuotas {
  public:
   struct Windows {
     Duration sample = Duration::seconds(1);  // quota.window.size.seconds
-    Duration average =
-        Duration::seconds(10);  // quota.window.num of them, of which the newest is not full yet
-    Duration mutations =
-        Duration::seconds(11);  // all of controller.quota.window.num, as in Kafka's token bucket
+    // The length of quota.window.num - 1 samples, because the newest sample is incomplete.
+    Duration average = Duration::seconds(10);
+    // The length of all controller.quota.window.num samples, as in Kafka's token bucket.
+    Duration mutations = Duration::seconds(11);
   };
   static Windows windows_of(const BrokerConfig& config);
 
   ClientQuotas() : ClientQuotas(Windows()) {}
   explicit ClientQuotas(const Windows& windows) : windows_(windows) {}
 
-  // All settings of an entity in ZooKeeper, whenever they change.
+  // Replaces the quotas of an entity. It is called with all of the entity's configs whenever they
+  // change in ZooKeeper.
   void set(const znodes::ConfigEntity& znode, const znodes::ConfigMap& settings) EXCLUDES(mutex_);
 
-  // False if there is no quota at all.
+  // Returns false if no quota is set at all.
   bool any() const { return any_.load(std::memory_order_relaxed); }
 
-  // The name under which quotas apply to the peer: "User:alice" is alice. It is
+  // Returns the user name for quota lookups: "alice" for "User:alice". It is taken from
   // Peer::former_principal if only that spelling has quotas.
   std::string_view user_of(const Peer& peer) const EXCLUDES(mutex_);
 
   using AccountPtr = std::shared_ptr<QuotaAccount>;
-  // What requests of the client are charged to: bytes, microseconds of kind `request`, or
-  // partitions. nullptr if it has no such quota. The account is for one request: a quota that
-  // changes may give the client another one. `user`: without "User:".
+  // Returns the account that the client's requests are charged to, or nullptr if the client has no
+  // such quota. Its unit is bytes, microseconds (QuotaKind::request) or partitions. Use it for one
+  // request only, because a quota change may give the client another account. `user` has no "User:"
+  // prefix.
   AccountPtr account(QuotaKind kind, std::string_view user, std::string_view client_id,
                      MonoTime now) {
     return any() ? find_account(kind, {user, client_id}, now) : nullptr;
@@ -73,14 +82,15 @@ class ClientQuotas {
     return charged ? charged->charge(amount, now) : Duration();
   }
 
-  // What may still be taken at once. Negative: the client has taken too much.
+  // Returns how much the client may still use without being throttled. The result is negative if it
+  // has exceeded its quota.
   int64_t left(QuotaKind kind, std::string_view user, std::string_view client_id, MonoTime now) {
     const AccountPtr asked = account(kind, user, client_id, now);
     return asked ? asked->left(now) : INT64_MAX;
   }
 
-  // Adds the metrics of each client that has a quota: what it takes, and how much longer it is
-  // throttled. User names and client ids are escaped as in ZooKeeper.
+  // Adds the usage and the remaining throttle time of each client that has a quota. User names and
+  // client ids are escaped as in ZooKeeper.
   void collect(MetricSink& sink, MonoTime now) EXCLUDES(mutex_);
   // The clients that are throttled now, with the names that collect() shows.
   struct Throttled {
@@ -92,7 +102,8 @@ class ClientQuotas {
 
  private:
   static constexpr size_t kKinds = 4;
-  // "" if there is no such part. Names are in ZooKeeper's form, except those of clients.
+  // An absent part is empty. Names are escaped as in ZooKeeper, except in the keys of
+  // Shard::clients.
   struct Name {
     std::string_view user, client;
   };
@@ -115,16 +126,16 @@ class ClientQuotas {
   };
   template <class Value>
   using ByName = std::unordered_map<OwnedName, Value, Hash, Equal>;
-  using Limits = std::array<std::optional<double>, kKinds>;  // a second
+  using Limits = std::array<std::optional<double>, kKinds>;  // per second
   struct Found {
     double limit;
     Name account;
   };
 
-  // The accounts of a user with a client id, kept because their search takes longer than most
-  // requests should wait.
+  // The cached accounts of one user and client id. The full lookup is too slow to run for every
+  // request.
   struct Client {
-    uint64_t version = 0;  // out of date if it is not version_
+    uint64_t version = 0;  // the entry is stale if this differs from version_
     std::array<AccountPtr, kKinds> accounts;
   };
   struct Shard {
@@ -142,11 +153,11 @@ class ClientQuotas {
 
   const Windows windows_;
   std::atomic<bool> any_{false};
-  std::atomic<uint64_t> version_{1};  // rises when clients may have other accounts than before
+  std::atomic<uint64_t> version_{1};  // incremented to invalidate the cached accounts
   std::array<Shard, 16> shards_;
   mutable Mutex mutex_;
-  std::map<std::string, int32_t> entities_by_user_
-      GUARDED_BY(mutex_);  // how many entries of limits_ name each user
+  // The number of entries in limits_ for each user.
+  std::map<std::string, int32_t> entities_by_user_ GUARDED_BY(mutex_);
   ByName<Limits> limits_ GUARDED_BY(mutex_);
   std::array<ByName<AccountPtr>, kKinds> accounts_ GUARDED_BY(mutex_);
   MonoTime cleaned_at_ GUARDED_BY(mutex_){};

@@ -1,5 +1,5 @@
-// What a look-up of quotas costs a request when 10,000 quotas are set: of users, of client ids, and
-// of clients of users.
+// Measures the cost of the quota lookup per request with 10,000 quotas on users, on client ids, or
+// on pairs of both.
 #include <benchmark/benchmark.h>
 
 #include <memory>
@@ -12,7 +12,7 @@ namespace quokka {
 namespace {
 
 constexpr int kQuotas = 10'000;
-constexpr int kClients = 1'000;  // that send requests in turn
+constexpr int kClients = 1'000;  // the clients take turns sending requests
 
 enum Set { none, users, client_ids, both, all_three };
 
@@ -50,7 +50,7 @@ void charge(benchmark::State& state) {
         quotas->charge(QuotaKind::produce, user_names[i], client_names[i], 1000, now));
   }
 }
-// none, users, client ids, clients of users, a third of each
+// The argument selects the quotas: none, users, client ids, pairs of both, or a third of each.
 BENCHMARK(charge)->DenseRange(none, all_three)->ThreadRange(1, 2);
 
 }  // namespace

@@ -7,17 +7,17 @@
 namespace quokka {
 namespace {
 
-// Sets and charges by names as people give them; nullopt is the default.
+// Sets and charges quotas by unescaped names. nullopt is the default entity.
 class ClientQuotasTest : public testing::Test {
  protected:
   using Part = std::optional<std::string>;
   void set(QuotaEntity entity, const znodes::ConfigMap& settings) {
     quotas_.set(*znode_of(entity), settings);
   }
-  // How long somebody rests who takes eleven seconds' worth of `limit` at once.
+  // Infers the client's quota from the throttle time of one huge charge. Returns 0 if it has none.
   double limit_of(const std::string& user, const std::string& client,
                   QuotaKind kind = QuotaKind::produce) {
-    now_ = now_ + Duration::seconds(100000);  // whatever was taken is allowed for by now
+    now_ = now_ + Duration::seconds(100000);  // lets all earlier usage drain
     const Duration rest = quotas_.charge(kind, user, client, 1'000'000'000, now_);
     return rest == Duration() ? 0 : std::round(1e9 / (static_cast<double>(rest.us) / 1e6 + 10));
   }

@@ -1,9 +1,9 @@
-// controller_mutation_rate (KIP-599): how many partitions a client may create and delete in a
-// second.
+// Enforces controller_mutation_rate (KIP-599), the number of partitions that a client may create or
+// delete per second.
 //
-// Clients that know THROTTLING_QUOTA_EXCEEDED are refused what comes after they have used up their
-// quota. Requests of older versions are performed, and the client is throttled afterwards. A
-// request that only checks counts nothing.
+// If the request version supports THROTTLING_QUOTA_EXCEEDED, mutations are rejected once the quota
+// is exhausted. Requests of older versions are executed, and the client is throttled afterwards. A
+// validate-only request is not charged.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +13,11 @@
 
 namespace quokka {
 
-// Of one request. Made on the connection's loop, then used by one thread at a time.
+// The quota state of one request. It is created on the connection's loop, and then used by one
+// thread at a time.
 class MutationQuota {
  public:
-  // `strict_since`: the version of the API that brought THROTTLING_QUOTA_EXCEEDED.
+  // `strict_since` is the API version that introduced THROTTLING_QUOTA_EXCEEDED.
   MutationQuota(ClientQuotas& quotas, Call& call, int16_t strict_since)
       : strict_(call.version() >= strict_since) {
     if (quotas.any())
@@ -24,8 +25,8 @@ class MutationQuota {
                                 call.loop().now());
   }
 
-  // Counts partitions that are about to be created or deleted. False: the quota is used up, and
-  // they must not be.
+  // Charges partitions that are about to be created or deleted. Returns false if the quota is
+  // exhausted and the mutation must be rejected.
   bool admit(size_t partitions, MonoTime now) {
     if (!account_) return true;
     const auto count = static_cast<int64_t>(partitions);
@@ -36,14 +37,15 @@ class MutationQuota {
     return !strict_;
   }
 
-  // Before the answer. Time that the request waited since then counts.
+  // Must be called before responding. The time that has passed since admit() is deducted from the
+  // throttle time.
   void throttle(Call& call, MonoTime now) const {
     if (throttled_until_ > now) call.throttle(throttled_until_ - now);
   }
 
  private:
   const bool strict_;
-  ClientQuotas::AccountPtr account_;  // nullptr without such a quota
+  ClientQuotas::AccountPtr account_;  // nullptr if the client has no such quota
   MonoTime throttled_until_{};
 };
 

@@ -39,9 +39,9 @@ Duration QuotaAccount::charge_if_within(int64_t amount, MonoTime now) {
 
 Duration QuotaAccount::throttle(double above, MonoTime now) {
   if (above <= 0) return {};
-  // At least a microsecond, since no time means that the client is within its quota. With a quota
-  // of 0 there is no such time; the client asks again after a window, so that it soon notices when
-  // the quota is lifted.
+  // The result is at least a microsecond, because zero means that the client is within its quota.
+  // With a quota of 0 the time would be infinite. It is capped at one window, so that the client
+  // soon notices when the quota is lifted.
   const Duration most =
       limit_ > 0 ? rules_.throttle_max : std::min(rules_.window, rules_.throttle_max);
   const double micros = std::clamp(above / limit_ * 1e6, 1.0, static_cast<double>(most.us));

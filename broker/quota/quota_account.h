@@ -1,6 +1,6 @@
-// What the clients that share one quota have taken, and for how long they must be throttled. What
-// they take adds up, and time takes off as much as the quota allows. They are throttled while more
-// is left than the quota allows within the window, so short bursts pass.
+// Tracks the usage of the clients that share one quota, and computes their throttle time. It is a
+// leaky bucket: usage adds up and drains at the rate of the quota. Clients are throttled while the
+// bucket holds more than the quota allows in one window, so short bursts are not throttled.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace quokka {
 
-// Owned by ClientQuotas. Any thread.
+// ClientQuotas owns it. Any thread may call it.
 class QuotaAccount {
  public:
   struct Rules {
@@ -19,23 +19,24 @@ class QuotaAccount {
   };
   explicit QuotaAccount(const Rules& rules) : rules_(rules) {}
 
-  // Of what is taken in a second.
+  // Sets the quota, in units per second.
   void set_limit(double limit) EXCLUDES(mutex_);
 
-  // Counts `amount` and returns how long the client is to be throttled.
+  // Charges `amount` and returns the throttle time.
   Duration charge(int64_t amount, MonoTime now) EXCLUDES(mutex_);
-  // Counts `amount` if the client is within its quota now, however far that takes it beyond.
-  // Otherwise nothing is counted, and the answer is the time until it is within the quota again.
+  // If the client is within its quota, charges `amount`, however large, and returns zero. Otherwise
+  // charges nothing and returns the time until the client is within its quota again.
   Duration charge_if_within(int64_t amount, MonoTime now) EXCLUDES(mutex_);
 
-  // What may be taken at once before the client is throttled. Negative: it has taken too much.
+  // Returns how much the client may still use without being throttled. The result is negative if it
+  // has exceeded its quota.
   int64_t left(MonoTime now) const EXCLUDES(mutex_);
 
   struct Use {
-    double per_second;   // over the window
-    double left;         // as above
-    Duration throttled;  // from now on
-    double limit;        // of what may be taken in a second
+    double per_second;   // averaged over the window
+    double left;         // see left()
+    Duration throttled;  // the remaining throttle time
+    double limit;        // the quota per second
   };
   Use use(MonoTime now) const EXCLUDES(mutex_);
 

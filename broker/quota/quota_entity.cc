@@ -14,7 +14,7 @@ namespace {
 struct QuotaKey {
   std::string_view name;
   bool of_ip;
-  std::string_view whole_numbers;  // Kafka's name of their type; "" for fractions
+  std::string_view whole_numbers;  // Kafka's name of the integer type; "" for a double
   double largest;
 };
 constexpr QuotaKey kQuotaKeys[] = {
@@ -40,7 +40,7 @@ std::string znode_name(const std::optional<std::string>& name) {
   return name ? znodes::sanitize(*name) : std::string(znodes::kDefaultEntity);
 }
 
-// As Kafka stores the value; nullopt if the key cannot have it.
+// Formats the value as Kafka stores it. Returns nullopt if it is invalid for the key.
 std::optional<std::string> stored_text(const QuotaKey& key, double value) {
   if (key.whole_numbers.empty()) return java_real(value);
   if (!(value >= 0 && value <= key.largest) || std::abs(std::round(value) - value) > 1e-6)

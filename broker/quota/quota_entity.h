@@ -1,5 +1,5 @@
-// Quotas as clients name them and as ZooKeeper holds them: of users, client ids, both together, and
-// ip addresses (KIP-546).
+// Converts quota entities between their form in the admin API (KIP-546) and their form in
+// ZooKeeper. An entity is a user, a client id, a user with a client id, or an IP address.
 #pragma once
 
 #include <map>
@@ -16,25 +16,25 @@ namespace quokka {
 inline constexpr std::string_view kQuotaUser = "user", kQuotaClientId = "client-id",
                                   kQuotaIp = "ip";
 
-// By type. Without a name it is the default for all that have no quota of their own.
+// Maps each entity type to a name. nullopt selects the default entity of that type.
 using QuotaEntity = std::map<std::string, std::optional<std::string>, std::less<>>;
-// By key: producer_byte_rate.
+// Maps a quota key, such as producer_byte_rate, to its value.
 using Quotas = std::map<std::string, double, std::less<>>;
 
-// INVALID_REQUEST for what is no entity.
+// Fails with INVALID_REQUEST if the entity is not valid.
 Result<znodes::ConfigEntity> znode_of(const QuotaEntity& entity);
-// nullopt for settings of something else, and names that cannot be decoded.
+// Returns nullopt if the znode is not a quota entity or its name cannot be decoded.
 std::optional<QuotaEntity> quota_entity(const znodes::ConfigEntity& znode);
 
-// Those among the settings of an entity. What is no number is left out.
+// Extracts the quotas from an entity's configs. Values that are not numbers are skipped.
 Quotas quotas_in(const znodes::ConfigMap& settings);
 
 struct QuotaChange {
   std::string key;
   std::optional<double> value;  // nullopt removes it
 };
-// In order. INVALID_REQUEST for a key that such an entity has not, and a value that the key cannot
-// have.
+// Applies the changes in order. Fails with INVALID_REQUEST if a key does not apply to this type of
+// entity, or if a value is invalid for its key.
 Result<znodes::ConfigMap> apply_quota_changes(const QuotaEntity& entity, znodes::ConfigMap settings,
                                               const std::vector<QuotaChange>& changes);
 
