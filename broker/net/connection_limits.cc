@@ -15,7 +15,7 @@ Duration ConnectionLimits::Recent::add(int32_t per_second, const ConnectionSetti
                                        MonoTime now) {
   const double rate = per_second, window = static_cast<double>(settings.rate_window.us) / 1e6;
   count = std::max(0.0, count - rate * static_cast<double>((now - at).us) / 1e6);
-  // After the rate was lowered, what came before must not count for longer than the window.
+  // After the rate is lowered, earlier connections must not count for longer than the window.
   count = std::min(count, rate * (window + 1)) + 1;
   at = now;
   const double above = count - rate * window;
@@ -60,8 +60,8 @@ bool ConnectionLimits::is_protected(const std::string& listener) const {
   return found != listeners_.end() && protects(found->second);
 }
 
-// A connection that is refused does not count, so that a client that tries all the time gets in
-// when its rate allows it.
+// A rejected connection is not counted, so that a client that retries continuously is admitted as
+// soon as its rate allows.
 bool ConnectionLimits::exceeds_ip_rate(const std::string& address, MonoTime now,
                                        Admission& refused) {
   if (!ip_rate_ && ip_rates_.empty()) return false;

@@ -19,7 +19,7 @@ class Limits : public testing::Test {
     limits->add_listener("BROKERS", true);
     limits->add_listener("CLIENTS", false);
   }
-  // How many connections a listener accepts within `time` if clients try all the time.
+  // Returns how many connections a listener accepts within `time` if clients connect continuously.
   int accepted(const std::string& listener, Duration time) {
     int count = 0;
     const MonoTime end = now + time;

@@ -113,7 +113,7 @@ TEST(ListenerChanges, AnotherNameOrAddressTakesOverThePort) {
   RawClient again(port);
   EXPECT_TRUE(answers(again));
 
-  // The same name on all interfaces: connections have nothing to do with that.
+  // Rebinding the same listener to all interfaces does not affect existing connections.
   ASSERT_TRUE(server.server.set_listeners({named("NEW", port, "0.0.0.0")}).ok());
   server.server.close_removed_listeners(Duration::seconds(20));
   ASSERT_TRUE(eventually([&] { return RawClient(port, 0, "127.0.0.2").connected; }));
@@ -151,7 +151,7 @@ TEST(ListenerChanges, TheRateOfNewConnectionsIsLimited) {
       << "not at once, or the client would be here again at once";
 }
 
-// Each loop is one thread, which the handler sees.
+// Each loop has its own thread, so the handler can identify the loop by its thread id.
 TEST(ListenerChanges, NewConnectionsUseTheLoopsThatAreAskedFor) {
   Mutex mutex;
   std::set<std::thread::id> threads;
@@ -176,7 +176,7 @@ TEST(ListenerChanges, NewConnectionsUseTheLoopsThatAreAskedFor) {
   };
   EXPECT_EQ(threads_that_serve(), 1u);
   server.server.use_loops(2);
-  const size_t two = EventLoops(2).size();  // one on a machine with a single processor
+  const size_t two = EventLoops(2).size();  // 1 on a machine with a single CPU
   EXPECT_TRUE(eventually([&] { return threads_that_serve() == two; }));
   server.server.use_loops(1);
   EXPECT_TRUE(eventually([&] { return threads_that_serve() == 1; }));

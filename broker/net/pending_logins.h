@@ -1,6 +1,6 @@
-// The connections of secure listeners whose clients have not said yet who they are. Anybody can
-// open such connections and be silent, so they must not keep others out: when a new connection
-// needs a place, the one that has waited longest is closed for it.
+// Tracks the connections on secure listeners that have not authenticated yet. Anyone can open such
+// connections and leave them idle, so they must not lock out other clients. When a new connection
+// needs a slot, the oldest unauthenticated one is closed.
 #pragma once
 
 #include <cstdint>
@@ -17,22 +17,23 @@
 
 namespace quokka {
 
-// Any thread.
+// Any thread may call it.
 class PendingLogins : public std::enable_shared_from_this<PendingLogins> {
  public:
-  // `max` is the limit for each listener. No connection is closed before it had `time_min` to log
-  // in. Otherwise clients that all connect at once, after a restart for example, would close each
-  // other's connections.
+  // `max` is the limit per listener. Every connection gets at least `time_min` to authenticate.
+  // Otherwise clients that all connect at once, for example after a restart, would evict each
+  // other.
   PendingLogins(int64_t max, Duration time_min) : max_(max), time_min_(time_min) {}
 
   bool is_full(const std::string& listener) const EXCLUDES(mutex_);
-  // Closes the connection that has waited longest: of this listener, or of any if it is "". Returns
-  // the address of its client; nullopt if all are within their time.
+  // Closes the oldest unauthenticated connection of this listener, or of any listener if the name
+  // is empty. Returns its client's address, or nullopt if all connections are younger than
+  // `time_min`.
   std::optional<std::string> close_oldest(const std::string& listener, MonoTime now)
       EXCLUDES(mutex_);
 
-  // A connection was accepted. It keeps what this returns until its client is known. `close` is
-  // called once at most, on any thread.
+  // Registers an accepted connection, which must hold the returned handle until it has
+  // authenticated. `close` is called at most once, on any thread.
   std::shared_ptr<void> add(const std::string& listener, std::string address, MonoTime now,
                             Function<void()> close) EXCLUDES(mutex_);
 
@@ -42,11 +43,11 @@ class PendingLogins : public std::enable_shared_from_this<PendingLogins> {
   struct Waiting {
     std::string listener, address;
     MonoTime since;
-    Function<void()> close;  // empty once it was called
+    Function<void()> close;  // empty once it has been called
   };
   struct OfListener {
-    int64_t waiting = 0;  // without those that are closing
-    int64_t closed = 0;   // by close_oldest(), ever
+    int64_t waiting = 0;  // excludes connections that are closing
+    int64_t closed = 0;   // the total closed by close_oldest()
   };
   void leave(std::list<Waiting>::iterator place) EXCLUDES(mutex_);
 

@@ -1,4 +1,4 @@
-// Connections that use TLS and log in, from a real client's side.
+// Tests TLS and SASL connections with a real client.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -30,7 +30,7 @@ std::shared_ptr<CurrentTls> tls(TlsContext::Side side, bool with_key) {
 
 class SecureConnection : public ::testing::Test {
  protected:
-  // A server that answers with the principal and the size of the request.
+  // Starts a server that responds with the principal and the size of the request.
   void listen(bool with_tls, bool with_sasl, const char* names = "DEFAULT") {
     handler.handle = [](CallPtr call) {
       call->answer(
@@ -62,7 +62,7 @@ class SecureConnection : public ::testing::Test {
     pool.stop();
   }
 
-  // The answer to a request with a body of so many bytes, or the error.
+  // Sends a request with a body of `bytes` bytes, and returns the response or the error.
   std::string ask(Streams& streams, size_t bytes = 10) {
     ClientSettings settings;
     settings.host = "localhost";
@@ -157,7 +157,7 @@ TEST(Authentication, SilentConnectionsKeepNobodyOut) {
   EXPECT_TRUE(first.is_closed_by_peer()) << "two may be silent";
   EXPECT_TRUE(eventually([&] { return server.server.connections() == 2; }))
       << "the third has its place";
-  // With those two and one other the broker has all connections that it may have.
+  // Those two connections and one more reach the broker's connection limit.
   RawClient client(server.port), last(server.port);
   for (RawClient* each : {&client, &last}) {
     each->send(request(3, 4, 1, "x"));
@@ -219,7 +219,7 @@ TEST_F(SecureConnection, ASessionThatEndsIsRenewed) {
   while (loop.now() < end) ASSERT_EQ(ask(connection, 10), "User:alice 10");
 }
 
-// Takes one bare message, and answers when the test says so.
+// Accepts one raw SASL message, and responds only when the test releases it.
 class HeldLogin final : public Authenticator,
                         public Authentication,
                         public std::enable_shared_from_this<HeldLogin> {
@@ -244,7 +244,7 @@ class HeldLogin final : public Authenticator,
   std::atomic<bool> has_taken{false};
 
  private:
-  // What the connection owns.
+  // The handle that the connection owns.
   struct Shared final : Authentication {
     explicit Shared(std::shared_ptr<HeldLogin> owner) : login(std::move(owner)) {}
     void take(CallPtr& call, Pool& pool) override { login->take(call, pool); }

@@ -8,7 +8,7 @@
 namespace quokka {
 namespace {
 
-// TLS over the socket of a plain transport, which waits for it and closes it.
+// Runs TLS over the socket of a plain transport, which handles readiness and closes the socket.
 class TlsTransport final : public Transport {
  public:
   TlsTransport(EventLoop& loop, int fd, bool is_v6, std::shared_ptr<const TlsContext> context)
