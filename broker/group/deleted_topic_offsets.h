@@ -55,7 +55,7 @@ class DeletedTopicOffsets {
   Function<void(GroupEffects)> perform_;
 
   bool is_active_ = false;
-  uint64_t unloads_ = 0;  // a read that began before an unload says nothing about the next load
+  uint64_t unloads_ = 0;  // lets a ZooKeeper read that began before an unload be discarded
   std::vector<TopicPartition> deleted_while_loading_;
   bool is_checking_ = false;  // check() waits for ZooKeeper
   Duration pause_ = kPauseMin;
