@@ -1,4 +1,4 @@
-// How many connections are accepted, and how fast new ones may come.
+// Limits on the number of connections and on the rate of new ones.
 #pragma once
 
 #include <cstdint>

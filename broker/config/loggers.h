@@ -1,7 +1,7 @@
-// The loggers whose levels can be read and changed while a broker runs (broker-loggers of
-// kafka-configs.sh). Each component of the broker has one, named like the word in brackets in its
-// log lines; "root" stands for all that have no level of their own. The names of Kafka's loggers
-// work as well, so that runbooks do: kafka.controller.KafkaController is the controller's.
+// The loggers whose levels can be read and changed while the broker runs (broker-loggers in
+// kafka-configs.sh). Each component has one, named like the word in brackets in its log lines. The
+// level of "root" applies to all loggers that have none of their own. Kafka's logger names work
+// too, so that existing runbooks do: kafka.controller.KafkaController selects the controller.
 #pragma once
 
 #include <string>
@@ -14,13 +14,13 @@
 
 namespace quokka {
 
-// Every logger with the level that is in force, "root" first.
+// Returns every logger with its effective level, "root" first.
 std::vector<std::pair<std::string, LogLevel>> logger_levels();
 
-// Both errors are Kafka's: INVALID_CONFIG for a logger or level that does not exist,
-// INVALID_REQUEST for the removal of root's level. With `check_only` nothing changes.
+// The errors match Kafka's: INVALID_CONFIG for an unknown logger or level, and INVALID_REQUEST for
+// an attempt to remove the root level. With `check_only`, nothing changes.
 Status set_logger(std::string_view logger, std::string_view level, bool check_only);
-// Its level is root's again.
+// Makes the logger inherit the root level again.
 Status reset_logger(std::string_view logger, bool check_only);
 
 }  // namespace quokka

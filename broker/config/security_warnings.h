@@ -1,5 +1,5 @@
-// Finds security configs that Kafka ignores as well. A cluster that has them must keep working, so
-// they do not stop the start, but their author expected an effect.
+// Finds security configs that have no effect, in Kafka as well as here. They do not abort start-up,
+// because a cluster that has them must keep working, but they deserve a warning.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace quokka {
 
-// One sentence for each such key in server.properties.
+// Returns one warning for each such key in server.properties.
 std::vector<std::string> security_warnings(const Properties& given, const Listeners& listeners);
 
 }  // namespace quokka

@@ -14,7 +14,7 @@ const ConfigKey* find_key(SettingsOf whose, std::string_view name) {
   return whose == SettingsOf::topic ? find_topic_key(name) : find_broker_key(name);
 }
 
-// Appends what is not there yet, so that a repeated request does no harm.
+// Appends only the missing elements, so that a repeated request is idempotent.
 std::string with_elements(std::string_view list, std::string_view more) {
   std::vector<std::string_view> all = between_commas(list);
   for (const std::string_view element : between_commas(more))
@@ -31,7 +31,7 @@ std::string without_elements(std::string_view list, std::string_view unwanted) {
   return joined(all, ",");
 }
 
-// "Set(a, b)", as Kafka lists keys.
+// Lists the matching keys in Kafka's format, "Set(a, b)".
 template <class IsWrong>
 std::string keys_that(const Properties& settings, IsWrong is_wrong) {
   std::vector<std::string_view> names;
@@ -42,7 +42,7 @@ std::string keys_that(const Properties& settings, IsWrong is_wrong) {
   return names.empty() ? std::string() : "Set(" + joined(names, ", ") + ")";
 }
 
-// Thread counts change in steps, so that a mistake in one digit cannot stop a broker that is busy.
+// A thread count may at most be doubled or halved, so that a typo cannot take down a busy broker.
 Status check_thread_counts(const Properties& wanted, const ConfigSources& in_force) {
   for (const char* name :
        {"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads",
@@ -63,7 +63,7 @@ Status check_thread_counts(const Properties& wanted, const ConfigSources& in_for
   return {};
 }
 
-// A broker that accepts no connections could not be told to accept them again.
+// A connection limit of 0 is rejected, because no client could connect to raise it again.
 Status check_admits_somebody(const Properties& wanted) {
   for (const auto& [name, value] : wanted) {
     const ConfigKey* key = find_broker_key(name);
@@ -76,8 +76,8 @@ Status check_admits_somebody(const Properties& wanted) {
   return {};
 }
 
-// Kafka refuses a reporter class that it cannot load. This broker loads no classes, so only the
-// reporter that Kafka itself has built in may be named.
+// Kafka rejects a reporter class that it cannot load. This broker loads no classes, so it accepts
+// only Kafka's built-in reporter.
 Status check_metric_reporters(const Properties& wanted) {
   const auto given = wanted.find("metric.reporters");
   if (given == wanted.end()) return {};
@@ -157,7 +157,7 @@ Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties&
 
   ConfigSources together = in_force;
   if (whose == SettingsOf::all_brokers)
-    together.broker.clear();  // what this broker has of its own says nothing about the others
+    together.broker.clear();  // this broker's overrides do not apply to the other brokers
   if (const Status steps = check_thread_counts(wanted, together); !steps) return steps.error();
   if (const Status open = check_admits_somebody(wanted); !open) return open.error();
   Properties& here = whose == SettingsOf::broker ? together.broker : together.cluster_default;

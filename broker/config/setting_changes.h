@@ -1,6 +1,6 @@
-// What AlterConfigs and IncrementalAlterConfigs make of the settings that ZooKeeper holds for a
-// topic, a broker or all brokers. Errors have Kafka's codes and words; they name the key, the value
-// and what is allowed.
+// Applies and validates the changes that AlterConfigs and IncrementalAlterConfigs make to the
+// dynamic configs of a topic, a broker or all brokers. Errors use Kafka's codes and wording, and
+// name the key, the value and the allowed values.
 #pragma once
 
 #include <string>
@@ -13,26 +13,26 @@
 namespace quokka {
 
 struct SettingChange {
-  // The values are those of the request.
+  // The numeric values are those of IncrementalAlterConfigs.
   enum class Operation : int8_t { set = 0, remove = 1, append = 2, subtract = 3 };
 
   std::string key;
   Operation operation = Operation::set;
-  std::string value;  // of a list: the elements to append or to subtract
+  std::string value;  // for a list, the elements to append or subtract
 };
 
-// Whose settings they are.
+// The kind of resource that the configs belong to.
 enum class SettingsOf { topic, broker, all_brokers };
 
-// Applies the changes in order. A key that takes no list can only be set or removed:
-// INVALID_CONFIG.
+// Applies the changes in order. Appending to or subtracting from a key that is not a list fails
+// with INVALID_CONFIG.
 Result<Properties> apply_changes(SettingsOf whose, Properties stored,
                                  const std::vector<SettingChange>& changes);
 
-// Checks whether a running broker accepts `wanted` in the place of `stored`, the settings that
-// ZooKeeper holds now. Only settings that differ are checked, because the others may belong to
-// another release. They must also fit together with `in_force`, the broker's settings. Returns the
-// configuration that they lead to. Error: INVALID_REQUEST.
+// Checks whether a running broker accepts `wanted` in place of `stored`, the dynamic configs that
+// are now in ZooKeeper. Only changed configs are checked, because the others may belong to another
+// release. They must also be consistent with `in_force`, the broker's current configs. Returns the
+// resulting configuration, or INVALID_REQUEST.
 Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties& stored,
                                              const Properties& wanted,
                                              const ConfigSources& in_force);
