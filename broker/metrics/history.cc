@@ -37,7 +37,7 @@ MedianAndTail times_of(const Timing& timing) {
   return {static_cast<float>(summary.percentiles[0]), static_cast<float>(summary.percentiles[4])};
 }
 
-// To three digits: enough for a plot, in a third of the text.
+// Rounds to three significant digits, which is enough for a chart and cuts the JSON to a third.
 boost::json::value rounded(double value) {
   if (std::isnan(value)) return nullptr;
   if (value == 0) return 0;
@@ -59,7 +59,7 @@ MetricHistory::MetricHistory(Registry& registry)
               &registry.meter("kafka_network_RequestMetrics", "ThrottledRequestsPerSec")},
       produce_(
           registry.timing("kafka_network_RequestMetrics", "TotalTimeMs", {{"request", "Produce"}})),
-      // Without the time for which a consumer waits for new records.
+      // LocalTimeMs excludes the time that a consumer waits for new records.
       fetch_(registry.timing("kafka_network_RequestMetrics", "LocalTimeMs",
                              {{"request", "FetchConsumer"}})) {
   static_assert(kColumnNames.size() == kColumns + 1);

@@ -1,5 +1,5 @@
-// What a broker did over the last hour, one sample every ten seconds: for the plots of the
-// dashboard.
+// Keeps the broker's key metrics for the last hour, one sample every ten seconds, for the
+// dashboard's charts.
 #pragma once
 
 #include <array>
@@ -15,26 +15,27 @@
 
 namespace quokka {
 
-// Takes 30 KB.
+// A full history uses about 30 KB.
 class MetricHistory {
  public:
   static constexpr Duration kInterval = Duration::seconds(10);
   static constexpr size_t kSamplesMax = 360;
 
-  // What only the operating system knows.
+  // Resource usage that comes from the operating system.
   struct MachineUse {
     CpuAndMemory process;
     double disk_bytes = 0, disk_free_bytes = 0;  // of the log directory with the least space left
   };
 
-  // `registry` outlives it.
+  // `registry` must outlive this object.
   explicit MetricHistory(Registry& registry);
 
-  // Every kInterval, by one caller at a time. The first call only begins to count.
+  // Must be called every kInterval, by one thread at a time. The first call only records a
+  // baseline.
   void sample(MonoTime now, WallTime wall, const MachineUse& use) EXCLUDES(mutex_);
 
-  // Any thread. Samples taken after `after`, oldest first. A value is null if there was nothing to
-  // measure.
+  // Any thread. Returns the samples taken after `after`, oldest first. A value is null if there was
+  // nothing to measure.
   //   {"columns": ["at_ms", "records_in", ...], "samples": [[1700000000000, 12.5, ...], ...]}
   std::string json(WallTime after) const EXCLUDES(mutex_);
 
@@ -49,7 +50,7 @@ class MetricHistory {
   const Timing& produce_;
   const Timing& fetch_;
 
-  // Of the caller of sample().
+  // Only sample() accesses these fields.
   bool has_begun_ = false;
   MonoTime counted_at_;
   std::array<uint64_t, kRates> counts_{};

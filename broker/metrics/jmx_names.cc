@@ -14,12 +14,12 @@ constexpr std::string_view kPercentile = "thPercentile", kPercent = "Percent",
 
 struct JmxName {
   std::string metric;
-  std::string label;  // beside those of the series
+  std::string label;  // added to the labels of the series
   std::string_view type;
 };
 
-// The exporter's option lowercaseOutputName, and its rule for characters that Prometheus does not
-// allow.
+// Applies the exporter's lowercaseOutputName option, and its replacement of characters that
+// Prometheus does not allow.
 std::string as_metric_name(std::string_view text) {
   std::string out;
   for (const char c : text)
@@ -29,8 +29,8 @@ std::string as_metric_name(std::string_view text) {
   return out;
 }
 
-// Quotas of clients: Kafka keeps what is a name here as an attribute, and the kind of quota becomes
-// a label.
+// Returns the quota type if `family` holds client quota metrics. In Kafka, the `name` label of
+// these metrics is a JMX attribute, and the exporter turns the quota type into a label.
 std::string_view quota_kind(std::string_view family) {
   constexpr std::string_view kServer = "kafka_server_";
   constexpr std::array<std::string_view, 4> kKinds{"Produce", "Fetch", "Request",
@@ -42,11 +42,11 @@ std::string_view quota_kind(std::string_view family) {
   return {};
 }
 
-// Empty for attributes that the exporter leaves out.
+// Returns an empty list for attributes that the exporter omits.
 std::vector<JmxName> jmx_names(std::string_view family, std::string_view attribute,
                                std::string_view name) {
   const std::string prefix = std::string(family) + "_";
-  // Rules differ in whether "Percent" is set off: both names are in use.
+  // Versions of the rules differ in whether "_" precedes "percent", and both names are in use.
   const auto with_percent_set_off = [&] {
     return as_metric_name(prefix + std::string(name.substr(0, name.size() - kPercent.size())) +
                           "_percent");
@@ -73,12 +73,12 @@ std::vector<JmxName> jmx_names(std::string_view family, std::string_view attribu
   return {{as_metric_name(prefix + std::string(name)), "quantile=\"0." + digits + "\"", "gauge"}};
 }
 
-// Consecutive samples that differ only in what follows their name, and what they become.
+// Consecutive samples with the same metric and `name` label, and the replacement for that prefix.
 struct Run {
   std::string_view lines;
-  size_t head;                 // bytes of each line that are replaced: `metric{name="..."`
-  std::string before_labels;   // by `metric{` or `metric{label,`
-  std::string without_labels;  // or by `metric` or `metric{label`, if no label follows
+  size_t head;                 // the length of the replaced prefix, `metric{name="..."`
+  std::string before_labels;   // the replacement: `metric{` or `metric{label,`
+  std::string without_labels;  // the same if no label follows: `metric` or `metric{label`
   bool has_label;
 };
 
@@ -96,7 +96,7 @@ void append_run(std::string& out, const Run& run) {
   for (size_t at = 0; at < run.lines.size();) {
     std::string_view line = line_at(run.lines, at);
     at += line.size();
-    // What is left is `,labels} value` or `} value`.
+    // The rest of the line is `,labels} value` or `} value`.
     line.remove_prefix(run.head);
     const bool labelled = line.front() == ',';
     out.append(labelled ? run.before_labels : run.without_labels)
@@ -104,8 +104,8 @@ void append_run(std::string& out, const Run& run) {
   }
 }
 
-// Samples of a metric must stand together, and those with the same new name need not do so in what
-// was rendered.
+// Groups samples by their new name. Prometheus requires the samples of a metric to be adjacent, but
+// samples with the same new name may be scattered in the input.
 class Renamer {
  public:
   explicit Renamer(std::string_view rendered) : rendered_(rendered) {
@@ -123,7 +123,7 @@ class Renamer {
   }
 
  private:
-  // Returns how many bytes it has dealt with.
+  // Returns the number of bytes consumed.
   size_t take(size_t at) {
     const std::string_view line = line_at(rendered_, at);
     // Only the first brace opens the labels. Later ones are part of a value, which a client may
@@ -142,14 +142,14 @@ class Renamer {
     return end - at;
   }
 
-  // Headings, and samples without a name among their labels, which keep theirs.
+  // Handles HELP and TYPE lines, and samples without a `name` label, which are not renamed.
   void take_other(std::string_view line) {
     constexpr std::string_view kHelpLine = "# HELP ", kTypeLine = "# TYPE ";
     if (line.starts_with(kHelpLine)) {
       heading_ = line;
       help_ = line.substr(line.find(' ', kHelpLine.size()) + 1);
     } else if (line.starts_with(kTypeLine)) {
-      // It follows the help, if the family has one.
+      // The TYPE line follows the HELP line, if the family has one.
       if (!heading_.starts_with(kHelpLine) || heading_.find(kTypeLine) != std::string::npos) {
         heading_.clear();
         help_ = {};
@@ -185,8 +185,8 @@ class Renamer {
   const std::string_view rendered_;
   std::map<std::string, Metric> metrics_;  // by the new name
   std::string unchanged_;
-  std::string heading_;    // of the family that is read, until it stands above a sample
-  std::string_view help_;  // the sentence in it
+  std::string heading_;    // the current family's HELP and TYPE lines, until they are written
+  std::string_view help_;  // the help text in heading_
 };
 
 }  // namespace

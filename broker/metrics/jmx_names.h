@@ -1,6 +1,6 @@
-// The broker's metrics under the names that Kafka's have with the rules that Prometheus' JMX
-// exporter publishes for it (kafka-2_0_0.yml), which most dashboards expect:
-// kafka_server_ReplicaManager_Value{name="UnderReplicatedPartitions"} is
+// Renames the broker's metrics to the names that the Prometheus JMX exporter gives Kafka's metrics
+// with its example rules (kafka-2_0_0.yml). Most dashboards expect these names. For example,
+// kafka_server_ReplicaManager_Value{name="UnderReplicatedPartitions"} becomes
 // kafka_server_replicamanager_underreplicatedpartitions.
 #pragma once
 
@@ -9,8 +9,9 @@
 
 namespace quokka {
 
-// Any thread. Takes what Registry::render made. As with the exporter, meters are shown as counters
-// only and timings as quantiles. Metrics whose names do not begin with "kafka_" stay as they are.
+// Any thread. `rendered` is the output of Registry::render. As with the exporter, meters appear
+// only as counters, and timings as quantiles. Metrics whose names do not begin with "kafka_" are
+// unchanged.
 std::string in_jmx_names(std::string_view rendered);
 
 }  // namespace quokka

@@ -69,8 +69,8 @@ TEST(JmxNames, SamplesOfAMetricStandTogetherBelowOneHeading) {
 }
 
 #ifndef QUOKKA_SANITIZED
-// 50 ms are the goal for a scrape, and registry_bench measures it. This notices when it is missed
-// by far, on a busy machine too.
+// The goal for a scrape is 50 ms, which registry_bench measures. This test catches only large
+// regressions, so that it passes on a busy machine.
 TEST(JmxNames, AScrapeOfFortyThousandPartitionsIsCheap) {
   std::vector<std::string> labels;
   for (const char* name : {"Size", "LogStartOffset", "LogEndOffset"})
