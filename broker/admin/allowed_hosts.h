@@ -1,4 +1,4 @@
-// Decides under which Host headers the HTTP port answers when it has no password.
+// Decides which Host headers the HTTP port accepts when it has no password.
 //
 // The check defeats DNS rebinding: a web site points its own name at this machine, and its scripts
 // then read the pages through the browser of someone who can reach the port. Such a request always
@@ -44,7 +44,7 @@ class AllowedHosts {
   bool is_listed(const std::string& host) const EXCLUDES(mutex_);
   void add_machine_names() EXCLUDES(mutex_);
 
-  // The thread of the endpoint only.
+  // Only the thread of the endpoint accesses these fields.
   const NameLookup lookup_;
   std::future<std::vector<std::string>> pending_lookup_;
   std::optional<std::chrono::steady_clock::time_point> looked_up_at_;

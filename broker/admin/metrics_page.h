@@ -1,4 +1,4 @@
-// The page /metrics, for Prometheus.
+// The /metrics page for Prometheus.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace quokka {
 
-// `query`: with names=jmx the metrics have the names of jmx_names.h. Other values of `names` are
-// refused, and other parameters ignored.
+// With names=jmx in `query`, the metrics are renamed as jmx_names.h describes. Other values of
+// `names` are rejected, and other parameters are ignored.
 AdminAnswer metrics_page(const Registry& metrics, const std::string& query);
 
 }  // namespace quokka
