@@ -5,11 +5,11 @@
 namespace quokka {
 namespace {
 
-// Advice is cut to the size of a protocol string, and must not be cut between two quotes.
+// Advice is truncated to the size of a protocol string, which must not happen inside quotes.
 constexpr size_t kQuotedNameBytesMax = 1000;
 
 bool is_taken_literally(std::string_view word) {
-  // Apache Kafka's tool trims all bytes up to the blank, as Java does.
+  // Apache Kafka's tool trims all bytes up to and including the space, like Java's String.trim().
   const auto is_trimmed = [](char each) { return static_cast<unsigned char>(each) <= ' '; };
   return !word.empty() && word.size() <= kQuotedNameBytesMax && word != "*" &&
          !is_trimmed(word.front()) && !is_trimmed(word.back()) &&

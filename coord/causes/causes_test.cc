@@ -1,4 +1,4 @@
-// Facts go in, sentences that name the right brokers and reasons come out.
+// Tests that the explanations name the right brokers and causes for the given facts.
 #include <gtest/gtest.h>
 
 #include "coord/causes/broker_causes.h"

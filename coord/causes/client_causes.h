@@ -1,4 +1,4 @@
-// Why a client is slow or gets errors: quotas, missing rights, limits of connections. PURE.
+// Explains why a client is slow or gets errors: quotas, missing ACLs or connection limits. PURE.
 #pragma once
 
 #include <optional>
@@ -8,19 +8,19 @@
 
 namespace quokka {
 
-// Clients that share a quota and have taken more than it allows.
+// Clients that share a quota and have exceeded it.
 struct ThrottledClient {
-  std::string user, client_id;  // "" if the quota does not go by it
-  std::string quota;            // its key: "producer_byte_rate"
-  std::string unit;             // of what follows: "bytes a second"
-  double taken = 0;             // on average
+  std::string user, client_id;  // "" if it is not part of the quota entity
+  std::string quota;            // the quota key, such as "producer_byte_rate"
+  std::string unit;             // the unit of `taken` and `allowed`, such as "bytes a second"
+  double taken = 0;             // the average usage
   double allowed = 0;
-  Duration throttled_for;  // from now on
+  Duration throttled_for;  // the remaining throttle time
 };
 Problem explain(const ThrottledClient& facts);
 
 struct RefusedClient {
-  // Each is "" if it is not known.
+  // Each field is empty if it is unknown.
   std::string address, principal, client_id;
   std::string cause, advice;
   WallTime first, last;
@@ -28,7 +28,7 @@ struct RefusedClient {
 };
 Problem explain(const RefusedClient& facts);
 
-// Whether somebody who asks about `client` means this one.
+// Returns true if `client`, the name given in a Question, matches this client.
 bool is_meant(const std::string& client, const ThrottledClient& facts);
 bool is_meant(const std::string& client, const RefusedClient& facts);
 

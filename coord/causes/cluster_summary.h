@@ -24,16 +24,16 @@ struct TopicSummary {
   bool is_internal() const;
 };
 
-// Pointers live as long as `view`.
+// The pointers are valid as long as `view` lives.
 struct ClusterSummary {
   explicit ClusterSummary(ClusterViewPtr of);
 
-  // Topics whose name has `search` in it, in any case.
+  // Returns the topics whose name contains `search`, ignoring case.
   std::vector<const TopicSummary*> find(std::string_view search) const;
 
   ClusterViewPtr view;
   std::map<BrokerId, BrokerSummary> brokers;
-  std::vector<TopicSummary> topics;  // those in trouble first, internal ones last, else by name
+  std::vector<TopicSummary> topics;  // unhealthy ones first, internal ones last, else by name
   size_t leaderless = 0, under_replicated = 0;
 };
 

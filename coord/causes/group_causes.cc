@@ -6,7 +6,7 @@
 namespace quokka {
 namespace {
 
-// What the reasons that the coordinator notes mean to whoever runs the consumers.
+// Translates the rebalance reason that the coordinator recorded into advice for the operator.
 std::string advice_for(const std::string& reason) {
   const auto tells = [&reason](std::string_view words) {
     return reason.find(words) != std::string::npos;
@@ -23,7 +23,7 @@ std::string advice_for(const std::string& reason) {
   return "";
 }
 
-// Of a rebalance that is under way: who has still to do something.
+// Lists the members that a rebalance in progress is waiting for.
 std::string awaited_text(const ClassicGroupFacts& facts) {
   if (facts.awaited.empty()) return "";
   return std::string(" It waits until ") +

@@ -1,4 +1,4 @@
-// Why a group rebalances. PURE.
+// Explains why a group rebalances. PURE.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace quokka {
 
-// A group that rebalances so often within this time does hardly anything else.
+// A group with kRebalancesMany rebalances within kRebalancesCounted makes hardly any progress.
 inline constexpr Duration kRebalancesCounted = Duration::seconds(600);
 inline constexpr size_t kRebalancesMany = 4;
 
@@ -39,7 +39,7 @@ std::optional<Problem> explain(const ClassicGroupFacts& facts, WallTime now, boo
 struct ConsumerGroupFacts {
   std::string group;
   std::string state;
-  std::vector<std::string> revoking;     // members that must still give up partitions
+  std::vector<std::string> revoking;     // members that must still revoke partitions
   std::vector<std::string> unconfirmed;  // other members that are not at the assignment epoch yet
 };
 std::optional<Problem> explain(const ConsumerGroupFacts& facts, bool is_asked);

@@ -8,7 +8,7 @@ namespace {
 
 constexpr size_t kPartitionsShown = 5;
 
-// With one decimal below ten.
+// Formats a number, with one decimal place if it is below ten.
 std::string number_text(double value) {
   const auto tenths = std::llround(value * 10);
   return tenths >= 100 || tenths % 10 == 0
@@ -29,7 +29,7 @@ int64_t records_left(const PartitionLag& lag) {
   return std::max<int64_t>(lag.end - first_unread(lag), 0);
 }
 
-// Offsets in which there are no records any more.
+// Describes the offsets that were deleted before the group read them, if there are any.
 std::optional<std::string> deleted_text(const TopicPartition& name, const PartitionLag& lag) {
   if (!lag.committed || *lag.committed >= lag.start) return std::nullopt;
   return name.str() + " from offset " + std::to_string(lag.committed->value) + " to " +
@@ -47,7 +47,8 @@ std::string last_commit_text(const TopicPartition& name, const PartitionLag& lag
          ")";
 }
 
-// How many records a second producers have written since the first unread one. nullopt: not known.
+// Returns the produce rate in records per second since the oldest unread record, or nullopt if it
+// is unknown.
 std::optional<double> written_per_second(const PartitionLag& lag) {
   if (!lag.oldest_s || *lag.oldest_s <= 0) return std::nullopt;
   return static_cast<double>(records_left(lag)) / *lag.oldest_s;

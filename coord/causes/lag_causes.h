@@ -1,5 +1,5 @@
-// Why a group lags: it has no members, a member does not commit, it reads more slowly than
-// producers write, or records were deleted before it had read them. PURE.
+// Explains why a group lags: it has no members, a member does not commit, it consumes more slowly
+// than producers write, or records were deleted before it read them. PURE.
 #pragma once
 
 #include <cstdint>
@@ -12,35 +12,35 @@
 
 namespace quokka {
 
-// What is known of a partition that the group has read, or that a member was assigned.
+// The state of a partition that the group has consumed or has assigned to a member.
 struct PartitionLag {
-  std::string member;  // to which it is assigned: "consumer-1 at /10.0.0.1"; "" if there is none
+  std::string member;  // the assignee, such as "consumer-1 at /10.0.0.1"; "" if there is none
   std::optional<Offset> committed;  // nullopt: no offset is committed
   std::optional<WallTime> committed_at;
-  std::optional<double> read_per_second;  // by the last commits; nullopt: not known
-  Offset start{0}, end{0};                // of the log; equal if they are not known
+  std::optional<double> read_per_second;  // derived from recent commits; nullopt if unknown
+  Offset start{0}, end{0};                // log start and end offsets; equal if unknown
   std::optional<double> oldest_s;  // age of the first unread record in seconds; nullopt: not known
 };
 
 struct GroupReading {
   std::string group;
   bool has_members = false;
-  bool is_rebalancing = false;  // it is not known yet who reads what
+  bool is_rebalancing = false;  // the assignment is not known yet
   std::map<TopicPartition, PartitionLag> partitions;
 };
 
-// A member with records to read commits more often than this, by default every 5 s
-// (auto.commit.interval.ms).
+// A member that has records to read is expected to commit within this time. The default of
+// auto.commit.interval.ms is 5 s.
 inline constexpr Duration kCommitsExpected = Duration::seconds(30);
 
-// One problem for each cause. Empty if nothing is left to read.
+// Returns one problem for each cause, or none if the group has no lag.
 Problems explain_lag(const GroupReading& reading, WallTime now);
 
 struct TopicLag {
   std::string topic;
-  std::optional<int64_t> records;  // nullopt: a leader did not tell the end of a partition
-  std::optional<double>
-      seconds;  // age of the oldest record that is not read; 0 without any; nullopt: not known
+  std::optional<int64_t> records;  // nullopt if a leader did not report a partition's end offset
+  // The age of the oldest unread record. 0 if there is none, nullopt if it is unknown.
+  std::optional<double> seconds;
 };
 
 struct GroupLag {
@@ -49,18 +49,18 @@ struct GroupLag {
   std::string protocol;  // the assignor that the members agreed on
   size_t members = 0;
   BrokerId coordinator;
-  std::vector<TopicLag> topics;  // of those with committed offsets, by name
+  std::vector<TopicLag> topics;  // the topics with committed offsets, sorted by name
 
-  // It has members, and none of them has committed an offset yet.
+  // True if the group has members, but none of them has committed an offset yet.
   bool is_unknown() const { return topics.empty() && members > 0; }
-  // Of all topics: the sum, and the age of the oldest record. nullopt: not known.
+  // The total lag and the age of the oldest unread record over all topics. nullopt if unknown.
   std::optional<int64_t> records() const;
   std::optional<double> seconds() const;
 };
 
-// Names the groups with a record that has waited for them longer than this, the latest first. They
-// are notices: nobody can tell from outside whether an old record is late, or an old group is still
-// wanted.
+// find_late_groups() reports the groups whose oldest unread record is older than kLateAfter, the
+// furthest behind first. These are only notices, because the broker cannot know whether the delay
+// matters or whether the group is still in use.
 inline constexpr Duration kLateAfter = Duration::seconds(300);
 inline constexpr size_t kLateGroupsMax = 200;
 Problems find_late_groups(const std::vector<GroupLag>& groups);

@@ -7,7 +7,7 @@ namespace {
 
 constexpr WallTime kLagNow{1'000'000};
 
-// A partition with records from 10 to 110, of which 40 are left, the oldest for 10 s.
+// A partition with offsets 10 to 110 and a lag of 40 records, the oldest of which is 10 s old.
 PartitionLag lag_of(const std::string& member) {
   PartitionLag lag;
   lag.member = member;

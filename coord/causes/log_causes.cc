@@ -6,7 +6,8 @@ namespace quokka {
 namespace {
 
 constexpr Duration kClockTolerance = Duration::seconds(60);
-// Coordinators look for transactions that have timed out every ten seconds, and then write markers.
+// Allows for the coordinator's check for expired transactions, which runs every ten seconds, and
+// for writing the abort markers.
 constexpr Duration kAbortTakes = Duration::seconds(60);
 
 WallTime later(WallTime time, int64_t ms) {

@@ -1,4 +1,4 @@
-// Why records stay or cannot be read, and why clients are slow or refused.
+// Tests the explanations of retained or unreadable records, and of throttled or rejected clients.
 #include <gtest/gtest.h>
 
 #include "coord/causes/client_causes.h"

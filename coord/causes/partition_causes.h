@@ -1,5 +1,5 @@
-// Why a partition has no leader, lacks replicas, or refuses records with acks=all, and why a topic
-// is not deleted. PURE.
+// Explains why a partition is offline, is under-replicated or rejects records with acks=all, and
+// why the deletion of a topic is stuck. PURE.
 #pragma once
 
 #include <optional>
@@ -11,17 +11,17 @@
 
 namespace quokka {
 
-// An assigned replica that is not in the in-sync set. What only the leader knows is nullopt if the
-// leader was not asked.
+// An assigned replica that is not in the ISR. The optional fields come from the leader, and are
+// nullopt if the leader was not queried.
 struct MissingReplica {
   BrokerId broker;
   bool is_registered = true;
-  bool has_failed_disk = false;  // the broker said that the log directory of the replica is offline
-  std::optional<Duration> silence{};  // since its last fetch from this leader, or since it leads
+  bool has_failed_disk = false;       // the broker reported the replica's log directory as offline
+  std::optional<Duration> silence{};  // time since its last fetch, or since this leader's election
   std::optional<int64_t> records_behind{};  // nullopt: it has not fetched from this leader
 };
 
-// A partition with a leader, and replicas that are not in sync.
+// A partition that has a leader and out-of-sync replicas.
 struct UnderReplicated {
   TopicPartition partition;
   BrokerId leader;
@@ -35,19 +35,19 @@ struct UnderReplicated {
 inline constexpr Duration kSilentAfter = Duration::seconds(5);
 Problem explain(const UnderReplicated& facts);
 
-// Which of the replicas that `view` has of a partition are not in sync.
+// Returns the replicas of the partition that are not in its ISR, according to `view`.
 std::vector<MissingReplica> missing_replicas(const ClusterView& view,
                                              const PartitionView& partition);
 
-// A partition without a leader that is alive.
+// Explains a partition that has no live leader.
 Problem explain_offline(const TopicPartition& name, const PartitionView& partition,
                         const ClusterView& view, std::optional<WallTime> since);
 
 struct PendingDeletion {
   std::string topic;
   std::optional<WallTime> since{};
-  std::vector<BrokerId> waits_for;  // brokers that have replicas, and are not registered or have a
-                                    // failed log directory
+  // Brokers that host replicas, and are unregistered or have a failed log directory.
+  std::vector<BrokerId> waits_for;
   std::vector<BrokerId> unregistered;
 };
 Problem explain(const PendingDeletion& facts);

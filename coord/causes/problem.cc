@@ -28,7 +28,7 @@ void put_in_order(Problems& problems) {
   std::erase_if(problems, [&seen](const Problem& each) {
     return !seen.emplace(each.kind, each.subject, each.cause).second;
   });
-  // What users made comes before internal topics.
+  // User topics come before internal topics.
   std::ranges::stable_sort(problems, {}, [](const Problem& each) {
     return std::tuple(each.severity, std::string_view(each.kind), each.subject.starts_with("__"),
                       std::string_view(each.subject));

@@ -1,5 +1,5 @@
-// What is wrong with a cluster, since when, why, and what to do about it. The functions of this
-// folder find it out from facts that others have gathered. PURE.
+// A Problem describes what is wrong with a cluster, since when, why, and how to fix it. The
+// functions in this folder derive problems from facts that their callers have gathered. PURE.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,14 @@
 namespace quokka {
 
 enum class Severity : int8_t {
-  error = 0,    // clients are refused, or data is in danger
-  warning = 1,  // somebody should look at it
-  notice = 2,   // it is as it should be, and this is why
+  error = 0,    // client requests fail, or data is at risk
+  warning = 1,  // an operator should investigate
+  notice = 2,   // explains behavior that is expected
 };
 std::string_view name(Severity severity);  // "error"
 
 struct Problem {
-  std::string kind;  // for programs: "under-replicated"
+  std::string kind;  // machine-readable, such as "under-replicated"
   Severity severity = Severity::warning;
   std::string subject;  // "orders-3", "group billing", "client reports", "broker 2"
   std::optional<WallTime> since;
@@ -34,13 +34,14 @@ struct Problem {
 };
 using Problems = std::vector<Problem>;
 
-// Worst first. What several brokers tell in the same words is kept once.
+// Sorts by severity, worst first, and removes duplicates that several brokers have reported.
 void put_in_order(Problems& problems);
 
-// What somebody asks about. Without any name: whatever is wrong now.
+// Selects the topic, group or client to explain. With no field set, it selects all current
+// problems.
 struct Question {
   std::optional<std::string> topic;
-  std::optional<PartitionIndex> partition;  // with a topic only
+  std::optional<PartitionIndex> partition;  // only valid together with `topic`
   std::optional<std::string> group;
   std::optional<std::string> client;  // a client id, a user or an address
 
@@ -50,15 +51,16 @@ struct Question {
   }
   bool operator==(const Question&) const = default;
 };
-// As the query of a URL, "topic=orders&partition=3", with names encoded. INVALID_REQUEST names what
-// cannot be asked.
+// The text form is a URL query with encoded names, such as "topic=orders&partition=3".
+// INVALID_REQUEST names the invalid parameter.
 Result<Question> parse_question(std::string_view query);
 std::string query_of(const Question& question);
 
-// Whether a broker tells what it knows itself, or asks the others too.
+// Whether a broker reports only its own findings, or also queries the other brokers.
 enum class ExplainScope : uint8_t { broker, cluster };
 
-// Finds the answers. Implemented by Insight; handlers and pages ask.
+// Finds the problems that match a Question. Insight implements it; request handlers and HTTP pages
+// call it.
 class Explainer {
  public:
   virtual ~Explainer() = default;
@@ -68,7 +70,7 @@ class Explainer {
 
 // "broker 2", "brokers 1, 2 and 5".
 std::string brokers_text(const std::vector<BrokerId>& brokers);
-// "a, b and c"; of more than `shown_max` the first ones and the number of the others.
+// "a, b and c". A list longer than `shown_max` ends with the number of omitted words.
 std::string list_text(const std::vector<std::string>& words, size_t shown_max = 10);
 // "45 s", "12 min", "5 h", "3 days".
 std::string duration_text(Duration duration);

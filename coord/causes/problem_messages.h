@@ -1,4 +1,5 @@
-// Problems on the wire: DescribeCluster carries them between brokers, and to `quokka explain`.
+// Converts problems to and from their wire format. DescribeCluster carries them between brokers and
+// to `quokka explain`.
 #pragma once
 
 #include "coord/causes/problem.h"
@@ -6,7 +7,8 @@
 
 namespace quokka {
 
-// Borrows its strings. What is longer than the protocol allows is cut.
+// The result borrows the strings of `problem`. Strings that exceed the protocol's limit are
+// truncated.
 DescribeClusterResponse::Problem message_of(const Problem& problem);
 Problem problem_of(const DescribeClusterResponse::Problem& message);
 

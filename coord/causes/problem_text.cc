@@ -17,13 +17,13 @@ constexpr const char* kTitles[] = {"ERROR", "WARNING", "NOTICE"};
 }  // namespace
 
 std::string text_of(const Problems& problems, WallTime now) {
-  // A broker that is down harms hundreds of partitions for one reason.
+  // Group by cause, because one broker that is down affects hundreds of partitions.
   using Reason = std::tuple<Severity, std::string_view, std::string_view, std::string_view>;
   std::map<Reason, size_t> places;
   struct Told {
     const Problem* first;
     std::vector<std::string> subjects;
-    std::optional<WallTime> since;  // of the first of them
+    std::optional<WallTime> since;  // taken from the first problem
   };
   std::vector<Told> all;
   for (const Problem& each : problems) {

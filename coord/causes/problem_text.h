@@ -1,4 +1,4 @@
-// Problems for people who read them in a terminal or a browser. PURE.
+// Formats problems as text for a terminal or a browser. PURE.
 #pragma once
 
 #include <string>
@@ -7,11 +7,12 @@
 
 namespace quokka {
 
+// Each entry looks like this:
 //   ERROR orders-3 (under-min-isr) since 2026-11-21T11:50:00Z, 5 min
 //     Producers with acks=all are refused: ...
 //     What to do: Start broker 2.
-// Troubles with the same cause and advice are one entry that names what they are about. Names may
-// come from clients: control characters in them are written as escapes.
+// Problems with the same cause and advice are merged into one entry that lists their subjects.
+// Control characters are escaped, because names may come from clients.
 std::string text_of(const Problems& problems, WallTime now);
 
 }  // namespace quokka

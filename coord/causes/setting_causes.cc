@@ -26,7 +26,7 @@ std::optional<Problem> about_topics(const std::vector<TopicSafety>& topics,
   return problem;
 }
 
-// Brokers that have this value, by value.
+// Groups the brokers by their value of `key`.
 std::map<std::string, std::vector<BrokerId>> by_value(const BrokerSettings& brokers,
                                                       const std::string& key) {
   std::map<std::string, std::vector<BrokerId>> values;

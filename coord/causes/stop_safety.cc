@@ -9,13 +9,13 @@ std::vector<EndangeredPartition> endangered_by_stop(
     const std::function<int32_t(const std::string& topic)>& min_insync_replicas) {
   std::vector<EndangeredPartition> endangered;
   view.for_each_topic([&](const TopicView& topic) {
-    std::optional<int32_t> wanted;  // asked once, and only if the broker has a replica
+    std::optional<int32_t> wanted;  // looked up once, and only if the broker is in an ISR
     for (const PartitionView& partition : topic.partitions) {
       if (std::ranges::find(partition.isr, broker) == partition.isr.end()) continue;
       const auto stays = [&](BrokerId id) { return id != broker && view.is_live(id); };
       const auto left = static_cast<size_t>(std::ranges::count_if(partition.isr, stays));
       if (!wanted) wanted = std::max(1, min_insync_replicas(topic.name));
-      // Leaders do not ask for more replicas than there are.
+      // Leaders cap min.insync.replicas at the number of replicas.
       const auto replicas = static_cast<int32_t>(partition.replicas.size());
       const int32_t needed = std::min(*wanted, std::max(1, replicas));
       if (static_cast<int64_t>(left) < needed)

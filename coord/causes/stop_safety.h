@@ -1,4 +1,4 @@
-// Which partitions suffer if a broker stops now. PURE.
+// Finds the partitions that would be harmed if a broker stopped now. PURE.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ struct EndangeredPartition {
   TopicPartition name;
   size_t in_sync_left = 0;  // 0: it would have no leader
   int32_t min_insync_replicas = 1;
-  bool is_always = false;  // it has so few replicas that stopping the broker harms it at any time
+  bool is_always = false;  // it has too few replicas for a stop to be safe at any time
 
   bool operator==(const EndangeredPartition&) const = default;
 };
 
-// Partitions that would lose their last in-sync replica or fall below min.insync.replicas,
-// ascending by name. `min_insync_replicas` of a topic.
+// Returns the partitions that would lose their last in-sync replica or fall below
+// min.insync.replicas, sorted by name. `min_insync_replicas` returns that config for a topic.
 std::vector<EndangeredPartition> endangered_by_stop(
     const ClusterView& view, BrokerId broker,
     const std::function<int32_t(const std::string& topic)>& min_insync_replicas);
