@@ -1,4 +1,5 @@
-// What each event changes and which partitions it marks. What follows is in core_steps.cc.
+// Applies each event to the picture and marks the affected partitions. core_steps.cc has the steps
+// that follow.
 #include "coord/controller/core.h"
 
 #include "coord/controller/isr_proposal.h"
@@ -22,10 +23,9 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
 Effects ControllerCore::on(const ControllerElected& event) {
   epoch_ = event.controller_epoch;
   for (const LiveBroker& broker : event.brokers) {
-    // If a state that has the broker in sync was written before it registered, the broker failed
-    // and started again while there was no controller. If it led on in the same epoch, its log
-    // could lack an unsynced end that its followers have, and no comparison of epochs would find
-    // the difference.
+    // If the broker registered after a state with it in the ISR was written, it restarted while
+    // there was no controller. It must not keep leading in the same leader epoch: its log could
+    // lack an unsynced tail that its followers have, and comparing epochs would not detect that.
     const auto since = event.in_sync_since.find(broker.view.id);
     if (guard_on("H32 c") && since != event.in_sync_since.end() && broker.epoch > since->second) {
       restarted_.push_back(broker);
@@ -68,7 +68,7 @@ Effects ControllerCore::on(const BrokersChanged& event) {
     if (known == nullptr) {
       started.push_back(broker);
     } else if (guard_on("H32 a") && known->epoch != broker.epoch) {
-      restarted_.push_back(broker);  // and stays among those gone
+      restarted_.push_back(broker);  // it also stays in `gone`
     } else {
       gone.erase(broker.view.id);
       if (known->view != broker.view) {
@@ -126,7 +126,8 @@ Effects ControllerCore::on(const ControlledShutdownRequested& event) {
     return effects;
   };
   const LiveBroker* known = picture_.broker(event.broker);
-  // As Kafka: if the request carries a broker epoch, there is no broker to compare it with.
+  // As in Kafka, a request with a broker epoch gets another error, because there is no registration
+  // to compare the epoch with.
   if (known == nullptr)
     return refuse(event.broker_epoch.value < 0 ? ErrorCode::BROKER_NOT_AVAILABLE
                                                : ErrorCode::UNKNOWN_SERVER_ERROR);
@@ -189,7 +190,7 @@ Effects ControllerCore::on(const TopicsChanged& event) {
 Effects ControllerCore::on(const TopicChanged& event) {
   const auto& [name, topic] = event;
   const TopicPicture* known = picture_.topic(name);
-  // Somebody removed the znode, and may have created the topic again since.
+  // The znode was removed externally, and the topic may have been recreated since.
   if (!topic || (known != nullptr && guard_on("H28 e") && known->created != topic->created)) {
     forget_topic(name);
     known = nullptr;
@@ -200,7 +201,7 @@ Effects ControllerCore::on(const TopicChanged& event) {
     return next();
   }
   if (picture_.is_deleting(name))
-    return next();  // partitions that are added to a deleted topic never come into being
+    return next();  // partitions added to a topic that is being deleted are ignored
   repair_topic(*topic);
   for (const auto& [index, assignment] : topic->partitions) {
     const TopicPartition tp{name, index};
@@ -215,8 +216,8 @@ Effects ControllerCore::on(const TopicChanged& event) {
 void ControllerCore::add_topic(const TopicAssignment& topic) {
   if (picture_.topic(topic.name) != nullptr) return;
   TopicAssignment added = topic;
-  // Tools older than Kafka 2.8 write znodes without a topic id. Somebody may also have copied
-  // another topic's znode, with its id.
+  // Tools older than Kafka 2.8 write znodes without a topic id. A znode may also have been copied
+  // from another topic, including its id.
   const auto is_free = [&](const TopicId& id) {
     return !id.is_zero() && picture_.topic_name(id) == nullptr;
   };

@@ -1,22 +1,23 @@
-// The controller's decisions: who leads each partition, who is in sync, which replicas are removed.
-// It performs nothing: every event (events.h) returns Effects, which the runner performs to their
-// end before it hands in the next event (effects.h). One core lives from an election to the
-// resignation; a write that is refused because of /controller_epoch ends it.
+// Makes the controller's decisions: leader elections, ISR changes and the removal of replicas. It
+// performs no I/O. Each event (events.h) returns Effects (effects.h), which the runner completes
+// before it delivers the next event. A core lives from the controller's election to its
+// resignation. It also ends when a write fails the check of /controller_epoch.
 //
-// Events mark the partitions that they concern, and each marked partition is then decided as it
-// stands now, whatever happened to it. So an event that was missed, merged with another or repeated
-// does no harm.
+// An event marks the partitions that it affects. Each marked partition is then decided from its
+// current state, regardless of its history, so a missed, merged or repeated event does no harm.
 //
-// What the core knows is in Picture, what it tells brokers in Outbox. Parts with a state and rules
-// of their own:
+// Picture holds the core's view of the cluster, and Outbox collects its requests to brokers. These
+// parts have their own state and rules:
 //
-//   LogInquiries          leaders that are chosen by the logs of the replicas, after a power cut or
-//   with an old state in ZooKeeper TopicDeletions        replicas of deleted topics that are not
-//   gone yet OngoingReassignments  partitions that move to other replicas, and RemovedReplicas,
-//   which they leave behind RequestedElections    elections that clients, tools or the leader
-//   imbalance ask for
+// - LogInquiries elects leaders by comparing the replicas' logs, after a power failure or when the
+//   state in ZooKeeper is stale.
+// - TopicDeletions tracks the remaining replicas of topics that are being deleted.
+// - OngoingReassignments drives partition reassignments, and RemovedReplicas tracks the replicas
+//   that they remove.
+// - RequestedElections runs the elections that clients, tools or the leader imbalance check
+//   request.
 //
-// One thread at a time.
+// Only one thread at a time may call it.
 #pragma once
 
 #include <map>
@@ -48,15 +49,15 @@ struct ControllerConfig {
   bool delete_topics = true;                                     // delete.topic.enable
 };
 
-// Numbers for metrics, as Kafka names and counts them.
+// Metric values, named and counted as in Kafka.
 struct ControllerCounts {
   size_t active_brokers = 0;
   size_t topics = 0;
-  size_t partitions = 0;          // that have had a leader
-  size_t offline_partitions = 0;  // of these: whose leader is gone, and nobody could be elected
-  size_t preferred_replica_imbalance = 0;  // of these: led by another one than the first replica
+  size_t partitions = 0;                   // partitions that have ever had a leader
+  size_t offline_partitions = 0;           // of those, the ones without a live leader
+  size_t preferred_replica_imbalance = 0;  // of those, the ones not led by the first replica
   size_t topics_to_delete = 0;
-  size_t topics_ineligible_to_delete = 0;  // waiting for a broker that is not there
+  size_t topics_ineligible_to_delete = 0;  // deletions that wait for an offline broker
   size_t unclean_leader_elections = 0;     // since this controller was elected
 };
 
@@ -66,20 +67,20 @@ class ControllerCore {
   ControllerCore(const ControllerCore&) = delete;
   ControllerCore& operator=(const ControllerCore&) = delete;
 
-  // ControllerElected comes first, and once.
+  // ControllerElected must be the first event, and must be delivered only once.
   Effects handle(const ControllerEvent& event);
 
   const Picture& picture() const { return picture_; }
-  // Partitions whose replicas are asked where their logs end.
+  // The partitions whose replicas are being queried for their log end offsets.
   const std::map<TopicPartition, LogInquiry>& inquiries() const { return inquiries_.all(); }
-  // The event LogInquiryHalfOver is due after half of the waiting time.
+  // If this is true, the runner must deliver LogInquiryHalfOver after half of the waiting time.
   bool has_inquiries_to_end() const { return inquiries_.has_any_to_end(); }
-  // Why a deletion does not go on: brokers that are offline and have replicas of the topic. Empty
-  // if it goes on, or if there is none.
+  // Returns the offline brokers that block the deletion of the topic because they host replicas of
+  // it. The result is empty if the deletion is progressing or there is none.
   std::set<BrokerId> deletion_waits_for(const std::string& topic) const {
     return deletions_.waits_for(topic);
   }
-  // Partitions that are being reassigned, of those named or of all.
+  // Returns the reassignments in progress for `partitions`, or for all partitions if it is nullopt.
   std::map<TopicPartition, Assignment> reassignments(
       const std::optional<std::vector<TopicPartition>>& partitions) const {
     return reassignments_.find(partitions);
@@ -87,16 +88,16 @@ class ControllerCore {
   ControllerCounts counts() const;
 
  private:
-  // Why the controller proposes a state. This decides what it does once the state was written or
-  // refused.
+  // The reason for proposing a state. It determines what the controller does after the write has
+  // succeeded or failed.
   enum class Cause { marked, election, alter_partition, reassignment };
   struct Proposal {
     TopicPartition tp;
     Cause cause = Cause::marked;
     LeaderAndIsr state;
-    bool is_new = false;                              // the partition's first state
-    std::optional<size_t> answer = {};                // alter_partition: place in alter_answer_
-    ElectionType election = ElectionType::preferred;  // election
+    bool is_new = false;                // the partition's first state
+    std::optional<size_t> answer = {};  // for alter_partition: the index in alter_answer_
+    ElectionType election = ElectionType::preferred;  // for Cause::election
   };
 
   Effects on(const ControllerElected& event);
@@ -120,24 +121,25 @@ class ControllerCore {
   Effects on(const UncleanElectionsAllowed& event);
   Effects on(const WritesFinished& event);
 
-  // ---- From an event to its end (core_steps.cc)
+  // ---- The steps that complete an event (core_steps.cc)
 
-  // What is to be done next for the event that is being handled.
+  // Returns the next effects of the current event.
   Effects next();
   void mark(const TopicPartition& tp) { marked_.insert(tp); }
-  // Proposes the new states of the marked partitions, or asks whether unclean elections are
+  // Proposes new states for the marked partitions, or first queries whether unclean elections are
   // allowed.
   void propose_marked(Effects& effects);
   void propose_elections(Effects& effects);
   void propose_reassignments(Effects& effects);
   void propose(Effects& effects, Proposal proposal);
-  // The new state of a partition; nullopt if nothing changes, or if effects.ask_unclean must be
-  // answered first.
+  // Returns the new state of a partition. Returns nullopt if nothing changes, or if
+  // effects.ask_unclean must be resolved first.
   std::optional<LeaderAndIsr> decide(const TopicPartition& tp, const PartitionPicture& partition,
                                      Effects& effects) const;
   bool has_restarted(BrokerId id) const;
   std::optional<LeaderAndIsr> decide_by_logs(const TopicPartition& tp, Effects& effects) const;
-  // nullopt: it is asked, and everything is decided once more.
+  // Returns nullopt if the config must be queried first. All marked partitions are then decided
+  // again.
   std::optional<bool> unclean_allowed(const std::string& topic, Effects& effects) const;
   void announce();
   void remove_finished(Effects& effects);
@@ -169,18 +171,19 @@ class ControllerCore {
   MonoTime next_imbalance_check_;
   size_t unclean_leader_elections_ = 0;
 
-  // Of the event that is being handled; empty when it has ended.
+  // The state of the current event. These fields are empty between events.
   std::set<TopicPartition> marked_;
-  std::set<BrokerId>
-      announce_to_;  // get LeaderAndIsr of all their partitions when these are decided
-  std::vector<LiveBroker> restarted_;    // start when their failure has been dealt with
-  std::map<std::string, bool> unclean_;  // by topic: whether unclean elections are allowed. Asked
-                                         // in every event, since settings change
+  // Brokers that get a LeaderAndIsr for all their partitions once these are decided.
+  std::set<BrokerId> announce_to_;
+  std::vector<LiveBroker> restarted_;  // brokers to start after their failure has been handled
+  // Whether each topic allows unclean elections. It is queried again for every event, because the
+  // config can change.
+  std::map<std::string, bool> unclean_;
   std::map<std::string, TopicRepair> repairs_;  // written before anything else
   std::vector<Proposal> proposals_;             // being written
   std::vector<std::string> removing_;           // topics whose znodes are being removed
-  std::vector<std::string>
-      void_deletions_;  // requests for the deletion of topics that do not exist
+  // Deletion requests for topics that do not exist.
+  std::vector<std::string> void_deletions_;
   bool remove_preferred_election_ = false;
   std::optional<AlterIsrAnswer> alter_answer_;
   std::optional<BrokerId> shutdown_;  // the broker that asked for a controlled shutdown

@@ -1,5 +1,5 @@
-// The steps from an event to its end, which all events share: marked partitions are decided, the
-// new states are written, brokers are told.
+// The steps that complete every event: decide the marked partitions, write their new states and
+// notify the brokers.
 #include <algorithm>
 #include <utility>
 
@@ -13,14 +13,14 @@ Effects ControllerCore::next() {
   Effects effects;
   effects.topic_repairs = std::exchange(repairs_, {});
   if (!effects.topic_repairs.empty()) return effects;
-  effects.alter_answer =
-      std::exchange(alter_answer_, std::nullopt);  // the sets that it accepts are written
+  // The accepted ISR changes have been written by now.
+  effects.alter_answer = std::exchange(alter_answer_, std::nullopt);
   while (true) {
     propose_marked(effects);
     if (!effects.ends_event()) break;
     announce();
     if (!restarted_.empty()) {
-      // Their failure has been dealt with, so they can start.
+      // The failure of these brokers has been handled, so they can start.
       start_brokers(std::exchange(restarted_, {}));
       continue;
     }
@@ -37,7 +37,7 @@ Effects ControllerCore::next() {
     break;
   }
   if (guard_on("H37")) effects.sends = outbox_.take_first(epoch_);
-  // A write of an assignment makes ZooKeeper forget replicas, so these must be told to go before.
+  // An assignment write erases replicas from ZooKeeper, so their StopReplica must be sent first.
   if (effects.ends_event() || !effects.assignment_writes.empty())
     for (Send& send : outbox_.take_last(epoch_)) effects.sends.push_back(std::move(send));
   return effects;
@@ -59,7 +59,7 @@ void ControllerCore::propose_marked(Effects& effects) {
     std::optional<LeaderAndIsr> state = decide(tp, *partition, decided);
     if (!state && partition->state && partition->state->partition_epoch.value < 0 &&
         !picture_.is_deleting(tp.topic)) {
-      state = partition->state;  // its znode is gone, and is created again
+      state = partition->state;  // its znode is gone and must be recreated
       state->leader_epoch = state->leader_epoch.next();
     }
     if (state)
@@ -68,7 +68,7 @@ void ControllerCore::propose_marked(Effects& effects) {
       deletions_.remove_replicas(tp);
   }
   if (!decided.ask_unclean.empty()) {
-    // Everything is decided once more with the answers.
+    // All marked partitions are decided again once the configs are known.
     for (const std::string& topic : decided.ask_unclean) unclean_.emplace(topic, false);
     effects.ask_unclean = std::move(decided.ask_unclean);
     return;
@@ -97,15 +97,15 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
   if (const LogInquiry* inquiry = inquiries_.find(tp);
       inquiry != nullptr && (inquiry->is_older || !only_unclean(state, replicas, online)))
     return decide_by_logs(tp, effects);
-  // The only replica has failed and is back: nobody else can have records, so it leads on, and no
-  // outage is written that would end at once.
+  // The only replica has restarted. No other replica can have records, so it stays the leader,
+  // which avoids writing a leaderless state that would be replaced immediately.
   if (replicas.size() == 1 && state.isr == replicas && has_restarted(replicas.front())) {
     LeaderAndIsr again = state;
     again.leader = replicas.front();
     again.leader_epoch = state.leader_epoch.next();
     return again;
   }
-  // While the leader is online, the in-sync set changes only by those who can no longer be in it.
+  // While the leader is online, the only change is that offline replicas leave the ISR.
   if (contains(online, state.leader)) return without_replicas(state, difference(state.isr, online));
 
   const Replicas present = picture_.present(tp, partition);
@@ -188,7 +188,7 @@ void ControllerCore::propose_reassignments(Effects& effects) {
   for (const TopicPartition& tp : writes.without_leader) mark(tp);
 }
 
-// LeaderAndIsr for all partitions of brokers that know nothing yet.
+// Queues LeaderAndIsr for all partitions of the brokers that have not received any state yet.
 void ControllerCore::announce() {
   if (announce_to_.empty()) return;
   for (const TopicPartition& tp : picture_.partitions_on(announce_to_)) {
@@ -200,7 +200,7 @@ void ControllerCore::announce() {
   announce_to_.clear();
 }
 
-// Znodes of deleted topics, and of requests that have been carried out.
+// Removes the znodes of deleted topics and of completed requests.
 void ControllerCore::remove_finished(Effects& effects) {
   removing_ = deletions_.finished();
   for (const std::string& topic : removing_) {
@@ -227,7 +227,7 @@ void ControllerCore::answer_shutdown(Effects& effects) {
   shutdown_.reset();
 }
 
-// ---- What became of the writes
+// ---- Results of the writes
 
 Effects ControllerCore::on(const WritesFinished& event) {
   QUOKKA_CHECK_EQ(event.outcomes.size(), proposals_.size());
@@ -267,7 +267,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
     return mark(proposal.tp);  // its replicas may be removed now
   if (proposal.cause == Cause::reassignment) return reassignments_.on_state_written(proposal.tp);
   if (proposal.cause == Cause::election) elections_.on_written(proposal.tp, proposal.state.leader);
-  // The leader that proposed an in-sync set needs no LeaderAndIsr.
+  // The leader that proposed an ISR change needs no LeaderAndIsr.
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
@@ -276,13 +276,13 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   reassignments_.resume_if_complete(proposal.tp);
 }
 
-// The znode had another version than expected. The controller decides again on what is there now;
-// an in-sync set is the leader's to propose again.
+// Handles a version mismatch. The controller decides again from the current state, except for an
+// ISR change, which the leader must propose again.
 void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutcome& outcome) {
   std::optional<LeaderAndIsr> current = outcome.current;
   if (guard_on("A20 b") && !current && !outcome.topic_gone) {
-    // Somebody removed the znode. What it said still holds: a first election would take any live
-    // replica for one that has all records.
+    // The znode was removed externally. Keep the last known state, because an initial election
+    // would assume that any live replica has all records.
     current = picture_.partition(proposal.tp)->state;
     if (current) current->partition_epoch = PartitionEpoch();
     if (current && proposal.cause == Cause::alter_partition) mark(proposal.tp);
@@ -320,7 +320,7 @@ void ControllerCore::on_state_unreadable(const Proposal& proposal) {
   if (proposal.cause == Cause::alter_partition)
     alter_answer_->partitions[*proposal.answer].error = ErrorCode::UNKNOWN_SERVER_ERROR;
   if (proposal.cause == Cause::election)
-    elections_.repeat(proposal.tp, proposal.election);  // which answers the request with an error
+    elections_.repeat(proposal.tp, proposal.election);  // the retry fails the request with an error
 }
 
 }  // namespace quokka

@@ -1,5 +1,5 @@
-// What the controller's core decides: writes to ZooKeeper, requests to brokers, answers to callers.
-// The runner performs it. Values only.
+// The output of ControllerCore: ZooKeeper writes, requests to brokers and responses to callers.
+// These are plain values, which the runner executes.
 #pragma once
 
 #include <map>
@@ -19,52 +19,52 @@
 
 namespace quokka {
 
-// ---- What is written, each with a check of /controller_epoch in the same multi
+// ---- ZooKeeper writes. Each one checks /controller_epoch in the same multi operation.
 
 // The state of one partition. `state.partition_epoch` is the expected version of the znode, -1 to
 // create it.
 struct StateWrite {
   TopicPartition tp;
   LeaderAndIsr state;
-  int64_t topic_created = -1;  // of the topic that is meant
+  int64_t topic_created = -1;  // identifies the topic, see TopicAssignment::created
 };
 
-// The replicas of one partition in its topic's znode; what else that holds stays. Nothing happens
-// when the topic is gone: the list of topics will say so.
+// Updates the replicas of one partition in its topic's znode and preserves the rest of the znode.
+// It does nothing if the topic is gone, which a later TopicsChanged event reports.
 struct AssignmentWrite {
   TopicPartition tp;
   Assignment assignment;
 };
 
-// What a tool that does not know it has dropped from a topic's znode, or what the znode never had.
+// Fields to write to a topic's znode because an old tool dropped them or the znode never had them.
 struct TopicRepair {
   TopicId id;
   std::map<PartitionIndex, Assignment> moving;  // partitions that are being reassigned
 };
 
-// An entry of /admin/reassign_partitions that is finished or refused; the znode goes with the last
-// one.
+// Removes a finished or rejected entry from /admin/reassign_partitions. The znode is deleted
+// together with its last entry.
 struct ReassignmentRemoval {
   TopicPartition tp;
-  std::optional<Replicas> replicas;  // only while it asks for these
+  std::optional<Replicas> replicas;  // remove the entry only if it still has this target
 };
 
-// All znodes of a topic whose replicas are gone, in the documented order, last its entry of
-// /admin/delete_topics.
+// Removes all znodes of a topic whose replicas have been deleted, in the documented order. Its
+// entry in /admin/delete_topics is removed last.
 struct TopicRemoval {
   std::string topic;
   std::vector<PartitionIndex> partitions;
 };
 
-// ---- What is sent. Requests to one broker arrive in this order.
+// ---- Requests to brokers. Each broker receives its requests in this order.
 
 // UpdateMetadata: all live brokers, and the partitions of `update`. Serialised once for all
 // receivers.
 struct MetadataSend {
   std::vector<std::pair<BrokerId, BrokerEpoch>> to;
   std::shared_ptr<const ClusterUpdate> update;
-  bool has_all_topics =
-      false;  // the receiver drops other topics, which were deleted while it was away
+  // If set, the receiver drops all other topics, which were deleted while it was offline.
+  bool has_all_topics = false;
 };
 
 struct LeaderAndIsrSend {
@@ -83,7 +83,7 @@ struct LeaderAndIsrSend {
   BrokerId to;
   BrokerEpoch to_epoch;
   std::vector<Topic> topics;
-  std::vector<BrokerId> live_leaders;  // whose addresses the request carries, ascending
+  std::vector<BrokerId> live_leaders;  // the leaders whose endpoints are included, ascending
 };
 
 struct StopReplicaSend {
@@ -101,7 +101,7 @@ inline constexpr LeaderEpoch kEpochDuringDelete{-2};
 
 using Send = std::variant<MetadataSend, LeaderAndIsrSend, StopReplicaSend>;
 
-// ---- What requests are answered with
+// ---- Responses to requests
 
 struct AlterIsrAnswer {
   struct Partition {
@@ -109,46 +109,48 @@ struct AlterIsrAnswer {
     TopicId topic_id;
     PartitionIndex partition;
     ErrorCode error = ErrorCode::NONE;
-    LeaderAndIsr state;  // with NONE
+    LeaderAndIsr state;  // valid if `error` is NONE
   };
-  ErrorCode error = ErrorCode::NONE;  // of the whole request: then there are no partitions
+  ErrorCode error = ErrorCode::NONE;  // the top-level error; if set, there are no partitions
   std::vector<Partition> partitions;
 };
 
-// One partition of an answer; `message` says why when there is an error and more to say than its
-// name.
+// The result for one partition. `message` has details if the error code alone does not explain the
+// failure.
 struct PartitionOutcome {
   ErrorCode error = ErrorCode::NONE;
   std::string message;
-  BrokerId leader{-1};  // of an election that was successful
+  BrokerId leader{-1};  // set after a successful election
 };
 using PartitionOutcomes = std::map<TopicPartition, PartitionOutcome>;
 
 struct ShutdownAnswer {
   ErrorCode error = ErrorCode::NONE;
-  std::vector<TopicPartition> remaining;  // still led by the broker: nobody else could be elected
+  std::vector<TopicPartition> remaining;  // still led by the broker for lack of another candidate
 };
 
-// ---- All of it, in the order of performance
+// ---- All effects, in the order of execution
 
-// What ControllerCore::handle returns. The runner performs one Effects to its end before it hands
-// in the next event: first sends and answers. If ask_unclean names topics, it then answers with the
-// event UncleanElectionsAllowed; else, if there are writes, it performs them and reports
-// WritesFinished. Both return the next Effects of the same event. An Effects without questions and
-// writes ends the event.
+// The result of ControllerCore::handle. The runner completes one Effects before it delivers the
+// next event. It first sends the requests and responses. If ask_unclean names topics, it then
+// delivers UncleanElectionsAllowed. Otherwise, if there are writes, it performs them and delivers
+// WritesFinished. Both return the next Effects of the same event. An Effects with neither
+// ask_unclean nor writes ends the event.
 struct Effects {
   std::vector<Send> sends;
-  // Topics whose unclean.leader.election.enable must be known to go on. Writes are then empty.
+  // Topics whose unclean.leader.election.enable the core needs in order to continue. If there are
+  // any, there are no writes.
   std::set<std::string> ask_unclean;
 
-  std::map<std::string, TopicRepair>
-      topic_repairs;  // by topic. Alone in their Effects: nobody hears of an id that is not written
+  // Keyed by topic. Repairs get an Effects of their own, so that no broker learns a topic id before
+  // it is stored.
+  std::map<std::string, TopicRepair> topic_repairs;
   std::vector<StateWrite> state_writes;
   std::vector<AssignmentWrite> assignment_writes;
   std::vector<TopicRemoval> topic_removals;
-  std::vector<std::string>
-      deletion_request_removals;  // entries of /admin/delete_topics that name no topic, or with
-                                  // delete.topic.enable=false
+  // Entries to remove from /admin/delete_topics, because the topic does not exist or
+  // delete.topic.enable is false.
+  std::vector<std::string> deletion_request_removals;
   bool remove_preferred_election = false;  // delete /admin/preferred_replica_election
   std::vector<ReassignmentRemoval> reassignment_removals;
 
@@ -156,8 +158,8 @@ struct Effects {
   std::optional<PartitionOutcomes> reassign_answer;
   std::optional<PartitionOutcomes> elect_answer;
   std::optional<ShutdownAnswer> shutdown_answer;
-  std::optional<MonoTime>
-      wake_at;  // the event LeaderImbalanceCheckDue is due then; replaces the time set before
+  // The time at which to deliver LeaderImbalanceCheckDue. It replaces any earlier timer.
+  std::optional<MonoTime> wake_at;
 
   bool has_writes() const {
     return !topic_repairs.empty() || !state_writes.empty() || !assignment_writes.empty() ||

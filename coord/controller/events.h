@@ -1,9 +1,9 @@
-// The events that ControllerCore::handle takes: what was read in ZooKeeper, what brokers and
-// clients ask of the controller, what brokers answered, and what became of the core's own effects.
-// The runner hands them in one at a time. Values only.
+// The input of ControllerCore::handle: data read from ZooKeeper, requests from brokers and clients,
+// responses from brokers, and the results of the core's own effects. These are plain values, which
+// the runner delivers one at a time.
 //
-// An event says how things stand, not what changed: one that was missed is made up for by the next
-// of its kind, and one that comes twice does no harm.
+// An event carries the current state, not a delta. The next event of the same kind therefore makes
+// up for a missed one, and a duplicate does no harm.
 #pragma once
 
 #include <concepts>
@@ -25,7 +25,7 @@
 
 namespace quokka {
 
-// ---- What was read in ZooKeeper
+// ---- Data read from ZooKeeper
 
 // A registered broker. The broker epoch differs between two registrations of the same broker id
 // (KIP-380).
@@ -39,42 +39,43 @@ struct TopicAssignment {
   std::string name;
   TopicId id;  // zero if the znode has none
   std::map<PartitionIndex, Assignment> partitions;
-  int64_t created = -1;  // transaction that created the znode; a different one means a different
-                         // topic of the same name
+  // The zxid that created the znode. It distinguishes topics that had the same name.
+  int64_t created = -1;
   bool was_led = false;  // its partitions have had leaders, so their replicas know the topic id
   // Ids that the core may choose from if the znode has none.
-  TopicId known_id = {};  // by which this broker knew a topic of the name; zero if it did not
-  TopicId new_id = {};    // a random one that no topic has
+  TopicId known_id = {};  // the id that this broker had for this topic name, or zero
+  TopicId new_id = {};    // a random, unused id
 };
 
-// This broker has won the election and has read everything that a controller needs. The first event
-// of every core, which gets it once.
+// This broker has won the controller election and has read the cluster state. Every core receives
+// this event first, and only once.
 struct ControllerElected {
   ControllerEpoch controller_epoch;
   std::vector<LiveBroker> brokers;
   std::vector<TopicAssignment> topics;
-  std::vector<TopicAssignment>
-      vanished;  // topics that this broker's metadata still has although their znodes are gone
-  std::map<TopicPartition, LeaderAndIsr> states;  // partition epoch -1: the znode is gone, and this
-                                                  // is the last state that this broker knew
+  // Topics that are still in this broker's metadata although their znodes are gone.
+  std::vector<TopicAssignment> vanished;
+  // A partition epoch of -1 means that the znode is gone, and that this is the last state that this
+  // broker knew.
+  std::map<TopicPartition, LeaderAndIsr> states;
   std::set<TopicPartition> unreadable;  // partitions whose state znode exists but cannot be parsed
-  std::map<BrokerId, BrokerEpoch>
-      in_sync_since;  // by broker: transaction of the oldest state that has it in sync
+  // For each broker, the zxid of the oldest partition state that has it in the ISR.
+  std::map<BrokerId, BrokerEpoch> in_sync_since;
   std::set<std::string> deletions;                   // children of /admin/delete_topics
   std::vector<TopicPartition> preferred_election;    // content of /admin/preferred_replica_election
   std::map<TopicPartition, Replicas> reassignments;  // content of /admin/reassign_partitions
   MonoTime now;
 };
 
-// A broker registered, went or changed its endpoints.
+// A broker registered, deregistered or changed its endpoints.
 struct BrokersChanged {
-  std::vector<LiveBroker> brokers;  // all that are registered now
+  std::vector<LiveBroker> brokers;  // all currently registered brokers
 };
 
 // A topic's znode was created or removed.
 struct TopicsChanged {
   std::set<std::string> names;         // all children of /brokers/topics
-  std::vector<TopicAssignment> added;  // the content of those that the core does not know yet
+  std::vector<TopicAssignment> added;  // the topics that the core does not know yet
 };
 
 // The znode of one topic was written, created or removed.
@@ -83,27 +84,27 @@ struct TopicChanged {
   std::optional<TopicAssignment> topic;  // nullopt: the znode is gone
 };
 
-// Somebody asked for the deletion of topics. The core has been told of every topic that existed
-// when the requests were read.
+// The deletion of topics was requested. The core already knows every topic that existed when the
+// requests were read.
 struct TopicDeletionsRequested {
   std::set<std::string> topics;  // all children of /admin/delete_topics
 };
 
 // State znodes that could not be parsed (Picture::unreadable) were repaired or removed.
 struct PartitionStatesRepaired {
-  std::map<TopicPartition, std::optional<LeaderAndIsr>>
-      states;  // nullopt: removed, and the state is not known from elsewhere
+  // A nullopt state means that the znode was removed and no other source has the state.
+  std::map<TopicPartition, std::optional<LeaderAndIsr>> states;
 };
 
-// Somebody wrote /admin/preferred_replica_election.
+// /admin/preferred_replica_election was written.
 struct PreferredElectionRequested {
   std::vector<TopicPartition> partitions;
 };
 
-// Somebody wrote or removed /admin/reassign_partitions.
+// /admin/reassign_partitions was written or removed.
 struct ReassignmentZnodeChanged {
-  std::map<TopicPartition, Replicas> partitions;  // its whole content, so also entries that are
-                                                  // being carried out; empty if it is gone
+  // The whole content of the znode, including entries in progress. Empty if the znode is gone.
+  std::map<TopicPartition, Replicas> partitions;
 };
 
 // unclean.leader.election.enable was switched on.
@@ -111,16 +112,16 @@ struct UncleanElectionEnabled {
   std::optional<std::string> topic;  // nullopt: for all topics that do not set it themselves
 };
 
-// Log directories of these brokers failed. Their next answers to LeaderAndIsr say which replicas
-// are lost.
+// Log directories of these brokers have failed. Their next LeaderAndIsr responses show which
+// replicas are offline.
 struct LogDirsFailed {
   std::set<BrokerId> brokers;
 };
 
-// ---- What brokers and clients ask. The answer is a field of Effects.
+// ---- Requests from brokers and clients. Each response is a field of Effects.
 
-// A broker is about to stop (ControlledShutdown) and wants its leaderships moved. Answer:
-// shutdown_answer.
+// A broker requests a controlled shutdown, which moves its leaderships to other brokers. The
+// response is Effects::shutdown_answer.
 struct ControlledShutdownRequested {
   BrokerId broker;
   BrokerEpoch broker_epoch;  // -1: not checked
@@ -141,12 +142,12 @@ struct AlterIsr {
 struct AlterIsrRequest {
   BrokerId broker;
   BrokerEpoch broker_epoch;
-  int16_t version = 3;  // of the API: before version 2 the error for a member that is not live is
-                        // OPERATION_NOT_ATTEMPTED
+  // The API version. Before version 2, an ineligible replica causes OPERATION_NOT_ATTEMPTED.
+  int16_t version = 3;
   std::vector<AlterIsr> partitions;
 };
 
-// A leader proposes in-sync sets (AlterPartition). Answer: alter_answer.
+// A leader proposes ISR changes (AlterPartition). The response is Effects::alter_answer.
 struct AlterPartitionRequested {
   AlterIsrRequest request;
 };
@@ -154,81 +155,81 @@ struct AlterPartitionRequested {
 // One partition of AlterPartitionReassignments (KIP-455).
 struct ReassignRequest {
   TopicPartition tp;
-  std::optional<Replicas> target;  // nullopt: cancel, and go back to the replicas of before
+  std::optional<Replicas> target;  // nullopt cancels and restores the original replicas
 };
 
-// A client starts, replaces or cancels reassignments (AlterPartitionReassignments). Answer:
-// reassign_answer, when the requests are recorded in the topics' znodes; the reassignments
-// themselves go on. If a partition is named twice, the last request counts.
+// A client starts, replaces or cancels reassignments (AlterPartitionReassignments). The response,
+// Effects::reassign_answer, is sent once the requests are recorded in the topics' znodes; the
+// reassignments continue afterwards. If a partition is listed twice, the last entry wins.
 struct ReassignmentsRequested {
   std::vector<ReassignRequest> requests;
 };
 
 enum class ElectionType { preferred, unclean };
 
-// A client asks for elections (ElectLeaders). Answer: elect_answer.
+// A client requests elections (ElectLeaders). The response is Effects::elect_answer.
 struct ElectionsRequested {
   ElectionType type = ElectionType::preferred;
   std::vector<TopicPartition> partitions;
 };
 
-// ---- What brokers answered to requests that they served as a whole
+// ---- Responses from brokers that have no top-level error
 
-// One partition of an answer to LeaderAndIsr or StopReplica.
+// One partition of a LeaderAndIsr or StopReplica response.
 struct ReplicaAnswer {
   ReplicaAnswer(ErrorCode its_error = ErrorCode::NONE, ReplicaLog its_log = {})
       : error(its_error), log(its_log) {}
   ErrorCode error;
-  ReplicaLog log;  // only of LeaderAndIsr, and not from Kafka's brokers
+  ReplicaLog log;  // only in LeaderAndIsr responses, and not from Apache Kafka brokers
 };
 using ReplicaAnswers = std::map<TopicPartition, ReplicaAnswer>;
 
 struct LeaderAndIsrAnswered {
   BrokerId broker;
-  BrokerEpoch broker_epoch;  // to which the request was sent
+  BrokerEpoch broker_epoch;  // the epoch that the request was sent to
   ReplicaAnswers partitions;
 };
 
 struct StopReplicaAnswered {
   BrokerId broker;
-  BrokerEpoch broker_epoch;  // to which the request was sent
+  BrokerEpoch broker_epoch;  // the epoch that the request was sent to
   ReplicaAnswers partitions;
 };
 
 // ---- Timers
 
-// The time that the last Effects::wake_at named has come.
+// The timer set by the last Effects::wake_at has expired.
 struct LeaderImbalanceCheckDue {
   MonoTime now;
 };
 
-// Half of the time has passed for which the controller waits for absent in-sync replicas after all
-// of them failed. It comes again and again while ControllerCore::has_inquiries_to_end().
+// Half of the time has passed that the controller waits for offline ISR members after the whole ISR
+// has failed. The event repeats while ControllerCore::has_inquiries_to_end() is true.
 struct LogInquiryHalfOver {};
 
-// ---- What became of the last Effects. These continue the event that is being handled.
+// ---- Results of the last Effects. These continue the current event.
 
-// The answer to Effects::ask_unclean.
+// The result of Effects::ask_unclean.
 struct UncleanElectionsAllowed {
-  std::set<std::string> topics;  // those asked for that are missing here do not allow it
+  std::set<std::string> topics;  // the queried topics that allow unclean elections
 };
 
-// What became of a StateWrite. If the version did not match, or the connection was lost, the runner
-// reads the znode again and says what is there now. That may be what was proposed: then it is done.
+// The result of a StateWrite. After a version mismatch or a connection loss, the runner reads the
+// znode again and reports its content. If that equals the proposed state, the write counts as done.
 struct StateOutcome {
   bool done = false;
-  // The rest counts if it is not done.
-  std::optional<LeaderAndIsr> current;  // the state read again; nullopt if there is no state znode,
-                                        // which somebody must have removed
-  bool unreadable = false;              // the znode cannot be parsed
-  bool topic_gone = false;  // the topic's own znode is gone or was created anew: TopicsChanged will
-                            // say so, and nothing is written until then
+  // The remaining fields apply only if `done` is false.
+  std::optional<LeaderAndIsr> current;
+  bool unreadable = false;  // the znode cannot be parsed
+  // The topic's znode was removed or recreated. Nothing is written until TopicsChanged reports it.
+  bool topic_gone = false;
 };
 
 // All writes of the last Effects were performed.
 struct WritesFinished {
-  std::vector<StateOutcome> outcomes;  // of Effects::state_writes, in their order. All other writes
-                                       // succeeded, or what they change is gone
+  // The results of Effects::state_writes, in the same order. All other writes have succeeded, or
+  // their target no longer exists.
+  std::vector<StateOutcome> outcomes;
 };
 
 using ControllerEvent = std::variant<
@@ -238,11 +239,12 @@ using ControllerEvent = std::variant<
     ReassignmentsRequested, ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered,
     LeaderImbalanceCheckDue, LogInquiryHalfOver, UncleanElectionsAllowed, WritesFinished>;
 
-// The event's name and its main fields: "BrokersChanged: 1@101, 2@102". Long lists are cut.
+// Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
+// abbreviated.
 std::string describe(const ControllerEvent& event);
 
-// For log messages. A template because a plain function would also take what converts to an event,
-// such as a set of broker ids.
+// Formats an event for log messages. It is a template because a plain function would also accept
+// types that convert to an event, such as a set of broker ids.
 template <std::same_as<ControllerEvent> Event>
 std::ostream& operator<<(std::ostream& out, const Event& event) {
   return out << describe(event);

@@ -14,16 +14,16 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
       (asked.partition_epoch > state.partition_epoch || asked.leader_epoch > state.leader_epoch))
     return ErrorCode::NOT_CONTROLLER;
   if (asked.leader_epoch < state.leader_epoch) return ErrorCode::FENCED_LEADER_EPOCH;
-  // A retry after a lost answer succeeds, whatever its partition epoch (H12). The caller finds that
-  // the state is what was asked for.
+  // A retry after a lost response succeeds regardless of its partition epoch (H12). The caller
+  // detects that the state already matches.
   if (guard_on("H12 c") && request.broker == state.leader && asked.isr == state.isr &&
       asked.recovering == state.recovering)
     return ErrorCode::NONE;
   if (asked.partition_epoch < state.partition_epoch) return ErrorCode::INVALID_UPDATE_VERSION;
-  // A leader recovers alone, and only an election begins a recovery (H15).
+  // A recovering leader must be alone in the ISR, and only an election starts a recovery (H15).
   if (guard_on("H15 b") && (asked.recovering && (asked.isr.size() > 1 || !state.recovering)))
     return ErrorCode::INVALID_REQUEST;
-  // Stricter than Kafka: nobody but the leader may propose a set.
+  // Unlike in Kafka, only the leader may propose an ISR.
   if (request.broker != state.leader || !contains(asked.isr, state.leader))
     return ErrorCode::INVALID_REQUEST;
   for (size_t i = 0; i < asked.isr.size(); ++i) {

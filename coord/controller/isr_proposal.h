@@ -1,5 +1,4 @@
-// Whether the controller accepts the in-sync set that the leader of a partition proposes
-// (AlterPartition, KIP-497).
+// Validates the ISR that a partition's leader proposes (AlterPartition, KIP-497).
 #pragma once
 
 #include "coord/controller/events.h"
@@ -8,8 +7,8 @@
 
 namespace quokka {
 
-// The error for `asked`, one of the partitions of the request. NONE: the state may be written, or
-// is what was asked for already. The partition has a state.
+// Returns the error code for `asked`, one partition of the request. NONE means that the proposed
+// state may be written or is already the current one. The partition must have a state.
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
                              const PartitionPicture& partition, const Picture& picture);
 

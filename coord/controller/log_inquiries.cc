@@ -13,14 +13,14 @@ const LogInquiry* LogInquiries::find(const TopicPartition& tp) const {
 
 void LogInquiries::begin(const TopicPartition& tp, bool is_older) {
   inquiries_[tp].is_older = is_older;
-  outbox_.tell_replicas(tp);  // their answers say where their logs end
+  outbox_.tell_replicas(tp);  // the responses carry the log end offsets
 }
 
 void LogInquiries::begin_after_failure(const TopicPartition& tp) {
   const PartitionPicture& partition = *picture_.partition(tp);
   if (!guard_on("H32 g") || !partition.state || picture_.is_deleting(tp.topic) || contains(tp))
     return;
-  // If all in-sync replicas fail, they stay in the set (without_replicas).
+  // If all in-sync replicas fail, they stay in the ISR (without_replicas).
   const LeaderAndIsr& state = *partition.state;
   if (state.leader.value >= 0 || state.isr.size() < 2 ||
       intersection(state.isr, picture_.online(tp, partition)).empty())

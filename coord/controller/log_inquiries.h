@@ -1,19 +1,19 @@
-// Leaders that are chosen by the logs of the replicas, because the state in ZooKeeper does not tell
-// who has all committed records. While an inquiry lasts, the replicas of the partition are asked
-// where their logs end, in their answers to LeaderAndIsr. There are two occasions:
+// Elects leaders by comparing the replicas' logs when the state in ZooKeeper does not show which
+// replica has all committed records. During such an inquiry, the replicas report their log end
+// offsets in their LeaderAndIsr responses. An inquiry starts in two cases:
 //
-// - All in-sync replicas failed at once, as in a power cut. Some may have lost the end of their
-// log, which others still have. The controller waits for
-//   the in-sync replicas that are not back yet, but only for a few seconds.
-// - The state is older than what a replica knows, as after a backup of ZooKeeper was restored: its
-// leader and in-sync set are of an earlier time. Any
-//   replica may be the only one with the last committed records, so all of them are waited for,
-//   without a limit. If one is away, somebody must allow an unclean election or ask for one.
+// - All in-sync replicas failed at once, as in a power failure. Some may have lost a log tail that
+//   others still have. The controller waits for the ISR members that are still offline, but only
+//   for a few seconds.
+// - A replica knows a newer state than ZooKeeper, as after ZooKeeper was restored from a backup, so
+//   the stored leader and ISR are stale. Any replica may be the only one with the last committed
+//   records, so the controller waits for all of them, without a timeout. While one is offline, only
+//   an unclean election, enabled or requested by an operator, yields a leader.
 //
-// Of the logs that are known then, the one that ends last in the newest epoch has every committed
-// record that any of them has (elect_by_logs).
+// Among the reported logs, the longest one in the newest leader epoch has every committed record
+// that any of them has (elect_by_logs).
 //
-// Owned by ControllerCore, which proposes the leaders.
+// ControllerCore owns it and proposes the elected leaders.
 #pragma once
 
 #include <map>
@@ -30,16 +30,16 @@
 namespace quokka {
 
 struct LogInquiry {
-  ReplicaLogs logs;           // of the replicas that have answered
-  bool is_older = false;      // the state in ZooKeeper is older than what replicas know; else all
-                              // in-sync replicas failed
+  ReplicaLogs logs;  // the logs of the replicas that have responded
+  // True if the state in ZooKeeper is stale, false if all in-sync replicas failed.
+  bool is_older = false;
   bool is_half_over = false;  // half of the waiting time has passed
-  bool is_overdue = false;    // in-sync replicas that are away are not waited for any more
+  bool is_overdue = false;    // the wait for offline ISR members has timed out
 };
 
 class LogInquiries {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   LogInquiries(const Picture& picture, Outbox& outbox) : picture_(picture), outbox_(outbox) {}
 
   const std::map<TopicPartition, LogInquiry>& all() const { return inquiries_; }
@@ -48,29 +48,28 @@ class LogInquiries {
 
   // Begins an inquiry if all in-sync replicas of the partition have failed and one of them is back.
   void begin_after_failure(const TopicPartition& tp);
-  // A replica's answer. Begins an inquiry if the replica knows a newer leader epoch than ZooKeeper.
-  // True if the partition must be decided again.
+  // Handles a replica's response. Begins an inquiry if the replica knows a newer leader epoch than
+  // ZooKeeper. Returns true if the partition must be decided again.
   bool on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
-  // To be called twice in the time that absent in-sync replicas are waited for. Returns the
-  // partitions that do not wait any more.
+  // Must be called twice per timeout for offline ISR members. Returns the partitions whose wait has
+  // timed out.
   std::vector<TopicPartition> on_half_over();
   // True if on_half_over must be called.
   bool has_any_to_end() const;
-  // False if there was none.
+  // Returns false if the partition had no inquiry.
   bool end(const TopicPartition& tp) { return inquiries_.erase(tp) > 0; }
   void end_all_of(const std::string& topic);
 
   enum class Progress {
     complete,       // a leader can be elected
-    waits,          // for replicas that will answer, or may still come in time
-    needs_unclean,  // a replica is away that may be the only one with the last records: only an
-                    // unclean election goes on
+    waits,          // some replicas will still respond, or may come back in time
+    needs_unclean,  // an offline replica may have the last records, so only unclean election helps
   };
-  // Of a partition that has an inquiry.
+  // The partition must have an inquiry.
   Progress progress(const TopicPartition& tp) const;
-  // The new state of a partition that has an inquiry: led by the most complete log if it
-  // `may_elect`, else without leader. nullopt: nothing changes.
+  // Returns the new state of a partition that has an inquiry, or nullopt if nothing changes. If
+  // `may_elect` is set, the replica with the most complete log leads. Otherwise there is no leader.
   std::optional<LeaderAndIsr> decide(const TopicPartition& tp, bool may_elect) const;
 
  private:

@@ -3,8 +3,8 @@
 namespace quokka {
 namespace {
 
-// Stricter than Kafka in ZooKeeper mode, where the last replica with all records is deleted; as
-// Kafka in KRaft mode.
+// Kafka in KRaft mode rejects this too. In ZooKeeper mode it would delete the last replica that has
+// all records.
 Error would_lose_records(const Assignment& to) {
   return Error{ErrorCode::INVALID_REPLICA_ASSIGNMENT,
                "None of the replicas " + str(to.replicas) +
@@ -13,7 +13,7 @@ Error would_lose_records(const Assignment& to) {
 
 }  // namespace
 
-// ---- Beginning and going on
+// ---- Starting and resuming
 
 void OngoingReassignments::request(const std::vector<ReassignRequest>& requests) {
   answer_.emplace();
@@ -26,7 +26,7 @@ void OngoingReassignments::request(const std::vector<ReassignRequest>& requests)
       outcome = {to.code(), to.error().message};
       continue;
     }
-    remove_request(tp);  // the newest request counts, whichever way it came
+    remove_request(tp);  // the newest request wins, whether it came by API or by znode
     begin(tp, *std::move(to));
   }
 }
@@ -47,8 +47,8 @@ void OngoingReassignments::request_by_znode(const std::map<TopicPartition, Repli
   }
 }
 
-// New replicas must be live when a client asks. The znode may name brokers that are still to come,
-// as in Kafka.
+// For an API request, the new replicas must be live. As in Kafka, the znode may name brokers that
+// have not started yet.
 Result<Assignment> OngoingReassignments::check(const TopicPartition& tp,
                                                const std::optional<Replicas>& target,
                                                bool must_be_live) const {
@@ -79,8 +79,8 @@ void OngoingReassignments::resume_all() {
     if (!moves_.contains(tp)) begin(tp, assignment);
 }
 
-// If a started broker belongs to the target, its replica is started too, unless it had been, and
-// the reassignment may complete.
+// If a started broker is in the target, its replica is started unless that has already happened,
+// and the reassignment may complete.
 void OngoingReassignments::resume_after_start(const std::set<BrokerId>& started) {
   for (const TopicPartition& tp : picture_.partitions_on(started)) {
     const Assignment& assignment = picture_.partition(tp)->assignment;
@@ -209,17 +209,17 @@ void OngoingReassignments::on_state_written(const TopicPartition& tp) {
   if (move.step == Step::leave) {
     removed_.remove(tp, difference(partition->assignment.replicas, move.to.replicas));
     move.step = Step::record;
-    return;  // the replicas that stay are told in the step `advance`
+    return;  // the remaining replicas are notified in the `advance` step
   }
   if (!move.completes) {
-    // A new replica that is in sync has a log already. If its directory failed, the log must not be
-    // created anew.
+    // An adding replica that is in the ISR already has a log, so it is not flagged as new. If its
+    // log directory has failed, the log must not be recreated.
     outbox_.tell_replicas(tp, difference(move.to.adding, partition->state->isr));
     moves_.erase(tp);
     return;
   }
-  // Brokers are told of the target before the znode is written: a controller that is elected in
-  // between finds the reassignment complete once more, and repeats this step.
+  // Brokers learn the target before the znode is written. A controller that is elected in between
+  // finds the reassignment complete and repeats this step.
   picture_.put_assignment(tp, {target_of(move.to), {}, {}});
   outbox_.tell_replicas(tp);
   removed_.remove(tp, move.to.removing);

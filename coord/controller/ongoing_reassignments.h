@@ -1,19 +1,19 @@
-// Partitions that are being reassigned to other replicas (reassignment.h has the rules). A
-// reassignment goes through these steps, and what a step writes is in ZooKeeper before anything
-// follows from it:
+// Drives the partition reassignments in progress; reassignment.h has the rules. A reassignment goes
+// through these steps, and each step is stored in ZooKeeper before it takes effect:
 //
-//   leave     Replicas of an earlier target that was given up leave the in-sync set and are
-//   removed. The state is written even if none of them was in
-//             the set, which shows that this broker is still the controller.
-//   record    The topic's znode names the target, the new replicas and those that will be removed.
-//   A new controller goes on from here. advance   If a replica of the target is not in sync: the
-//   leader epoch rises, and LeaderAndIsr goes to the old and the new replicas. The reassignment
-//             then rests until an in-sync set grows or a broker starts. If all are in sync: the
-//             other replicas leave the set, the leader changes if it is one of them, and they are
-//             removed.
-//   finish    The topic's znode names the target alone, and clients are told.
+// - leave: The replicas of an abandoned earlier target leave the ISR and are removed. The state is
+//   written even if none of them was in the ISR, which proves that this broker is still the
+//   controller.
+// - record: The target, the adding replicas and the removing replicas are written to the topic's
+//   znode. A new controller resumes from here.
+// - advance: If a target replica is not in sync, the leader epoch is bumped and LeaderAndIsr is
+//   sent to the old and new replicas. The reassignment is then idle until the ISR grows or a broker
+//   starts. If all target replicas are in sync, the other replicas leave the ISR and are removed,
+//   and a new leader is elected if one of them was the leader.
+// - finish: Only the target is written to the topic's znode, and UpdateMetadata is sent.
 //
-// Owned by ControllerCore, which writes what next_writes() returns and reports when it is written.
+// ControllerCore owns it, performs the writes that next_writes() returns, and reports their
+// completion.
 #pragma once
 
 #include <map>
@@ -36,27 +36,27 @@ namespace quokka {
 
 class OngoingReassignments {
  public:
-  // All of them outlive it.
+  // All arguments must outlive this object.
   OngoingReassignments(Picture& picture, Outbox& outbox, RemovedReplicas& removed,
                        const LogInquiries& inquiries)
       : picture_(picture), outbox_(outbox), removed_(removed), inquiries_(inquiries) {}
 
-  // ---- Beginning and going on
+  // ---- Starting and resuming
 
-  // AlterPartitionReassignments: take_answer() has a result for each partition when the requests
-  // are recorded.
+  // Handles AlterPartitionReassignments. Once the requests are recorded, take_answer() returns a
+  // result for each partition.
   void request(const std::vector<ReassignRequest>& requests);
-  // The content of /admin/reassign_partitions. Entries that were there before are being carried out
-  // already.
+  // Handles the content of /admin/reassign_partitions. Entries that were seen before are already in
+  // progress.
   void request_by_znode(const std::map<TopicPartition, Replicas>& partitions);
-  // A new controller goes on with everything that the topics' znodes name.
+  // Resumes all reassignments recorded in the topics' znodes, after a controller failover.
   void resume_all();
   void resume_after_start(const std::set<BrokerId>& started);
-  // The partition had no leader because its replicas were asked for their logs, and has one now.
+  // Called when a log inquiry has ended and the partition has a leader again.
   void resume_after_inquiry(const TopicPartition& tp);
-  // The state of the partition changed: its target may be in sync now.
+  // Called when the partition's state has changed, because its target may now be in sync.
   void resume_if_complete(const TopicPartition& tp);
-  // The topic is deleted or gone.
+  // Called when the topic is being deleted or is gone.
   void forget_topic(const std::string& topic);
 
   // ---- Steps
@@ -64,25 +64,25 @@ class OngoingReassignments {
   struct Writes {
     std::vector<std::pair<TopicPartition, LeaderAndIsr>> states;
     std::vector<AssignmentWrite> assignments;
-    std::vector<TopicPartition>
-        without_leader;  // nothing is written: their first leader must be elected before
+    // Partitions for which nothing is written, because they need their first leader election.
+    std::vector<TopicPartition> without_leader;
   };
-  // The next step of every reassignment that does not rest.
+  // Returns the writes for the next step of every reassignment that is not idle.
   Writes next_writes();
   void on_state_written(const TopicPartition& tp);
-  // The assignments of the last next_writes().
+  // Called when the assignments from the last next_writes() have been written.
   void on_assignments_written();
 
   std::optional<PartitionOutcomes> take_answer() { return std::exchange(answer_, std::nullopt); }
-  // Entries of /admin/reassign_partitions that are finished, refused or replaced.
+  // Returns the entries of /admin/reassign_partitions that are finished, rejected or replaced.
   std::vector<ReassignmentRemoval> take_request_removals() {
     return std::exchange(request_removals_, {});
   }
 
-  // Partitions that are being reassigned, of those named or of all.
+  // Returns the reassignments in progress for `partitions`, or for all partitions if it is nullopt.
   std::map<TopicPartition, Assignment> find(
       const std::optional<std::vector<TopicPartition>>& partitions) const;
-  // True if every reassignment rests.
+  // Returns true if every reassignment is idle.
   bool is_at_rest() const { return moves_.empty(); }
 
  private:
@@ -90,13 +90,13 @@ class OngoingReassignments {
   struct Move {
     Assignment to;
     Step step = Step::leave;
-    bool completes = false;  // the state that `advance` proposed has the target alone
+    bool completes = false;  // the state that `advance` proposed contains only the target
   };
 
   void begin(const TopicPartition& tp, Assignment to) { moves_[tp] = Move{std::move(to)}; }
   Result<Assignment> check(const TopicPartition& tp, const std::optional<Replicas>& target,
                            bool must_be_live) const;
-  // False: the reassignment has ended, or rests.
+  // Returns false if the reassignment has ended or is idle.
   bool propose(const TopicPartition& tp, Move& move, Writes& writes);
   void finish(const TopicPartition& tp);
   void refuse(const TopicPartition& tp, const Error& why);
@@ -106,10 +106,10 @@ class OngoingReassignments {
   Outbox& outbox_;
   RemovedReplicas& removed_;
   const LogInquiries& inquiries_;
-  std::map<TopicPartition, Replicas>
-      requested_;  // entries of /admin/reassign_partitions that are being carried out
+  // The entries of /admin/reassign_partitions that are in progress.
+  std::map<TopicPartition, Replicas> requested_;
 
-  // Of the event that is being handled; empty when it has ended.
+  // The state of the current event. These fields are empty between events.
   std::map<TopicPartition, Move> moves_;
   std::vector<AssignmentWrite> recording_;  // being written
   std::vector<ReassignmentRemoval> request_removals_;

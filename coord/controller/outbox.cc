@@ -40,7 +40,8 @@ ClusterUpdate live_brokers(const Picture& picture, BrokerId controller, Controll
   return update;
 }
 
-// Adds a partition to the last topic of the list, or begins the next: partitions come in order.
+// Appends a partition to the last topic in the list, or starts a new topic. Partitions must be
+// added in sorted order.
 void add(std::vector<TopicView>& topics, const std::string& name, const TopicId& id,
          PartitionView partition) {
   if (topics.empty() || topics.back().name != name) topics.push_back({name, id, {}});
@@ -68,7 +69,7 @@ LeaderAndIsrSend leader_and_isr_send(const Picture& picture, const LiveBroker& t
   return send;
 }
 
-// One partition as brokers tell it to clients.
+// Returns a partition as it appears in the metadata for clients.
 PartitionView partition_view(const Picture& picture, const TopicPartition& tp,
                              const PartitionPicture& partition) {
   const bool deleting = picture.is_deleting(tp.topic);
@@ -156,7 +157,7 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
     update.topics = std::move(forgotten_);
     add_metadata(sends, picture_, all_brokers(picture_), std::move(update));
   }
-  // Before LeaderAndIsr: a topic of the same name may be there already.
+  // These precede LeaderAndIsr, because a new topic with the same name may already exist.
   for (auto& [to, partitions] : std::exchange(forgotten_replicas_, {}))
     if (const LiveBroker* broker = picture_.broker(to))
       sends.push_back(StopReplicaSend{to, broker->epoch, std::move(partitions)});

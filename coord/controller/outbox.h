@@ -1,7 +1,10 @@
-// Gathers what brokers must be told while the controller decides, and makes the requests of it in
-// the order they must arrive: who is live, before anybody is made leader of something (else a
-// follower cannot find its leader: H37); then LeaderAndIsr; then what clients may know, once the
-// leaders know it; last StopReplica. Owned by ControllerCore, whose parts share it.
+// Collects the updates for brokers while the controller decides, and turns them into requests in
+// the order in which they must arrive:
+//   1. UpdateMetadata with the live brokers, so that a follower can find its new leader (H37).
+//   2. LeaderAndIsr.
+//   3. UpdateMetadata with the partition states, so that clients learn them after the leaders.
+//   4. StopReplica.
+// ControllerCore owns it and shares it with its parts.
 #pragma once
 
 #include <map>
@@ -16,36 +19,38 @@ namespace quokka {
 
 class Outbox {
  public:
-  // `picture` outlives it. Requests carry the state that the picture has when they are made.
+  // `picture` must outlive this object. Requests carry the picture's state at the time at which
+  // they are built.
   Outbox(const Picture& picture, BrokerId controller)
       : picture_(picture), controller_(controller) {}
 
-  // The set of live brokers, to one broker.
+  // Queues the list of live brokers for one broker.
   void live_brokers_to(BrokerId to) { live_brokers_to_.insert(to); }
-  // Live brokers and every partition, to one broker that knows nothing yet.
+  // Queues the live brokers and all partitions for a broker that has no metadata yet.
   void everything_to(BrokerId to) { everything_to_.insert(to); }
-  // The partition's state to its live replicas, unless its topic is being deleted. Those of `fresh`
-  // start as new replicas. A follower whose broker is shutting down is told to stop fetching
-  // instead; if it is `leader_before`, it must become a follower first.
+  // Queues the state of the partition for its live replicas, unless its topic is being deleted. The
+  // replicas in `fresh` are flagged as new. A follower whose broker is shutting down gets
+  // StopReplica instead, or nothing if it is new. `leader_before` is exempt, because it must become
+  // a follower first.
   void tell_replicas(const TopicPartition& tp, const Replicas& fresh = {},
                      BrokerId leader_before = kNoLeader);
-  // The state of one partition to one of its replicas.
+  // Queues the state of one partition for one of its replicas.
   void leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new);
-  // The partition's state to all brokers, for their clients.
+  // Queues the partition's state for the metadata caches of all brokers.
   void metadata(const TopicPartition& tp) { metadata_.insert(tp); }
-  // The live brokers to all of them, with the partitions if there are any.
+  // Queues the list of live brokers for all of them, together with any queued partitions.
   void live_brokers_changed() { live_brokers_changed_ = true; }
-  // A topic whose znode is gone: clients hear that it is, and its replicas are stopped. Their logs
-  // stay.
+  // Handles a topic whose znode is gone: removes it from the brokers' metadata and stops its
+  // replicas. Their logs are not deleted.
   void forgotten(const std::string& topic, const TopicPicture& picture);
-  // A replica that is removed is not told anything else.
+  // Queues StopReplica. A replica that is being removed gets no other request.
   void stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch leader_epoch, bool remove);
 
-  // What need not wait for the end of the event: who is live, and all that is known to those who
-  // know nothing.
+  // Returns the requests that need not wait for the end of the event: the live brokers, and the
+  // full metadata for brokers that have none.
   std::vector<Send> take_first(ControllerEpoch epoch);
-  // The rest, when every partition is decided. Nothing goes to a broker that is not live. Clients
-  // are told that topics which are being deleted are gone.
+  // Returns the remaining requests, once every partition is decided. Only live brokers get
+  // requests. The metadata reports topics that are being deleted as gone.
   std::vector<Send> take_last(ControllerEpoch epoch);
 
  private:
@@ -53,7 +58,7 @@ class Outbox {
   const BrokerId controller_;
   std::set<BrokerId> live_brokers_to_;
   std::set<BrokerId> everything_to_;
-  std::map<BrokerId, std::map<TopicPartition, bool>> leader_and_isr_;  // is_new
+  std::map<BrokerId, std::map<TopicPartition, bool>> leader_and_isr_;  // the value is is_new
   std::set<TopicPartition> metadata_;
   bool live_brokers_changed_ = false;
   std::vector<TopicView> forgotten_;

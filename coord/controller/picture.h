@@ -1,6 +1,6 @@
-// What the controller knows: live brokers, topics with their assignments, the state of every
-// partition as it stands in ZooKeeper. It answers questions and decides nothing. Owned by
-// ControllerCore, whose parts share it.
+// The controller's view of the cluster: the live brokers, the topics with their assignments, and
+// the state of every partition as stored in ZooKeeper. It serves lookups and makes no decisions.
+// ControllerCore owns it and shares it with its parts.
 #pragma once
 
 #include <map>
@@ -17,22 +17,22 @@ namespace quokka {
 
 struct PartitionPicture {
   Assignment assignment;
-  std::optional<LeaderAndIsr> state;  // nullopt: never had a leader, there is no state znode
+  std::optional<LeaderAndIsr> state;  // nullopt if it never had a leader and has no state znode
 };
 
 struct TopicPicture {
   TopicId id;
-  int64_t created = -1;  // transaction that created its znode
+  int64_t created = -1;  // the zxid that created its znode
   std::map<PartitionIndex, PartitionPicture> partitions;
 };
 
 class Picture {
  public:
-  // Live or shutting down.
+  // The registered brokers, including those that are shutting down.
   const std::map<BrokerId, LiveBroker>& brokers() const { return brokers_; }
   const LiveBroker* broker(BrokerId id) const;
   bool is_shutting_down(BrokerId id) const { return shutting_down_.contains(id); }
-  // Live and not shutting down.
+  // Returns true if the broker is registered and not shutting down.
   bool is_eligible(BrokerId id) const {
     return brokers_.contains(id) && !shutting_down_.contains(id);
   }
@@ -48,18 +48,18 @@ class Picture {
   // Topics whose deletion was requested and is not finished.
   const std::set<std::string>& deleting() const { return deleting_; }
   bool is_deleting(const std::string& topic) const { return deleting_.contains(topic); }
-  // Partitions whose state znode exists but cannot be parsed, each with the brokers that have
-  // failed since. The state is not known then: nobody may take it for missing, nor write over it
+  // The partitions whose state znode exists but cannot be parsed, each with the brokers that have
+  // failed since. Their state is unknown, so it must be neither treated as missing nor overwritten
   // (A20).
   const std::map<TopicPartition, Replicas>& unreadable() const { return unreadable_; }
   bool is_unreadable(const TopicPartition& tp) const { return unreadable_.contains(tp); }
 
-  // Of those who are assigned, in sync or leading: whose broker is registered and whose log
-  // directory works.
+  // Returns the replicas (assigned, in the ISR or leader) whose broker is registered and whose log
+  // directory is online.
   Replicas present(const TopicPartition& tp, const PartitionPicture& partition) const {
     return filtered(tp, partition, false);
   }
-  // The same without those shutting down: who may lead.
+  // Like present(), but without brokers that are shutting down. These replicas may become leader.
   Replicas online(const TopicPartition& tp, const PartitionPicture& partition) const {
     return filtered(tp, partition, true);
   }
@@ -74,7 +74,7 @@ class Picture {
   void put_broker(LiveBroker broker) {
     brokers_.insert_or_assign(broker.view.id, std::move(broker));
   }
-  // The broker failed or stopped. Forgets all about it, also that it was shutting down.
+  // Forgets a broker that has failed or stopped, including its shutting-down mark.
   void remove_broker(BrokerId id);
   void mark_shutting_down(BrokerId id) { shutting_down_.insert(id); }
   void mark_dir_offline(BrokerId id, const TopicPartition& tp, bool offline);
@@ -89,8 +89,8 @@ class Picture {
   void put_unreadable(const TopicPartition& tp, Replicas failed) {
     unreadable_.insert_or_assign(tp, std::move(failed));
   }
-  // The znode can be parsed again, or is gone. Returns the brokers that failed in the meantime;
-  // nullopt if the partition was not unreadable.
+  // Called when the znode can be parsed again or is gone. Returns the brokers that failed in the
+  // meantime, or nullopt if the partition was not unreadable.
   std::optional<Replicas> take_unreadable(const TopicPartition& tp);
 
  private:

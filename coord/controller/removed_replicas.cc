@@ -4,8 +4,8 @@ namespace quokka {
 
 void RemovedReplicas::remove(const TopicPartition& tp, const Replicas& replicas) {
   for (BrokerId id : replicas) {
-    // A broker that is shutting down may stop before it serves this request, and an answer may
-    // still come to an earlier StopReplica.
+    // A broker that is shutting down may stop before it handles this request, and a response to an
+    // earlier StopReplica may still arrive.
     unconfirmed_[id][tp] = picture_.is_eligible(id);
     outbox_.stop_replica(id, tp, picture_.partition(tp)->state->leader_epoch, true);
   }
@@ -16,8 +16,8 @@ void RemovedReplicas::on_broker_started(BrokerId broker) {
   if (found == unconfirmed_.end()) return;
   std::erase_if(found->second, [&](const auto& each) {
     const PartitionPicture* partition = picture_.partition(each.first);
-    return partition != nullptr && contains(partition->assignment.replicas,
-                                            broker);  // another reassignment has brought it back
+    // Keep a replica that a later reassignment has added back.
+    return partition != nullptr && contains(partition->assignment.replicas, broker);
   });
   for (auto& [tp, is_confirmed_by_answer] : found->second) {
     is_confirmed_by_answer = true;

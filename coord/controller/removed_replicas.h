@@ -1,8 +1,8 @@
-// Replicas that a reassignment removed from their partition, until the broker confirms that it has
-// deleted the log. A broker that was away when it was told is told again when it starts. A new
-// controller does not know these replicas.
+// Tracks the replicas that a reassignment has removed, until their broker confirms that it has
+// deleted the log. A broker that was offline gets the StopReplica request again when it starts.
+// This state is lost in a controller failover.
 //
-// Owned by ControllerCore.
+// ControllerCore owns it.
 #pragma once
 
 #include <map>
@@ -14,19 +14,19 @@ namespace quokka {
 
 class RemovedReplicas {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   RemovedReplicas(const Picture& picture, Outbox& outbox) : picture_(picture), outbox_(outbox) {}
 
-  // Tells the brokers to delete their replicas of the partition.
+  // Queues StopReplica requests that delete these replicas of the partition.
   void remove(const TopicPartition& tp, const Replicas& replicas);
   void on_broker_started(BrokerId broker);
-  // The broker has served a StopReplica for the partition.
+  // Called when the broker has responded to a StopReplica for the partition.
   void on_stopped(BrokerId broker, const TopicPartition& tp);
 
  private:
   const Picture& picture_;
   Outbox& outbox_;
-  // By broker and partition: whether the next answer to StopReplica confirms the removal.
+  // For each broker and partition, whether the next StopReplica response confirms the removal.
   std::map<BrokerId, std::map<TopicPartition, bool>> unconfirmed_;
 };
 

@@ -1,9 +1,8 @@
-// Elections that somebody asks for although the partition may have a leader: ElectLeaders,
-// /admin/preferred_replica_election, and the regular check of the leader imbalance. Elections that
-// a failure makes necessary are not among them.
+// Runs the elections that are requested although the partition may have a leader: by ElectLeaders,
+// by /admin/preferred_replica_election, or by the periodic leader imbalance check. It does not
+// handle elections after a failure.
 //
-// Owned by ControllerCore, which writes the states that next() returns and reports what became of
-// them.
+// ControllerCore owns it, writes the states that next() returns, and reports the results.
 #pragma once
 
 #include <map>
@@ -27,21 +26,22 @@ class RequestedElections {
     LeaderAndIsr state;
   };
 
-  // Both outlive it.
+  // Both arguments must outlive this object.
   RequestedElections(const Picture& picture, const LogInquiries& inquiries)
       : picture_(picture), inquiries_(inquiries) {}
 
-  // ElectLeaders: take_answer() has a result for each partition when the leaders are written.
+  // Handles ElectLeaders. Once the new leaders are written, take_answer() returns a result for each
+  // partition.
   void request(ElectionType type, const std::vector<TopicPartition>& partitions);
   void request_preferred(const std::vector<TopicPartition>& partitions);
-  // Preferred leaders for every broker that misses more than so many percent of the partitions that
-  // it should lead.
+  // Requests preferred leader elections for every broker whose leader imbalance exceeds `percent`.
+  // The imbalance is the share of its preferred partitions that it does not lead.
   void request_if_imbalanced(int percent);
 
-  // Takes the elections that were requested, and returns the states that they lead to.
+  // Runs the pending elections and returns the resulting states.
   std::vector<Elected> next();
   void on_written(const TopicPartition& tp, BrokerId leader);
-  // The state could not be written, because it had changed: the election is held again.
+  // Requests the election again, after its write failed because the state had changed.
   void repeat(const TopicPartition& tp, ElectionType type) { requested_.emplace(tp, type); }
 
   std::optional<PartitionOutcomes> take_answer() { return std::exchange(answer_, std::nullopt); }

@@ -31,8 +31,7 @@ void TopicDeletions::on_stop_replica_answered(BrokerId broker, const TopicPartit
   const auto replicas = deletion->second.find(tp);
   if (replicas == deletion->second.end()) return;
   const auto replica = replicas->second.find(broker);
-  // A StopReplica that was sent before the deletion is answered, too, and says nothing about the
-  // log.
+  // Ignore the response to a StopReplica from before the deletion, which did not delete the log.
   if (replica == replicas->second.end() || replica->second != Removal::requested) return;
   replica->second = error == ErrorCode::NONE ? Removal::done : Removal::waiting;
 }

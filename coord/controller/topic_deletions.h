@@ -1,8 +1,8 @@
-// Topics that are being deleted, and which of their replicas are gone. Brokers are told to delete
-// their replicas; those that are away are told when they are back. When every replica of a topic is
-// gone, its znodes can be removed.
+// Tracks the topics that are being deleted, and which of their replicas are gone. Brokers get a
+// StopReplica request that deletes their replicas; offline brokers get it when they return. Once
+// all replicas of a topic are gone, its znodes can be removed.
 //
-// Owned by ControllerCore, which first takes the leaders from the topic's partitions.
+// ControllerCore owns it, and first makes the topic's partitions leaderless.
 #pragma once
 
 #include <map>
@@ -17,26 +17,26 @@ namespace quokka {
 
 class TopicDeletions {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   TopicDeletions(Picture& picture, Outbox& outbox) : picture_(picture), outbox_(outbox) {}
 
-  // The topic must be known. From now on Picture::is_deleting.
+  // The topic must be known. Picture::is_deleting returns true for it from now on.
   void begin(const std::string& topic);
-  // The topic's znodes are gone.
+  // Called when the topic's znodes are gone.
   void end(const std::string& topic) { deletions_.erase(topic); }
 
-  // The partition has no leader any more: tells the brokers to delete their replicas, unless they
-  // are offline or have been told.
+  // Called once the partition has no leader. Requests the deletion of each replica, unless it is
+  // offline or its deletion has already been requested.
   void remove_replicas(const TopicPartition& tp);
   void on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
-  // The replica is on a log directory that failed.
+  // Called when the replica's log directory has failed.
   void on_replica_offline(BrokerId broker, const TopicPartition& tp);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
 
-  // Topics that have no replicas any more.
+  // Returns the topics whose replicas have all been deleted.
   std::vector<std::string> finished() const;
-  // Brokers that are offline and still have replicas of the topic. Empty if the deletion goes on,
-  // or if there is none.
+  // Returns the offline brokers that still host replicas of the topic. The result is empty if the
+  // deletion is progressing or there is none.
   std::set<BrokerId> waits_for(const std::string& topic) const;
 
  private:
