@@ -14,13 +14,13 @@ namespace {
 
 constexpr const char* kLoginConfig = "java.security.auth.login.config";
 constexpr const char* kServerPrincipal = "zookeeper.server.principal";
-// What ZooKeeper's servers call themselves for DIGEST-MD5, on whatever machine they run.
+// The service name of every ZooKeeper server for DIGEST-MD5, regardless of its host.
 constexpr const char* kServiceName = "zookeeper/zk-sasl-md5";
 
 using Given = std::function<std::optional<std::string>(const std::string& key)>;
 
-// The values of zookeeper.*: those in server.properties, then those that ZooKeeper's Java client
-// takes from system properties of other names.
+// Looks up zookeeper.* keys, first in server.properties and then in the differently named system
+// properties that ZooKeeper's Java client reads.
 class ZookeeperKeys {
  public:
   ZookeeperKeys(const Given& given, const Properties& java) : given_(given), java_(java) {}
@@ -71,7 +71,7 @@ Result<std::vector<std::string>> versions_of_protocol(const std::string& protoco
                         ": it must be TLSv1.2, TLSv1.3 or TLS");
 }
 
-// The JVM option for the key takes true and false.
+// The JVM option that corresponds to this key takes true or false, so those are accepted too.
 Result<bool> verifies_host_names(const ZookeeperKeys& keys) {
   const std::string key = "zookeeper.ssl.endpoint.identification.algorithm",
                     word = keys.find(key).value_or("https");

@@ -50,7 +50,7 @@ TEST_F(ZookeeperSecurityTest, NothingIsSecuredUnlessAskedFor) {
   ASSERT_TRUE(security);
   EXPECT_TRUE(security->is_plain());
   EXPECT_FALSE(security->set_acl);
-  // A JAAS file may be for something else.
+  // A JAAS file need not have a Client section.
   EXPECT_TRUE(read({}, with_jaas("KafkaServer { some.Module required; };"))->is_plain());
 }
 
@@ -86,7 +86,7 @@ TEST_F(ZookeeperSecurityTest, LoginMayBeWithTheTicketsOfKerberos) {
 
 TEST_F(ZookeeperSecurityTest, AclsNeedAnOwner) {
   expect_refusal(read({{"zookeeper.set.acl", "true"}}), "zookeeper.set.acl=true needs a user");
-  // TLS alone shows ZooKeeper nobody.
+  // TLS without a client certificate does not authenticate the client.
   expect_refusal(read({{"zookeeper.set.acl", "true"}, {"zookeeper.ssl.client.enable", "true"}}),
                  "zookeeper.set.acl=true needs a user");
 }

@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kPassedBytesMax = 64 << 10;
 constexpr size_t kLoginFrameBytesMax = 64 << 10;
 constexpr Duration kRefusedFor = Duration::seconds(1);
-constexpr int32_t kSaslRequest = 102;  // its type in ZooKeeper's protocol
+constexpr int32_t kSaslRequest = 102;  // the opcode in ZooKeeper's protocol
 constexpr int32_t kAuthFailed = -115, kLoginRequired = -124;
 
 void append_int(std::vector<uint8_t>& to, int32_t value) {
@@ -24,7 +24,8 @@ void append_int(std::vector<uint8_t>& to, int32_t value) {
   store_be(to.data() + to.size() - 4, value);
 }
 
-// sasl-request := size:int32 xid:int32 type:int32 token:bytes       bytes := length:int32 byte*
+// sasl-request := size:int32 xid:int32 type:int32 token:bytes
+// bytes := length:int32 byte*
 std::vector<uint8_t> sasl_request(int32_t xid, std::string_view token) {
   std::vector<uint8_t> frame;
   append_int(frame, static_cast<int32_t>(12 + token.size()));
@@ -41,8 +42,8 @@ struct SaslReply {
   std::string token;
 };
 
-// sasl-reply := xid:int32 zxid:int64 error:int32 token:bytes       After an error the token may be
-// missing.
+// sasl-reply := xid:int32 zxid:int64 error:int32 token:bytes
+// After an error the token may be missing.
 std::optional<SaslReply> parse_sasl_reply(Bytes frame) {
   if (frame.size() < 16) return std::nullopt;
   SaslReply reply{load_be<int32_t>(frame.data()), load_be<int32_t>(frame.data() + 12), {}};
@@ -53,8 +54,8 @@ std::optional<SaslReply> parse_sasl_reply(Bytes frame) {
   return reply;
 }
 
-// confirmation := version:int32 timeout:int32 ...       Without a timeout the session has expired,
-// and the server closes the connection.
+// confirmation := version:int32 timeout:int32 ...
+// A timeout of 0 means that the session has expired, and the server closes the connection.
 bool confirms_session(Bytes frame) {
   return frame.size() >= 8 && load_be<int32_t>(frame.data() + 4) > 0;
 }
@@ -79,12 +80,13 @@ struct ZookeeperTunnel::Core {
   std::string problem GUARDED_BY(mutex);
 };
 
-// One connection of the C client. It ends when either side closes; the C client then connects anew.
+// One connection of the C client. It ends when either side closes, and the C client then
+// reconnects.
 struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   Passage(Core& of, HostPort to, std::unique_ptr<Stream> from)
       : core(of), server(std::move(to)), client(std::move(from)) {}
 
-  // Callbacks that come when the passage has ended do nothing.
+  // Wraps a callback so that it does nothing after the passage has ended.
   template <class F>
   auto guarded(F f) {
     return [weak = weak_from_this(), f = std::move(f)](auto&& result) {
@@ -107,8 +109,8 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
                          }));
   }
 
-  // From the C client to the server. It sends the request for a session, and then nothing before
-  // the confirmation.
+  // Forwards data from the C client to the server. The client sends its session request, and then
+  // nothing until it gets the confirmation.
 
   void read_from_client() {
     client->read_some(MutableBytes(outgoing), guarded([](Passage& self, const Result<size_t>& got) {
@@ -126,9 +128,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
                   }));
   }
 
-  // From the server to the C client.
+  // --- From the server to the C client
 
-  // One whole frame, with its size, and nothing of what follows.
+  // Reads exactly one frame, including its size prefix.
   template <class OnFrame>
   void read_frame(OnFrame on_frame) {
     const size_t wanted =
@@ -220,7 +222,7 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
                       }));
   }
 
-  // Ends.
+  // --- Timeouts and closing
 
   void set_deadline() {
     timer = core.loop.call_after(core.settings.connect_timeout, [weak = weak_from_this()] {
@@ -249,7 +251,8 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     end();
   }
 
-  // The C client would try again at once, many times a second.
+  // Closes the connection after a delay, because the C client would otherwise retry many times a
+  // second.
   void refuse(const std::string& why) {
     report(why);
     if (timer != 0) core.loop.cancel(timer);
@@ -261,7 +264,7 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     });
   }
 
-  // A stream may be what runs this, so it is destroyed later.
+  // The passage is destroyed later, because this may run in a callback of one of its streams.
   void end() {
     if (std::exchange(has_ended, true)) return;
     if (timer != 0) core.loop.cancel(std::exchange(timer, 0));
@@ -277,7 +280,7 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   int32_t xid = 0;
   std::vector<uint8_t> request, confirmation;
   std::vector<uint8_t> outgoing = std::vector<uint8_t>(kPassedBytesMax);
-  size_t outgoing_bytes = 0;  // read and not given to the server
+  size_t outgoing_bytes = 0;  // read from the client, but not yet sent to the server
   std::vector<uint8_t> incoming;
   Loop::TimerId timer = 0;
   bool has_ended = false;

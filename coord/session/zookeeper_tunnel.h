@@ -1,10 +1,10 @@
-// A secured way to ZooKeeper for its C client, which opens plain TCP connections itself: Debian
-// builds it without TLS and SASL.
+// A local proxy that adds TLS and SASL to the connections of the ZooKeeper C client. Debian builds
+// that client without either, so it can only open plain TCP connections.
 //
-//   C client -> port of this process -> TLS, login -> ZooKeeper server
+//   C client -> loopback port of this process -> TLS, SASL -> ZooKeeper server
 //
-// The tunnel logs in before it passes on the server's confirmation of the session, so that the C
-// client never uses a connection without login.
+// The tunnel authenticates before it forwards the server's session confirmation, so the C client
+// never uses an unauthenticated connection.
 #pragma once
 
 #include <functional>
@@ -28,24 +28,26 @@ class ZookeeperTunnel {
   using OnLogin = Function<void(Result<std::unique_ptr<SaslClient>>)>;
   struct Settings {
     std::vector<HostPort> servers;  // their names are resolved for each connection
-    Duration connect_timeout = Duration::seconds(6);  // TLS included; the login has as long again
-    // Makes the login for one connection to a server, and gives it to `done` on the loop, at once
-    // or later. Empty: there is none.
+    // The timeout for connecting, including TLS. Authentication gets the same time again.
+    Duration connect_timeout = Duration::seconds(6);
+    // Creates the SASL client for one connection to a server and passes it to `done` on the loop,
+    // immediately or later. It is empty if SASL is not used.
     std::function<void(const std::string& host, OnLogin done)> make_login;
     std::string user;  // for messages
   };
 
-  // `streams` reach the servers, with TLS if that is wanted. `io` is the context that `loop` runs.
-  // All outlive this. Made on the loop's thread or before it runs, destroyed when it does not run.
+  // `streams` connects to the servers, with TLS if configured. `io` is the context that `loop`
+  // runs. All three must outlive the tunnel. Construct it on the loop's thread or before the loop
+  // runs, and destroy it while the loop is not running.
   ZookeeperTunnel(boost::asio::io_context& io, Loop& loop, Streams& streams, Settings settings);
   ~ZookeeperTunnel();
   ZookeeperTunnel(const ZookeeperTunnel&) = delete;
   ZookeeperTunnel& operator=(const ZookeeperTunnel&) = delete;
 
-  // Any thread. Addresses for the C client, one for each server; none if this machine has no
-  // loopback address.
+  // Any thread. Returns the addresses that the C client connects to, one for each server. The list
+  // is empty if this machine has no loopback address.
   const std::vector<HostPort>& entrances() const;
-  // Any thread. Why the last attempt to reach a server failed; empty after one that succeeded.
+  // Any thread. Returns why the last connection attempt failed, or an empty string if it succeeded.
   std::string problem() const;
 
  private:
