@@ -6,14 +6,14 @@
 namespace quokka::znodes {
 namespace {
 
-// They hold passwords, or what can be computed back to one.
+// These subtrees hold passwords, or data from which a password can be recovered.
 constexpr std::array<std::string_view, 3> kSecretRoots = {"/config/users", "/config/brokers",
                                                           "/delegation_token/tokens"};
 
 }  // namespace
 
 ZnodeAccess protected_access(std::string_view path) {
-  // Consumers older than Kafka 0.9 keep their offsets below it themselves.
+  // Consumers older than Kafka 0.9 write their own offsets below this znode.
   if (path == "/consumers") return ZnodeAccess::open;
   const bool is_secret = std::any_of(kSecretRoots.begin(), kSecretRoots.end(),
                                      [&](std::string_view root) { return path.starts_with(root); });

@@ -1,4 +1,4 @@
-// Who may read and change a znode, as Kafka's brokers set it with zookeeper.set.acl=true.
+// The ACL of each znode, as Kafka's brokers set it with zookeeper.set.acl=true.
 #pragma once
 
 #include <string_view>
@@ -11,7 +11,7 @@ enum class ZnodeAccess {
   secret,    // only the brokers' user may read and change
 };
 
-// `path` is below the chroot.
+// `path` is relative to the chroot.
 ZnodeAccess protected_access(std::string_view path);
 
 }  // namespace quokka::znodes
