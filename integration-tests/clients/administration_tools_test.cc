@@ -1,4 +1,4 @@
-// The tools of administrators as notes for Kafka have them: replicas, records, settings and speed.
+// Tests the admin tools as Kafka runbooks use them: for replicas, records, configs and performance.
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -13,7 +13,7 @@ namespace {
 
 class AdministrationTools : public ClusterFixture<AdministrationTools> {
  protected:
-  // What the tool prints. It must end with this exit code.
+  // Runs the tool and returns its output. It must exit with the code `exit`.
   static std::string run(const std::string& tool, std::vector<std::string> arguments,
                          int exit = 0) {
     static int number = 0;
@@ -197,8 +197,8 @@ TEST_F(AdministrationTools, ReplicasThatDifferAreFound) {
   produce("damaged", 10);
   ASSERT_TRUE(has(run("kafka-replica-verification", {"--topics-include", "damaged", "--once"}),
                   "max lag is 0"));
-  // Another value of the same length, with the checksum that belongs to it: what is left when a
-  // disk mixes up files.
+  // Write another value of the same length with a valid checksum, as if the disk had mixed up
+  // files.
   cluster().stop_broker(2);
   std::fstream log(cluster().data_directory(2) + "/damaged-0/00000000000000000000.log",
                    std::ios::in | std::ios::out | std::ios::binary);

@@ -27,7 +27,7 @@ class BenchTest : public ClusterFixture<BenchTest> {
     EXPECT_EQ(child.wait(client_timeout_ms), exit) << child.output();
     return child.output();
   }
-  // The line of each workload.
+  // Runs the benchmark and returns the JSON result of each workload.
   static std::map<std::string, boost::json::object> measure(
       const std::vector<std::string>& arguments, const std::string& servers = bootstrap()) {
     std::vector<std::string> with_json = arguments;
@@ -58,7 +58,7 @@ TEST_F(BenchTest, WritesReadsAndMeasuresLatencies) {
     EXPECT_LE(number(line, "p99_ms"), number(line, "max_ms")) << workload;
     EXPECT_GE(number(line, "processor_seconds_per_gigabyte"), 0) << workload;
   }
-  // No more are sent than are due, and the last of a second is due a little before its end.
+  // The rate limit is never exceeded, but the last record of a second is due just before its end.
   EXPECT_LT(number(lines.at("end-to-end-replicated"), "records_per_second"), 510);
 }
 

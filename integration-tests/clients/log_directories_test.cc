@@ -1,5 +1,5 @@
-// AlterReplicaLogDirs: replicas move between the disks of their brokers under a producer with
-// acks=all, and through a kill -9.
+// Tests AlterReplicaLogDirs: replicas move between log directories while a producer writes with
+// acks=all, and the moves survive a kill -9.
 #include <gtest/gtest.h>
 
 #include "integration-tests/clients/two_directories.h"
@@ -66,7 +66,7 @@ TEST_F(LogDirectoriesTest, ReplicasMoveWhileTheyAreWritten) {
     move_all(topic, which);
     ASSERT_TRUE(arrived(topic, which)) << which;
   }
-  // A broker dies while its replicas are on their way, and goes on with them when it is back.
+  // A broker is killed while its replicas are moving, and resumes the moves after its restart.
   move_all(topic, 0);
   cluster.kill_broker(2);
   cluster.start_broker(2);

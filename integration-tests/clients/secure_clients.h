@@ -1,4 +1,4 @@
-// What tests of secured clusters share: certificates, clients that log in, users and rules.
+// Shared code for tests of secured clusters: certificates, authenticating clients, users and ACLs.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -91,7 +91,7 @@ inline void allow(BlockingClient& admin, std::string_view principal, ResourceTyp
   ASSERT_EQ(answer->message.results[0].error_code, ErrorCode::NONE);
 }
 
-// What a client is told of a topic.
+// Returns the error code that a client gets when it requests the topic's metadata.
 inline ErrorCode metadata_error(const std::string& servers, const Certificates& certificates,
                                 const SaslLogin& login, const std::string& topic) {
   BlockingClient client(secure_settings(servers, certificates, login), [](const std::string&) {});
@@ -99,7 +99,7 @@ inline ErrorCode metadata_error(const std::string& servers, const Certificates& 
   return answer ? answer->message.topics[0].error_code : answer.code();
 }
 
-// What becomes of one record.
+// Produces one record and returns its delivery result.
 inline RdKafka::ErrorCode produce(const std::string& servers, const ClientKeys& keys,
                                   const std::string& topic) {
   KafkaProducer producer(servers, keys);

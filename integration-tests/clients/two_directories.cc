@@ -10,7 +10,7 @@ namespace quokka {
 
 namespace {
 
-constexpr int kRecordsAtATime = 200;  // of each partition
+constexpr int kRecordsAtATime = 200;  // per partition
 
 }  // namespace
 

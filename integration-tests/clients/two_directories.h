@@ -1,5 +1,5 @@
-// For tests that move replicas between the log directories of brokers: three brokers with two
-// directories each, and records that are written meanwhile.
+// A fixture for tests that move replicas between log directories: three brokers with two
+// directories each, and a producer that writes during the move.
 #pragma once
 
 #include <atomic>
@@ -23,11 +23,12 @@ class TwoDirectories {
   TwoDirectories& operator=(const TwoDirectories&) = delete;
 
   LocalCluster& cluster() { return *cluster_; }
-  // Of a broker; `which` is 0 or 1.
+  // Returns the path of one of a broker's log directories. `which` is 0 or 1.
   std::string directory(int broker, int which) const {
     return cluster_->data_directories(broker).at(static_cast<size_t>(which));
   }
-  // Every replica of the topic is in this directory of its broker, and no copy is on its way.
+  // Returns true if every replica of the topic is in this directory of its broker, and no move is
+  // in progress.
   bool all_are_in(const std::string& topic, int which) const;
 
  private:
@@ -35,15 +36,16 @@ class TwoDirectories {
   std::unique_ptr<LocalCluster> cluster_;
 };
 
-// Writes with acks=all, as fast as it can, until it is stopped.
+// Produces with acks=all as fast as it can until it is stopped.
 class SteadyProducer {
  public:
   SteadyProducer(const std::string& bootstrap, const std::string& topic);
   ~SteadyProducer();
-  // Returns when all records are acknowledged: so many in each partition.
+  // Waits until all records are acknowledged, and returns the number of records per partition.
   int stop();
   int sent() const { return sent_; }
-  // Whether the topic has them, each once and in order. Empty if it has, else what is wrong.
+  // Checks that the topic has every record exactly once and in order. Returns a description of the
+  // mismatch, or an empty string.
   std::string missing() const;
 
  private:

@@ -1,4 +1,4 @@
-// A Kerberos realm of a test's own, QUOKKA.TEST.
+// A private Kerberos realm for one test, QUOKKA.TEST.
 #pragma once
 
 #include <string>
@@ -21,9 +21,9 @@ class KerberosRealm {
 
   std::string path(const std::string& file) const { return directory_ + "/" + file; }
   void add(const std::string& principal, const std::string& ticket_life = "1hour");
-  // Gives the principal new keys, which are in this file only.
+  // Generates new keys for the principal and writes them to this keytab only.
   std::string key_tab(const std::string& principal, const std::string& file);
-  // How often the principal has proved who it is to the KDC.
+  // Returns how often the principal has authenticated to the KDC.
   int logins(const std::string& principal) const;
 
  private:
@@ -34,7 +34,7 @@ class KerberosRealm {
   Child kdc_;
 };
 
-// What a JAAS file or sasl.jaas.config says of a login with these keys.
+// Returns the entry for a JAAS file or sasl.jaas.config that authenticates with this keytab.
 std::string kerberos_login_module(const std::string& principal, const std::string& key_tab);
 
 }  // namespace quokka

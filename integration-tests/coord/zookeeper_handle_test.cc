@@ -13,8 +13,8 @@
 namespace quokka {
 namespace {
 
-// Calls `before` ahead of each posted task. The handle does not know yet what the C client tells it
-// by that task.
+// Calls `before` ahead of each posted task, when the handle has not yet seen the C client's event
+// that the task delivers.
 class BusyLoop final : public ForwardingLoop {
  public:
   using ForwardingLoop::ForwardingLoop;

@@ -26,7 +26,7 @@
 namespace quokka {
 namespace {
 
-// One server for all tests, with logins and a port for TLS, and the certificates for it.
+// A server that all tests share, with SASL, a TLS port and its certificates.
 class SecuredServer {
  public:
   static SecuredServer& shared() {
@@ -83,7 +83,7 @@ class ZookeeperTunnelTest : public ::testing::Test {
 
   ZookeeperServer& server() { return *SecuredServer::shared().zookeeper; }
 
-  // With TLS if the address is that of the port for it, and a login unless `user` is "".
+  // The tunnel uses TLS if `address` is the TLS port, and SASL unless `user` is empty.
   ZookeeperTunnel& tunnel_to(const std::string& address, const std::string& user,
                              const std::string& password) {
     std::shared_ptr<CurrentTls> tls;
@@ -222,8 +222,8 @@ TEST_F(ZookeeperTunnelTest, OtherProcessesCannotUseIt) {
   const pid_t other = ::fork();
   if (other == 0) {
     const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
-    // A request for a session: size, version, last zxid, timeout, session id, and a password of 16
-    // bytes. The tunnel would log it in.
+    // A session request: size, version, last zxid, timeout, session id and a 16-byte password. The
+    // tunnel would authenticate this session.
     std::array<uint8_t, 48> request{};
     store_be(request.data(), 44);
     store_be(request.data() + 16, 6000);
@@ -242,7 +242,8 @@ TEST_F(ZookeeperTunnelTest, OtherProcessesCannotUseIt) {
   if (status == -1) ::kill(other, SIGKILL);
 }
 
-// Everything as a user sets it: the JAAS file by KAFKA_OPTS, the rest by Kafka's keys.
+// The broker is configured as an operator would do it: the JAAS file through KAFKA_OPTS, and the
+// rest through Kafka's config keys.
 TEST_F(ZookeeperTunnelTest, BrokerProtectsItsZnodes) {
   const std::string& directory = SecuredServer::shared().directory;
   const std::string certificate = directory + "/client.pem";
@@ -277,7 +278,7 @@ TEST_F(ZookeeperTunnelTest, BrokerProtectsItsZnodes) {
   EXPECT_EQ(cluster.stop_broker(1), 0);
 }
 
-// Passwords of the brokers' own logins are written before the first broker runs.
+// The brokers' own credentials are written before the first broker starts.
 TEST_F(ZookeeperTunnelTest, ToolsProtectTheirZnodesToo) {
   const std::string& directory = SecuredServer::shared().directory;
   std::ofstream(directory + "/tool-jaas.conf")
@@ -299,7 +300,7 @@ TEST_F(ZookeeperTunnelTest, ToolsProtectTheirZnodesToo) {
   EXPECT_EQ(get(nobody, "/tools/config/users/broker"), ZkOutcome::no_auth);
 }
 
-// Each broker has a principal of its own, and the servers are told to take them for one user.
+// Each broker has its own principal, and ZooKeeper is configured to map them all to one user.
 TEST_F(ZookeeperTunnelTest, BrokersLogInWithTicketsOfKerberos) {
   KerberosRealm realm;
   const std::string krb5 = "-Djava.security.krb5.conf=" + realm.path("krb5.conf");
@@ -328,14 +329,14 @@ TEST_F(ZookeeperTunnelTest, BrokersLogInWithTicketsOfKerberos) {
   ZookeeperClient& nobody = connect(nullptr, false, kerberized.address());
   EXPECT_EQ(get(nobody, "/brokers/ids/1"), ZkOutcome::ok);
   EXPECT_EQ(set(nobody, "/brokers/ids/1"), ZkOutcome::no_auth);
-  // The second one takes over znodes that the first one made.
+  // The second broker takes over znodes that the first one created.
   EXPECT_EQ(cluster.stop_broker(1), 0);
   EXPECT_TRUE(eventually(30'000, [&] {
     return cluster.broker(2).output().find("broker 2 is the controller") != std::string::npos;
   })) << cluster.broker(2).last_lines();
   EXPECT_EQ(cluster.stop_broker(2), 0);
 
-  // While there are no tickets, the broker says so and goes on asking.
+  // While it cannot get tickets, the broker logs the failure and keeps retrying.
   const auto says = [&](const std::string& words) {
     return eventually(30'000,
                       [&] { return cluster.broker(1).output().find(words) != std::string::npos; });

@@ -55,7 +55,7 @@ Browser::~Browser() {
     call(address_, "/goog/cdp/execute",
          json::object{{"cmd", "Browser.close"}, {"params", json::object()}});
   } catch (const std::exception&) {
-    // The browser ended before the driver had its answer.
+    // The browser exited before it responded to the driver.
   }
   driver_.terminate();
   driver_.wait(10'000);

@@ -1,5 +1,4 @@
-// Chromium without a window, driven by chromedriver over WebDriver
-// (https://www.w3.org/TR/webdriver2).
+// Headless Chromium, driven by chromedriver over WebDriver (https://www.w3.org/TR/webdriver2).
 #pragma once
 
 #include <string>
@@ -9,12 +8,12 @@
 
 namespace quokka {
 
-// Whatever goes wrong throws std::runtime_error with the driver's words.
+// Every failure throws std::runtime_error with the driver's message.
 class Browser {
  public:
   static bool is_installed();
 
-  // `directory` takes the driver's log.
+  // The driver writes its log to `directory`.
   explicit Browser(const std::string& directory);
   ~Browser();
   Browser(const Browser&) = delete;
@@ -22,13 +21,13 @@ class Browser {
 
   void resize(int width, int height);
   void open(const std::string& url);
-  // Runs the body of a function in the page and returns as JSON what that returns; a promise is
-  // waited for.
+  // Runs `script` as a function body in the page and returns its result as JSON. A returned promise
+  // is awaited.
   std::string run(const std::string& script);
-  // The text that somebody sees.
+  // Returns the visible text of the page.
   std::string text();
-  // What the console has had since the last call: uncaught exceptions, refused scripts, pages that
-  // failed to load.
+  // Returns the console errors since the last call: uncaught exceptions, blocked scripts and failed
+  // loads.
   std::vector<std::string> errors();
 
  private:

@@ -1,5 +1,5 @@
-// The page of the HTTP port in a real browser, for a cluster whose groups and topics have names
-// that would hurt if they were taken for markup.
+// Tests the dashboard in a real browser, with group and topic names that would do harm if they were
+// interpreted as markup.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <librdkafka/rdkafkacpp.h>
@@ -82,7 +82,7 @@ TEST_F(DashboardTest, ShowsMarkupInTopicAndGroupNamesAsText) {
   EXPECT_EQ(browser->run("return document.documentElement.scrollWidth"), "360")
       << "nothing is cut off on a phone";
 
-  // What is behind the names opens, and stays open when the page is loaded again.
+  // Clicking a name opens its details, which stay open when the page is reloaded.
   for (const char* table : {"groups", "topics"})
     browser->run("document.querySelector('#" + std::string(table) + " button').click()");
   EXPECT_TRUE(shows("Coordinator")) << browser->text();
@@ -110,7 +110,7 @@ TEST_F(DashboardTest, ShowsProblemsAndThatTheBrokerDoesNotAnswer) {
   EXPECT_TRUE(shows("The cluster is healthy")) << browser->text();
 }
 
-// The modules of the page, with what people read in it.
+// Calls the page's JavaScript module that formats values for display.
 TEST_F(DashboardTest, FormatsNumbersSizesAndTimes) {
   browser->open(url());
   const auto written = browser->run(R"(return import('/dashboard/words.js').then((words) => [

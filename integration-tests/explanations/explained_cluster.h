@@ -1,5 +1,4 @@
-// A cluster whose brokers are asked what is wrong, as the dashboard, `quokka explain` and people
-// ask them.
+// Queries the brokers of a test cluster for problems, as the dashboard and `quokka explain` do.
 #pragma once
 
 #include <functional>
@@ -11,18 +10,18 @@
 
 namespace quokka {
 
-// Of /api/problems, /api/groups and so on: the JSON behind the head of the page. Fails the test if
-// it is none.
+// Returns the JSON body of an HTTP response from /api/problems, /api/groups and similar pages.
+// Returns an empty string if there is no body.
 std::string page_body(const std::string& page);
-// The trouble of this kind and subject that the broker tells in /api/problems. nullopt if it tells
-// none.
+// Returns the problem of this kind and subject that the broker reports in /api/problems, or nullopt
+// if there is none.
 std::optional<Problem> problem_told_by(const LocalCluster& cluster, int broker,
                                        const std::string& kind, const std::string& subject);
-// Waits for such a trouble whose cause has these words, and returns what the broker told last.
+// Waits for such a problem whose cause contains `words`, and returns the broker's last report.
 Problem await_problem(const LocalCluster& cluster, int broker, const std::string& kind,
                       const std::string& subject, const std::string& words);
 
-// What the broker tells of a group in /api/groups. nullopt if it knows no such group.
+// A group as reported in /api/groups. group_told_by() returns nullopt for an unknown group.
 struct ToldGroup {
   std::string state;
   int64_t members = 0;

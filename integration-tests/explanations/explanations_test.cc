@@ -1,4 +1,4 @@
-// Each trouble is provoked once, and brokers tell its cause with the right names.
+// Provokes each problem once, and checks that the brokers report its cause with the right names.
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -19,17 +19,17 @@ namespace {
 class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
  public:
   static ClusterOptions options() {
-    ClusterOptions wanted = coordinator_options(
-        {{"replica.lag.time.max.ms", "1000"},
-         {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
-         {"allow.everyone.if.no.acl.found", "true"},
-         {"log.cleaner.backoff.ms", "200"},
-         {"max.connections.per.ip.overrides", "127.0.0.2:0"},
-         // Without it a producer can leave a transaction behind of which no coordinator knows.
-         {"transaction.partition.verification.enable", "false"}});
-    // A broker that is paused stays registered for so long.
+    ClusterOptions wanted =
+        coordinator_options({{"replica.lag.time.max.ms", "1000"},
+                             {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+                             {"allow.everyone.if.no.acl.found", "true"},
+                             {"log.cleaner.backoff.ms", "200"},
+                             {"max.connections.per.ip.overrides", "127.0.0.2:0"},
+                             // With verification off, a producer can leave a hanging transaction.
+                             {"transaction.partition.verification.enable", "false"}});
+    // A paused broker stays registered for this long.
     wanted.session_timeout_ms = 60'000;
-    wanted.tick_ms = 3000;  // a session may last 20 of them
+    wanted.tick_ms = 3000;  // a session timeout is at most 20 ticks
     return wanted;
   }
 
@@ -43,7 +43,7 @@ class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
     return eventually(2 * client_timeout_ms,
                       [&] { return !problem_told_by(cluster(), broker, kind, subject); });
   }
-  // Waits until a broker says these words when it is asked: "topic=orders".
+  // Waits until a broker's response to `question`, such as "topic=orders", contains `words`.
   static void expect_told(const std::string& question, const std::string& words) {
     std::string told;
     EXPECT_TRUE(eventually(client_timeout_ms,
@@ -157,7 +157,7 @@ TEST_F(ExplanationsTest, AStopThatWaitsForAClient) {
   KafkaProducer producer(bootstrap());
   for (int i = 0; i < 40; ++i) producer.send("large", 0, std::string(900'000, 'x'));
   producer.flush_all_delivered();
-  // A consumer that asks for all of it and reads no byte of the answer.
+  // This consumer fetches everything, but never reads the response.
   std::optional<BlockingClient> reader(
       std::in_place, BlockingClientSettings{.servers = *parse_servers(cluster().address(leader))},
       [](const std::string&) {});
@@ -201,7 +201,7 @@ TEST_F(ExplanationsTest, ABrokerThatHangs) {
   EXPECT_TRUE(is_gone(other, "under-replicated", "followed-" + std::to_string(partition)));
 }
 
-// With it, a consumer rebalances only when the application polls.
+// With this callback, a consumer rebalances only when the application polls.
 struct PolledRebalances final : RdKafka::RebalanceCb {
   void rebalance_cb(RdKafka::KafkaConsumer* consumer, RdKafka::ErrorCode error,
                     std::vector<RdKafka::TopicPartition*>& partitions) override {
@@ -224,7 +224,7 @@ TEST_F(ExplanationsTest, AGroupThatWaitsForAMember) {
     return first->assignment(assigned) == RdKafka::ERR_NO_ERROR && assigned.size() == 2;
   }));
   RdKafka::TopicPartition::destroy(assigned);
-  // The first one does not poll any more, so that it does not hear of the second.
+  // The first consumer has stopped polling, so it does not rejoin when the second one joins.
   const auto second = make_group_consumer(bootstrap(), "polling", {{"client.id", "new"}});
   ASSERT_EQ(second->subscribe({"polled"}), RdKafka::ERR_NO_ERROR);
   const Problem problem = await_problem(cluster(), 1, "group-rebalancing", "group polling",
@@ -248,7 +248,7 @@ TEST_F(ExplanationsTest, AGroupThatIsBehind) {
                           .count();
   KafkaProducer producer(bootstrap());
   for (int i = 0; i < 10; ++i) {
-    // One batch each.
+    // Each record gets its own batch.
     producer.send("read", {0, -1, now_ms - (20 - i) * 100'000, std::nullopt, "x", {}});
     producer.flush_all_delivered();
   }
@@ -276,7 +276,7 @@ TEST_F(ExplanationsTest, AGroupThatIsBehind) {
     });
   }));
 
-  // The marker of a transaction is no record that waits to be read.
+  // A transaction marker does not count as lag.
   TransactionalClient transactions(bootstrap(), "writer");
   transactions.begin();
   transactions.send("read", 0, "y");
@@ -421,8 +421,8 @@ TEST_F(ExplanationsTest, AClientThatIsThrottled) {
     return told &&
            told->cause.find("its quota producer_byte_rate allows 10000") != std::string::npos;
   };
-  // Brokers keep their answers for some seconds. A client that sent on meanwhile would be held back
-  // for minutes.
+  // Brokers cache their findings for a few seconds. A client that kept producing during that time
+  // would be throttled for minutes.
   const auto is_told_after_a_record = [&] {
     producer.send("limited", 0, std::string(100'000, 'x'));
     return eventually(3'000, is_told);
@@ -467,7 +467,7 @@ TEST_F(ExplanationsTest, AClientBeyondALimitOfConnections) {
 }
 
 TEST_F(ExplanationsTest, AClientThatSpeaksAnotherProtocol) {
-  // A browser, for instance, that is pointed at the port of Kafka's clients.
+  // This simulates a browser that is pointed at the Kafka port.
   (void)fetch_http(
       {"http://" + cluster().address(2), nullptr, Duration::millis(client_timeout_ms)});
   std::string told;

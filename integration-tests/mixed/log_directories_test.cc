@@ -10,7 +10,7 @@
 namespace quokka::log_directories_test {
 namespace {
 
-// A reassignment that leaves replicas on their brokers.
+// Returns a reassignment that changes only the log directories, not the brokers.
 std::string reassignment(const TwoDirectories& brokers, const std::string& topic, int which) {
   std::string partitions;
   for (int32_t partition = 0; partition < TwoDirectories::partitions; ++partition) {

@@ -25,8 +25,8 @@ class SecureMixedTest : public MixedFixture {
     options.keys_of = [this](int, int port) { return broker_keys(port); };
     cluster_ = std::make_unique<LocalCluster>(options);
     znodes_ = std::make_unique<ClusterZnodes>(cluster_->zookeeper_connect());
-    // As kafka-configs.sh --zookeeper does: the brokers' own user is there before the first of
-    // them.
+    // Create the brokers' own user before the first broker starts, as kafka-configs.sh --zookeeper
+    // does.
     const Bytes salt = bytes_of("some salt");
     const std::vector<uint8_t> salted =
         derive_key(Digest::sha512, kPassword, salt, kScramIterationsMin);
@@ -74,7 +74,7 @@ class SecureMixedTest : public MixedFixture {
              znodes_->controller() == id;
     }));
   }
-  // Clients may still be told of the controller before.
+  // Retries, because the metadata may still name the previous controller.
   void create_topic(const std::string& topic) {
     ASSERT_TRUE(eventually(Scene::heal_timeout_ms, [&] {
       const RdKafka::ErrorCode created =
@@ -84,7 +84,7 @@ class SecureMixedTest : public MixedFixture {
     }));
   }
 
-  // What every broker tells the user of the topic, soon.
+  // Waits until every broker returns `error` to this user for the topic.
   void expect_everywhere(const std::string& user, const std::string& topic, ErrorCode error) const {
     for (const int id : cluster_->broker_ids())
       EXPECT_TRUE(eventually(Scene::heal_timeout_ms,
@@ -138,8 +138,8 @@ class SecureMixedTest : public MixedFixture {
   std::unique_ptr<ClusterZnodes> znodes_;
 };
 
-// Users are made by the controller, and rules by the other kind of broker: in one round for the
-// topic, in the other for a prefix.
+// The controller creates the users, and the other kind of broker creates the ACLs: a literal one in
+// one round, and a prefixed one in the other.
 TEST_P(SecureMixedTest, UsersAndRulesOfEitherKindCountAtAll) {
   for (const int controller : {one_of_quokka(), one_of_kafka()}) {
     SCOPED_TRACE("controller: " + kind(controller));

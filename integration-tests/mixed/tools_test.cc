@@ -1,6 +1,6 @@
-// Quokka's tools beside Apache Kafka's: the same arguments on one cluster must print the same and
-// end alike. compared-tools.tsv lists the commands, wanted-tool-differences.tsv where Quokka
-// differs on purpose.
+// Compares Quokka's tools with Apache Kafka's. With the same arguments on one cluster, they must
+// have the same output and exit status. compared-tools.tsv lists the commands, and
+// wanted-tool-differences.tsv lists the intended differences.
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
@@ -17,8 +17,8 @@ namespace {
 
 constexpr int kToolTimeoutMs = 120'000;
 constexpr size_t kJavaAtOnce = 3;
-// What the tools of each side create has its name in it. They are of equal length, which columns
-// depend on.
+// The resources that each side creates contain its name. Both names have the same length, so that
+// column widths match.
 constexpr const char *kOurs = "quokka", *kKafkas = "apache";
 
 using Row = std::vector<std::string>;
@@ -43,9 +43,10 @@ std::string replaced(const std::string& text, const std::string& pattern, const 
 }
 
 struct Command {
-  int step;            // those of a step run side by side
-  std::string lines;   // which are compared: all, sorted, numbers (sorted, and all numbers are
-                       // equal), or those with a /regular expression/ in them
+  int step;  // commands with the same step run in parallel
+  // Selects the lines to compare: all, sorted, numbers (sorted, ignoring the values of numbers), or
+  // those that match a /regular expression/.
+  std::string lines;
   std::string script;  // without .sh
   std::string java_class;
   std::string arguments;
@@ -68,7 +69,7 @@ class ToolsTest : public testing::Test {
                     {"transaction.state.log.num.partitions", "1"},
                     {"group.initial.rebalance.delay.ms", "0"}};
     cluster_ = std::make_unique<LocalCluster>(options);
-    // As in Kafka's config/tools-log4j.properties: what tools log is not in their output.
+    // As in Kafka's config/tools-log4j.properties, log messages go to stderr.
     std::ofstream(path("log4j.properties"))
         << "log4j.rootLogger=WARN, stderr\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\n"
         << "log4j.appender.stderr.layout=org.apache.log4j.SimpleLayout\nlog4j.appender.stderr."
@@ -108,7 +109,7 @@ class ToolsTest : public testing::Test {
     return child;
   }
 
-  // What differs between two runs of the same tool becomes equal.
+  // Normalizes the parts of the output that differ between two runs of the same tool.
   static std::string comparable(const Command& command, std::string text) {
     for (const auto& [pattern, by] : std::vector<std::pair<std::string, std::string>>{
              {std::string(kOurs) + "|" + kKafkas, "@"},

@@ -1,5 +1,5 @@
-// The dashboard and the alerts in config/ ask for metrics that a broker serves under the names of
-// Prometheus' JMX exporter.
+// Tests that a broker serves, under the Prometheus JMX exporter's names, the metrics that the
+// dashboard and the alerts in config/ use.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ TEST(DashboardTest, EveryMetricIsServed) {
   producer.flush_all_delivered();
   const GroupMember member(cluster.bootstrap(), "group", "watched");
   ASSERT_TRUE(eventually(client_timeout_ms, [&] { return !member.committed().empty(); }));
-  // The lag of groups is looked up for the next scrape.
+  // A scrape triggers the lookup of group lag, and only a later scrape shows the result.
   std::set<std::string> missing;
   eventually(client_timeout_ms, [&] {
     const std::string page = cluster.page(1, "/metrics?names=jmx");

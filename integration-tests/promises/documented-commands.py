@@ -31,7 +31,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 TIMEOUT_S = 90
-SIOCSIFFLAGS, IFF_UP = 0x8914, 1  # of Linux: the flags of a network device
+SIOCSIFFLAGS, IFF_UP = 0x8914, 1  # Linux constants for the flags of a network interface
 
 
 @dataclass
@@ -143,14 +143,14 @@ def main() -> None:
         enter_namespaces()
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack("16sh22x", b"lo", IFF_UP))
-    socket.sethostname("localhost")  # brokers advertise it, and no name server is reached from here
+    socket.sethostname("localhost")  # brokers advertise it, and DNS is unreachable here
     tree = Path(sys.argv[1]).resolve()
     transcript = Path(sys.argv[2]) if len(sys.argv) > 2 else Path(__file__).with_suffix(".txt")
     with tempfile.TemporaryDirectory() as directory:
         folder = Path(directory)
         for name in ("bin", "share"):
             (folder / name).symlink_to(tree / name)
-        # The servers' data lie below /tmp, where others may have theirs.
+        # The servers store their data below /tmp, which other users may share.
         shutil.copytree(tree / "config", folder / "config")
         for file in ("server.properties", "zookeeper.properties"):
             settings = folder / "config" / file

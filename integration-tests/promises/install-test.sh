@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # usage: install-test.sh
 #
-# Installs what a clone of the last commit has, with the programs that are built here, in three ways: `make install`, the Debian package and the tar
-# archive. From each it does outside the tree what a user does first: start ZooKeeper and a broker, create a topic, write, read, stop. Then it types the
-# commands of Apache Kafka's documentation, and those of librdkafka's test programs.
+# Installs a clone of the last commit, with the programs that are built here, in three ways: `make
+# install`, the Debian package and the tar archive. With each installation it takes a new user's
+# first steps outside the tree: start ZooKeeper and a broker, create a topic, produce, consume and
+# stop. Then it runs the commands from Apache Kafka's documentation and from librdkafka's test
+# programs.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -27,7 +29,7 @@ cd /
 
 # Below the ports that other tests and the kernel choose from.
 port=$((12000 + $$ % 6000))
-first_use() {  # where it is installed, partitions that a new topic has
+first_use() {  # installation directory, expected partition count of a new topic
   local broker=(--bootstrap-server "127.0.0.1:$port") read_back
   echo "== $1"
   rm -rf "$work/cluster"
@@ -49,14 +51,14 @@ first_use "$installed" 2
 [ -s "$installed/share/man/man1/kafka-topics.1" ] || fail "kafka-topics has no man page"
 bash -c '. "$0" && complete -p kafka-topics.sh' "$installed/share/bash-completion/completions/kafka-topics.sh" > /dev/null || fail "bash does not complete kafka-topics.sh"
 
-# In a tree whose settings nobody has changed.
+# Install from a tree with unmodified configs.
 make_in_clone install DESTDIR="$work" PREFIX=/opt/kafka
 for transcript in documented librdkafka; do
   "$work/clone/integration-tests/promises/documented-commands.py" "$work/opt/kafka" "$work/clone/integration-tests/promises/$transcript-commands.txt"
 done
 
 scripts=$installed/share/quokka/scripts
-failed_start() {  # a value that is no number
+failed_start() {  # a value that is not a number
   echo "num.partitions=$1" >> "$work/cluster/broker-1/server.properties"
   "$scripts/cluster-start.sh" --dir "$work/cluster" --brokers 1 --zookeepers 1 2>&1 || true
 }
@@ -85,7 +87,7 @@ of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+
 [ "$of_machine" = "libc.so.6 libm.so.6" ] || fail "the archive needs other libraries of this machine than the C library: $of_machine"
 first_use "$unpacked" 1
 
-# The container's first process, with the broker's place taken by a program that prints its arguments.
+# Run the container's entry point with a stand-in for the broker that prints its arguments.
 mkdir "$work/stand-in"
 printf '#!/bin/sh\nprintf "%%s " "$@"\n' > "$work/stand-in/quokka-broker"
 chmod +x "$work/stand-in/quokka-broker"

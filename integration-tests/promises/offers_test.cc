@@ -1,6 +1,6 @@
-// What a release offered is still there: API versions, configuration keys, HTTP pages, metrics,
-// scripts and their options. Each release has its list, testdata/<commit>/offers.txt, one offer a
-// line; more may be offered, nothing may be missing.
+// Tests that everything a release offered still exists: API versions, config keys, HTTP pages,
+// metrics, scripts and their options. Each release has a list, testdata/<commit>/offers.txt, with
+// one offer per line. Additions are allowed, removals are not.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -66,7 +66,8 @@ void add_configuration_keys(const std::string& bootstrap, const std::string& top
   }
 }
 
-// Labels that name a metric count with their values, others, as `topic`, alone.
+// Labels that identify a metric are compared with their values. Others, such as `topic`, are
+// compared by name only.
 void add_metrics(const std::string& page, Offers& offers) {
   static const std::regex other_label("\\b(?!name=|delayedOperation=)(\\w+)=\"[^\"]*\"");
   std::string_view rest = page;
@@ -91,8 +92,8 @@ void add_matches(const std::string& text, const std::regex& pattern, const std::
     offers.insert(prefix + (*match)[1].str());
 }
 
-// Tools print their options. Of other scripts the usage is read: some of them ignore --help, and
-// stop every server of the machine.
+// Tools are run with --help. For other scripts the usage comment is parsed instead, because some of
+// them ignore --help and would stop every server on the machine.
 void add_scripts(Offers& offers) {
   static const std::regex tool("exec \"\\$tools\""), usage("(?:^|\n)# USAGE: [^\n]*"),
       option_in_usage("[\\[ ](--?[a-z][a-z.-]*)"),
@@ -104,8 +105,8 @@ void add_scripts(Offers& offers) {
     std::smatch found;
     if (std::regex_search(text, tool)) {
       offers.insert("script " + file);
-      // Its first lines are a table, the second call names the options that only old scripts need,
-      // too.
+      // The help begins with a table. The second call also lists the options that only old scripts
+      // need.
       const std::string help = output_of({entry.path().string(), "--help"}) +
                                output_of({entry.path().string(), "--help", "options"});
       add_matches(help, option_of_tool, "option " + file + " ", offers);
@@ -119,7 +120,7 @@ void add_scripts(Offers& offers) {
   }
 }
 
-// Metrics of clients are there once there were some.
+// Runs some clients, because their metrics appear only after first use.
 void use(const std::string& bootstrap) {
   KafkaAdmin(bootstrap).create_topic_and_wait("used", 1, 1);
   TransactionalClient client(bootstrap, "id");
@@ -132,7 +133,7 @@ void use(const std::string& bootstrap) {
 
 Offers offers_of_this_build() {
   Offers offers;
-  // Keys without a counterpart in Kafka are described where they are set.
+  // Sets the keys that Kafka does not have, because they are described only when they are set.
   LocalCluster cluster({.brokers = 1,
                         .keys = {{"quokka.admin.tls", "false"},
                                  {"quokka.admin.user", "admin"},

@@ -50,7 +50,7 @@ int fixture_format(const std::string& directory) {
 std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port) {
   ClusterOptions options;
   options.brokers = 1;
-  options.keys = {{"offsets.retention.minutes", "2147483647"}};  // fixtures grow old
+  options.keys = {{"offsets.retention.minutes", "2147483647"}};  // fixtures must not expire
   options.start_brokers = false;
   auto cluster = std::make_unique<LocalCluster>(options);
   cluster->zookeeper(1).kill();

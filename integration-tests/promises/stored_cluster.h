@@ -1,5 +1,5 @@
-// What a release left on disk (testdata/<commit>/, written by make-fixture.py), and today's servers
-// on it.
+// Starts the current servers on data that an earlier release stored (testdata/<commit>/, written by
+// make-fixture.py).
 #pragma once
 
 #include <memory>
@@ -20,8 +20,8 @@ int fixture_format(const std::string& directory);
 // and a SASL_PLAINTEXT listener on `sasl_port` besides the plaintext one.
 std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port);
 
-// What a script of the tree or another program prints, with QUOKKA_BIN naming the programs under
-// test. Throws if its exit status is not 0.
+// Runs a script or program and returns its output. QUOKKA_BIN is set to the programs under test.
+// Throws if the exit status is not 0.
 std::string output_of(const std::vector<std::string>& command);
 
 // build/<variant> of this test, or QUOKKA_BIN.

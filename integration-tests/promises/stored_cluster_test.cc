@@ -1,5 +1,5 @@
-// Data that a release stored opens whole: clients read from today's servers what they read from the
-// release, and can go on writing.
+// Tests that data stored by an earlier release loads completely: clients read the same records from
+// the current servers, and can continue to write.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -105,7 +105,7 @@ bool is_committed(const Row& row) {
   return row.topic != "transactions" || row.value.starts_with("committed");
 }
 
-// What a compacted topic promises to keep, whatever was compacted since.
+// Returns the records that a compacted topic must keep, however much has been compacted since.
 std::map<std::string, Row> last_of_each_key(const std::vector<Row>& rows) {
   std::map<std::string, Row> last;
   for (const Row& row : rows) last[row.key] = row;
@@ -114,8 +114,8 @@ std::map<std::string, Row> last_of_each_key(const std::vector<Row>& rows) {
 }
 
 void StoredClusterTest::expect_records() {
-  // The return of their producers aborts the open transactions, which would hide what was committed
-  // after them.
+  // Initializing the producers again aborts their open transactions, which would otherwise hide
+  // later committed records.
   for (const std::string id : {"open first", "open second"}) TransactionalClient(bootstrap(), id);
   for (auto& [topic, rows] : stored_records()) {
     const int32_t partitions = rows.back().partition + 1;
@@ -168,7 +168,7 @@ void StoredClusterTest::expect_clients_go_on() {
 TEST_P(StoredClusterTest, OpensWhole) {
   const std::string stored_topics = text_of_file(GetParam() + "/topics.txt");
   std::string topics;
-  eventually(client_timeout_ms, [&] {  // partitions get their leaders back
+  eventually(client_timeout_ms, [&] {  // wait until the partitions have leaders again
     topics =
         output_of({"scripts/kafka-topics.sh", "--bootstrap-server", bootstrap(), "--describe"});
     return topics == stored_topics;

@@ -1,4 +1,4 @@
-// Clients that log in with delegation tokens, which any broker of the cluster makes and all accept.
+// Tests authentication with delegation tokens, which any broker can issue and all brokers accept.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -52,7 +52,7 @@ Result<Value> ask(const LocalCluster& cluster, int broker, const SaslLogin& logi
   return value_of(answer->message);
 }
 
-// The ways to log in with a new token.
+// Creates a token and returns the SASL credentials that authenticate with it.
 Result<std::vector<SaslLogin>> make_token(const LocalCluster& cluster, int broker,
                                           const SaslLogin& login) {
   return ask(
@@ -66,7 +66,7 @@ Result<std::vector<SaslLogin>> make_token(const LocalCluster& cluster, int broke
       });
 }
 
-// What the client is told of a topic that is not there.
+// Requests the metadata of a topic that does not exist, and returns the result.
 Status look(const LocalCluster& cluster, int broker, const SaslLogin& login) {
   std::vector<MetadataRequest::MetadataRequestTopic> topics{{{}, "orders"}};
   MetadataRequest request;

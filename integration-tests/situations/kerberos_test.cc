@@ -1,4 +1,4 @@
-// Brokers and clients that log in with tickets.
+// Tests brokers and clients that authenticate with Kerberos.
 #include <gtest/gtest.h>
 
 #include <boost/asio/ip/tcp.hpp>
@@ -43,7 +43,7 @@ ClientKeys librdkafka_keys(const std::string& principal, const std::string& key_
           {"sasl.kerberos.keytab", key_tab},       {"message.timeout.ms", "20000"}};
 }
 
-// What kafka-topics.sh says with these settings of a client.
+// Returns the output of kafka-topics.sh with this client configuration.
 std::string list_topics(const KerberosRealm& realm, const LocalCluster& cluster,
                         const std::string& jaas, const std::string& service = "kafka") {
   std::ofstream(realm.path("client.properties"))
@@ -67,7 +67,7 @@ TEST(Kerberos, BrokersAndClientsLogInWithTickets) {
                     bob = realm.key_tab("bob", "bob.keytab");
   LocalCluster cluster(options_with(realm.key_tab(kBroker, "broker.keytab"), 2));
   const ClientKeys keys = librdkafka_keys("alice", alice);
-  // The replicas are in sync: the brokers log in to each other.
+  // The replicas can only be in sync if the brokers authenticate to each other.
   KafkaAdmin(cluster.bootstrap(), keys).create_topic_and_wait("orders", 1, 2);
   KafkaProducer producer(cluster.bootstrap(), keys);
   producer.send("orders", 0, "a record");
@@ -84,7 +84,7 @@ TEST(Kerberos, BrokersAndClientsLogInWithTickets) {
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("bob", bob)), "\n")
       << "the rules know him by his name, and none lets him see the topic";
 
-  // Whoever connects when the tickets have expired gets new ones.
+  // A connection that is made after the tickets have expired gets new ones.
   EXPECT_TRUE(eventually(60'000, [&] {
     EXPECT_EQ(cluster.stop_broker(2), 0);
     cluster.start_broker(2);
@@ -112,8 +112,8 @@ std::string read_frame(std::istream& stream) {
   return content;
 }
 
-// As Sarama does it, and kafka-python before 2.1: the tickets come without headers, and the first
-// request comes with the last of them, since Kafka answers that one with nothing.
+// Sarama, and kafka-python before 2.1, send the SASL tokens without request headers. They send the
+// first request together with the last token, because Kafka does not respond to that token.
 TEST(Kerberos, ClientsWithoutHeadersWaitForNoLastAnswer) {
   using namespace std::literals;
   KerberosRealm realm;
@@ -159,7 +159,7 @@ TEST(Kerberos, WrongKeysAndServicesAreRefusedWithTheReason) {
       << unknown;
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("alice", keys)), "\n");
 
-  // The broker's keys change, but its key tab does not.
+  // The broker's keys change, but its keytab does not.
   realm.key_tab(kBroker, "elsewhere.keytab");
   const std::string refused = list_topics(realm, cluster, kerberos_login_module("alice", keys));
   EXPECT_NE(refused.find("invalid credentials with SASL mechanism GSSAPI"), std::string::npos)
@@ -167,7 +167,7 @@ TEST(Kerberos, WrongKeysAndServicesAreRefusedWithTheReason) {
   EXPECT_NE(cluster.broker(1).output().find("Cannot find key for kafka/127.0.0.1@QUOKKA.TEST"),
             std::string::npos)
       << cluster.broker(1).output();
-  // A key tab that is replaced needs no restart.
+  // Replacing the keytab needs no restart.
   std::filesystem::copy_file(realm.path("elsewhere.keytab"), realm.path("broker.keytab"),
                              std::filesystem::copy_options::overwrite_existing);
   EXPECT_EQ(list_topics(realm, cluster, kerberos_login_module("alice", keys)), "\n");

@@ -1,5 +1,5 @@
-// The steps of docs/security.md from a plain cluster to TLS, SCRAM and ACLs, taken as they are
-// written there, while clients write.
+// Follows the steps in docs/security.md literally, from a plaintext cluster to TLS, SCRAM and ACLs,
+// while clients produce.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -20,7 +20,7 @@ namespace {
 
 constexpr const char* kPage = "docs/security.md";
 
-// The page's lines of code, by the step that they belong to; 0 is what follows the steps.
+// Returns the page's code lines by step number. Key 0 holds the code after the last step.
 std::map<int, std::vector<std::string>> code_of_steps() {
   std::ifstream page(kPage);
   std::map<int, std::vector<std::string>> code;
@@ -68,7 +68,7 @@ class Steps {
             {"sasl.password", "wonderland"}};
   }
 
-  // Commands are run, and settings given to all brokers, which then restart one by one.
+  // Runs the commands of a step, and applies its configs to all brokers with a rolling restart.
   void take(const std::vector<std::string>& code) {
     ASSERT_FALSE(code.empty());
     std::vector<std::string> settings;
@@ -82,7 +82,7 @@ class Steps {
       for (const int id : cluster_.broker_ids()) restart(id, settings);
   }
 
-  // The client's settings, as the page has them, under the name of another user.
+  // Writes the client configs from the page, with another user name.
   void write_admin_properties(const std::vector<std::string>& code) {
     std::ofstream file(directory_ + "/admin.properties");
     for (const std::string& line : code)
@@ -103,7 +103,7 @@ class Steps {
     return options;
   }
 
-  // With this machine's directories and addresses.
+  // Substitutes this machine's directories and addresses.
   std::string here(std::string line) const {
     for (const auto& [theirs, ours] :
          {std::pair<std::string, std::string>{"/etc/quokka", directory_},

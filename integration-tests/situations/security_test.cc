@@ -1,4 +1,4 @@
-// A cluster whose brokers and clients use TLS, log in, and may only do what the rules allow.
+// Tests a cluster whose brokers and clients use TLS, SASL and ACLs.
 #include <gtest/gtest.h>
 
 #include <ctime>
@@ -36,7 +36,7 @@ TEST(Security, OnlyWhoLogsInAndMayWritesAndReads) {
   const Certificates certificates;
   LocalCluster cluster(secured(certificates));
   const ClientKeys admin_keys = secure_client(certificates, "PLAIN", "admin", "secret");
-  // The replicas are in sync: brokers log in to each other.
+  // The replicas can only be in sync if the brokers authenticate to each other.
   KafkaAdmin(cluster.bootstrap(), admin_keys).create_topic_and_wait("orders", 1, 3);
   BlockingClient admin(
       secure_settings(cluster.bootstrap(), certificates, {"PLAIN", "admin", "secret"}),
@@ -60,7 +60,7 @@ TEST(Security, OnlyWhoLogsInAndMayWritesAndReads) {
       return !records_of(cluster.bootstrap(), "orders", 1, RdKafka::Topic::OFFSET_BEGINNING, alice)
                   .empty();
     } catch (const std::exception&) {
-      return false;  // the leader has not heard of the rule yet
+      return false;  // the ACL has not reached the leader yet
     }
   }));
   EXPECT_EQ(metadata_error(cluster.bootstrap(), certificates, login, "others"),
@@ -77,8 +77,8 @@ bool all_in_sync(const LocalCluster& cluster, const std::string& topic, size_t r
   return true;
 }
 
-// As docs/security.md has it. Until the last broker has the new setting, both listeners carry the
-// requests of brokers.
+// This follows docs/security.md. Until the last broker has the new config, both listeners carry
+// inter-broker requests.
 TEST(Security, ARunningClusterMovesToASecureListenerBrokerByBroker) {
   const Certificates certificates;
   ClusterOptions options = secured(certificates);
@@ -108,7 +108,7 @@ struct LastDelivery final : RdKafka::DeliveryReportCb {
   RdKafka::ErrorCode error = RdKafka::ERR__IN_PROGRESS;
 };
 
-// The users and their rights are those of an identity provider and of the cluster.
+// An identity provider authenticates the users, and the cluster's ACLs authorize them.
 TEST(Security, TokensOfAnIdentityProviderLogIn) {
   const Certificates certificates;
   const test::TokenIssuer issuer("k1"), other("k1");
@@ -171,7 +171,7 @@ TEST(Security, BrokersLogInToEachOtherWithTokens) {
   // The replicas are in sync.
   KafkaAdmin(cluster.bootstrap(), secure_client(certificates, "PLAIN", "admin", "secret"))
       .create_topic_and_wait("orders", 1, 3);
-  // So do tools.
+  // Tools can authenticate with tokens too.
   BlockingClientSettings settings = secure_settings(cluster.bootstrap(), certificates, {});
   settings.login.reset();
   settings.tokens = TokenLogin::open([&](const std::string& key) {
