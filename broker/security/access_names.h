@@ -1,4 +1,4 @@
-// Access rules as ZooKeeper has them. PURE.
+// Converts ACLs to and from their form in ZooKeeper. PURE.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace quokka {
 
-// UNKNOWN_SERVER_ERROR names what is not known.
+// Fails with UNKNOWN_SERVER_ERROR, which names the unknown value.
 Result<AccessRule> rule_of(const znodes::AclEntry& entry);
 znodes::AclEntry entry_of(const AccessRule& rule);
 
-// "" for a name that can have no znode.
+// Returns the path of the resource's znode, or "" if its name cannot be that of a znode.
 std::string znode_of(const ResourcePattern& resource);
 
 }  // namespace quokka

@@ -13,7 +13,7 @@
 
 namespace quokka {
 
-// One statement of a policy. The functions below make them.
+// One step of a policy. The functions below create the steps.
 struct AccessStep {
   enum class Kind : uint8_t { none, before_handler, in_handler, listed, special, unrestricted };
 

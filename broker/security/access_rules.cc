@@ -9,7 +9,8 @@ namespace {
 
 constexpr uint32_t bit(Operation operation) { return uint32_t{1} << static_cast<int>(operation); }
 
-// Whoever may do more with a resource may also see it.
+// Returns the operations whose ACLs allow `operation`. The permission to use or change a resource
+// implies the permission to describe it.
 uint32_t allowing(Operation operation) {
   uint32_t mask = bit(operation) | bit(Operation::all);
   if (operation == Operation::describe)
@@ -19,8 +20,8 @@ uint32_t allowing(Operation operation) {
   return mask;
 }
 
-// The rules that name this operation or All. Only these can deny it, and only these count in
-// allows_somewhere().
+// Returns the mask of this operation and All. Only ACLs for these can deny the operation, and only
+// they count in allows_somewhere().
 uint32_t naming(Operation operation) { return bit(operation) | bit(Operation::all); }
 
 }  // namespace
@@ -51,8 +52,8 @@ void AccessRules::set(const ResourcePattern& resource, const std::vector<AccessR
 
 void AccessRules::seal() {
   for (auto& [type, of_type] : types_) {
-    // In sorted order, every name between a prefix and a name that begins with it begins with that
-    // prefix as well. So each prefix only has to know the next shorter one.
+    // In sorted order, all names between a prefix and a name that begins with it also begin with
+    // that prefix. So each prefix needs only a link to the next shorter one.
     const std::pair<const std::string, Prefix>* before = nullptr;
     for (auto& each : of_type.prefixes) {
       while (before != nullptr && !each.first.starts_with(before->first))
@@ -143,7 +144,7 @@ bool AccessRules::allows_somewhere(const Subject& subject, Operation operation,
       Sum own, around;
       add_up(*each.rules, subject, own);
       if ((own.allowed & naming(operation)) == 0) continue;
-      // A rule for the same name, or for a prefix of it, may deny all that this one allows.
+      // A deny ACL for the same name, or for a prefix of it, may override this grant.
       if (!each.is_prefix) add_up_literal(*rules, each.name, subject, around);
       add_up_prefixes(*rules, each.name, subject, around);
       if ((around.denied & naming(operation)) == 0) return true;

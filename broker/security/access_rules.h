@@ -1,10 +1,9 @@
-// The rules of an authorizer (ACLs), and what they allow. They are Kafka's: rules name a principal,
-// a host, an operation and a resource, which may be a pattern. What one rule denies, no other
-// allows. PURE.
+// Stores and evaluates ACLs, with Kafka's semantics. An ACL names a principal, a host, an operation
+// and a resource pattern, and a deny takes precedence over any allow. PURE.
 //
-// One thread changes an instance until it calls seal(); then any thread may look things up. A
-// look-up hardly depends on the number of rules: resources are found by hash, prefixes by binary
-// search, and the rules of a resource by principal.
+// One thread changes an instance until it calls seal(). After that, any thread may do lookups. The
+// cost of a lookup hardly depends on the number of ACLs: resources are found by hash, prefixes by
+// binary search, and the ACLs of a resource by principal.
 #pragma once
 
 #include <cstdint>
@@ -19,46 +18,46 @@
 
 namespace quokka {
 
-// Who asks.
+// The client that is being authorized.
 struct Subject {
   std::string_view principal;
-  std::string_view host;                   // as Peer::address spells it
+  std::string_view host;                   // in the format of Peer::address
   std::string_view former_principal = {};  // see Peer::former_principal
 };
 
 enum class Verdict : uint8_t {
   allowed,
-  denied,    // by a rule
-  no_rule,   // there are rules for the resource, and none allows it
-  no_rules,  // there are none for the resource: allow.everyone.if.no.acl.found decides
+  denied,    // an ACL denies the operation
+  no_rule,   // the resource has ACLs, but none allows the operation
+  no_rules,  // the resource has no ACLs, so allow.everyone.if.no.acl.found decides
 };
 
 class AccessRules {
  public:
-  // Replaces the rules of a resource; without any it is forgotten.
+  // Replaces the ACLs of a resource. An empty list removes the resource.
   void set(const ResourcePattern& resource, const std::vector<AccessRule>& rules);
-  // After changes and after copying, before the first look-up.
+  // Must be called after changing or copying the object, and before the next lookup.
   void seal();
 
   Verdict judge(const Subject& subject, Operation operation, ResourceType type,
                 std::string_view name) const;
-  // Whether there is any resource of the type on which the operation is allowed (KIP-679).
+  // Returns whether the operation is allowed on at least one resource of the type (KIP-679).
   bool allows_somewhere(const Subject& subject, Operation operation, ResourceType type) const;
-  // Whether the operation is denied on all resources of the type.
+  // Returns whether the operation is denied on all resources of the type.
   bool denies_everywhere(const Subject& subject, Operation operation, ResourceType type) const;
 
-  // All rules, resource by resource.
+  // Visits all ACLs, resource by resource.
   void for_each(const std::function<void(const ResourcePattern&, const AccessRule&)>& told) const;
-  // Those of one resource.
+  // Returns the ACLs of one resource.
   std::vector<AccessRule> of(const ResourcePattern& resource) const;
 
  private:
-  using Mask = uint32_t;  // bits by Operation
-  // What the rules of one principal for one resource say, by host.
+  using Mask = uint32_t;  // one bit for each Operation
+  // The ACLs of one principal and host for one resource.
   struct ByHost {
     std::string host;
     Mask allowed = 0, denied = 0;
-    std::string address;  // `host` as Peer::address spells it
+    std::string address;  // `host` in the format of Peer::address
   };
   struct Hash {
     using is_transparent = void;
@@ -69,8 +68,8 @@ class AccessRules {
   using Resource = ByName<std::vector<ByHost>>;  // by principal
   struct Prefix {
     Resource rules;
-    const std::pair<const std::string, Prefix>* shorter =
-        nullptr;  // the longest other prefix that this one begins with
+    // The longest other prefix that this one begins with.
+    const std::pair<const std::string, Prefix>* shorter = nullptr;
   };
   using Prefixes = std::map<std::string, Prefix, std::less<>>;
   struct Grant {
@@ -79,14 +78,14 @@ class AccessRules {
     bool is_prefix;
   };
   struct OfType {
-    ByName<Resource> literal;  // also "*"
+    ByName<Resource> literal;  // includes "*"
     Prefixes prefixes;
-    ByName<std::vector<Grant>>
-        grants;  // by principal: the resources on which it is allowed something
+    // For each principal, the resources on which it has an allow ACL.
+    ByName<std::vector<Grant>> grants;
   };
   struct Sum {
     Mask allowed = 0, denied = 0;
-    bool any = false;  // there are rules for the resource
+    bool any = false;  // true if the resource has any ACLs
   };
 
   const OfType* find(ResourceType type) const;

@@ -1,5 +1,4 @@
-// What a check of one operation costs among 100,000 rules: of single topics, of prefixes, and half
-// of each.
+// Measures one authorization check among 100,000 ACLs: all literal, all prefixed, and half of each.
 #include <benchmark/benchmark.h>
 
 #include <memory>
@@ -12,7 +11,7 @@ namespace quokka {
 namespace {
 
 constexpr int kRules = 100'000;
-constexpr int kAsked = 1'000;  // topics that are asked for in turn
+constexpr int kAsked = 1'000;  // the number of topics that are checked in turn
 
 std::string team(int i) { return "User:CN=team-" + std::to_string(i % 500) + ",O=example"; }
 std::string topic(int i) {
@@ -49,7 +48,7 @@ void check(benchmark::State& state) {
       state.SkipWithError("a rule was not found");
   }
 }
-// prefixes among ten rules
+// The argument is the number of prefixed ACLs in ten.
 BENCHMARK(check)->Arg(0)->Arg(5)->Arg(10);
 
 }  // namespace

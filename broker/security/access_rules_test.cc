@@ -102,7 +102,7 @@ TEST(AccessRules, SomewhereMeansAResourceThatNoOtherRuleDenies) {
       somewhere({{topic("*"), {allow("User:*", Operation::all)}}, {topic("orders"), {no}}}));
 }
 
-// Kafka's way: every rule is looked at.
+// The reference implementation, which scans every ACL as Kafka does.
 Verdict judge_slowly(const Given& given, const Subject& subject, Operation operation,
                      std::string_view name) {
   bool any = false, allowed = false, denied = false;

@@ -16,7 +16,7 @@ using boost::json::value;
 
 Error refused(std::string why) { return {ErrorCode::SASL_AUTHENTICATION_FAILED, std::move(why)}; }
 
-// One of the first two parts of a token.
+// Decodes the header or the payload of a JWT.
 std::optional<object> object_in(std::string_view part) {
   const auto bytes = from_base64_url(part);
   if (!bytes) return std::nullopt;
@@ -32,7 +32,8 @@ const value* find(const object& from, std::string_view name) {
   return from.if_contains(boost::json::string_view(name.data(), name.size()));
 }
 
-// Seconds since 1970, also with a fraction. nullopt: absent, or no time.
+// Reads a claim in seconds since 1970, which may have a fraction. Returns nullopt if the claim is
+// missing or not a valid time.
 std::optional<WallTime> time_in(const object& from, std::string_view name) {
   const value* found = find(from, name);
   if (found == nullptr || !found->is_number()) return std::nullopt;
@@ -41,7 +42,7 @@ std::optional<WallTime> time_in(const object& from, std::string_view name) {
   return WallTime{static_cast<int64_t>(seconds * 1000)};
 }
 
-// "aud" is one text or a list of them.
+// "aud" is a string or an array of strings.
 bool names_audience(const object& claims, const std::vector<std::string>& wanted) {
   const value* audience = find(claims, "aud");
   if (audience == nullptr) return false;

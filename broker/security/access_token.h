@@ -1,4 +1,4 @@
-// Checks the tokens by which clients log in with OAUTHBEARER: JSON Web Tokens (RFC 7519) that an
+// Validates the tokens with which clients authenticate over OAUTHBEARER: JWTs (RFC 7519) that an
 // identity provider has signed. PURE.
 #pragma once
 
@@ -11,13 +11,13 @@
 
 namespace quokka {
 
-// Kafka's keys with the prefix sasl.oauthbearer.
+// The values of Kafka's sasl.oauthbearer.* configs.
 struct TokenRules {
   std::string subject_claim = "sub";
   std::string scope_claim = "scope";
-  std::string issuer;  // "": any
-  std::vector<std::string>
-      audiences;  // of which the token must name one; none: it must name no audience
+  std::string issuer;  // empty accepts any issuer
+  // The token must name one of these. If the list is empty, the token must name no audience.
+  std::vector<std::string> audiences;
   Duration clock_skew = Duration::seconds(30);
 };
 
@@ -26,8 +26,8 @@ struct AccessToken {
   WallTime expires;
 };
 
-// SASL_AUTHENTICATION_FAILED with the reason, which the owner of the token may read.
-// UNKNOWN_SERVER_ERROR: a key signed it that is not known (yet).
+// Fails with SASL_AUTHENTICATION_FAILED and a reason that may be shown to the client, or with
+// UNKNOWN_SERVER_ERROR if the signing key is not known (yet).
 Result<AccessToken> check_token(std::string_view token, const WebKeys& keys,
                                 const TokenRules& rules, WallTime now);
 

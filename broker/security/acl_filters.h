@@ -1,4 +1,4 @@
-// Filters of ACLs as requests have them.
+// Converts the ACL filters in requests to RuleFilter.
 #pragma once
 
 #include <optional>
@@ -9,8 +9,8 @@
 
 namespace quokka {
 
-// `Filter`: DescribeAclsRequest, or a filter of DeleteAclsRequest. nullopt if an element has type
-// 0, which stands for what the client itself did not know.
+// `Filter` is DescribeAclsRequest, or a filter of DeleteAclsRequest. Returns nullopt if an enum
+// field is 0 (UNKNOWN), which stands for a value that the client itself did not recognize.
 template <class Filter>
 std::optional<RuleFilter> rule_filter(const Filter& from) {
   if (from.resource_type_filter == 0 || from.pattern_type_filter == 0 || from.operation == 0 ||

@@ -24,7 +24,7 @@ std::string_view reason(Verdict verdict) {
   return "";
 }
 
-// How kafka-acls.sh names the resource.
+// Returns the kafka-acls.sh option for the resource type.
 std::string_view option_for(ResourceType type) {
   switch (type) {
     case ResourceType::topic:
@@ -42,8 +42,8 @@ std::string_view option_for(ResourceType type) {
   }
 }
 
-// For other requests, ClusterAction is only one of the operations that allow them: a client without
-// it is no broker that lacks something.
+// Other requests can also be allowed by operations other than ClusterAction. A client that lacks
+// ClusterAction for one of them is therefore not a broker with a missing ACL.
 bool is_sent_by_brokers_only(ApiKey key) {
   return key == ApiKey::LEADER_AND_ISR || key == ApiKey::STOP_REPLICA ||
          key == ApiKey::UPDATE_METADATA || key == ApiKey::CONTROLLED_SHUTDOWN ||

@@ -1,8 +1,8 @@
-// Decides whether clients may do what they ask for, by the rules that RuleStore follows in
-// ZooKeeper, the super users, and allow.everyone.if.no.acl.found. Handlers ask it by Access, which
-// allows everything unless the configuration has an authorizer.
+// Authorizes the operations of clients, based on the ACLs that RuleStore reads from ZooKeeper,
+// super.users and allow.everyone.if.no.acl.found. Handlers call it through Access, which allows
+// everything if no authorizer is configured.
 //
-// Each denial makes a line in kafka-authorizer.log. The node owns it.
+// Each denial is logged in kafka-authorizer.log. The node owns the Authorizer.
 #pragma once
 
 #include <cstdint>
@@ -28,16 +28,16 @@ class Authorizer {
  public:
   struct Settings {
     bool enabled = false;                            // authorizer.class.name
-    std::set<std::string, std::less<>> super_users;  // super.users: "User:admin"
+    std::set<std::string, std::less<>> super_users;  // super.users, such as "User:admin"
     bool allows_without_rules = false;               // allow.everyone.if.no.acl.found
   };
-  // Why it is asked. A listing leaves out what the client may not see, so that a denial is no
-  // event.
+  // The reason for a check. A listing just omits the resources that the client may not see, so its
+  // checks are not logged.
   enum class Purpose : uint8_t { access, listing };
   struct Client {
     std::string principal, host;
-    int16_t api_key = 0;             // what it asks for
-    std::string id{};                // its client id
+    int16_t api_key = 0;             // of the request that is being authorized
+    std::string id{};                // the client id
     std::string former_principal{};  // see Peer::former_principal
   };
 
@@ -46,16 +46,16 @@ class Authorizer {
   explicit Authorizer(Settings settings, Refusals* refusals = nullptr)
       : settings_(std::move(settings)), refusals_(refusals) {}
 
-  // --- Any thread.
+  // --- These may be called on any thread.
   bool enabled() const { return settings_.enabled; }
   bool allows(const Client& client, Operation operation, ResourceType type, std::string_view name,
               Purpose purpose) const;
-  // Whether there is any resource of the type for the operation.
+  // Returns whether the operation is allowed on at least one resource of the type.
   bool allows_somewhere(const Client& client, Operation operation, ResourceType type) const;
   std::shared_ptr<const AccessRules> rules() const EXCLUDES(mutex_);
 
-  // --- One thread at a time; takes as long as there are rules. Each resource gets these rules
-  // instead of those it had.
+  // --- Only one thread at a time may call these. Their cost is proportional to the total number of
+  // ACLs. Each Change replaces the ACLs of its resource.
   using Change = std::pair<ResourcePattern, std::vector<AccessRule>>;
   void change(const std::vector<Change>& changes) EXCLUDES(mutex_);
   void replace_all(const std::vector<Change>& all) EXCLUDES(mutex_);
@@ -73,7 +73,7 @@ class Authorizer {
       std::make_shared<const AccessRules>();
 };
 
-// The resources that a request names as a whole.
+// The resources that apply to a request as a whole.
 struct RequestResources {
   std::optional<std::string_view> group, transactional_id;
 };
@@ -110,7 +110,8 @@ class Access {
   bool allows_special(Operation operation, ResourceType type, std::string_view name) const;
   bool allows_somewhere(Operation operation, ResourceType type) const;
 
-  // Those of `operations` that are allowed: bit n is the operation with number n (KIP-430).
+  // Returns the allowed subset of `operations`. Bit n stands for the operation with code n
+  // (KIP-430).
   int32_t operations(int32_t operations, ResourceType type, std::string_view name) const;
 
  private:
@@ -123,7 +124,7 @@ class Access {
     return authorizer_ == nullptr || authorizer_->allows(client_, operation, type, name, purpose);
   }
 
-  const Authorizer* authorizer_;  // nullptr: everything that the policy declares is allowed
+  const Authorizer* authorizer_;  // if nullptr, all checks that the policy declares succeed
   const AccessPolicy* policy_;
   Authorizer::Client client_;
 };

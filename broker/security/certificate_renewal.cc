@@ -30,7 +30,7 @@ void CertificateRenewal::watch(std::string owner, TlsSettings settings, TlsConte
   MutexLock lock(mutex_);
   std::erase_if(all_, [&](const Watched& each) {
     return each.owner == owner;
-  });  // a listener that was closed and opened again
+  });  // the listener may have been closed and reopened
   all_.push_back({std::move(owner), std::move(settings), side, std::move(tls), std::move(written)});
 }
 
@@ -82,14 +82,14 @@ void CertificateRenewal::look(WallTime now) {
                       "This broker gets no new token to log in to other brokers: {}",
                       renewed.error().message);
   for (const std::shared_ptr<TokenKeys>& each : token_keys)
-    each->look(now);  // may wait for the network
+    each->look(now);  // may block on the network
 }
 
 void CertificateRenewal::collect(MetricSink& sink, WallTime now) {
   MutexLock lock(mutex_);
   for (const Watched& each : all_) {
     const WallTime expires = each.tls->get()->expires();
-    if (expires.ms == INT64_MAX) continue;  // it has no certificate
+    if (expires.ms == INT64_MAX) continue;  // the context has no certificate
     sink.gauge("kafka_server_Certificates", "seconds-to-expiry", {{"of", each.owner}},
                static_cast<double>((expires.ms - now.ms) / 1000));
   }

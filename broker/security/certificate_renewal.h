@@ -1,8 +1,8 @@
-// Replaces the certificates of listeners, and of connections to other brokers, when their files
-// change, and warns before one expires. New connections use the new certificate, others keep
-// theirs. A file that cannot be used changes nothing.
+// Reloads the certificates of listeners and of inter-broker connections when their files change,
+// and warns before a certificate expires. New connections use the new certificate, and open
+// connections keep the old one. An unusable file changes nothing.
 //
-// The broker owns it. Any thread; look() waits for files, so it is called on the pool.
+// The broker owns it. It is thread-safe, but look() blocks on I/O and is called on the pool.
 #pragma once
 
 #include <filesystem>
@@ -21,19 +21,20 @@ namespace quokka {
 
 class CertificateRenewal {
  public:
-  static constexpr Duration kInterval = Duration::seconds(10);  // between two looks
+  static constexpr Duration kInterval = Duration::seconds(10);  // between calls of look()
 
-  // `owner` is for log lines: "listener SSL".
+  // `owner` appears in log messages, for example "listener SSL".
   void watch(std::string owner, TlsSettings settings, TlsContext::Side side,
              std::shared_ptr<CurrentTls> tls) EXCLUDES(mutex_);
-  // The keys of identity providers change as well. They are looked at once before this returns.
+  // look() also refreshes the JWKS of identity providers. The first refresh is attempted before
+  // this method returns.
   void watch(std::shared_ptr<TokenKeys> keys, WallTime now) EXCLUDES(mutex_);
-  // look() also renews the token by which this broker logs in to others.
+  // look() also renews the token with which this broker authenticates to other brokers.
   void watch(std::shared_ptr<TokenLogin> login) EXCLUDES(mutex_);
   void look(WallTime now) EXCLUDES(mutex_);
-  // Like look(), but only for certificates, so that it does not wait for the network.
+  // Like look(), but checks only certificates, so it does not block on the network.
   void look_at_files(WallTime now) EXCLUDES(mutex_);
-  // Why the files of an owner cannot be used as they are now; "" if they are in use.
+  // Returns why the owner's current files cannot be used, or "" if they are in use.
   std::string problem_of(const std::string& owner) const EXCLUDES(mutex_);
   void collect(MetricSink& sink, WallTime now) EXCLUDES(mutex_);
 
@@ -45,8 +46,8 @@ class CertificateRenewal {
     TlsContext::Side side;
     std::shared_ptr<CurrentTls> tls;
     Times written;
-    std::string problem{};  // of the files as they are now
-    WallTime warn_at{};     // not before
+    std::string problem{};  // why the current files cannot be used
+    WallTime warn_at{};     // the earliest time of the next expiry warning
   };
 
   static Times times_of(const TlsSettings& settings);
@@ -56,8 +57,8 @@ class CertificateRenewal {
   mutable Mutex mutex_;
   std::vector<Watched> all_ GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<TokenKeys>> token_keys_ GUARDED_BY(mutex_);
-  std::shared_ptr<TokenLogin> token_login_
-      GUARDED_BY(mutex_);  // nullptr without OAUTHBEARER between brokers
+  // Nullptr unless brokers authenticate to each other with OAUTHBEARER.
+  std::shared_ptr<TokenLogin> token_login_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

@@ -33,7 +33,7 @@ class Renewal : public ::testing::Test {
     renewal.watch("listener SSL", settings, TlsContext::Side::server, tls);
   }
   void TearDown() override { std::filesystem::remove_all(directory); }
-  // The file gets a time of its own, however fast the test is.
+  // Gives the file a new modification time, however fast the test runs.
   void touch() {
     written += std::chrono::hours(1);
     std::filesystem::last_write_time(settings.keystore_location, written);

@@ -1,6 +1,6 @@
-// The SCRAM credentials of users, as /config/users/<name> in ZooKeeper has them: kafka-configs.sh
-// and AlterUserScramCredentials write them, and every broker follows them. With them are the
-// delegation tokens, which log in by SCRAM too. Any thread. The node owns it.
+// The SCRAM credentials of users, as stored in /config/users/<name> in ZooKeeper. kafka-configs.sh
+// and AlterUserScramCredentials write them, and every broker watches them. This class also holds
+// the delegation tokens, which authenticate with SCRAM too. The node owns it. Thread-safe.
 #pragma once
 
 #include <map>
@@ -17,8 +17,8 @@ namespace quokka {
 
 class Credentials {
  public:
-  // All settings of an entity in ZooKeeper, whenever they change. What is no credential of a user
-  // is ignored.
+  // Takes all configs of an entity in ZooKeeper, whenever they change. Everything except the SCRAM
+  // credentials of users is ignored.
   void set(const znodes::ConfigEntity& entity, const znodes::ConfigMap& settings) EXCLUDES(mutex_);
 
   std::optional<ScramCredential> find(std::string_view mechanism, std::string_view user) const

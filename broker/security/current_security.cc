@@ -14,7 +14,7 @@ constexpr const char* kAdmin = "the HTTP port";
 
 std::string owner_of(const std::string& listener) { return "listener " + listener; }
 
-// Obeys ssl.allow.dn.changes=false and ssl.allow.san.changes=false.
+// Enforces ssl.allow.dn.changes=false and ssl.allow.san.changes=false.
 Status check_identity_stays(const ListenerSecurity& open, const ListenerSecurity& next) {
   if (!open.tls) return {};
   const std::shared_ptr<const TlsContext> before = open.tls->get(), after = next.tls->get();
@@ -103,7 +103,7 @@ void CurrentSecurity::follow(const ConfigSources& wanted, WallTime now) {
 }
 
 Result<CurrentSecurity::Next> CurrentSecurity::next_of(const ConfigSources& sources) const {
-  static const Credentials none;  // listeners keep those that they have
+  static const Credentials none;  // open listeners keep their own credentials
   Next next;
   for (const auto& [name, open] : listeners_) {
     if (const auto config = listener_security_config(sources, open.listener);
@@ -130,16 +130,16 @@ Result<CurrentSecurity::Next> CurrentSecurity::next_of(const ConfigSources& sour
   return next;
 }
 
-// Other brokers are taken to have the certificates and truststores that this one has had. As Kafka,
-// this refuses what would part them, so authorities are exchanged in steps: first all brokers trust
-// the new one, then they get certificates from it.
+// Assumes that the other brokers have the same certificates and truststores as this one had so far.
+// Like Kafka, it rejects a change that would break TLS between brokers. So a CA is replaced in
+// steps: first all brokers trust the new CA, and then they get certificates from it.
 Status CurrentSecurity::check_brokers_connect(const Next& next) const {
   const auto open = listeners_.find(first_.inter_broker);
   if (open == listeners_.end() || !open->second.tls || !peers_.tls) return {};
   const std::shared_ptr<const TlsContext> shown = open->second.tls->get(),
                                           trusting = peers_.tls->get();
-  if (!trusting->trusts(*shown))
-    return {};  // this broker rejects even its own certificate, so nothing follows for others
+  // If this broker rejects even its own certificate, nothing can be inferred about the others.
+  if (!trusting->trusts(*shown)) return {};
   const auto changed = next.listeners.find(first_.inter_broker);
   if (changed != next.listeners.end() && !trusting->trusts(*changed->second.tls->get()))
     return invalid_config(owner_of(first_.inter_broker) +
@@ -164,7 +164,7 @@ void CurrentSecurity::use(const std::string& owner, TlsContext::Side side,
 void CurrentSecurity::use(PeerSecurity next, WallTime now) {
   if (peers_.tls) use(kPeers, TlsContext::Side::client, *next.config.tls, *next.tls, peers_.tls);
   if (peers_.login) {
-    // The next change of settings tries again.
+    // If this fails, the next config change tries again.
     if (const Status first = next.tokens ? next.tokens->renew(now) : Status(); !first)
       return log_error(
           "This broker logs in to others as before, because there is no token for the new login: "

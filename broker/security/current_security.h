@@ -1,9 +1,9 @@
-// The security of this broker's listeners, of its connections to other brokers and of its HTTP
-// port. It follows the settings while the broker runs: whoever connects or logs in from then on
-// meets the new certificates, users and rules, and connections that are open stay as they are.
+// Holds the TLS and SASL state of this broker's listeners, inter-broker connections and HTTP port,
+// and applies dynamic config changes to it. New connections and authentications use the new
+// certificates, users and mapping rules, and open connections are not affected.
 //
-// The broker owns it. One thread at a time, unless a method says otherwise. Methods wait for files,
-// and for the keys of identity providers.
+// The broker owns it. Only one thread at a time may use it, unless a method says otherwise. Methods
+// block on files and on fetching the JWKS of identity providers.
 #pragma once
 
 #include <map>
@@ -19,31 +19,31 @@ using SecurityByListener = std::map<std::string, ListenerSecurity>;
 
 class CurrentSecurity {
  public:
-  // The settings are those that check_security() has accepted.
+  // check_security() must have accepted the configs.
   CurrentSecurity(const ConfigSources& sources, Listeners listeners);
 
-  // Any thread. Its pointers stay the same, only what they lead to changes.
+  // May be called on any thread. The pointers stay the same, and only the objects behind them
+  // change.
   const PeerSecurity& peers() const { return peers_; }
-  // Any thread.
+  // May be called on any thread.
   CertificateRenewal& certificates() { return certificates_; }
 
-  // For a new set of listeners: those that are open keep what they have.
+  // Builds the security of a new set of listeners. Listeners that are already open keep theirs.
   Result<SecurityByListener> of(const Listeners& listeners, const ConfigSources& sources,
                                 const Credentials& credentials) const;
-  // Tells that these listeners are open now.
+  // Records that these listeners are open now.
   void open(SecurityByListener listeners, WallTime now);
-  // Once, if the HTTP port serves HTTPS.
+  // Called once, if the HTTP port serves HTTPS.
   Result<AdminSecurity> open_admin(const ConfigSources& sources);
 
-  // Whether follow() would take these settings. Key stores that changed under the same name are
-  // used at once, and are an error if they cannot be.
+  // Checks whether follow() would accept these configs. A keystore that has changed under the same
+  // file name is reloaded at once, and is an error if it is unusable.
   Status try_out(const ConfigSources& wanted, WallTime now);
-  // Takes the settings as a whole. If they cannot be used, all stays as it is, and the log says
-  // why.
+  // Applies the configs as a whole. If they are unusable, it changes nothing and logs the reason.
   void follow(const ConfigSources& wanted, WallTime now);
 
  private:
-  // What changes.
+  // The parts that a config change replaces.
   struct Next {
     SecurityByListener listeners;
     std::optional<PeerSecurity> peers;
@@ -56,7 +56,8 @@ class CurrentSecurity {
   void use(PeerSecurity next, WallTime now);
   void use(ListenerSecurity& open, ListenerSecurity next, WallTime now);
 
-  const Listeners first_;  // no change concerns which of them brokers use, and its protocol
+  // The listeners at start-up. The inter-broker listener and its protocol never change.
+  const Listeners first_;
   PeerSecurity peers_;
   SecurityByListener listeners_;
   std::optional<AdminSecurity> admin_;

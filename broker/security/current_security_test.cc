@@ -1,4 +1,4 @@
-// Certificates and users that change while the broker runs.
+// Tests certificates and users that change while the broker runs.
 #include "broker/security/current_security.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@
 namespace quokka::test {
 namespace {
 
-// A private key and its certificate, which no authority has signed.
+// Returns a private key and its self-signed certificate.
 std::string self_signed(const std::string& name) {
   EVP_PKEY* key = EVP_EC_gen("P-256");
   X509* certificate = X509_new();
@@ -61,7 +61,7 @@ class SecurityChanges : public ::testing::Test {
   }
   void TearDown() override { std::filesystem::remove_all(directory); }
 
-  // The file gets a time of its own, however fast the test is.
+  // Gives the file a new modification time, however fast the test runs.
   void write(const std::string& file, const std::string& content) {
     std::ofstream(directory + "/" + file) << content;
     written += std::chrono::hours(1);
@@ -80,7 +80,7 @@ class SecurityChanges : public ::testing::Test {
   std::shared_ptr<const TlsContext> shown_by(const std::string& listener) const {
     return opened.at(listener).tls->get();
   }
-  // "" if the settings can be followed.
+  // Returns why the configs are rejected, or "" if they are accepted.
   std::string refusal(const ConfigSources& wanted) {
     const Status possible = security->try_out(wanted, {});
     return possible ? std::string() : possible.error().message;
@@ -97,7 +97,7 @@ class SecurityChanges : public ::testing::Test {
   ConfigSources sources;
   Credentials credentials;
   std::optional<CurrentSecurity> security;
-  SecurityByListener opened;  // what the open listeners hold
+  SecurityByListener opened;  // the security of the open listeners
 };
 
 TEST_F(SecurityChanges, ANewKeyStoreCountsForItsListener) {
@@ -143,7 +143,7 @@ TEST_F(SecurityChanges, BrokersAreNotParted) {
   EXPECT_NE(refusal(with(of_brokers + "ssl.truststore.location", directory + "/other.pem"))
                 .find("certificates that brokers have now"),
             std::string::npos);
-  // In steps it goes.
+  // Replacing the CA in steps succeeds.
   ConfigSources both = sources;
   std::ifstream authority(directory + "/authority.pem");
   write("both.pem",

@@ -1,4 +1,4 @@
-// Logins with delegation tokens: the exchange with a client that knows the HMAC.
+// Tests authentication with delegation tokens, by a client that knows the HMAC.
 #include <gtest/gtest.h>
 
 #include "broker/security/sasl_server.h"
@@ -16,7 +16,7 @@ class DelegationTokenLogin : public ::testing::Test {
         {"id", "User:alice", "User:bob", {}, 1, kExpiry.ms + 100, kExpiry.ms}, {1, 2, 3}};
     credentials.tokens().set(std::make_shared<const DelegationTokens::Token>(std::move(token)));
   }
-  // The exchange if it was completed, or why it was not.
+  // Returns the completed exchange, or the reason why it failed.
   Result<std::shared_ptr<SaslExchange>> log_in(const SaslLogin& login, WallTime now) const {
     SaslSettings settings;
     settings.mechanisms = {login.mechanism};

@@ -1,4 +1,4 @@
-// What the four APIs of delegation tokens have in common.
+// The code that the four delegation token APIs share.
 #pragma once
 
 #include <string_view>
@@ -7,13 +7,13 @@
 
 namespace quokka {
 
-// Only clients that have authenticated, and not with a token, may make or change tokens. So whoever
-// steals a token cannot prolong it.
+// Only clients that have authenticated by other means than a token may create or change tokens.
+// This keeps the holder of a stolen token from extending its life.
 inline bool may_ask_for_delegation_tokens(const Peer& peer) {
   return !peer.has_delegation_token && peer.principal != "User:ANONYMOUS";
 }
 
-// "User:alice" taken apart, as messages have it.
+// Splits a principal such as "User:alice" into the two fields that messages have.
 struct PrincipalParts {
   explicit PrincipalParts(std::string_view principal)
       : type(principal.substr(0, principal.find(':'))),

@@ -17,7 +17,7 @@ namespace {
 
 constexpr int kTokenAttemptsMax = 10;
 
-// `span` may be as long as a number can be: then there is no end.
+// Adds the span to the time, and saturates at the largest value, which means "never".
 int64_t later(int64_t time_ms, int64_t span_ms) {
   return span_ms > std::numeric_limits<int64_t>::max() - time_ms
              ? std::numeric_limits<int64_t>::max()
@@ -64,7 +64,7 @@ struct DelegationTokenStore::Change {
   Decision decide;
   ExpiryDone done;
   int attempts = 0;
-  bool may_be_removed = false;  // the answer was lost
+  bool may_be_removed = false;  // the response to a delete was lost
 };
 
 DelegationTokenStore::DelegationTokenStore(Settings settings, const Ports& ports)
@@ -101,7 +101,8 @@ void DelegationTokenStore::start(Function<void(Status)> done) {
 
 void DelegationTokenStore::on_session(SessionEvent event) {
   if (event == SessionEvent::expired) ++*round_;
-  // Notifications live for a quarter of an hour; a session may have been gone for longer.
+  // Notifications are deleted after 15 minutes, and the broker may have had no session for longer.
+  // So a new session reloads all tokens.
   if (event == SessionEvent::established && started_) load();
 }
 
@@ -175,7 +176,7 @@ void DelegationTokenStore::read(const std::string& id, Task done) {
       }));
 }
 
-// Parses the znode of a token and replaces what this broker knew about it.
+// Parses the znode of a token and replaces the cached token.
 Result<DelegationTokenStore::TokenPtr> DelegationTokenStore::take(const std::string& id,
                                                                   const ZnodeData& data) {
   Result<znodes::DelegationToken> details =
@@ -228,7 +229,8 @@ void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
         const ZkOutcome outcome = result.outcome;
         if (outcome == ZkOutcome::connection_loss && creation->attempts < kTokenAttemptsMax)
           return create(creation);
-        // The id is new: what is there was written by the attempt whose answer was lost.
+        // The id is new, so an existing znode was written by an earlier attempt whose response was
+        // lost.
         const bool is_there = outcome == ZkOutcome::ok ||
                               (outcome == ZkOutcome::node_exists && creation->attempts > 1);
         if (!is_there) return creation->done(zookeeper_error("create", path, outcome));
@@ -281,7 +283,8 @@ void DelegationTokenStore::check_expiry(bool is_controller) {
   const WallTime now = loop_.wall_now();
   for (const TokenPtr& each : tokens_.all()) {
     if (!each->has_expired(now)) continue;
-    // Another broker may have renewed it, which this one has not heard of yet.
+    // Check the stored token again: another broker may have renewed it, and the notification may
+    // still be pending.
     change(
         each->details.token_id,
         [now](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
@@ -307,7 +310,7 @@ void DelegationTokenStore::change(std::string id, Decision decide, ExpiryDone do
   change(wanted);
 }
 
-// Reads the token first: other brokers change it as well.
+// Reads the token first, because other brokers change it too.
 void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
   if (++wanted->attempts > kTokenAttemptsMax)
     return wanted->done(

@@ -1,7 +1,7 @@
-// Makes, renews and removes delegation tokens in ZooKeeper (/delegation_token/tokens), and follows
-// those that other brokers make, so that all brokers of a mixed cluster have the same. Every change
-// makes a notification that all brokers watch. Any broker serves any token; the controller removes
-// those that have expired.
+// Creates, renews and removes delegation tokens in ZooKeeper (/delegation_token/tokens), and
+// watches the changes of other brokers, so that all brokers of a mixed cluster have the same
+// tokens. Every change writes a notification that all brokers watch. Any broker serves requests for
+// any token, and the controller removes expired tokens.
 //
 // The node owns it, and uses it on the session's loop.
 #pragma once
@@ -23,13 +23,13 @@ namespace quokka {
 class DelegationTokenStore final : public ZookeeperListener {
  public:
   struct Settings {
-    std::string
-        secret;  // delegation.token.secret.key, the key of all HMACs; "": the cluster has no tokens
+    // delegation.token.secret.key, the key of all HMACs. If it is empty, tokens are disabled.
+    std::string secret;
     int64_t lifetime_ms_max = 0;
-    int64_t renewal_ms = 0;  // how long a token lives until it is renewed
+    int64_t renewal_ms = 0;  // how long a token is valid without a renewal
     Duration expiry_check_interval;
-    size_t tokens_max = 100'000;  // a broker of Kafka cannot start when it would have to list more
-                                  // than 4 MiB of names
+    // A Kafka broker cannot start if the list of token names exceeds 4 MiB.
+    size_t tokens_max = 100'000;
   };
   struct Ports {
     ZookeeperSession& session;
@@ -44,29 +44,30 @@ class DelegationTokenStore final : public ZookeeperListener {
   DelegationTokenStore(const DelegationTokenStore&) = delete;
   DelegationTokenStore& operator=(const DelegationTokenStore&) = delete;
 
-  // --- Any thread.
+  // --- These may be called on any thread.
   bool enabled() const { return !settings_.secret.empty(); }
   const DelegationTokens& tokens() const { return tokens_; }
 
-  // --- The session's loop. All but the first only if there are tokens.
+  // --- Call these on the session's loop. All except start() require enabled().
 
-  // Reads all tokens, and follows their changes. Does nothing if there are none.
+  // Reads all tokens and watches for changes. Does nothing if tokens are disabled.
   void start(Function<void(Status)> done);
 
   struct Wish {
     std::string owner, requester;
     std::vector<std::string> renewers;
-    int64_t lifetime_ms = 0;  // 0 or less: delegation.token.max.lifetime.ms
+    int64_t lifetime_ms = 0;  // 0 or less stands for delegation.token.max.lifetime.ms
   };
   void create(Wish wish, Function<void(Result<TokenPtr>)> done);
 
-  // Both answer when the token expires now. They are for its owner and renewers:
-  // DELEGATION_TOKEN_OWNER_MISMATCH for others.
+  // renew() and expire() report the token's new expiry time. Only its owner and renewers may use
+  // them, and other clients get DELEGATION_TOKEN_OWNER_MISMATCH.
   struct Extension {
     std::vector<uint8_t> hmac;
     std::string client;
-    int64_t period_ms =
-        0;  // from now; negative: the default for a renewal, the end of the token for an expiry
+    // Counted from now. If it is negative, renew() uses the default period, and expire() removes
+    // the token.
+    int64_t period_ms = 0;
   };
   using ExpiryDone = Function<void(Result<int64_t> expiry_timestamp_ms)>;
   void renew(const Extension& extension, ExpiryDone done);
@@ -81,13 +82,14 @@ class DelegationTokenStore final : public ZookeeperListener {
  private:
   struct Creation;
   struct Change;
-  // Gets the token as ZooKeeper has it, and returns when it shall expire; nullopt removes it.
+  // Takes the token as it is stored in ZooKeeper, and returns its new expiry time, or nullopt to
+  // remove it.
   using Decision = Function<Result<std::optional<int64_t>>(const DelegationTokens::Token& now)>;
 
   void load();
   void on_loaded(const Status& status);
   void on_changes(const std::vector<ChangeNotifications::Change>& changes, Task done);
-  // `done` does not come if the session expires: the next one loads all tokens again.
+  // `done` is not called if the session expires. The next session reloads all tokens.
   void read(const std::string& id, Task done);
   Result<TokenPtr> take(const std::string& id, const ZnodeData& data);
   TokenPtr with_hmac(znodes::DelegationToken details) const;
@@ -106,12 +108,12 @@ class DelegationTokenStore final : public ZookeeperListener {
   DelegationTokens& tokens_;
   ChangeNotifications changes_;
   bool started_ = false;
-  Function<void(Status)> on_started_;          // until the first load is done
-  std::optional<MonoTime> expiry_checked_at_;  // while this broker is the controller
-  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
+  Function<void(Status)> on_started_;          // set until the first load completes
+  std::optional<MonoTime> expiry_checked_at_;  // set while this broker is the controller
+  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // changes with each session
 };
 
-// From delegation.token.*.
+// Reads the delegation.token.* configs.
 DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& config);
 
 }  // namespace quokka

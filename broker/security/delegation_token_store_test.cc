@@ -42,7 +42,7 @@ struct TokenBroker {
   }
   using Extend = void (DelegationTokenStore::*)(const DelegationTokenStore::Extension&,
                                                 DelegationTokenStore::ExpiryDone);
-  // How many milliseconds from now the token expires.
+  // Returns the number of milliseconds until the token expires.
   Result<int64_t> extend(Extend how, const DelegationTokens::Token& token,
                          const std::string& client, int64_t period_ms) {
     std::optional<Result<int64_t>> expiry_ms;
@@ -86,7 +86,7 @@ TEST_F(DelegationTokenStoreTest, ReadsWhatKafkaWrote) {
   const TokenBroker broker(server, loop, 1);
   ASSERT_TRUE(broker.started);
   ASSERT_EQ(broker.tokens.all().size(), 1u);
-  // What Kafka told its client.
+  // This is the HMAC that Kafka returned to its client.
   EXPECT_EQ(
       to_base64(broker.tokens.all()[0]->hmac),
       "eNJ549yGOBeGHy3RXiWQMz5OhvP4DuzpEiWHt/qeJdyc3GGY0PYsEmjvczHtf0sxT0mL1twmnbsLtbK9nlIqYA==");
@@ -171,8 +171,9 @@ TEST_F(DelegationTokenStoreTest, AChangeWhoseNotificationCannotBeWrittenFails) {
   const DelegationTokens::TokenPtr token = broker.create().value();
   const std::string changes(znodes::kDelegationTokenChanges);
   server.erase(changes);
+  // An ephemeral znode cannot have children.
   broker.zk.create(changes, std::nullopt, CreateMode::ephemeral,
-                   [](ZkOutcome, const std::string&) {});  // it cannot have children
+                   [](ZkOutcome, const std::string&) {});
   EXPECT_FALSE(broker.create());
   EXPECT_FALSE(broker.extend(kRenew, *token, kOwner, 2 * kHour));
   EXPECT_FALSE(broker.extend(kExpire, *token, kOwner, -1));
@@ -190,7 +191,7 @@ TEST_F(DelegationTokenStoreTest, TheControllerRemovesWhatHasExpired) {
   loop.advance(Duration::seconds(61 * 60));
   check(one, false);
   EXPECT_TRUE(server.has(path_of(*token)));
-  // The controller has not heard of the renewal when it looks.
+  // The controller checks for expiry before it has been notified of the renewal.
   controller.zk.hold();
   znodes::DelegationToken later = renewed->details;
   later.expiry_timestamp_ms += kHour;

@@ -9,7 +9,7 @@ namespace quokka {
 
 void DelegationTokens::set(TokenPtr token) {
   MutexLock lock(mutex_);
-  // The HMAC depends on the id only, so that the credentials stay.
+  // The HMAC depends only on the id, so the derived credentials stay valid.
   tokens_[token->details.token_id].token.swap(token);
 }
 

@@ -1,6 +1,6 @@
-// The delegation tokens of the cluster (KIP-48), as this broker knows them: DelegationTokenStore
-// follows them in ZooKeeper. A client that knows the HMAC of a token logs in as its owner, with the
-// token's id as user and the HMAC in base64 as password. Any thread.
+// This broker's cache of the cluster's delegation tokens (KIP-48), which DelegationTokenStore keeps
+// up to date from ZooKeeper. A client that knows the HMAC of a token authenticates as its owner,
+// with the token id as the user name and the HMAC in base64 as the password. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -35,26 +35,27 @@ class DelegationTokens {
     ScramCredential credential;
   };
 
-  // Replaces the token that has the id.
+  // Adds the token, or replaces the one with the same id.
   void set(TokenPtr token) EXCLUDES(mutex_);
   void remove(std::string_view id) EXCLUDES(mutex_);
-  // Removes all others.
+  // Removes all tokens whose id is not in `ids`.
   void keep_only(std::vector<std::string> ids) EXCLUDES(mutex_);
 
   size_t size() const EXCLUDES(mutex_);
   std::vector<TokenPtr> all() const EXCLUDES(mutex_);
-  // nullptr if there is none.
+  // Returns nullptr if there is no such token.
   TokenPtr find_by_hmac(Bytes hmac) const EXCLUDES(mutex_);
-  // What a client that logs in with the token must prove to know; nullopt if there is no such
-  // token. The first login with a token takes milliseconds. `mechanism` is one of SCRAM's.
+  // Returns the token and the SCRAM credential against which its client is verified, or nullopt if
+  // there is no such token. The first call for a token and mechanism derives the credential, which
+  // takes milliseconds. `mechanism` must be a SCRAM mechanism.
   std::optional<Login> login(std::string_view mechanism, std::string_view id) const
       EXCLUDES(mutex_);
 
  private:
   struct Known {
     TokenPtr token;
-    std::map<std::string, ScramCredential, std::less<>>
-        credentials;  // by mechanism, once somebody has logged in
+    // By mechanism. Each is derived on first use.
+    std::map<std::string, ScramCredential, std::less<>> credentials;
   };
 
   mutable Mutex mutex_;

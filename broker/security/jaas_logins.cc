@@ -9,8 +9,8 @@
 namespace quokka {
 namespace {
 
-// Kafka runs every module of a section for every mechanism. So a module that cannot be used stands
-// in for all mechanisms, and fails each listener that uses the section.
+// Kafka runs every login module of a section for every mechanism. So an unusable module is returned
+// for all mechanisms, which fails each listener that uses the section.
 std::string entry_for_mechanism(const char* mechanism, const std::vector<JaasEntry>& entries,
                                 const Properties& java_properties) {
   const auto unusable = std::ranges::find_if(entries, [&](const JaasEntry& each) {
@@ -27,12 +27,12 @@ std::string entry_for_mechanism(const char* mechanism, const std::vector<JaasEnt
 Status add_jaas_logins(const Properties& java_properties, ConfigSources& sources) {
   const Result<JaasSections> sections = jaas_file(java_properties);
   if (!sections) return sections.error();
-  // As in Kafka, the section of a listener takes the place of the general one, also for mechanisms
-  // that it lacks: these get an empty value.
+  // As in Kafka, a listener's section replaces the general one entirely. The mechanisms that it
+  // lacks get an empty value.
   const auto add = [&](const std::string& listener, const std::vector<JaasEntry>& entries) {
     for (const char* mechanism :
          {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"}) {
-      // The listener keeps its letter case, which ListenerKeys judges.
+      // The listener name keeps its letter case, which ListenerKeys checks.
       const std::string key = "listener.name." + listener + "." +
                               boost::to_lower_copy(std::string(mechanism)) + ".sasl.jaas.config";
       if (!sources.fixed.contains(boost::to_lower_copy(key)))

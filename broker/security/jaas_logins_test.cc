@@ -19,7 +19,7 @@ class JaasLoginsTest : public ::testing::Test {
   }
   ~JaasLoginsTest() override { std::filesystem::remove_all(directory_); }
 
-  // The settings of a broker that was started with this JAAS file.
+  // Returns the configs of a broker that was started with this JAAS file.
   Result<ConfigSources> settings_with(const std::string& jaas, Properties keys = {}) {
     std::ofstream(directory_ + "/jaas.conf") << jaas;
     ConfigSources sources;

@@ -5,8 +5,8 @@
 namespace quokka {
 namespace {
 
-// RFC 4752: the first byte says which security layers there are, the other three how long a message
-// may be.
+// RFC 4752: the first byte is a bit mask of security layers, and the other three bytes are the
+// maximum message size.
 constexpr char kOnlyNoLayer = 1;
 constexpr size_t kChoiceBytesMin = 4;
 
@@ -45,8 +45,8 @@ Result<SaslExchange::Step> KerberosExchange::offer_layers() {
   return Step{*std::move(offer), false};
 }
 
-// The name to act as, which may follow, does not count: as in Kafka, the client is whom its ticket
-// names.
+// The authorization identity that may follow is ignored. As in Kafka, the client's identity comes
+// from its ticket.
 Result<SaslExchange::Step> KerberosExchange::take_choice(std::string_view message) {
   const Result<std::string> choice = context_.unwrap(message);
   if (!choice) return refusal(choice.error().message);
@@ -59,7 +59,7 @@ Result<SaslExchange::Step> KerberosExchange::take_choice(std::string_view messag
   return Step{std::nullopt, true};
 }
 
-// Kafka's sentence, which tells the client nothing about what is wrong.
+// Returns Kafka's error message, which does not reveal the cause to the client.
 Error KerberosExchange::refusal(std::string reason) {
   reason_ = std::move(reason);
   return {ErrorCode::SASL_AUTHENTICATION_FAILED,

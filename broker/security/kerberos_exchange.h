@@ -1,5 +1,5 @@
-// The broker's side of SASL's mechanism GSSAPI (RFC 4752): clients that log in with a ticket of
-// Kerberos.
+// The broker's side of the SASL mechanism GSSAPI (RFC 4752), which authenticates clients by their
+// Kerberos tickets.
 #pragma once
 
 #include <memory>
@@ -13,13 +13,14 @@
 
 namespace quokka {
 
-// What a listener needs to know its clients. Immutable; any thread.
+// The service credential and name mapping with which a listener authenticates clients. It is
+// immutable, so any thread may use it.
 struct KerberosService {
   std::shared_ptr<const GssCredential> credential;
   KerberosNames names;
 
-  // `login` is that of the broker itself, whose key tab also proves it to clients. INVALID_CONFIG
-  // names what cannot be used.
+  // `login` is the broker's own Kerberos login, whose keytab also proves its identity to clients.
+  // An INVALID_CONFIG error names the unusable setting.
   static Result<std::shared_ptr<const KerberosService>> make(
       const KerberosLogin& login, const std::vector<std::string>& name_rules);
 };

@@ -8,7 +8,8 @@
 namespace quokka {
 namespace {
 
-// With the values put in for $0, $1 and $2. nullopt if the format asks for another.
+// Substitutes the values for $0, $1 and $2. Returns nullopt if the format refers to any other
+// value.
 std::optional<std::string> formatted(std::string_view format,
                                      const std::vector<std::string>& values) {
   std::string text;
@@ -28,7 +29,8 @@ std::optional<std::string> formatted(std::string_view format,
   return text;
 }
 
-// The realm first, then one or two components. Empty for a name with more.
+// Returns the realm, followed by one or two components. The result is empty if the principal has no
+// realm or more components.
 std::vector<std::string> parts_of_principal(const std::string& principal) {
   const size_t at = principal.find('@');
   if (at == std::string::npos || principal.find_first_of("/@", at + 1) != std::string::npos)
@@ -76,8 +78,8 @@ Result<KerberosNames::Rule> KerberosNames::parse_rule(const std::string& text) {
     return invalid_request("RULE:[ is not followed by a number, a colon, a format and ]");
   rule.components = *components;
   rule.format = *format;
-  // Kafka takes a format that asks for more than there is, and then refuses every client that the
-  // rule fits.
+  // Kafka accepts a format that refers to a missing component, and then rejects every client that
+  // the rule matches. Here it is a config error.
   if (rule.components <= 2 &&
       !formatted(rule.format, std::vector<std::string>(rule.components + 1)))
     return invalid_request("its format asks for a component that such a name lacks");
@@ -157,7 +159,8 @@ Result<std::string> KerberosNames::short_name(const std::string& principal,
     if (!applied) return nameless(applied.error().message);
     std::optional<std::string> name = *applied;
     if (!name) continue;
-    // Other rules are not tried: a name that looks like another principal's must not slip through.
+    // Later rules are not tried, because a name that looks like another principal must not slip
+    // through.
     if (name->empty() || name->find_first_of("/@") != std::string::npos)
       return nameless("the rule " + rule.text + " makes '" + *name + "' of the principal " +
                       principal + ", which is not a simple name");

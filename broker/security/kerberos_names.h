@@ -1,18 +1,18 @@
-// sasl.kerberos.principal.to.local.rules: what a client is called that logs in with Kerberos. The
-// first rule that fits the principal counts.
+// Implements sasl.kerberos.principal.to.local.rules, which maps the Kerberos principal of a client
+// to a short name. The first rule that matches the principal applies.
 //
-//   rule      := "DEFAULT" | "RULE:[" components ":" format "]" [ "(" pattern ")" ] [ "s/" pattern
-//   "/" replacement "/" ["g"] ] ["/"] ["L" | "U"]
+//   rule := "DEFAULT"
+//         | "RULE:[" components ":" format "]" [ "(" pattern ")" ]
+//           [ "s/" pattern "/" replacement "/" ["g"] ] ["/"] ["L" | "U"]
 //
-//   RULE:[1:$1@$0](.*@PARTNER.COM)s/@.*//,DEFAULT     alice@PARTNER.COM becomes alice, and names of
-//   this broker's realm lose what follows their first
-//                                                     component:
-//                                                     kafka/broker-1.example.com@EXAMPLE.COM
-//                                                     becomes kafka
+// `components` is the number of components before the realm, 1 or 2. In the format, $0 is the
+// realm, and $1 and $2 are the components. The first pattern must match the whole formatted name,
+// and the second is replaced in it. L and U convert to lower and upper case. DEFAULT keeps the
+// first component of the names in this broker's realm. For example:
 //
-// `components` is how many the name has before its realm, 1 or 2. In the format, $0 is the realm,
-// $1 and $2 are the components. The first pattern has to fit all of what the format gives, the
-// second is replaced in it. L and U change the case.
+//   RULE:[1:$1@$0](.*@PARTNER.COM)s/@.*//,DEFAULT
+//
+// maps alice@PARTNER.COM to alice, and kafka/broker-1.example.com@EXAMPLE.COM to kafka.
 #pragma once
 
 #include <optional>
@@ -26,14 +26,15 @@
 
 namespace quokka {
 
-// Immutable. Any thread.
+// This class is immutable, so any thread may use it.
 class KerberosNames {
  public:
-  // INVALID_CONFIG names the rule that cannot be read.
+  // An INVALID_CONFIG error names the rule that cannot be parsed.
   static Result<KerberosNames> parse(const std::vector<std::string>& rules,
                                      std::string default_realm);
 
-  // The name without "User:". The error says why the client has none; it is refused, as in Kafka.
+  // Returns the name without "User:", or an error that explains why no name results. Such a client
+  // is rejected, as in Kafka.
   Result<std::string> short_name(const std::string& principal,
                                  CaseMapping with_case = &with_java_case) const;
 
@@ -49,9 +50,9 @@ class KerberosNames {
     LetterCase letters = LetterCase::as_is;
   };
 
-  // The error's message is only why.
+  // The error message has only the reason, and does not name the rule.
   static Result<Rule> parse_rule(const std::string& text);
-  // nullopt if the rule does not fit.
+  // Returns nullopt if the rule does not match.
   Result<std::optional<std::string>> apply(
       const Rule& rule, const std::vector<std::string>& realm_and_components) const;
 

@@ -7,7 +7,7 @@
 namespace quokka {
 namespace {
 
-// The name, or "refused", or "unreadable" for the rules.
+// Returns the short name, "refused" if there is none, or "unreadable" if the rules are invalid.
 std::string local_name(std::string_view rules, const std::string& principal) {
   const std::vector<std::string_view> each = between_commas(rules);
   const Result<KerberosNames> names =
@@ -63,7 +63,7 @@ TEST(KerberosNames, RulesThatCannotBeReadAreNamed) {
        {"RULE:[1:$1", "RULE:[:$1]", "rule:[1:$1]", "DEFAULT DEFAULT", "DEFAULT/L", "RULE:[1:$1]x",
         "RULE:[1:$1]s/a/b", "RULE:[1:$1](", "RULE:[1:$1](a()", "RULE:[1:$1]s/[/b/"})
     EXPECT_EQ(local_name(wrong, "a@b"), "unreadable") << wrong;
-  // Kafka finds these when a client logs in.
+  // Kafka detects these errors only when a client authenticates.
   for (const char* wrong : {"RULE:[1:$2]", "RULE:[1:$]", "RULE:[1:$1]s/b/$3/"})
     EXPECT_EQ(local_name(wrong, "a@b"), "unreadable") << wrong;
   const Result<KerberosNames> names = KerberosNames::parse({"DEFAULT", "RULE:[x]"}, "");

@@ -10,7 +10,7 @@
 namespace quokka {
 namespace {
 
-// Replaces every match. The text stays as it is if it is not UTF-8.
+// Replaces every match. Text that is not valid UTF-8 is returned unchanged.
 std::string with_replaced(const std::string& text, const std::string& pattern, const char* by) {
   const JavaPattern compiled = JavaPattern::compile(pattern).value();
   const auto replacement = compiled.replacement(by, JavaPattern::MissingGroup::is_an_error);

@@ -14,7 +14,7 @@ Error unreadable(std::string_view rule, const std::string& why = "") {
                         "between commas");
 }
 
-// The text up to the next slash that has no backslash before it; takes it off with the slash.
+// Returns the text up to the next unescaped slash, and removes it and the slash from `text`.
 std::optional<std::string> take_part(std::string_view& text) {
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '/') {
@@ -68,11 +68,11 @@ std::optional<std::string> PrincipalMapping::name_of(const std::string& distingu
                                                      CaseMapping with_case) const {
   for (const Rule& rule : rules_) {
     if (!rule.change) return distinguished_name;
-    // A later rule must not name whom this one might have named.
+    // If matching fails, stop: a later rule must not map a name that this rule might have matched.
     const Result<bool> fits = rule.change->pattern.fits(distinguished_name);
     if (!fits) return std::nullopt;
     if (!*fits) continue;
-    // As Kafka: a pattern that also fits a part of the name is replaced in each such part.
+    // As in Kafka, every match of the pattern within the name is replaced.
     Result<std::string> name =
         rule.change->pattern.replace(distinguished_name, rule.change->replacement, true);
     if (!name) return std::nullopt;

@@ -1,8 +1,10 @@
-// ssl.principal.mapping.rules: what a client is called that shows a certificate. The first rule
-// whose pattern fits the whole distinguished name counts.
+// Implements ssl.principal.mapping.rules, which maps the distinguished name in a client certificate
+// to a principal name. The first rule whose pattern matches the whole distinguished name applies.
+// For example:
 //
-//   RULE:^CN=(.*?),OU=Users.*$/$1/L,DEFAULT        "CN=Alice,OU=Users,O=Example" becomes alice, all
-//   others keep their distinguished name
+//   RULE:^CN=(.*?),OU=Users.*$/$1/L,DEFAULT
+//
+// maps "CN=Alice,OU=Users,O=Example" to alice. Names that do not match stay unchanged.
 #pragma once
 
 #include <optional>
@@ -16,14 +18,14 @@
 
 namespace quokka {
 
-// Immutable. Any thread.
+// This class is immutable, so any thread may use it.
 class PrincipalMapping {
  public:
-  // INVALID_CONFIG names the rule that cannot be read.
+  // An INVALID_CONFIG error names the rule that cannot be parsed.
   static Result<PrincipalMapping> parse(std::string_view rules);
 
-  // The name without "User:". nullopt if no rule fits, or a pattern takes too long. Such a client
-  // is refused, as in Kafka.
+  // Returns the name without "User:", or nullopt if no rule matches or a pattern takes too long.
+  // Such a client is rejected, as in Kafka.
   std::optional<std::string> name_of(const std::string& distinguished_name,
                                      CaseMapping with_case = &with_java_case) const;
   // The name as releases up to 61bf79a spelled it, from DistinguishedName::decoded. The rules see
@@ -37,7 +39,7 @@ class PrincipalMapping {
       JavaPattern pattern;
       JavaPattern::Replacement replacement;
     };
-    std::optional<Change> change;  // nullopt: DEFAULT
+    std::optional<Change> change;  // nullopt for DEFAULT
     LetterCase letters = LetterCase::as_is;
   };
 

@@ -12,7 +12,7 @@ namespace {
 // Enough for a fetch of as many partitions as a request may name.
 constexpr size_t kExemptionArenaBytesMax = 16 << 20;
 
-// False also for a request that cannot be decoded, which its handler rejects.
+// Also returns false for a request that cannot be decoded, which its handler rejects.
 template <class Request, class ReplicaOf>
 bool names_a_replica(Call& call, ReplicaOf replica_of) {
   Arena arena(std::min(call.body().size() * Arena::kExpansionMax, kExemptionArenaBytesMax));

@@ -6,9 +6,10 @@
 
 namespace quokka {
 
-// True for a request of a kind that only brokers send, on a listener that accepts such requests,
-// from a principal with ClusterAction. The client id plays no part, because the client chooses it.
-// `is_api_of_brokers` says that only brokers send this API. Call it on the connection's loop.
+// Returns true for a kind of request that only brokers send, on a listener that accepts such
+// requests, from a principal with ClusterAction. The client id is ignored, because the client
+// chooses it. `is_api_of_brokers` means that only brokers send this API. Call this on the
+// connection's loop.
 bool is_exempt_from_quotas(Call& call, bool is_api_of_brokers, const Authorizer& authorizer);
 
 }  // namespace quokka

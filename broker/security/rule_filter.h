@@ -1,4 +1,4 @@
-// Which rules a DescribeAcls or DeleteAcls request means. PURE.
+// Selects the ACLs that a DescribeAcls or DeleteAcls request refers to. PURE.
 #pragma once
 
 #include <optional>
@@ -8,10 +8,10 @@
 
 namespace quokka {
 
-// What is `any`, or has no value, fits everything.
+// A field that is `any` or has no value matches everything.
 struct RuleFilter {
   ResourceType type = ResourceType::any;
-  // match: all patterns that count for the name, the wildcard and prefixes of it too.
+  // `match` selects all patterns that apply to the name, including the wildcard and its prefixes.
   PatternKind kind = PatternKind::any;
   std::optional<std::string> name, principal, host;
   Operation operation = Operation::any;

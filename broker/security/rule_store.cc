@@ -20,8 +20,8 @@ znodes::PatternType pattern_of(PatternKind kind) {
                                        : znodes::PatternType::literal;
 }
 
-// The rules in a znode. One that is not known refuses them all: leaving out a denial would allow
-// too much.
+// Parses the ACLs in a znode. One unknown entry fails the whole znode, because skipping a deny ACL
+// would allow too much.
 Result<std::vector<AccessRule>> rules_in(const std::string& path, const ZnodeData& data) {
   const Result<std::vector<znodes::AclEntry>> entries = znodes::parse_acls(path, data.value_or(""));
   if (!entries) return entries.error();
@@ -34,8 +34,8 @@ Result<std::vector<AccessRule>> rules_in(const std::string& path, const ZnodeDat
   return rules;
 }
 
-// Stands for rules that cannot be read: nobody may do anything with the resource until they are
-// repaired.
+// Stands in for ACLs that cannot be parsed. It denies all access to the resource until the znode is
+// fixed.
 std::vector<AccessRule> nothing_allowed() {
   return {{std::string(kEverybody), std::string(kWildcard), Operation::all, Permission::deny}};
 }
@@ -61,7 +61,7 @@ Notification acl_notification(const ResourcePattern& resource) {
   return {parent + "/acl_changes_", encode(change)};
 }
 
-// `version`: nullopt if there is no znode.
+// `version` is nullopt if the znode does not exist.
 std::vector<ZkOp> acl_write(const std::string& path, const std::vector<AccessRule>& rules,
                             std::optional<int32_t> version) {
   if (rules.empty())
@@ -79,7 +79,7 @@ struct RuleStore::Loading {
   size_t parts_left = 0;
   std::vector<Authorizer::Change> rules;
   Status outcome;
-  bool is_cut_off = false;  // the session expired, and the next one loads again
+  bool is_cut_off = false;  // the session expired, and the next one reloads
 };
 
 struct RuleStore::Editing {
@@ -128,7 +128,8 @@ void RuleStore::start(Function<void(Status)> done) {
 
 void RuleStore::on_session(SessionEvent event) {
   if (event == SessionEvent::expired) ++*round_;
-  // Notifications live for a quarter of an hour; a session may have been gone for longer.
+  // Notifications are deleted after 15 minutes, and the broker may have had no session for longer.
+  // So a new session reloads all ACLs.
   if (event == SessionEvent::established && started_) load();
 }
 
@@ -172,7 +173,7 @@ void RuleStore::load_type(const std::shared_ptr<Loading>& loading, PatternKind k
 void RuleStore::finish_part(const std::shared_ptr<Loading>& loading) {
   if (--loading->parts_left > 0 || loading->is_cut_off) return;
   if (loading_.lock() != loading)
-    return;  // a later load has replaced it, and gets the changes since
+    return;  // a later load has replaced this one, and receives the changes since then
   if (!loading->outcome) return on_loaded(loading->outcome);
   apply(std::move(loading->rules), true, [this] { on_loaded({}); });
 }
@@ -292,7 +293,7 @@ void RuleStore::write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp>
                       std::vector<AccessRule> rules) {
   auto written = [this, editing, rules = std::move(rules)](const MultiResult& result) mutable {
     const ZkOutcome outcome = result.outcome;
-    // After a lost connection nobody knows whether the rules were written. Another attempt reads
+    // After a connection loss it is unknown whether the ACLs were written. The next attempt reads
     // the znode again.
     if (outcome == ZkOutcome::bad_version || outcome == ZkOutcome::node_exists ||
         outcome == ZkOutcome::connection_loss)
@@ -320,7 +321,7 @@ void RuleStore::apply(std::vector<Authorizer::Change> changes, bool replaces_all
     pending_.changes = std::move(changes);
     pending_.replaces_all = true;
   } else {
-    // A load under way may have read the resource before the change.
+    // A load in progress may have read the resource before the change.
     if (const auto loading = loading_.lock())
       loading->rules.insert(loading->rules.end(), changes.begin(), changes.end());
     pending_.changes.insert(pending_.changes.end(), std::make_move_iterator(changes.begin()),

@@ -1,10 +1,10 @@
-// Follows the rules of the authorizer in ZooKeeper (/kafka-acl, /kafka-acl-extended), and changes
-// them as Kafka and its tools do, so that all brokers of a mixed cluster have the same. Every
-// change makes a notification that all brokers watch.
+// Watches the ACLs in ZooKeeper (/kafka-acl, /kafka-acl-extended), and changes them in the same way
+// as Kafka and its tools, so that all brokers of a mixed cluster have the same ACLs. Every change
+// writes a notification that all brokers watch.
 //
-// The node owns it, and uses it on the session's loop. Rules are put into the Authorizer on the
-// pool, since that takes as long as there are rules: changes that come meanwhile go together the
-// next time.
+// The node owns it, and uses it on the session's loop. It updates the Authorizer on the pool,
+// because the cost is proportional to the number of ACLs. Changes that arrive during an update are
+// batched into the next one.
 #pragma once
 
 #include <map>
@@ -21,18 +21,18 @@ namespace quokka {
 
 class RuleStore final : public ZookeeperListener {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   RuleStore(ZookeeperSession& session, Loop& loop, Pool& pool, Authorizer& authorizer);
   ~RuleStore();
   RuleStore(const RuleStore&) = delete;
   RuleStore& operator=(const RuleStore&) = delete;
 
-  // Reads all rules, and follows their changes. `done` comes when the Authorizer has them.
+  // Reads all ACLs and watches for changes. `done` is called once the Authorizer has the ACLs.
   void start(Function<void(Status)> done);
 
-  // Makes new rules of those that the resource has. It is called again if somebody else wrote in
-  // between. `done` comes when this broker's Authorizer has the result. Edits of a resource that
-  // arrive during a write of it are combined into the next write.
+  // An Edit computes the new ACLs of a resource from the current ones. It is called again if
+  // another writer changed them in between. `done` is called once this broker's Authorizer has the
+  // result. Edits that arrive during a write of the same resource are combined into the next write.
   using Edit = Function<std::vector<AccessRule>(std::vector<AccessRule> now)>;
   void change(ResourcePattern resource, Edit edit, Function<void(Status)> done);
 
@@ -49,7 +49,7 @@ class RuleStore final : public ZookeeperListener {
   void finish_part(const std::shared_ptr<Loading>& loading);
   void on_changes(PatternKind kind, const std::vector<ChangeNotifications::Change>& changes,
                   Task done);
-  // nullopt: the session has expired, and the next one loads all rules again.
+  // `done` gets nullopt if the session has expired. The next session reloads all ACLs.
   void read(const ResourcePattern& resource,
             Function<void(std::optional<Authorizer::Change>)> done);
   void write_queued(const ResourcePattern& resource);
@@ -68,9 +68,9 @@ class RuleStore final : public ZookeeperListener {
   Authorizer& authorizer_;
   ChangeNotifications literal_changes_, prefixed_changes_;
   bool started_ = false;
-  Function<void(Status)> on_started_;  // until the first load is done
+  Function<void(Status)> on_started_;  // set until the first load completes
 
-  std::weak_ptr<Loading> loading_;  // the load under way
+  std::weak_ptr<Loading> loading_;  // the load in progress
 
   struct QueuedEdit {
     Edit edit;
@@ -79,7 +79,7 @@ class RuleStore final : public ZookeeperListener {
   // Has an entry for each resource with a write in flight: the edits for the next write.
   std::map<ResourcePattern, std::vector<QueuedEdit>> queued_;
 
-  // What the Authorizer does not have yet.
+  // The changes that have not been applied to the Authorizer yet.
   struct Pending {
     std::vector<Authorizer::Change> changes;
     bool replaces_all = false;
@@ -87,7 +87,7 @@ class RuleStore final : public ZookeeperListener {
   };
   Pending pending_;
   bool applying_ = false;
-  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
+  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // changes with each session
 };
 
 }  // namespace quokka

@@ -18,7 +18,7 @@ struct LoopPool final : public Pool {
   Loop& loop;
 };
 
-// One broker with its session, rules and authorizer.
+// One broker with its session, ACLs and authorizer.
 struct Broker {
   Broker(FakeZookeeper& server, ManualLoop& loop)
       : zk(server, loop), pool(loop), store(zk, loop, pool, authorizer) {
@@ -155,8 +155,9 @@ TEST_F(RuleStoreTest, AChangeWhoseNotificationCannotBeWrittenFails) {
   LogCapture log;
   Broker broker(server, loop);
   server.erase("/kafka-acl-changes");
+  // An ephemeral znode cannot have children.
   broker.zk.create("/kafka-acl-changes", std::nullopt, CreateMode::ephemeral,
-                   [](ZkOutcome, const std::string&) {});  // it cannot have children
+                   [](ZkOutcome, const std::string&) {});
   EXPECT_FALSE(add(broker, kOrders, kRead).ok());
   EXPECT_FALSE(server.has("/kafka-acl/Topic/orders"));
   EXPECT_FALSE(broker.allows(Operation::read, ResourceType::topic, "orders"));

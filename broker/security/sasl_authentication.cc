@@ -98,8 +98,8 @@ void SaslAuthentication::on_message(CallPtr call, Pool& pool) {
   }
   const WallTime now = call->loop().wall_now();
   if (!exchange_->waits()) return on_step(std::move(call), exchange_->next(message, now));
-  // The message lies in the call, and the next request of the client comes when this one is
-  // answered.
+  // `message` points into the call, which the task keeps alive. The client's next request is served
+  // only after the response to this one.
   pool.run([exchange = exchange_, message, now, weak = std::weak_ptr(self_),
             waiting = std::move(call)]() mutable {
     Result<SaslExchange::Step> step = exchange->next(message, now);
@@ -126,7 +126,7 @@ void SaslAuthentication::on_step(CallPtr call, Result<SaslExchange::Step> step) 
   }
   const std::string reason = exchange_->reason(),
                     logged = reason.empty() ? why : mechanism_ + ": " + reason;
-  // A client that sends bare messages understands no error: its connection closes.
+  // Bare messages cannot carry an error, so the client only sees its connection close.
   if (version == kBareMessage) return refuse(std::move(call), bare(""), logged);
   SaslAuthenticateResponse response;
   response.error_code = ErrorCode::SASL_AUTHENTICATION_FAILED;
@@ -140,8 +140,8 @@ Duration SaslAuthentication::complete(Call& call) {
   Duration session = longest == settings->sessions_max.end() ? Duration() : longest->second;
   const std::optional<WallTime> expires = exchange_->expires();
   if (expires) {
-    // A token may have expired within the tolerated clock difference. 0 would mean a session
-    // without an end.
+    // A token may have expired already, within the allowed clock skew. The lifetime is at least 1
+    // ms, because 0 would mean an unlimited session.
     const Duration left =
         Duration::millis(std::max<int64_t>(1, expires->ms - call.loop().wall_now().ms));
     session = session > Duration() ? std::min(session, left) : left;
@@ -152,7 +152,7 @@ Duration SaslAuthentication::complete(Call& call) {
   call.peer().former_principal =
       exchange_->former_principal() == principal_ ? "" : exchange_->former_principal();
   exchange_.reset();
-  // Also for clients that cannot authenticate again: they connect again.
+  // The limit also applies to clients that cannot re-authenticate. They reconnect instead.
   session_ends_ = session > Duration() ? call.loop().now() + session : MonoTime();
   // As in Kafka, a token that is valid only thanks to the clock skew authenticates, but no request
   // is served with it.

@@ -1,12 +1,12 @@
-// The authentication of one connection by SASL, as Kafka's clients do it:
+// Authenticates one connection with SASL. Kafka clients send these requests:
 //
-//   ApiVersions             may come first, and is answered by its handler
+//   ApiVersions             may come first, and is served by its handler
 //   SaslHandshake           names the mechanism
-//   SaslAuthenticate ...    carry the messages of the mechanism; after SaslHandshake version 0 the
-//   messages come bare
+//   SaslAuthenticate ...    carry the mechanism's messages; after SaslHandshake version 0, the
+//                           messages are sent bare, without a request header
 //
-// Afterwards all other requests go to their handlers. The client may authenticate again at any
-// time, with the same mechanism and as the same user, and has to when its session ends
+// After that, all other requests go to their handlers. The client may re-authenticate at any time,
+// with the same mechanism and as the same user. It must do so before its session expires
 // (connections.max.reauth.ms, KIP-368).
 #pragma once
 
@@ -34,19 +34,19 @@ class SaslAuthentication final : public Authentication {
   void on_handshake(CallPtr call);
   void on_message(CallPtr call, Pool& pool);
   void on_step(CallPtr call, Result<SaslExchange::Step> step);
-  // Returns how long the session lasts; 0 is no limit.
+  // Returns the session lifetime, or 0 if it is unlimited.
   Duration complete(Call& call);
-  // Answers late, so that passwords cannot be tried quickly, and closes the connection. `why` is
-  // for the log.
+  // Sends the response after a delay, which slows down password guessing, and closes the
+  // connection. `why` is only logged.
   void refuse(CallPtr call, Response response, const std::string& why);
 
   const std::shared_ptr<const SaslServer> server_;
-  std::string mechanism_, principal_;       // principal_ is empty until the client is known
-  std::shared_ptr<SaslExchange> exchange_;  // the pool has it too while it waits
+  std::string mechanism_, principal_;       // principal_ is empty until the client is authenticated
+  std::shared_ptr<SaslExchange> exchange_;  // shared with the pool during a blocking step
   bool comes_bare_ = false;
   bool has_failed_ = false;
-  MonoTime session_ends_{};  // 0: never
-  // Tells what comes back from the pool whether this object is still there.
+  MonoTime session_ends_{};  // 0 if the session never expires
+  // Callbacks from the pool use a weak pointer to this to check that the object still exists.
   const std::shared_ptr<SaslAuthentication> self_{this, [](SaslAuthentication*) {}};
 };
 

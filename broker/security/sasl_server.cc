@@ -16,13 +16,14 @@ Error failed(std::string message) {
   return {ErrorCode::SASL_AUTHENTICATION_FAILED, std::move(message)};
 }
 
-// For the log. A client may send a name of any length.
+// Quotes a name for the log, and truncates it, because a client may send a name of any length.
 std::string in_quotes(std::string_view name) {
   constexpr size_t kShown = 200;
   return "'" + std::string(name.substr(0, kShown)) + (name.size() > kShown ? "...'" : "'");
 }
 
-// RFC 4616: the name to act as, the user and the password, with a zero byte between them.
+// RFC 4616: the message has the authorization id, the user name and the password, separated by zero
+// bytes.
 class PlainExchange final : public SaslExchange {
  public:
   explicit PlainExchange(std::shared_ptr<const SaslSettings> settings)
@@ -42,7 +43,7 @@ class PlainExchange final : public SaslExchange {
     if (user.empty()) return failed("Authentication failed: username not specified");
     if (password.empty()) return failed("Authentication failed: password not specified");
     const auto known = settings_->plain_users.find(user);
-    // A user that is not known takes as long as a wrong password.
+    // Rejecting an unknown user takes as long as rejecting a wrong password.
     const bool is_right = are_equal_secrets(
         digest_of(Digest::sha256, bytes_of(password)),
         digest_of(
@@ -68,8 +69,8 @@ class PlainExchange final : public SaslExchange {
   std::string user_, reason_;
 };
 
-// The client gives a user name, or the id of a delegation token. With a token it is logged in as
-// the token's owner.
+// The client sends a user name or the id of a delegation token. With a token, it is authenticated
+// as the token's owner.
 class ScramExchange final : public SaslExchange {
  public:
   ScramExchange(std::string_view mechanism, const Credentials& credentials)
@@ -95,8 +96,8 @@ class ScramExchange final : public SaslExchange {
           in_quotes(scram_.user());
       return refusal();
     }
-    // Expired tokens are known until the controller removes them. Only a client that has proved
-    // that it has the token is told.
+    // Expired tokens stay cached until the controller removes them. The expiry is revealed only to
+    // a client that has proved that it has the token.
     if (token_ && token_->has_expired(now))
       return failed("Authentication failed: the delegation token has expired");
     return Step{*std::move(answer), true};
@@ -119,7 +120,7 @@ class ScramExchange final : public SaslExchange {
     token_ = std::move(login->token);
     return std::move(login->credential);
   }
-  // Kafka's sentence, which tells nothing about what is wrong.
+  // Returns Kafka's error message, which does not reveal the cause.
   Error refusal() const {
     return failed(
         "Authentication failed during authentication due to invalid credentials with SASL "
@@ -133,21 +134,21 @@ class ScramExchange final : public SaslExchange {
   const std::string mechanism_;
   const Credentials& credentials_;
   ScramServer scram_;
-  DelegationTokens::TokenPtr token_;  // nullptr for users
+  DelegationTokens::TokenPtr token_;  // nullptr unless the client uses a token
   bool has_begun_ = false;
   std::string reason_;
 };
 
-// RFC 7628: "n,a=alice,", then "auth=Bearer <token>" and other pairs, each after a byte 1, and two
-// of these bytes at the end.
+// RFC 7628: the message is a header such as "n,a=alice,", then "auth=Bearer <token>" and other
+// pairs, each preceded by the byte 0x01, and finally two 0x01 bytes.
 class BearerExchange final : public SaslExchange {
  public:
   explicit BearerExchange(std::shared_ptr<const SaslSettings> settings)
       : settings_(std::move(settings)) {}
 
   Result<Step> next(std::string_view message, WallTime now) override {
-    // RFC 7628 tells the client of an error in a challenge first. This is its answer, and only now
-    // the login fails.
+    // RFC 7628 first reports an error to the client in a challenge. This message acknowledges it,
+    // and only now does the authentication fail.
     if (!problem_.empty()) return failed("Authentication failed: " + problem_);
     const std::optional<Parts> parts = parts_of(message);
     if (!parts) return failed("Invalid OAUTHBEARER client first message");

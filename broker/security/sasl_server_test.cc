@@ -1,5 +1,5 @@
-// Logins with tokens, from the keys of the identity provider to the exchange with the client, and
-// what the log says of logins that fail.
+// Tests OAUTHBEARER from the identity provider's JWKS to the exchange with the client, and the
+// reasons that are logged for failed authentications.
 #include "broker/security/sasl_server.h"
 
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ class TokenLogin : public ::testing::Test {
     std::ofstream(directory + "/keys.json") << key_set;
   }
 
-  // The user, or why there is none.
+  // Returns the authenticated user, or the reason for the failure.
   std::string login(const std::string& token, const std::string& header = "n,,",
                     WallTime now = kLoginTime) const {
     SaslSettings settings;
@@ -83,8 +83,8 @@ TEST_F(TokenLogin, ANewKeyIsReadAfterATokenThatNeedsIt) {
   EXPECT_EQ(login(second.sign(claims)), "User:alice,bob") << "the old keys stay";
 }
 
-// What the log says of a first message that is refused. The client's answer must not tell which
-// users there are.
+// Returns the logged reason for rejecting a first message. The response to the client must not
+// reveal which users exist.
 std::string reason_of_refusal(std::string_view mechanism, std::string_view message) {
   SaslSettings settings;
   settings.mechanisms = {"PLAIN", "SCRAM-SHA-256"};

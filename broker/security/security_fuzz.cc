@@ -1,9 +1,9 @@
-// Any text as what administrators, clients and identity providers hand to the security of a broker.
-// Nothing crashes; what was read is written and read alike; and nobody logs in without the password
-// or a token that the identity provider has signed.
+// Fuzzes the parsers of security input from administrators, clients and identity providers. It
+// checks that nothing crashes, that parsed values survive a round trip, and that no client
+// authenticates without the password or a token that the identity provider has signed.
 //
-// The first byte picks the parser. The second says whether the rest is the text, or changes to a
-// valid one.
+// The first byte selects the parser. The second selects whether the rest is the input itself or a
+// list of mutations of a valid input.
 #include <unistd.h>
 
 #include <cstdlib>
@@ -40,7 +40,7 @@ std::string file(const char* name) {
   return {std::istreambuf_iterator<char>(stream), {}};
 }
 
-// A server that knows alice by password and by token.
+// A server that authenticates alice by password and by token.
 class Logins {
  public:
   Logins() : token(issuer.sign(kHeader, kClaims)) {
@@ -64,7 +64,7 @@ class Logins {
     server.emplace(std::move(settings), credentials);
   }
 
-  // Both messages of a client; true if it is logged in then.
+  // Sends both client messages, and returns true if they authenticate the client.
   bool log_in(std::string_view mechanism, std::string_view first, std::string_view second) const {
     const std::unique_ptr<SaslExchange> exchange = server->begin_exchange(mechanism);
     Result<SaslExchange::Step> step = exchange->next(first, kNow);
@@ -90,8 +90,8 @@ void read_plain(const std::string& text) {
   if (logins().log_in("PLAIN", text, {}))
     QUOKKA_CHECK(text.ends_with(kPlainLogin), "a wrong password logs in");
 }
-// The messages stand on two lines. The server's part of the nonce is not known, so that no proof
-// can be right.
+// The two messages are on two lines. The input cannot know the server's part of the nonce, so no
+// proof can be valid.
 void read_scram(const std::string& text) {
   const size_t end = std::min(text.find('\n'), text.size());
   QUOKKA_CHECK(!logins().log_in("SCRAM-SHA-256", text.substr(0, end),
@@ -132,7 +132,8 @@ void read_credential(const std::string& text) {
                  "a credential is written otherwise than it was read");
 }
 void read_jaas(const std::string& text) { (void)parse_jaas(text); }
-// PKCS12 is OpenSSL's alone, and a number in it says for how long its password is hashed.
+// PKCS12 is skipped: OpenSSL alone parses it, and an iteration count in the input decides how long
+// hashing the password takes.
 void read_keys(const std::string& text) {
   if (text.find("-----BEGIN ") == std::string::npos && !is_java_key_store(text)) return;
   (void)read_key_store(text, "", "secret1");
@@ -197,7 +198,7 @@ const std::vector<Parser>& parsers() {
   return all;
 }
 
-// Each change names a place, and what happens there.
+// Applies mutations to the text. Each one is a position and an operation.
 std::string changed(std::string text, Choices& choices) {
   while (!choices.over()) {
     const size_t place = (choices.below(256) << 8 | choices.below(256)) % (text.size() + 1),

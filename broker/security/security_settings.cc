@@ -104,7 +104,7 @@ Status read_peer_login(const PeerSaslConfig& sasl, PeerSecurity& security) {
   return {};
 }
 
-// `owner` begins the error message.
+// `owner` is the prefix of the error message.
 Result<std::shared_ptr<CurrentTls>> tls_of(const std::string& owner, const TlsSettings& settings,
                                            TlsContext::Side side) {
   Result<std::shared_ptr<const TlsContext>> context = TlsContext::make(settings, side);

@@ -46,10 +46,11 @@ Result<ListenerSecurity> security_of(const ConfigSources& sources, const Listene
                                      const Credentials& credentials);
 Result<PeerSecurity> security_of_peers(const ConfigSources& sources, const Listeners& listeners);
 Result<AdminSecurity> security_of_admin(const ConfigSources& sources);
-// Tries all of the above that `config` needs, and keeps nothing.
+// Builds all of the above that `config` needs, to validate them, and discards the results.
 Status check_security(const ConfigSources& sources, const BrokerConfig& config);
 
-// The principal of this broker at the others. Empty if it depends on their mapping rules.
+// Returns the principal that the other brokers see for this one, or "" if it depends on their
+// mapping rules.
 std::string login_of_brokers(const ConfigSources& sources, const Listeners& listeners);
 Authorizer::Settings authorizer_settings(const BrokerConfig& config);
 

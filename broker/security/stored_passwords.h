@@ -1,5 +1,5 @@
-// The passwords among the settings of a broker: encrypted in /config/brokers/<id>, in plain text in
-// this process.
+// Encrypts and decrypts the passwords among a broker's dynamic configs. They are encrypted in
+// /config/brokers/<id>, and in plain text in this process.
 #pragma once
 
 #include <map>
@@ -12,39 +12,40 @@
 
 namespace quokka {
 
-// Whether a stored value is encrypted, by Kafka's rule: listener.name.<listener>.ssl.key.password,
-// for example.
+// Returns whether Kafka stores this config encrypted, as it does
+// listener.name.<listener>.ssl.key.password.
 bool is_stored_encrypted(std::string_view setting);
 
-// Settings as a broker uses them.
+// Configs with their passwords decrypted.
 struct OpenedSettings {
-  Properties settings;  // passwords that cannot be decoded are as they are stored
-  std::map<std::string, std::string> unreadable;  // their names, each with the reason
+  Properties settings;  // passwords that cannot be decrypted keep their stored value
+  std::map<std::string, std::string> unreadable;  // the keys of those passwords, with the reasons
 };
 
-// Constant. Each password takes milliseconds.
+// Immutable. Encrypting or decrypting a password takes milliseconds.
 class StoredPasswords {
  public:
-  // password.encoder.*
+  // Reads the password.encoder.* configs.
   explicit StoredPasswords(const BrokerConfig& config);
 
-  // With either secret.
+  // Decrypts the passwords with the current or the old secret.
   OpenedSettings open(const Properties& stored) const;
 
-  // The opposite, for settings of which some have changed since `opened`; what has not stays as it
-  // is in `stored`. INVALID_CONFIG without a secret.
+  // The inverse of open(). It encrypts the passwords in `wanted` that differ from `opened`, and
+  // keeps the values in `stored` for the others. Fails with INVALID_CONFIG if it needs a secret and
+  // none is set.
   Result<Properties> seal(Properties wanted, const OpenedSettings& opened,
                           const Properties& stored) const;
 
-  // After password.encoder.secret has changed: the settings with passwords encoded anew that only
-  // password.encoder.old.secret decodes. nullopt if there are none.
+  // Used after password.encoder.secret has changed. Returns the configs after re-encrypting the
+  // passwords that only password.encoder.old.secret decrypts, or nullopt if there are none.
   std::optional<Properties> renewed(const Properties& stored) const;
 
  private:
   Result<std::string> encode(std::string_view password) const;
 
-  PasswordEncoding encoding_;  // without a secret if none is set
-  std::string old_secret_;     // the same
+  PasswordEncoding encoding_;  // its secret is empty if none is configured
+  std::string old_secret_;     // empty if none is configured
 };
 
 }  // namespace quokka

@@ -1,5 +1,5 @@
-// Keeps the keys of an identity provider up to date: sasl.oauthbearer.jwks.endpoint.url, a file or
-// a web address.
+// Keeps the JWKS of an identity provider up to date. It comes from
+// sasl.oauthbearer.jwks.endpoint.url, which is a file or an HTTP(S) URL.
 #pragma once
 
 #include <atomic>
@@ -13,7 +13,7 @@
 
 namespace quokka {
 
-// Shared by the listener that checks tokens with them and by CertificateRenewal. Any thread.
+// The listener that validates tokens shares it with CertificateRenewal. Thread-safe.
 class TokenKeys {
  public:
   struct Source {
@@ -21,20 +21,19 @@ class TokenKeys {
     std::shared_ptr<const TlsContext> tls;  // for https
     Duration interval = Duration::seconds(3600);
   };
-  // INVALID_CONFIG for an address that is none, and for a file that cannot be used. A web address
-  // is first asked by look(), since the broker must be able to start while the identity provider
-  // does not run.
+  // Fails with INVALID_CONFIG for an invalid URL or an unusable file. An HTTP(S) URL is not fetched
+  // before look(), because the broker must be able to start while the identity provider is down.
   static Result<std::shared_ptr<TokenKeys>> open(Source source);
 
-  // nullptr before the first keys.
+  // Returns nullptr until the JWKS has been loaded once.
   std::shared_ptr<const WebKeys> get() const EXCLUDES(mutex_);
-  // Begins with the keys that `other` has read from the same address.
+  // Starts with the keys that `other` has read from the same URL.
   void begin_with(const TokenKeys& other) EXCLUDES(mutex_);
-  // Somebody has shown a token with a key that is not known. Providers change their keys, so the
-  // next look() reads them anew.
+  // Reports that a client presented a token with an unknown key. Providers rotate their keys, so
+  // the next look() reloads the JWKS.
   void miss() { is_missed_ = true; }
-  // Reads the keys anew if it is time; keeps those that it has if it cannot. Waits for files and
-  // for the network. One thread at a time.
+  // Reloads the JWKS if that is due, and keeps the old keys if it fails. Blocks on files and on the
+  // network. Only one thread at a time may call it.
   void look(WallTime now) EXCLUDES(mutex_);
 
  private:
@@ -42,7 +41,7 @@ class TokenKeys {
   Result<std::shared_ptr<const WebKeys>> read() const;
 
   const Source source_;
-  std::string file_;  // "" if it is a web address
+  std::string file_;  // empty for an HTTP(S) URL
   std::atomic<bool> is_missed_{false};
   WallTime due_{};
   mutable Mutex mutex_;

@@ -24,7 +24,7 @@ struct Algorithm {
   enum class Kind { rsa, rsa_pss, ec } kind;
   const char* digest;
   std::string_view curve = {};
-  size_t half_bytes = 0;  // of a signature with a curve
+  size_t half_bytes = 0;  // the size of each of the two numbers in an ECDSA signature
 };
 constexpr Algorithm kAlgorithms[] = {
     {"RS256", Algorithm::Kind::rsa, "SHA256"},
@@ -76,7 +76,7 @@ KeyPtr curve_key(const boost::json::object& from) {
   if (curve.empty() || algorithm == std::end(kAlgorithms) || !x || !y ||
       x->size() != algorithm->half_bytes || y->size() != algorithm->half_bytes)
     return nullptr;
-  std::vector<uint8_t> point{4};  // both coordinates follow
+  std::vector<uint8_t> point{4};  // 4 marks an uncompressed point: both coordinates follow
   point.insert(point.end(), x->begin(), x->end());
   point.insert(point.end(), y->begin(), y->end());
   const Builder parts(OSSL_PARAM_BLD_new());
@@ -86,7 +86,8 @@ KeyPtr curve_key(const boost::json::object& from) {
   return make_key("EC", parts.get());
 }
 
-// The two numbers of a signature, in the form that OpenSSL reads; empty if they are not that.
+// Converts the two numbers of an ECDSA signature to DER, which OpenSSL reads. The result is empty
+// if the signature has the wrong size.
 std::vector<uint8_t> der_of(Bytes signature, size_t half_bytes) {
   if (signature.size() != 2 * half_bytes) return {};
   const Owned<ECDSA_SIG, ECDSA_SIG_free> pair(ECDSA_SIG_new());
@@ -122,7 +123,7 @@ bool is_signed_by(EVP_PKEY* key, const Algorithm& algorithm, std::string_view te
 }  // namespace
 
 struct WebKeys::Key {
-  std::string id, algorithm, curve;  // "" if it names none
+  std::string id, algorithm, curve;  // each is empty if the key does not specify it
   bool is_rsa = false;
   KeyPtr key;
 

@@ -1,5 +1,5 @@
-// The public keys of an identity provider, as it publishes them (JSON Web Key Set, RFC 7517), and
-// the check of what it signed (RFC 7518): RS256, PS256 and ES256, and those with 384 and 512. PURE.
+// Parses the JWKS of an identity provider (JSON Web Key Set, RFC 7517), and verifies signatures
+// with it (RFC 7518). It supports RS256, PS256 and ES256, and their 384 and 512 variants. PURE.
 #pragma once
 
 #include <memory>
@@ -18,18 +18,18 @@ class object;
 
 namespace quokka {
 
-// Immutable. Any thread.
+// This class is immutable, so any thread may use it.
 class WebKeys {
  public:
-  // Keys of other kinds and purposes are left out. INVALID_CONFIG if the text is no key set or none
-  // is left.
+  // Keys of other types or uses are skipped. Fails with INVALID_CONFIG if the text is not a JWKS or
+  // has no usable key.
   static Result<std::shared_ptr<const WebKeys>> parse(std::string_view json);
   ~WebKeys();
   WebKeys(const WebKeys&) = delete;
   WebKeys& operator=(const WebKeys&) = delete;
 
   enum class Verdict { valid, invalid, unknown_key, unknown_algorithm };
-  // `id`: the one that the signer names; "" if it names none, and then every key is tried.
+  // `id` is the key id (kid) that the signer names. If it is empty, every key is tried.
   Verdict check(std::string_view algorithm, std::string_view id, std::string_view text,
                 Bytes signature) const;
 
@@ -39,7 +39,7 @@ class WebKeys {
   std::vector<std::unique_ptr<const Key>> keys_;
 };
 
-// "" if the object has no text of that name.
+// Returns the string member `name`, or "" if there is none.
 std::string text_in(const boost::json::object& from, std::string_view name);
 
 }  // namespace quokka
