@@ -1,4 +1,4 @@
-// Sends a request to one of several brokers whose answers are gathered.
+// Sends a request to one of several brokers whose responses are gathered.
 #pragma once
 
 #include <utility>
@@ -9,8 +9,8 @@
 
 namespace quokka {
 
-// The loop of the links. `take` runs once, before the gathering ends: with an error if there is no
-// answer within `patience`.
+// Call this on the loop of `links`. `take` runs once, before the gathering ends. It gets an error
+// if no response arrives within `patience`.
 template <class Response, class Request>
 void ask_broker(BrokerLinks& links, BrokerId broker, const Request& request, int16_t version,
                 Duration patience, Gathering& gathering,

@@ -11,7 +11,7 @@
 namespace quokka {
 namespace {
 
-constexpr int16_t kDescribeLogDirs = 2;  // of Apache Kafka 2.6 and later
+constexpr int16_t kDescribeLogDirs = 2;  // supported since Apache Kafka 2.6
 
 BrokerFigures figures_of(BrokerId broker, const DescribeLogDirsResponse& response) {
   BrokerFigures told{broker, std::string(text_of(response.history)), {}};

@@ -1,5 +1,5 @@
-// What the brokers of the cluster did over the last hour. Each keeps its own history, and is asked
-// for it over Kafka's protocol when somebody looks.
+// Collects the last hour's metrics of all brokers. Each broker keeps its own history, which is
+// requested on demand over the Kafka protocol.
 #pragma once
 
 #include <string>
@@ -13,12 +13,12 @@ namespace quokka {
 
 struct BrokerFigures {
   BrokerId broker;
-  std::string history;  // MetricHistory::json
+  std::string history;  // the output of MetricHistory::json
   std::vector<Traffic::TopicRate> busiest_topics;
 };
 
-// Call this on the loop of the links. `done` runs there too, with `own` and the answers that came
-// within `patience`. Brokers of Apache Kafka send none.
+// Call this on the loop of `links`. `done` runs there too, with `own` and the figures that arrived
+// within `patience`. Apache Kafka brokers send no figures.
 void ask_figures(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& others,
                  BrokerFigures own, WallTime after, Duration patience,
                  Function<void(const std::vector<BrokerFigures>&)> done);

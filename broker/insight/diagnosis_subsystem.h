@@ -13,7 +13,7 @@ class DiagnosisSubsystem final : public Subsystem {
   // `cleaner` is nullptr if log.cleaner.enable is false.
   DiagnosisSubsystem(NodeContext& context, const LogCleaner* cleaner);
 
-  // Any thread.
+  // May be called on any thread.
   Insight& insight() { return insight_; }
 
   void tick() override { insight_.tick(); }

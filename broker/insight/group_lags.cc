@@ -11,7 +11,7 @@
 namespace quokka {
 namespace {
 
-// Versions that Apache Kafka 3.0 and all later ones have.
+// Apache Kafka supports these versions since 3.0, except for ConsumerGroupDescribe (KIP-848).
 constexpr int16_t kListGroups = 4, kDescribeGroups = 5, kConsumerGroupDescribe = 0,
                   kOffsetFetch = 8;
 
@@ -29,7 +29,7 @@ void GroupLags::look(Ports ports, const std::vector<BrokerId>& coordinators, Dur
   gathering->all_are_asked();
 }
 
-// An error counts as an empty answer.
+// `take` is not called if the request fails.
 template <class Response, class Request>
 void GroupLags::ask(BrokerId broker, const Request& request, int16_t version, Gathering& gathering,
                     Function<void(const Response&)> take) {
@@ -78,8 +78,8 @@ void GroupLags::describe(BrokerId coordinator, const std::vector<std::string>& n
           group.state = each.group_state;
           group.protocol = each.protocol_data;
           group.members = each.members.size();
-          // That is the answer for a group of the consumer protocol, which has a request of its
-          // own.
+          // DescribeGroups reports a group of the consumer protocol as Dead. Such a group needs
+          // ConsumerGroupDescribe.
           if (each.group_state == "Dead")
             describe_consumer_group(coordinator, group.group, *gathering);
         }
@@ -110,7 +110,7 @@ void GroupLags::fetch_offsets(BrokerId coordinator, const std::vector<std::strin
   for (const std::string& name : names) {
     auto& group = groups.emplace_back();
     group.group_id = name;
-    group.topics = std::nullopt;  // all
+    group.topics = std::nullopt;  // all topics
   }
   OffsetFetchRequest request;
   request.groups = groups;
@@ -136,7 +136,7 @@ void GroupLags::take_offsets(const OffsetFetchResponse& response) {
 }
 
 void GroupLags::finish(const std::vector<ReadPosition>& positions) {
-  // Sorted by partition: the topics of each group come in order.
+  // The positions are sorted by partition, so the topics of each group arrive in order.
   for (const ReadPosition& position : positions) {
     const auto found = groups_.find(position.group);
     if (found == groups_.end()) continue;

@@ -1,7 +1,6 @@
-// Finds out how far groups are behind: by committed offsets of their coordinators, ends of
-// partitions at their leaders, and the first record that a group has not read. All of it is asked
-// over Kafka's protocol, so that brokers of Apache Kafka answer too, and old clients count like new
-// ones.
+// Computes the lag of consumer groups. It reads the committed offsets from the coordinators, and
+// the end offsets and first unread records from the partition leaders. It uses only the Kafka
+// protocol, so it also works with Apache Kafka brokers, and equally for old and new clients.
 #pragma once
 
 #include <cstdint>
@@ -21,14 +20,15 @@
 
 namespace quokka {
 
-// One look at the groups of some coordinators. It keeps itself alive until it has told the result.
-// The loop's own thread only.
+// Computes the lag of the groups of some coordinators once. The object keeps itself alive until it
+// has called `done`, and is used only on the thread of its loop.
 class GroupLags : public std::enable_shared_from_this<GroupLags> {
  public:
-  static constexpr size_t kGroupsMax = 2000;    // of one coordinator; others are left out
-  static constexpr size_t kGroupsAtOnce = 100;  // in one request
+  static constexpr size_t kGroupsMax = 2000;    // per coordinator; further groups are left out
+  static constexpr size_t kGroupsAtOnce = 100;  // per request
 
-  // `done` gets the groups by name. Brokers that do not answer within `patience` are left out.
+  // `done` gets the groups sorted by name. Brokers that do not respond within `patience` are left
+  // out.
   using Ports = UnreadRecords::Ports;
   using Done = Function<void(std::vector<GroupLag>)>;
   static void look(Ports ports, const std::vector<BrokerId>& coordinators, Duration patience,

@@ -17,10 +17,10 @@
 namespace quokka {
 namespace {
 
-constexpr int16_t kDescribeCluster = 0;  // of Apache Kafka 2.8 and later
+constexpr int16_t kDescribeCluster = 0;  // supported since Apache Kafka 2.8
 constexpr Duration kProblemsKept = Duration::seconds(2), kGroupsKept = Duration::seconds(5);
 constexpr Duration kOwnGroupsEvery = Duration::seconds(15), kScrapedWithin = Duration::seconds(180);
-// How long ZooKeeper may take to tell since when partitions are offline.
+// The timeout for reading from ZooKeeper when partitions went offline.
 constexpr Duration kTimesPatience = Duration::millis(400);
 constexpr size_t kTimesReadMax = 100, kSeriesMax = 10'000;
 
@@ -90,7 +90,7 @@ std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
   });
 }
 
-// --- What the cluster knows
+// --- Problems of the whole cluster
 
 void Insight::explain_all(const Question& question, Function<void(Problems)> done) {
   const auto found = std::make_shared<Problems>();
@@ -156,7 +156,7 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       });
 }
 
-// Adds partitions without a leader, and under-replicated partitions whose leaders did not answer.
+// Adds partitions without a leader, and under-replicated partitions whose leaders did not respond.
 void Insight::add_from_view(const Question& question, const std::set<BrokerId>& told,
                             const Gathered& found, const std::shared_ptr<Gathering>& gathering) {
   const ClusterViewPtr view = ports_.view.get();
@@ -167,7 +167,7 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
     if (!view->is_live(partition.leader)) {
       found->push_back(explain_offline(name, partition, *view, std::nullopt));
       if (++times_read > kTimesReadMax || !ports_.session.is_connected()) return;
-      // Only the time comes later, if ZooKeeper tells it soon enough.
+      // The problem is already recorded. Its start time is added if ZooKeeper responds in time.
       auto take = gathering->expect<std::optional<WallTime>>(
           [view, name, partition, found, at = found->size() - 1](std::optional<WallTime> since) {
             (*found)[at] = explain_offline(name, partition, *view, since);

@@ -1,8 +1,8 @@
-// Gathers what this broker and the others know about troubles and groups, when somebody looks: for
-// the pages /api/problems, /api/groups, /explain and /health/safe-to-stop, for `quokka explain`,
-// and for the lag of groups in the metrics. The reasons are found by coord/causes.
+// Gathers facts about problems and groups from this broker and the others, on demand. It serves the
+// pages /api/problems, /api/groups, /explain and /health/safe-to-stop, `quokka explain`, and the
+// group lag metrics. The code in coord/causes derives the causes from the facts.
 //
-// The node owns it. Answers are kept for some seconds, so that many who look cost as much as one.
+// The node owns it. Results are cached for a few seconds, so that many callers cost as much as one.
 #pragma once
 
 #include <atomic>
@@ -30,12 +30,12 @@ class ZookeeperSession;
 
 class Insight final : public Explainer {
  public:
-  static constexpr size_t kProblemsMax = 1000;  // that are told; the worst come first
-  static constexpr Duration kPatience =
-      Duration::millis(1500);  // with another broker, for somebody waits
+  static constexpr size_t kProblemsMax = 1000;  // per report; the most severe come first
+  // The timeout of requests to other brokers. It is short because a user is waiting.
+  static constexpr Duration kPatience = Duration::millis(1500);
 
-  // The loop is that of the ZooKeeper session. All outlive this; the loop runs nothing any more
-  // when it is destroyed.
+  // `loop` is the loop of the ZooKeeper session. All ports must outlive this object, and the loop
+  // must have stopped when this object is destroyed.
   struct Ports {
     Loop& loop;
     Streams& streams;
@@ -46,31 +46,32 @@ class Insight final : public Explainer {
   };
   Insight(BrokerId self, const LinkSettings& link, const Ports& ports, const OwnCauses::Ports& own);
 
-  // --- Any thread. `done` runs on the loop.
+  // --- These may be called on any thread. `done` runs on the loop.
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
-  // Of all groups of the cluster, with the time since they were looked at.
+  // Reports the lag of all groups in the cluster, and the age of that result.
   void groups(Function<void(const std::vector<GroupLag>&, Duration age)> done);
-  // Of all brokers that answer, since `after`.
+  // Reports the metrics since `after` of all brokers that respond.
   void figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
   std::vector<EndangeredPartition> endangered_by_stop() const;
   WallTime wall_now() const { return ports_.loop.wall_now(); }
-  // The lag of the groups that this broker coordinates, as found out last. It is found out again as
-  // long as somebody scrapes the metrics.
+  // Writes the most recently computed lag of the groups that this broker coordinates. tick() keeps
+  // refreshing it for as long as the metrics are being scraped.
   void collect(MetricSink& sink) EXCLUDES(mutex_);
 
-  // Loop. Every second.
+  // Called on the loop once a second.
   void tick();
 
  private:
   using Gathered = std::shared_ptr<Problems>;
 
-  // Whatever is wrong now, and which groups are late.
+  // Finds all current problems, including groups that lag.
   void find_all_problems(Function<void(Problems)> done);
-  // What all brokers know, and what the cluster's metadata say about those that do not tell.
+  // Collects the problems that the brokers report, and falls back on the cluster metadata for
+  // brokers that report nothing.
   void explain_all(const Question& question, Function<void(Problems)> done);
   struct Answers {
     Gathered found;
-    std::shared_ptr<std::set<BrokerId>> told;  // brokers that have told what they know
+    std::shared_ptr<std::set<BrokerId>> told;  // the brokers that have reported their problems
   };
   void ask_other(BrokerId broker, const Question& question, const Answers& answers,
                  Gathering& gathering);
@@ -85,7 +86,7 @@ class Insight final : public Explainer {
   Lookup<Problems> problems_;
   Lookup<std::vector<GroupLag>> groups_;
 
-  std::atomic<int64_t> scraped_at_us_{-1};  // -1: never
+  std::atomic<int64_t> scraped_at_us_{-1};  // -1 before the first scrape
   std::optional<MonoTime> own_groups_asked_at_;
   Mutex mutex_;
   std::vector<GroupLag> own_groups_ GUARDED_BY(mutex_);

@@ -10,7 +10,7 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
                                               WallTime now, bool is_asked) {
   RetentionFacts facts;
   std::shared_ptr<const SegmentList> segments;
-  std::optional<TimestampPlan> newest;  // of the whole log, if it has one segment only
+  std::optional<TimestampPlan> newest;  // set only if the log has a single segment
   {
     MutexLock lock(*log->mutex);
     const Log& stored = *log->log;
@@ -25,7 +25,8 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
     if (facts.is_active) newest = stored.reader().plan_timestamp_search(std::nullopt);
   }
   if (!is_asked) {
-    // A segment that was written so long ago should be gone, unless its timestamps say otherwise.
+    // Report only a segment whose modification time is beyond retention. It should have been
+    // deleted, unless its record timestamps keep it.
     if (!facts.deletes || facts.retention_ms < 0 || facts.is_active) return std::nullopt;
     const int64_t written_before_ms = now.ms - segments->front()->seal()->modified_ms;
     if (written_before_ms - check_interval.to_millis() <= facts.retention_ms) return std::nullopt;

@@ -1,6 +1,6 @@
-// Facts about the log of a partition for those who ask why records are still there, or cannot be
-// read yet (coord/causes/log_causes.h). Pool threads: timestamps of old segments may have to be
-// read.
+// Collects the facts about a partition's log that explain why records have not been deleted yet, or
+// cannot be read yet (coord/causes/log_causes.h). Call these functions on the pool, because they
+// may read the timestamps of old segments from disk.
 #pragma once
 
 #include <optional>
@@ -12,14 +12,15 @@ namespace quokka {
 
 class LogCleaner;
 
-// nullopt if nobody asked and nothing points to a trouble, or if the log cannot be read.
+// Returns nullopt if `is_asked` is false and nothing indicates a problem, or if the log cannot be
+// read.
 std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Duration check_interval,
                                               WallTime now, bool is_asked);
-// nullopt if the log is not compacted, or if nobody asked and it can be cleaned. `cleaner`: nullptr
-// unless log.cleaner.enable.
+// Returns nullopt if the log is not compacted, or if `is_asked` is false and the log is cleanable.
+// `cleaner` is nullptr if log.cleaner.enable is false.
 std::optional<CleaningFacts> cleaning_facts(const PartitionLogPtr& log, const LogCleaner* cleaner,
                                             bool is_asked);
-// The transaction that holds the last stable offset back.
+// Returns the open transaction that holds back the last stable offset.
 std::optional<OpenTransaction> oldest_transaction(const PartitionLogPtr& log);
 
 }  // namespace quokka

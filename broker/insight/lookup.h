@@ -1,5 +1,5 @@
-// Caches a value that takes long to compute. It is computed when somebody asks and the cached one
-// is too old; all who ask meanwhile share the result.
+// Caches a value that is expensive to compute. It is computed on demand when the cached value is
+// too old, and all callers that arrive in the meantime share the result.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace quokka {
 
-// The loop's own thread only.
+// This class is used only on the thread of its loop.
 template <class T>
 class Lookup {
  public:
@@ -21,7 +21,7 @@ class Lookup {
     MonoTime at;
   };
   using FoundPtr = std::shared_ptr<const Found>;
-  // Calls its argument once, on the loop.
+  // Computes the value and passes it to its argument, once and on the loop.
   using FindOut = Function<void(Function<void(T)>)>;
 
   Lookup(Loop& loop, Duration kept, FindOut find_out)

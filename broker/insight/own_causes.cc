@@ -29,14 +29,14 @@ namespace quokka {
 namespace {
 
 constexpr size_t kGroupsDescribedMax = 200, kDeletionsMax = 100, kTransactionsMax = 100;
-// Shorter transactions are everyday.
+// Shorter transactions are normal, and are not reported.
 constexpr Duration kTransactionLong = Duration::seconds(60);
 constexpr Duration kRefusedLately = Duration::seconds(300);
-// With each of the questions about unread records. Whoever asks this broker waits
+// The timeout of each request about unread records. The broker that queries this one waits only
 // Insight::kPatience for all of them.
 constexpr Duration kLeaderPatience = Duration::millis(500);
-// How long the questions to ZooKeeper may take together. Its session holds them until it is
-// connected again.
+// The timeout of all ZooKeeper reads together. A disconnected session would hold them until it
+// reconnects.
 constexpr Duration kZookeeperPatience = Duration::millis(500);
 
 bool is_rebalancing(const GroupOverview& group) {
@@ -82,7 +82,8 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
   const auto gathering = Gathering::begin(
       ports_.loop, [found, done = std::move(done)]() mutable { done(std::move(*found)); });
   if (!question.group && !question.client) {
-    // Every partition is looked at, which takes some milliseconds with tens of thousands.
+    // This visits every partition, which takes a few milliseconds for tens of thousands, so it runs
+    // on the pool.
     ports_.pool.run([this, question,
                      take = gathering->expect<OfPartitions>([this, found, gathering](
                                                                 OfPartitions of_partitions) {
@@ -127,7 +128,7 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
   const ClusterViewPtr view = ports_.view.get();
   const PartitionView* seen = view->partition(partition.name());
   const MonoTime now = ports_.loop.now();
-  std::vector<MonoTime> left;  // when each missing replica left the in-sync set
+  std::vector<MonoTime> left;  // when each missing replica left the ISR
   UnderReplicated facts{
       partition.name(), self_, state.in_sync, state.min_insync_replicas, state.reassigning, {}, {}};
   for (const Leader::Absent& each : state.absent) {
@@ -143,7 +144,8 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
     left.push_back(each.since);
   }
   std::ranges::sort(left);
-  // Producers are refused since one replica too many has left.
+  // If the ISR is below min.insync.replicas, the problem began when it dropped below that size,
+  // because produce requests have been rejected since then.
   const size_t replicas = state.in_sync + left.size(),
                needed = std::min(replicas, static_cast<size_t>(state.min_insync_replicas));
   const MonoTime since = left[state.in_sync < needed ? replicas - needed : 0];
@@ -315,7 +317,7 @@ void OwnCauses::add_clients(const Question& question, Problems& found) const {
   }
 }
 
-// --- Deletions of topics, as znodes tell of them
+// --- Topic deletions, as recorded in ZooKeeper
 
 void OwnCauses::add_deletions(const Question& question, const Found& found,
                               const std::shared_ptr<Gathering>& gathering) {
@@ -338,7 +340,7 @@ void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathe
   using Tell = Function<void(std::vector<BrokerId>)>;
   const auto tell = std::make_shared<Tell>(gathering.expect<std::vector<BrokerId>>(
       [this, facts, found](std::vector<BrokerId> waits_for) {
-        if (!facts->since) return;  // it has ended
+        if (!facts->since) return;  // the deletion has finished
         const ClusterViewPtr view = ports_.view.get();
         facts->waits_for = std::move(waits_for);
         std::ranges::copy_if(facts->waits_for, std::back_inserter(facts->unregistered),
@@ -356,8 +358,8 @@ void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathe
                                                       [tell](const std::set<BrokerId>& brokers) {
                                                         (*tell)({brokers.begin(), brokers.end()});
                                                       });
-        // Apache Kafka is the controller: it deletes a topic when all brokers that have replicas
-        // are there.
+        // The controller is an Apache Kafka broker. It deletes a topic once all brokers with
+        // replicas of it are registered.
         ports_.session.get(
             znodes::topic_path(topic), Watch::no,
             [this, topic, tell](ZkOutcome, const ZnodeData& data, const ZnodeStat&) {

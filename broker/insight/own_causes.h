@@ -1,8 +1,8 @@
-// What is wrong as far as this broker knows by itself: of the partitions that it leads, the groups
-// that it coordinates, its clients, and, if it is the controller, the topics that are being
-// deleted. Insight owns it, and asks the other brokers for the same.
+// Finds the problems that this broker can see by itself: those of the partitions that it leads, the
+// groups that it coordinates, its clients and, on the controller, pending topic deletions. Insight
+// owns it, and requests the same from the other brokers.
 //
-// The loop's own thread only.
+// It is used only on the thread of its loop.
 #pragma once
 
 #include <memory>
@@ -29,8 +29,8 @@ class ZookeeperSession;
 
 class OwnCauses {
  public:
-  // The loop is that of the ZooKeeper session and of the controller. All outlive this; the loop
-  // runs nothing any more when it is destroyed.
+  // `loop` is the loop of the ZooKeeper session and of the controller. All ports must outlive this
+  // object, and the loop must have stopped when this object is destroyed.
   struct Ports {
     Loop& loop;
     Pool& pool;
@@ -39,7 +39,7 @@ class OwnCauses {
     ReplicaTable& replicas;
     GroupCoordinator& groups;
     ControllerRunner& controller;
-    const LogCleaner* cleaner;  // nullptr unless log.cleaner.enable
+    const LogCleaner* cleaner;  // nullptr if log.cleaner.enable is false
     ClientQuotas& quotas;
     const Refusals& refusals;
     Duration retention_check_interval;  // log.retention.check.interval.ms
@@ -50,7 +50,7 @@ class OwnCauses {
   void explain(const Question& question, Function<void(Problems)> done);
 
   using Found = std::shared_ptr<Problems>;
-  // Adds the topics whose deletion has not ended. Any broker can tell them if the controller does
+  // Adds the topics whose deletion is pending. Any broker can report them if the controller does
   // not.
   void add_deletions(const Question& question, const Found& found,
                      const std::shared_ptr<Gathering>& gathering);
@@ -58,9 +58,9 @@ class OwnCauses {
  private:
   struct OfPartitions {
     Problems problems;
-    std::vector<OpenTransaction> transactions;  // that hold last stable offsets back
+    std::vector<OpenTransaction> transactions;  // those that hold back a last stable offset
   };
-  // Pool.
+  // Runs on the pool.
   OfPartitions look_at_partitions(const Question& question) const;
   void look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const;
   std::optional<Problem> missing_replicas_of(const Partition& partition) const;

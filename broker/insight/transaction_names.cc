@@ -10,10 +10,10 @@
 namespace quokka {
 namespace {
 
-constexpr int16_t kListTransactions = 0,
-                  kDescribeTransactions = 0;  // of Apache Kafka 3.0 and later
-// The timeout of each of two requests. Together they must take less than Insight::kPatience, for
-// which another broker waits for this one.
+// Supported since Apache Kafka 3.0.
+constexpr int16_t kListTransactions = 0, kDescribeTransactions = 0;
+// The timeout of each of the two requests. Together they must take less than Insight::kPatience,
+// which is how long another broker waits for this one.
 constexpr Duration kPatience = Duration::millis(500);
 
 }  // namespace

@@ -1,6 +1,6 @@
-// Finds out whose the open transactions of partitions are. A partition knows a producer id only;
-// the coordinator, which may be any broker, knows the transactional id, the state and the timeout.
-// Asked over Kafka's protocol, as kafka-transactions.sh asks.
+// Finds the transactional ids of the open transactions in partitions. A partition knows only the
+// producer id. The coordinator, which may be any broker, knows the transactional id, the state and
+// the timeout. They are requested over the Kafka protocol, as kafka-transactions.sh does.
 #pragma once
 
 #include <map>
@@ -16,13 +16,13 @@
 
 namespace quokka {
 
-// One object looks up the given transactions once, keeps itself alive until it has told the result,
-// and is used on the thread of its loop only.
+// Each object looks up the given transactions once and keeps itself alive until it has called
+// `done`. It is used only on the thread of its loop.
 class TransactionNames : public std::enable_shared_from_this<TransactionNames> {
  public:
   using Done = Function<void(std::vector<OpenTransaction>)>;
-  // `loop` and `links` outlive the look. `done` gets the transactions in their order, with what the
-  // coordinators know of them.
+  // `loop` and `links` must outlive the lookup. `done` gets the transactions in the given order,
+  // completed with the coordinators' details.
   static void look(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& brokers,
                    std::vector<OpenTransaction> open, Done done);
 

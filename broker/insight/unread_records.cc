@@ -13,11 +13,11 @@
 namespace quokka {
 namespace {
 
-// Versions that Apache Kafka 3.0 and all later ones have.
+// Apache Kafka 3.0 and later support these versions.
 constexpr int16_t kListOffsets = 5, kFetch = 11;
 constexpr int64_t kLatest = -1, kEarliest = -2;
-// A group that has read all records may stand before the marker of a transaction, which is no
-// record.
+// A group that has read all records may still be positioned before transaction markers, which do
+// not count as unread. At most this many are skipped.
 constexpr int kMarkersPassedMax = 5;
 
 struct UnreadBatch {
@@ -26,15 +26,15 @@ struct UnreadBatch {
   int64_t timestamp_ms = kNoTimestamp;
 };
 
-// nullopt if there is no whole batch.
+// Returns nullopt if the response has no complete batch.
 std::optional<UnreadBatch> unread_batch(const FetchResponse& response) {
   if (response.responses.empty() || response.responses[0].partitions.empty()) return std::nullopt;
   const auto& partition = response.responses[0].partitions[0];
   if (partition.error_code != ErrorCode::NONE || !partition.records.bytes) return std::nullopt;
   const std::optional<BatchView> batch = BatchCursor(*partition.records.bytes).next();
   if (!batch) return std::nullopt;
-  // The base timestamp is that of the first record, unless the broker set the time, or a delete
-  // horizon stands in its place.
+  // The base timestamp is that of the first record, unless the batch uses LogAppendTime or the
+  // field holds a delete horizon.
   const bool has_base = batch->is_v2() && batch->timestamp_type() == TimestampType::CREATE_TIME &&
                         !batch->delete_horizon_ms();
   return UnreadBatch{batch->is_control(), batch->next_offset(),
@@ -55,10 +55,10 @@ BrokerId UnreadRecords::leader_of(const TopicPartition& partition) const {
   return found == nullptr ? kNoLeader : found->leader;
 }
 
-// --- Bounds of partitions
+// --- Start and end offsets
 
 void UnreadRecords::find_bounds() {
-  // Of a topic that was deleted nobody has anything left to read.
+  // A deleted topic has no unread records.
   std::erase_if(positions_, [view = ports_.view.get()](const ReadPosition& each) {
     return view->partition(each.partition) == nullptr;
   });
@@ -76,7 +76,7 @@ void UnreadRecords::find_bounds() {
   gathering->all_are_asked();
 }
 
-// `positions` are sorted by partition, and several groups may have the same one.
+// `positions` are sorted by partition, and several groups may have a position in the same one.
 void UnreadRecords::ask_offsets(BrokerId leader, const std::vector<size_t>& positions,
                                 int64_t timestamp, std::optional<Offset> ReadPosition::*bound,
                                 Gathering& gathering) {
@@ -133,7 +133,7 @@ void UnreadRecords::find_ages() {
   gathering->all_are_asked();
 }
 
-// A fetch of one byte brings one whole batch.
+// A fetch with a limit of one byte returns one whole batch.
 void UnreadRecords::read_record(size_t position, Offset offset, int tries,
                                 const std::shared_ptr<Gathering>& gathering) {
   const TopicPartition& name = positions_[position].partition;

@@ -1,6 +1,6 @@
-// Finds out how much is left to read behind given offsets: where the partitions begin and end, and
-// how old the first unread record is. The leaders are asked over Kafka's protocol, so that brokers
-// of Apache Kafka answer too.
+// Measures the unread records after given offsets: it finds the start and end offsets of the
+// partitions, and the age of the first unread record. It queries the leaders over the Kafka
+// protocol, so it also works with Apache Kafka brokers.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +15,15 @@
 
 namespace quokka {
 
-// How far a group has read a partition.
+// The position of a group in one partition.
 struct ReadPosition {
   std::string group;
   TopicPartition partition;
-  Offset committed{
-      -1};  // the first record that is not read; -1: none is committed, so all are unread
-  std::optional<Offset> start, end;  // of the log; nullopt: the leader did not tell
-  std::optional<double>
-      seconds;  // age of the first unread record; 0 if there is none; nullopt: not known
+  // The offset of the first unread record. -1 if none is committed, so that all records are unread.
+  Offset committed{-1};
+  std::optional<Offset> start, end;  // the log's offsets; nullopt if the leader reported none
+  // The age of the first unread record. 0 if there is none, and nullopt if it is unknown.
+  std::optional<double> seconds;
 };
 
 // Finds out how many records of each given partition a group has not read, and how old they are.
@@ -31,16 +31,17 @@ struct ReadPosition {
 // thread of its loop only.
 class UnreadRecords : public std::enable_shared_from_this<UnreadRecords> {
  public:
-  static constexpr size_t kRecordsReadMax =
-      2000;  // partitions for which the age is looked up; that of others is not known
+  // The age is looked up for at most this many partitions, and stays unknown for the others.
+  static constexpr size_t kRecordsReadMax = 2000;
 
-  // All outlive the look. Leaders that do not answer within `patience` are left out.
+  // All ports must outlive the lookup.
   struct Ports {
     Loop& loop;
     BrokerLinks& links;
     const ViewHolder& view;
   };
-  // `done` gets the positions by partition, without those of partitions that were deleted.
+  // `done` gets the positions sorted by partition, without those of deleted partitions. Leaders
+  // that do not respond within `patience` are left out.
   using Done = Function<void(std::vector<ReadPosition>)>;
   static void look(Ports ports, std::vector<ReadPosition> positions, Duration patience, Done done);
 
@@ -52,7 +53,7 @@ class UnreadRecords : public std::enable_shared_from_this<UnreadRecords> {
 
  private:
   void find_bounds();
-  // Fills in `bound` of the positions whose partitions the broker leads.
+  // Fills in the field `bound` of the given positions, whose partitions are led by `leader`.
   void ask_offsets(BrokerId leader, const std::vector<size_t>& positions, int64_t timestamp,
                    std::optional<Offset> ReadPosition::*bound, Gathering& gathering);
   void find_ages();
