@@ -1,5 +1,6 @@
-// With an authorizer and without rules nobody but super users may do anything: every API refuses,
-// with its own error, and lists show nothing. The rule that an API needs opens it.
+// With an authorizer and no ACLs, only super users may do anything: every API rejects requests with
+// its own error code, and listings are empty. Granting the ACL that an API needs allows its
+// requests.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -41,7 +42,7 @@ class AccessTest : public testing::Test {
                                           int16_t version = Request::kVersionMax) {
     return broker_->ask<Response>(handle, request, version);
   }
-  // The error of an answer that has one for the whole.
+  // Returns the top-level error code of the response.
   template <class Response, class Request>
   ErrorCode whole(void (*handle)(Services&, CallPtr), const Request& request,
                   int16_t version = Request::kVersionMax) {
@@ -59,7 +60,7 @@ class AccessTest : public testing::Test {
   std::unique_ptr<BrokerForTest> broker_;
 };
 
-// The bodies of a request in which every field and array has a value, by version.
+// Returns, by version, the body of a request in which every field and array has a value.
 std::map<int16_t, std::string> full_requests(ApiKey key) {
   std::map<int16_t, std::string> bodies;
   std::ifstream file("protocol/messages/testdata/message_vectors.tsv");
@@ -76,10 +77,10 @@ std::map<int16_t, std::string> full_requests(ApiKey key) {
   return bodies;
 }
 
-// An API that this finds needs a step in its row of handled_apis.cc: whoever
-// reaches the broker may use it. The exceptions tell everybody the same, list only what the client
-// may see, or look at whose a delegation token is; and the vectors of DescribeConfigs ask for a
-// kind of resource that does not exist.
+// If this test fails for an API, anyone who reaches the broker can use that API, and its row in
+// handled_apis.cc needs an authorization step. The exceptions return the same to every client, list
+// only what the client may see, or check the owner of a delegation token. DescribeConfigs is an
+// exception because its vectors name a resource type that does not exist.
 TEST_F(AccessTest, EveryApiAsksForARight) {
   const std::set<ApiKey> exceptions = {
       ApiKey::API_VERSIONS,           ApiKey::SASL_HANDSHAKE,
@@ -184,7 +185,7 @@ std::multimap<ApiKey, SampleRequest> handmade_samples(const TopicId& topic_id) {
   return samples;
 }
 
-// The error codes of a response in wire order, each after a blank.
+// Returns the error codes of a response in wire order, each preceded by a space.
 std::string error_codes_in(ApiKey key, int16_t version, const std::string& body) {
   static const std::map<std::string, std::pair<const MessageSchema*, const ElementType*>> kinds = {
 #define X(message) {#message, {&kSchemaOf<message>, &type_of<message>()}},
@@ -414,8 +415,8 @@ TEST_F(AccessTest, AdministrationNeedsRightsOnTheCluster) {
             ErrorCode::NONE);
 }
 
-// As Kafka does: where each partition has an error of its own, it has this one, and version 0 of
-// ElectLeaders has no other.
+// As in Kafka, a response with per-partition error codes has the error in each partition. Version 0
+// of ElectLeaders has no top-level error code at all.
 TEST_F(AccessTest, ARefusedRequestHasTheErrorInEachPartitionOfItsAnswer) {
   constexpr ErrorCode kDenied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
   std::vector<PartitionIndex> indexes{PartitionIndex(3)};

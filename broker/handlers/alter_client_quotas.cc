@@ -1,8 +1,8 @@
-// AlterClientQuotas (key 49), versions 0-1: sets and removes quotas of users, client ids, both
-// together, and ip addresses (KIP-546). They count at once, on all brokers.
+// AlterClientQuotas (key 49), versions 0-1: sets and removes the quotas of users, client ids, pairs
+// of both, and IP addresses (KIP-546). The changes take effect at once on all brokers.
 //
-// INVALID_REQUEST by entity. An entity that is named twice is answered once, and its last changes
-// count. Version 1 is flexible.
+// INVALID_REQUEST is reported per entity. An entity that is named twice appears once in the
+// response, and its last changes apply. Version 1 is flexible.
 #include <utility>
 #include <vector>
 
@@ -94,7 +94,8 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
       const bool check_only = request->decoded.request.validate_only;
       change_config(session, *znode, edit, check_only,
                     [&configs, znode = *znode, done = std::move(done)](Status status) mutable {
-                      // This broker knows the quota before it answers.
+                      // Read the quota back, so that it is in effect here before the response is
+                      // sent.
                       configs.read(znode, [done = std::move(done), status = std::move(status)](
                                               const Result<znodes::ConfigMap>&) mutable {
                         done(std::move(status));

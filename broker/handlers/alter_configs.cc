@@ -1,9 +1,9 @@
-// AlterConfigs (key 33), versions 0-2: replaces the settings of topics, of this broker, or of all
-// brokers (name ""). Every setting that is not named goes back to its default, which is why
-// IncrementalAlterConfigs came.
+// AlterConfigs (key 33), versions 0-2: replaces the configs of topics, of this broker, or of all
+// brokers (name ""). Every config that the request does not name reverts to its default, which is
+// why Kafka added IncrementalAlterConfigs.
 //
-// By resource: INVALID_CONFIG, INVALID_REQUEST (also for a resource that is named twice, where
-// Kafka never answers), UNKNOWN_TOPIC_OR_PARTITION. Version 2 is flexible.
+// Errors are reported per resource: INVALID_CONFIG, INVALID_REQUEST (also for a resource that is
+// named twice, where Kafka never responds) and UNKNOWN_TOPIC_OR_PARTITION. Version 2 is flexible.
 #include <utility>
 #include <vector>
 

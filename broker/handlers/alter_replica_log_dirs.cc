@@ -47,7 +47,7 @@ void run(CallPtr call, const AlterReplicaLogDirsRequest& request, MoveReplica mo
   reply(std::move(call), response);
 }
 
-// Returns false if there is no room, and has then closed the connection.
+// Closes the connection and returns false if the memory cannot be reserved.
 bool reserve_memory(CallPtr& call, const Decoded<AlterReplicaLogDirsRequest>& decoded) {
   using Topic = AlterReplicaLogDirsRequest::AlterReplicaLogDir::AlterReplicaLogDirTopic;
   NamedMemory memory;

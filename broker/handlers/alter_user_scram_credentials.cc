@@ -1,6 +1,7 @@
 // AlterUserScramCredentials (key 51), version 0: sets and removes SCRAM credentials of users
-// (KIP-554). The client has salted the password, which no broker sees. All changes of a user are
-// made, or none. NOT_CONTROLLER elsewhere.
+// (KIP-554). The client sends the salted password, so no broker sees the password itself. The
+// changes for one user are applied all together or not at all. Brokers other than the controller
+// return NOT_CONTROLLER.
 #include "protocol/messages/alter_user_scram_credentials.h"
 
 #include <map>
@@ -33,7 +34,7 @@ const char* name_of(int8_t mechanism) {
 }
 
 struct OfUser {
-  std::map<std::string, std::optional<std::string>> changes;  // by mechanism; nullopt removes
+  std::map<std::string, std::optional<std::string>> changes;  // by mechanism; nullopt deletes
   Status outcome;
 };
 
@@ -54,7 +55,7 @@ void answer(Request& request) {
   reply(std::move(request.call), response);
 }
 
-// Adds a change; the first mistake is the user's outcome.
+// Adds a change for a user. The first invalid change determines the user's outcome.
 void add(Request& request, std::string_view name, int8_t mechanism, const Status& status,
          std::optional<std::string> credential) {
   OfUser& user = request.users[std::string(name)];
@@ -136,7 +137,7 @@ void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, con
           },
           false,
           [&configs, entity, done = std::move(done)](Status status) mutable {
-            // This broker knows the credential before it answers.
+            // Read the credential back, so that it is in effect here before the response is sent.
             configs.read(
                 entity, [done = std::move(done), status = std::move(status)](
                             const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });

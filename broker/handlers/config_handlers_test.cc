@@ -1,4 +1,4 @@
-// Changes of settings, log levels and quotas against an in-memory ZooKeeper.
+// Tests changes of configs, log levels and quotas against an in-memory ZooKeeper.
 #include <gtest/gtest.h>
 
 #include "broker/config/loggers.h"
@@ -129,7 +129,8 @@ TEST_F(ConfigHandlersTest, PasswordsAreStoredEncrypted) {
   EXPECT_EQ(*decode_password("s", stored()), "other");
 }
 
-// DescribeConfigs shows only what is in force, so who replaces all settings cannot name the others.
+// DescribeConfigs shows only the configs in effect, so a client that replaces all configs cannot
+// name the others.
 TEST_F(ConfigHandlersTest, ReplacingAllSettingsLeavesThoseThatAreNotShown) {
   const std::string password = "listener.name.clients.ssl.key.password";
   broker_->set_properties({{"zookeeper.connect", "zk:2181"}, {"password.encoder.secret", "s"}});

@@ -1,7 +1,7 @@
-// CreateAcls (key 30), versions 0-3: adds rules to the authorizer's, in force on this broker when
-// it answers. Those that are there already are no error. SECURITY_DISABLED for each if no
-// authorizer is configured. An element of type 0 (unknown) closes the connection. Version 1 brought
-// prefixed patterns.
+// CreateAcls (key 30), versions 0-3: adds ACLs, which are in effect on this broker when it
+// responds. Creating an existing ACL is not an error. Without an authorizer, each creation fails
+// with SECURITY_DISABLED. An enum field with the value 0 (UNKNOWN) closes the connection. Version 1
+// added prefixed patterns.
 #include "protocol/messages/create_acls.h"
 
 #include <algorithm>
@@ -24,7 +24,7 @@ using Creation = CreateAclsRequest::AclCreation;
 
 struct Request {
   CallPtr call;
-  std::vector<Status> outcomes;  // of each creation
+  std::vector<Status> outcomes;  // one for each creation
 };
 
 void answer(Request& request) {
@@ -73,7 +73,7 @@ void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Access& acce
   const bool is_allowed = access.allows_cluster();
   auto request =
       std::make_shared<Request>(Request{std::move(call), std::vector<Status>(creations.size())});
-  // What is added to each resource, and the places of its creations.
+  // For each resource, the ACLs to add and the indexes of their creations in the request.
   std::map<ResourcePattern, std::pair<std::vector<AccessRule>, std::vector<size_t>>> changes;
   for (size_t i = 0; i < creations.size(); ++i) {
     const Creation& each = creations[i];

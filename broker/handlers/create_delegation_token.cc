@@ -1,6 +1,6 @@
-// CreateDelegationToken (key 38), versions 0-3: makes a token with which a client can log in as its
-// owner (KIP-48). Any broker serves it. Version 3 brought tokens of other owners than the client
-// (KIP-373), for which it needs CreateTokens on them.
+// CreateDelegationToken (key 38), versions 0-3: creates a token with which a client can
+// authenticate as the token's owner (KIP-48). Any broker serves it. Since version 3 a client can
+// create a token for another owner (KIP-373), which needs CreateTokens on that user.
 #include "protocol/messages/create_delegation_token.h"
 
 #include <algorithm>
@@ -26,7 +26,7 @@ CreateDelegationTokenResponse response_for(int16_t version, std::string_view own
   CreateDelegationTokenResponse response;
   response.principal_type = of_owner.type;
   response.principal_name = of_owner.name;
-  if (version < 3) return response;  // which cannot say who requested it
+  if (version < 3) return response;  // older versions have no requester fields
   response.token_requester_principal_type = of_requester.type;
   response.token_requester_principal_name = of_requester.name;
   return response;

@@ -1,4 +1,5 @@
-// Who may make, see and change delegation tokens, against an in-memory ZooKeeper.
+// Tests which clients may create, describe and change delegation tokens, against an in-memory
+// ZooKeeper.
 #include <gtest/gtest.h>
 
 #include "broker/handlers/testing/broker_for_test.h"
@@ -60,7 +61,7 @@ class DelegationTokenHandlersTest : public testing::Test {
     return ask<ExpireDelegationTokenResponse>(handle_expire_delegation_token, client, request)
         ->response.error_code;
   }
-  // How many tokens the client sees. nullopt: of all owners.
+  // Returns how many tokens of `owners` the client sees. nullopt stands for all owners.
   size_t seen(const std::string& client,
               const std::optional<std::vector<Owner>>& owners = std::nullopt) {
     DescribeDelegationTokenRequest request;
@@ -143,7 +144,7 @@ TEST_F(DelegationTokenHandlersTest, AClientSeesTheTokensThatConcernIt) {
 TEST_F(DelegationTokenHandlersTest, WhoIsNotKnownOrHasATokenIsRefused) {
   const auto made = create("User:alice");
   constexpr ErrorCode kRefused = ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  for (const char* client : {"User:ANONYMOUS", "User:alice"}) {  // alice by a token
+  for (const char* client : {"User:ANONYMOUS", "User:alice"}) {  // alice uses a token
     EXPECT_EQ(create(client)->response.error_code, kRefused) << client;
     EXPECT_EQ(renew(client, made->response.hmac), kRefused) << client;
     EXPECT_EQ(expire(client, made->response.hmac), kRefused) << client;

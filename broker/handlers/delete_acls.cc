@@ -1,6 +1,6 @@
-// DeleteAcls (key 31), versions 0-3: removes the rules that fit the filters, and names them. A rule
-// that several filters fit is named by the first. SECURITY_DISABLED for each filter if no
-// authorizer is configured. An element of type 0 (unknown) closes the connection.
+// DeleteAcls (key 31), versions 0-3: removes the ACLs that match the filters, and returns them. An
+// ACL that matches several filters is returned under the first. Without an authorizer, each filter
+// fails with SECURITY_DISABLED. An enum field with the value 0 (UNKNOWN) closes the connection.
 #include "protocol/messages/delete_acls.h"
 
 #include <algorithm>
@@ -23,7 +23,7 @@ namespace {
 using FilterResult = DeleteAclsResponse::DeleteAclsFilterResult;
 
 struct Deletion {
-  std::vector<std::pair<AccessRule, size_t>> rules;  // with the filter that names each
+  std::vector<std::pair<AccessRule, size_t>> rules;  // each with the index of its filter
   Status outcome{};
 };
 

@@ -1,6 +1,6 @@
-// DescribeAcls (key 29), versions 0-3: the rules of the authorizer that fit a filter.
-// SECURITY_DISABLED if none is configured. A filter with an element of type 0 (unknown) closes the
-// connection. Version 1 brought prefixed patterns.
+// DescribeAcls (key 29), versions 0-3: returns the ACLs that match a filter, or SECURITY_DISABLED
+// if no authorizer is configured. An enum field with the value 0 (UNKNOWN) closes the connection.
+// Version 1 added prefixed patterns.
 #include "protocol/messages/describe_acls.h"
 
 #include <deque>

@@ -1,10 +1,10 @@
-// DescribeClientQuotas (key 48), versions 0-1: the quotas that ZooKeeper holds of users, client
-// ids, both together, and ip addresses (KIP-546).
+// DescribeClientQuotas (key 48), versions 0-1: returns the quotas in ZooKeeper for users, client
+// ids, pairs of both, and IP addresses (KIP-546).
 //
-// Each component of the filter names a type and one name, the default, or any name. Without
-// `strict` entities with other types beside them match, too. Errors are of the whole request:
-// INVALID_REQUEST, UNSUPPORTED_VERSION for types that there are not, UNKNOWN_SERVER_ERROR for other
-// kinds of match, as in Kafka.
+// Each component of the filter has an entity type, and matches one name, the default, or any name.
+// Without `strict`, entities that have additional types match too. Errors apply to the whole
+// request, as in Kafka: INVALID_REQUEST, UNSUPPORTED_VERSION for an unknown entity type, and
+// UNKNOWN_SERVER_ERROR for an unknown match type.
 #include <utility>
 #include <vector>
 
@@ -26,9 +26,9 @@ enum class Match : int8_t { exact = 0, the_default = 1, any = 2 };
 
 struct Component {
   Match match = Match::any;
-  std::string name{};  // exact
+  std::string name{};  // for an exact match
 };
-using Filter = std::map<std::string, Component, std::less<>>;  // by type
+using Filter = std::map<std::string, Component, std::less<>>;  // by entity type
 
 Result<Filter> filter_of(const DescribeClientQuotasRequest& request) {
   for (const auto& component : request.components) {

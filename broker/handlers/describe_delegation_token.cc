@@ -1,7 +1,7 @@
-// DescribeDelegationToken (key 41), versions 0-3: the tokens of some principals, or of all, with
-// the HMACs by which one logs in. A client sees those that it owns, requested or may renew, and
-// others with Describe on the token or DescribeTokens on its owner (KIP-373). Version 3 tells who
-// requested a token.
+// DescribeDelegationToken (key 41), versions 0-3: returns the tokens of the given principals, or of
+// all, with the HMACs that authenticate them. A client sees the tokens that it owns, requested or
+// may renew. For other tokens it needs Describe on the token or DescribeTokens on its owner
+// (KIP-373). Version 3 added the requester of a token.
 #include "protocol/messages/describe_delegation_token.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What a broker tells others for their dashboards.
+// Tests the figures that a broker reports to other brokers for their dashboards.
 #include <gtest/gtest.h>
 
 #include "broker/handlers/testing/broker_for_test.h"

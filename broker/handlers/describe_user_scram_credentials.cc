@@ -1,9 +1,9 @@
-// DescribeUserScramCredentials (key 50), version 0: which SCRAM credentials ZooKeeper holds of
-// users, with their iterations (KIP-554). Kafka's kafka-configs.sh asks for them whenever it
-// describes users.
+// DescribeUserScramCredentials (key 50), version 0: returns the mechanisms and iteration counts of
+// the users' SCRAM credentials in ZooKeeper (KIP-554). Kafka's kafka-configs.sh sends it whenever
+// it describes users.
 //
-// RESOURCE_NOT_FOUND for a user without any, DUPLICATE_RESOURCE for one that is named twice. Null
-// and an empty list ask for all.
+// A user without credentials gets RESOURCE_NOT_FOUND, and one that is named twice gets
+// DUPLICATE_RESOURCE. A null or empty list stands for all users.
 #include <map>
 #include <memory>
 #include <vector>
@@ -23,7 +23,7 @@ namespace {
 using Described = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
 using Credentials = std::vector<Described::CredentialInfo>;
 
-// "salt=...,stored_key=...,server_key=...,iterations=4096"
+// `credential` has the form "salt=...,stored_key=...,server_key=...,iterations=4096".
 int32_t iterations_in(std::string_view credential) {
   constexpr std::string_view kName = "iterations=";
   for (const std::string_view part : between_commas(credential))

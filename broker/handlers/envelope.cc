@@ -1,5 +1,5 @@
-// Envelope (key 58), version 0: a request that one broker passes on for a client. With ZooKeeper no
-// request is passed on, and the connection is closed, as Kafka does.
+// Envelope (key 58), version 0: wraps a request that a broker forwards for a client. A ZooKeeper
+// cluster forwards no requests, so the handler closes the connection, as Kafka does.
 #include "protocol/messages/envelope.h"
 
 #include "broker/handlers/handler.h"

@@ -1,5 +1,5 @@
-// ExpireDelegationToken (key 40), versions 0-2: lets a token expire after a time, or at once if
-// that is negative. Its owner and renewers may do that. Any broker serves it.
+// ExpireDelegationToken (key 40), versions 0-2: makes a token expire after a period, or at once if
+// the period is negative. Only its owner and renewers may do that. Any broker serves it.
 #include "protocol/messages/expire_delegation_token.h"
 
 #include "broker/handlers/handler.h"

@@ -1,5 +1,6 @@
-// The table of the APIs that this broker serves: handler, authorization, senders and quota of each.
-// ApiVersions lists exactly these. The table is constant, and any thread may read it.
+// The table of the APIs that this broker serves, with the handler, authorization, allowed senders
+// and quota of each. ApiVersions lists exactly these. The table is constant, and any thread may
+// read it.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +15,9 @@ namespace quokka {
 
 class Services;
 
-// Who may send a request, whatever the ACLs say.
+// The senders that an API accepts, regardless of ACLs.
 enum class Callers : uint8_t {
-  clients,  // and brokers
+  clients,  // Brokers are accepted too.
   brokers,  // A listener that does not accept inter-broker requests closes the connection.
 };
 
@@ -41,7 +42,7 @@ struct HandledApi {
   int16_t version_max() const;
 };
 
-// Ascending by key.
+// Returns the rows in ascending order of key.
 std::span<const HandledApi> handled_apis();
 // Returns nullptr if the API is not served.
 const HandledApi* find_handled_api(int16_t key);

@@ -1,9 +1,9 @@
-// IncrementalAlterConfigs (key 44), versions 0-1: changes single settings of topics, of this
-// broker, of all brokers (name ""), and this broker's log levels. A setting is set or removed;
-// elements are appended to a list or subtracted from it (KIP-339).
+// IncrementalAlterConfigs (key 44), versions 0-1: changes individual configs of topics, of this
+// broker or of all brokers (name ""), and this broker's log levels. An operation sets or deletes a
+// config, or appends to or subtracts from a list (KIP-339).
 //
-// By resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; UNKNOWN_SERVER_ERROR
-// for an operation that there is not, as in Kafka.
+// Errors are reported per resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION
+// and, as in Kafka, UNKNOWN_SERVER_ERROR for an unknown operation.
 #include <utility>
 #include <vector>
 

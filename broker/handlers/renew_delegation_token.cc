@@ -1,5 +1,6 @@
-// RenewDelegationToken (key 39), versions 0-2: lets a token live longer, up to the end that it was
-// made with. Its owner and renewers may do that. Any broker serves it.
+// RenewDelegationToken (key 39), versions 0-2: postpones the expiry of a token, at most to the
+// maximum lifetime that it was created with. Only its owner and renewers may do that. Any broker
+// serves it.
 #include "protocol/messages/renew_delegation_token.h"
 
 #include "broker/handlers/handler.h"

@@ -1,5 +1,5 @@
-// SaslAuthenticate (key 36), versions 0-2: ILLEGAL_SASL_STATE, since no SaslHandshake came before
-// it. See sasl_handshake.cc.
+// SaslAuthenticate (key 36), versions 0-2: returns ILLEGAL_SASL_STATE, because a request that
+// reaches this handler does not follow a successful SaslHandshake. See sasl_handshake.cc.
 #include "protocol/messages/sasl_authenticate.h"
 
 #include "broker/handlers/handler.h"

@@ -1,6 +1,6 @@
-// SaslHandshake (key 17), versions 0-1: ILLEGAL_SASL_STATE. On a listener with SASL the connection
-// answers it before a handler is asked (broker/security/sasl_authentication.h), so that it only
-// comes here from a client that need not authenticate.
+// SaslHandshake (key 17), versions 0-1: returns ILLEGAL_SASL_STATE. On a SASL listener the
+// connection serves the request itself (broker/security/sasl_authentication.h), so this handler
+// only sees it on listeners without SASL.
 #include "protocol/messages/sasl_handshake.h"
 
 #include "broker/handlers/handler.h"

@@ -1,4 +1,4 @@
-// Tests of request fields that a client chooses and that must not gain it anything.
+// Tests that a client gains no privileges through the request fields that it chooses.
 #include <gtest/gtest.h>
 
 #include "broker/handlers/dispatch.h"

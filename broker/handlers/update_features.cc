@@ -1,6 +1,6 @@
 // UpdateFeatures (key 57), versions 0-1: no feature can be finalized in a ZooKeeper cluster, so
-// each is refused with INVALID_REQUEST and Kafka's reason. NOT_CONTROLLER elsewhere. A feature that
-// is named twice is answered once.
+// each update is rejected with INVALID_REQUEST and Kafka's message. Brokers other than the
+// controller return NOT_CONTROLLER. A feature that is named twice appears once in the response.
 #include "protocol/messages/update_features.h"
 
 #include <vector>
