@@ -14,15 +14,15 @@ namespace quokka {
 
 class Server;
 
-// Turns max.connections, its relatives and connection_creation_rate into limits of the server.
-// They may name hosts, whose addresses it resolves on the pool and remembers. The broker owns it.
-// Methods that block are for pool threads, and the others may be called on any thread.
+// Turns max.connections, the related configs and connection_creation_rate into limits of the
+// server. They may name hosts, whose addresses it resolves on the pool and caches. The broker owns
+// it. Methods that block are for pool threads, and the others may be called on any thread.
 class ConnectionLimitUpdater {
  public:
   explicit ConnectionLimitUpdater(Pool& pool) : host_lookups_(pool) {}
 
-  // Blocks. Resolves the hosts in max.connections.per.ip.overrides, or names one that has no
-  // address.
+  // Blocks. Resolves the hosts in max.connections.per.ip.overrides. The error names a host that has
+  // no address.
   Status resolve_hosts(const BrokerConfig& config);
   // Hosts that are not resolved yet are left out.
   ConnectionSettings limits(const BrokerConfig& config) const;

@@ -10,7 +10,7 @@ ZookeeperAccess::ZookeeperAccess(const ZookeeperSecurity& security, const Broker
   sessions.set_acl = security.set_acl;
   const Result<ConnectString> connect = parse_connect_string(config.zookeeper_connect);
   if (security.is_plain() || !connect)
-    return;  // the first session says what is wrong with the connect string
+    return;  // the first session reports an invalid connect string
   passing_ = std::make_unique<Passing>();
   EventLoop& loop = passing_->loop;
   if (security.login && security.login->kerberos)

@@ -1,5 +1,5 @@
-// How the ZooKeeper sessions of this process are secured: the tunnel with its TLS and login, and
-// whether they protect znodes.
+// Secures the ZooKeeper sessions of this process. It sets up the tunnel that provides TLS and SASL
+// authentication, and determines whether the sessions protect their znodes with ACLs.
 #pragma once
 
 #include <memory>
@@ -14,26 +14,26 @@ namespace quokka {
 
 class ZookeeperAccess {
  public:
-  // Counts for all sessions that begin after this, and end before it is destroyed. `config` names
-  // the servers.
+  // Applies to all sessions that begin after this call. They must end before this object is
+  // destroyed. `config` names the ZooKeeper servers.
   ZookeeperAccess(const ZookeeperSecurity& security, const BrokerConfig& config);
   ~ZookeeperAccess();
   ZookeeperAccess(const ZookeeperAccess&) = delete;
   ZookeeperAccess& operator=(const ZookeeperAccess&) = delete;
 
  private:
-  // The tunnel has an event loop of its own. On a busy one, pings could come so late that the
-  // servers end the session.
+  // The tunnel has its own event loop. On a busy loop, pings could be delayed so long that the
+  // servers expire the session.
   struct Passing {
     EventLoop loop{"zk-tunnel"};
-    std::unique_ptr<ThreadPool>
-        tickets;  // waits for the KDC; nullptr: the login is not with Kerberos
+    // Runs the blocking calls to the KDC; nullptr without Kerberos.
+    std::unique_ptr<ThreadPool> tickets;
     std::unique_ptr<TcpStreams> streams;
     std::unique_ptr<ZookeeperTunnel> tunnel;
   };
 
-  std::unique_ptr<Passing>
-      passing_;  // nullptr: ZooKeeper's C client connects to the servers itself
+  // Nullptr if ZooKeeper's C client connects to the servers directly.
+  std::unique_ptr<Passing> passing_;
 };
 
 }  // namespace quokka

@@ -23,7 +23,7 @@ bool names_a_key_twice(const std::vector<SettingChange>& changes) {
                       [&](const SettingChange& change) { return keys.insert(change.key).second; });
 }
 
-// `kept`: what a request that replaces all settings leaves as it is.
+// `kept` has the configs that remain even if the request replaces all configs.
 Result<Properties> changed(SettingsOf whose, const ConfigAlteration& wanted,
                            const Result<znodes::ConfigMap>& now, const Properties& kept = {}) {
   if (wanted.replaces) return apply_changes(whose, kept, wanted.changes);
@@ -31,8 +31,9 @@ Result<Properties> changed(SettingsOf whose, const ConfigAlteration& wanted,
   return apply_changes(whose, *now, wanted.changes);
 }
 
-// Stored settings that are not in force, so that DescribeConfigs does not show them. A client that
-// replaces all settings has read them from there, and cannot have meant to remove these.
+// Returns the stored configs that are not in effect, and that DescribeConfigs therefore does not
+// show. A client that replaces all configs has read them with DescribeConfigs, and cannot have
+// meant to remove these.
 Properties hidden_settings(SettingsOf whose, const Properties& fixed, BrokerId self,
                            const OpenedSettings& opened) {
   StoredSettings stored;
@@ -151,10 +152,10 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
   const std::string name = whose == SettingsOf::broker ? std::to_string(parts_.identity.id.value)
                                                        : std::string(znodes::kDefaultEntity);
   const znodes::ConfigEntity entity{znodes::ConfigType::brokers, name, std::nullopt};
-  // Settings of all brokers say nothing about this one, which may have its own.
+  // Cluster-wide defaults are not tried out on this broker, which may override them.
   if (whose == SettingsOf::all_brokers)
     return change_config(parts_.session, entity, edit, check_only, std::move(done));
-  // Nothing is stored that this broker cannot do.
+  // A config is stored only if this broker can apply it.
   change_config(parts_.session, entity, edit, true,
                 [=, parts = parts_, done = std::move(done)](Status valid) mutable {
                   if (!valid) return done(std::move(valid));
@@ -169,7 +170,7 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
 
 Status ConfigAlterer::alter_loggers(const ConfigAlteration& wanted, bool check_only) const {
   if (Status known = check_is_this_broker(wanted.name); !known) return known;
-  // All are checked before the first is changed.
+  // The first pass validates all changes, and the second applies them.
   for (const bool checks : {true, false}) {
     if (!checks && check_only) break;
     for (const SettingChange& change : wanted.changes) {

@@ -1,6 +1,6 @@
-// What AlterConfigs and IncrementalAlterConfigs have in common. They change the settings of topics,
-// of this broker, of all brokers, and this broker's log levels. Of a resource all changes count, or
-// none.
+// The code that AlterConfigs and IncrementalAlterConfigs share. They change the configs of topics,
+// of this broker and of all brokers, and this broker's log levels. The changes to one resource are
+// applied all together or not at all.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 namespace quokka {
 
-// The values are those of requests.
+// The values are those of the wire protocol.
 enum class ConfigResource : int8_t {
   topic = 2,
   broker = 4,
@@ -29,14 +29,14 @@ enum class ConfigResource : int8_t {
 };
 
 struct ConfigAlteration {
-  int8_t type = 0;  // a ConfigResource, or what a client took for one
+  int8_t type = 0;  // a ConfigResource, or any other value that the client sent
   std::string name;
   std::vector<SettingChange> changes;
-  std::vector<std::string> keys_without_value;  // that need one
-  bool replaces = false;                        // nothing else is set afterwards (AlterConfigs)
+  std::vector<std::string> keys_without_value;  // keys whose operation needs a value but has none
+  bool replaces = false;  // true for AlterConfigs, which removes the configs that it does not name
 };
 
-// Lives on the loop of coordination.
+// Validates and applies the alteration of one resource. It is used on the coordination loop.
 class ConfigAlterer {
  public:
   struct Parts {
@@ -48,8 +48,8 @@ class ConfigAlterer {
   };
   explicit ConfigAlterer(const Parts& parts) : parts_(parts) {}
 
-  // `done` runs on the same loop. Errors are Kafka's, and name the key, its value and what is
-  // allowed.
+  // `done` runs on the coordination loop. Errors have Kafka's codes, and name the key, its value
+  // and the allowed values.
   void alter(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const;
 
  private:
@@ -63,15 +63,16 @@ class ConfigAlterer {
   const Parts parts_;
 };
 
-// One status for each alteration: INVALID_REQUEST if the request names its resource twice, else OK.
+// Returns one status for each alteration: INVALID_REQUEST if the request names its resource twice,
+// otherwise OK.
 std::vector<Status> refuse_repeated(const std::vector<ConfigAlteration>& wanted);
 
-// Sets the outcome of each alteration that the client may not do.
+// Sets an authorization error as the outcome of each alteration that the client is denied.
 void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wanted,
                    std::vector<Status>& outcomes);
 
-// Performs the alterations and answers. M and R are the request and the response of one of the two
-// APIs.
+// Performs the alterations and sends the response. M and R are the request and response types of
+// one of the two APIs.
 template <class R, class M>
 void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<ConfigAlteration> wanted,
                              const Access& access, const ConfigAlterer::Parts& parts) {

@@ -1,4 +1,4 @@
-// Waiting for several answers, of which some may never come.
+// Tests waiting for several results, some of which may never arrive.
 #include "broker/request/gathering.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace quokka {
 namespace {
 
-// A Gathering that waits at most 100 ms for two answers.
+// A Gathering that waits at most 100 ms for two results.
 struct Gathered {
   explicit Gathered(ManualLoop& loop) {
     const auto gathering = Gathering::begin(loop, [this] { ++times_done; });

@@ -11,7 +11,7 @@ void Refusals::note(Refusal refusal) {
   at->second.last = now;
   ++at->second.count;
   if (!is_new || noted_.size() <= kKeptMax) return;
-  // The new one is the latest, unless the clock went back.
+  // The new entry is the most recent one and so is not evicted, unless the clock went back.
   const auto oldest =
       std::min_element(noted_.begin(), noted_.end(),
                        [](const auto& a, const auto& b) { return a.second.last < b.second.last; });

@@ -1,5 +1,4 @@
-// The clients that this broker refused lately, and why, for whoever asks afterwards: `quokka
-// explain --client`.
+// Records which clients this broker has rejected recently and why, for `quokka explain --client`.
 #pragma once
 
 #include <cstdint>
@@ -15,19 +14,19 @@
 namespace quokka {
 
 struct Refusal {
-  // Whatever is known of the client; "" if it is not.
+  // Each of these is empty if it is unknown.
   std::string address, principal, client_id;
-  std::string cause;   // a sentence that says what was refused and why
-  std::string advice;  // what to do; may be ""
+  std::string cause;   // a sentence that states what was rejected and why
+  std::string advice;  // how to fix it; may be empty
 
-  // What is refused again and again counts as one.
+  // Equal rejections share one entry.
   auto operator<=>(const Refusal&) const = default;
 };
 
-// Any thread.
+// Thread-safe.
 class Refusals {
  public:
-  // Beyond it the one that was refused longest ago is forgotten.
+  // Beyond this limit, the entry with the oldest last rejection is evicted.
   static constexpr size_t kKeptMax = 500;
 
   struct Noted {
