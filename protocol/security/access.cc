@@ -7,7 +7,7 @@
 namespace quokka {
 namespace {
 
-// By their numbers.
+// The names are indexed by their codes.
 constexpr std::array<std::string_view, 8> kResourceTypes = {
     "Unknown", "Any", "Topic", "Group", "Cluster", "TransactionalId", "DelegationToken", "User"};
 constexpr std::array<std::string_view, 15> kOperations = {"Unknown",
@@ -40,7 +40,7 @@ std::string plain(std::string_view text) {
   return letters;
 }
 
-// What a rule can have: neither Unknown nor Any.
+// Accepts only the values that an ACL can have, which excludes Unknown and Any.
 template <class Value, size_t N>
 std::optional<Value> parse_in(const std::array<std::string_view, N>& names, std::string_view text) {
   const std::string wanted = plain(text);

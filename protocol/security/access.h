@@ -1,5 +1,5 @@
-// The words of access rules (ACLs), which brokers, requests, ZooKeeper and tools share: who may do
-// what, and with which resource. PURE.
+// The ACL types that brokers, requests, ZooKeeper and tools share: resources, operations and
+// permissions. PURE.
 #pragma once
 
 #include <compare>
@@ -10,7 +10,7 @@
 
 namespace quokka {
 
-// The numbers are those of requests.
+// The values are those of the wire protocol.
 enum class ResourceType : int8_t {
   unknown = 0,
   any = 1,
@@ -41,8 +41,8 @@ enum class Operation : int8_t {
 enum class Permission : int8_t { unknown = 0, any = 1, deny = 2, allow = 3 };
 enum class PatternKind : int8_t { unknown = 0, any = 1, match = 2, literal = 3, prefixed = 4 };
 
-inline constexpr std::string_view kWildcard =
-    "*";  // as name: every resource of the type; as host: every host
+// As a resource name it matches every resource of the type, and as a host every host.
+inline constexpr std::string_view kWildcard = "*";
 inline constexpr std::string_view kEverybody = "User:*";
 inline constexpr std::string_view kClusterResource = "kafka-cluster";
 
@@ -63,18 +63,18 @@ struct AccessRule {
   auto operator<=>(const AccessRule&) const = default;
 };
 
-// "TransactionalId"; "Unknown" for what no rule can have.
+// Return names such as "TransactionalId", or "Unknown" for a value that is out of range.
 std::string_view name(ResourceType type);
 std::string_view name(Operation operation);
 std::string_view name(Permission permission);
 
-// Whether a rule for such a resource can have the operation.
+// Returns whether the operation applies to resources of this type.
 bool has_operation(ResourceType type, Operation operation);
 
-// Kafka's other way to write them: TRANSACTIONAL_ID for "TransactionalId".
+// Converts to Kafka's other spelling, for example "TransactionalId" to TRANSACTIONAL_ID.
 std::string in_capitals(std::string_view name);
 
-// In any case, with or without underscores: "TRANSACTIONAL_ID" and "TransactionalId".
+// These ignore letter case and underscores, so "TRANSACTIONAL_ID" equals "TransactionalId".
 std::optional<ResourceType> parse_resource_type(std::string_view text);
 std::optional<Operation> parse_operation(std::string_view text);
 std::optional<Permission> parse_permission(std::string_view text);

@@ -1,4 +1,4 @@
-// Base64 as tokens have it: RFC 4648, section 5, without padding.
+// The base64url encoding that JWTs use (RFC 4648, section 5), without padding.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace quokka {
 
-// nullopt unless all of it is that.
+// Returns nullopt unless the whole text is valid base64url.
 std::optional<std::vector<uint8_t>> from_base64_url(std::string_view text);
 
 }  // namespace quokka

@@ -10,8 +10,8 @@ class BearerClient final : public SaslClient {
   explicit BearerClient(std::string_view token)
       : message_("n,,\x01" + ("auth=Bearer " + std::string(token)) + "\x01\x01") {}
   std::string begin() override { return message_; }
-  // A server that refuses the token says so in a challenge first, and as the result once that is
-  // confirmed.
+  // A server that rejects the token first sends a challenge with the error. It fails the
+  // authentication once the client has acknowledged that challenge.
   Result<std::string> next(std::string_view challenge) override {
     is_complete_ = challenge.empty();
     return std::string(is_complete_ ? "" : "\x01");

@@ -1,4 +1,5 @@
-// The client's side of OAUTHBEARER (RFC 7628): it shows a token, which is the whole proof.
+// The client's side of OAUTHBEARER (RFC 7628). The client presents a token, which is its only
+// credential.
 #pragma once
 
 #include <memory>

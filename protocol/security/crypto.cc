@@ -37,7 +37,7 @@ std::vector<uint8_t> digest_of(Digest digest, Bytes text) {
 
 std::vector<uint8_t> hmac_of(Digest digest, Bytes key, Bytes text) {
   std::vector<uint8_t> result = room_for(digest);
-  // A null key would mean the one before.
+  // OpenSSL would take a null key to mean "reuse the previous key".
   static constexpr uint8_t kEmpty = 0;
   QUOKKA_CHECK(HMAC(algorithm_of(digest), key.empty() ? &kEmpty : key.data(), length_of(key),
                     text.data(), text.size(), result.data(), nullptr) != nullptr,
@@ -75,7 +75,7 @@ std::string to_base64(Bytes bytes) {
 
 std::optional<std::vector<uint8_t>> from_base64(std::string_view text) {
   const size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  // EVP_DecodeBlock ignores blanks and takes padding anywhere.
+  // EVP_DecodeBlock ignores whitespace and accepts padding anywhere, so the text is checked here.
   const bool is_clean =
       std::all_of(text.begin(), text.end() - static_cast<std::ptrdiff_t>(padding), [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||

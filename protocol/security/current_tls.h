@@ -1,5 +1,5 @@
-// The TLS context that new connections use. It is replaced when certificates change; connections
-// keep the one that they began with. Any thread.
+// The TLS context that new connections use. It is replaced when certificates change, and open
+// connections keep the context that they began with. Thread-safe.
 #pragma once
 
 #include "protocol/base/current.h"

@@ -19,7 +19,7 @@ Error digest_failure(std::string what) {
 
 using Md5 = std::array<uint8_t, 16>;
 
-// nullopt if OpenSSL runs in FIPS mode, where MD5 does not exist.
+// Returns nullopt if OpenSSL runs in FIPS mode, where MD5 is not available.
 std::optional<Md5> md5_of(std::string_view text) {
   Md5 result;
   if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_md5(), nullptr) != 1)
@@ -62,7 +62,9 @@ std::string quoted_text(const std::string& text) {
   return result + '"';
 }
 
-// directives := name "=" ( word | quoted ) ("," ...)*       Of several realms the first counts.
+//   directives := name "=" ( word | quoted ) ("," ...)*
+//
+// If there are several realms, the first one applies.
 std::optional<std::map<std::string, std::string, std::less<>>> parse_directives(
     std::string_view text) {
   std::map<std::string, std::string, std::less<>> directives;

@@ -1,5 +1,5 @@
-// The client's side of SASL's DIGEST-MD5 (RFC 2831), by which clients of ZooKeeper log in with a
-// password. Kafka's listeners do not offer it.
+// The client's side of the SASL mechanism DIGEST-MD5 (RFC 2831), with which ZooKeeper clients
+// authenticate by password. Kafka's listeners do not offer it.
 #pragma once
 
 #include <string>
@@ -11,21 +11,21 @@ namespace quokka {
 
 class DigestMd5Client final : public SaslClient {
  public:
-  // `server` is the service and the host that the server expects to be called:
-  // "zookeeper/zk-sasl-md5".
+  // `server` is the service and host name that the server expects, such as "zookeeper/zk-sasl-md5".
   DigestMd5Client(std::string user, std::string password, std::string server);
-  // With a nonce of the caller's, for tests.
+  // Uses the given nonce, for tests.
   DigestMd5Client(std::string user, std::string password, std::string server, std::string nonce);
 
-  // The server speaks first.
+  // The client has no initial response, because the server sends the first message.
   std::string begin() override { return {}; }
   Result<std::string> next(std::string_view challenge) override;
   bool is_complete() const override { return is_complete_; }
 
  private:
   const std::string user_, password_, server_, nonce_;
-  std::string expected_;  // by which the server proves that it knows the password too; empty until
-                          // the challenge was answered
+  // The value with which the server proves that it knows the password too. It is empty until the
+  // client has responded to the challenge.
+  std::string expected_;
   bool is_complete_ = false;
 };
 

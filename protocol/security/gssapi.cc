@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* kLibrary = "libgssapi_krb5.so.2";
 
-// Its functions, as the headers declare them.
+// The library's functions, with the types that its headers declare.
 struct Gssapi {
   decltype(&gss_accept_sec_context) accept_sec_context;
   decltype(&gss_acquire_cred_from) acquire_cred_from;
@@ -67,7 +67,7 @@ const Result<Gssapi>& gssapi() {
   return loaded;
 }
 
-// Constants of the library, which would link it if they were taken from there.
+// These OIDs are copies, because referring to the library's constants would require linking it.
 gss_OID kerberos_mechanism() {
   static gss_OID_desc oid = {9, const_cast<char*>("\x2a\x86\x48\x86\xf7\x12\x01\x02\x02")};
   return &oid;
@@ -131,7 +131,7 @@ std::string status_text(OM_uint32 status, int type) {
   return text;
 }
 
-// What to do about the errors that people meet.
+// Returns advice for the most common errors.
 std::string_view advice_for(OM_uint32 minor) {
   switch (static_cast<krb5_error_code>(minor)) {
     case KRB5KRB_AP_ERR_SKEW:
@@ -156,7 +156,7 @@ std::string_view advice_for(OM_uint32 minor) {
   }
 }
 
-// On the thread of the call that failed: the library keeps the texts there.
+// Must run on the thread of the failed call, because the library keeps error texts per thread.
 std::string reason_of(OM_uint32 major, OM_uint32 minor) {
   const std::string detail = minor == 0 ? "" : status_text(minor, GSS_C_MECH_CODE);
   // Some errors have a detail that says "Success".
@@ -170,7 +170,7 @@ Error refused(OM_uint32 major, OM_uint32 minor) {
   return {ErrorCode::SASL_AUTHENTICATION_FAILED, reason_of(major, minor)};
 }
 
-// nullptr: a client whose name its ticket cache tells.
+// An empty principal leaves `name` null, so that the ticket cache supplies the client's name.
 Status import_principal(const std::string& principal, Name& name) {
   if (principal.empty()) return {};
   gss_buffer_desc text = buffer_of(principal);
@@ -214,8 +214,8 @@ Result<std::shared_ptr<const GssCredential>> GssCredential::of_service(const Sou
 Result<std::shared_ptr<const GssCredential>> GssCredential::of_client(const Source& source) {
   const Result<gss_cred_id_t> acquired = acquire(source, GSS_C_INITIATE);
   if (!acquired) {
-    // The library looks for tickets then, and says that there are none, whatever is wrong with the
-    // key tab.
+    // With an unusable keytab the library looks for tickets instead, and reports only that there
+    // are none. Reading the keytab as a service reveals the real error.
     if (!source.key_tab.empty())
       if (const auto keys = of_service(source); !keys) return keys.error();
     return acquired.error();

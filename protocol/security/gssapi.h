@@ -1,9 +1,9 @@
-// Kerberos as GSSAPI presents it (RFC 2743 and 4121): credentials, and the context that a client
-// and a service set up to know each other. MIT's library does the work. It is loaded when it is
-// first needed, because most brokers and tools run without Kerberos.
+// Kerberos through GSSAPI (RFC 2743 and 4121): credentials, and the security context with which a
+// client and a service authenticate each other. MIT's library does the work. It is loaded on first
+// use, because most brokers and tools run without Kerberos.
 //
-// The library reads krb5.conf and its environment variables: KRB5_CONFIG, KRB5_TRACE,
-// KRB5RCACHENAME and others.
+// The library reads krb5.conf and its environment variables, such as KRB5_CONFIG, KRB5_TRACE and
+// KRB5RCACHENAME.
 #pragma once
 
 #include <memory>
@@ -17,22 +17,24 @@ struct gss_ctx_id_struct;
 
 namespace quokka {
 
-// What proves who this process is. Immutable; any thread.
+// A Kerberos credential of this process. It is immutable, so any thread may use it.
 class GssCredential {
  public:
   struct Source {
-    std::string
-        principal;  // "kafka/broker-1.example.com@EXAMPLE.COM"; "": whoever the ticket cache is of
-    std::string key_tab;       // a path; "": the ticket cache has to suffice
-    std::string ticket_cache;  // "FILE:/tmp/krb5cc_1000", "MEMORY:name"; "": the default one.
-                               // Services need none
+    // Such as "kafka/broker-1.example.com@EXAMPLE.COM". If empty, the ticket cache supplies it.
+    std::string principal;
+    std::string key_tab;  // the keytab's path; if empty, only the ticket cache is used
+    // Such as "FILE:/tmp/krb5cc_1000" or "MEMORY:name", or empty for the default cache. Services
+    // need none.
+    std::string ticket_cache;
   };
 
-  // Of a service. Waits for files. INVALID_CONFIG if the key tab does not have the principal's
-  // keys. They are read again for every client, so a key tab may be replaced at any time.
+  // Acquires the credential of a service, which blocks on files. Fails with INVALID_CONFIG if the
+  // keytab has no keys for the principal. The keys are read again for every client, so the keytab
+  // may be replaced at any time.
   static Result<std::shared_ptr<const GssCredential>> of_service(const Source& source);
-  // Of a client. With a key tab, tickets are fetched when there are none and renewed when half of
-  // their time is over, and this waits for the KDC.
+  // Acquires the credential of a client. With a keytab, it fetches tickets if there are none and
+  // renews them after half their lifetime, which blocks on the KDC.
   static Result<std::shared_ptr<const GssCredential>> of_client(const Source& source);
   ~GssCredential();
   GssCredential(const GssCredential&) = delete;
@@ -45,7 +47,7 @@ class GssCredential {
   gss_cred_id_struct* const handle_;
 };
 
-// One side of a context. One thread at a time.
+// One side of a GSSAPI security context. Only one thread at a time may use it.
 class GssContext {
  public:
   explicit GssContext(std::shared_ptr<const GssCredential> credential)
@@ -54,18 +56,18 @@ class GssContext {
   GssContext(const GssContext&) = delete;
   GssContext& operator=(const GssContext&) = delete;
 
-  // The client's side towards a service, "kafka@broker-1.example.com". Returns what to send, which
-  // may be nothing. The first call has no token yet, and waits for the KDC unless there is a ticket
-  // for the service.
+  // Performs the client's next step with a service such as "kafka@broker-1.example.com". Returns
+  // the token to send, which may be empty. The first call has no input token, and blocks on the KDC
+  // unless a ticket for the service is cached.
   Result<std::string> initiate(const std::string& service, std::string_view token);
-  // The service's side. Waits for files: the key tab, and the replay cache, which all processes of
-  // the user lock.
+  // Performs the service's next step. It blocks on files: the keytab, and the replay cache, whose
+  // lock all processes of the user share.
   Result<std::string> accept(std::string_view token);
   bool is_established() const { return is_established_; }
-  // "alice@EXAMPLE.COM", once accept() has established the context.
+  // Returns a principal such as "alice@EXAMPLE.COM", once accept() has established the context.
   const std::string& client() const { return client_; }
 
-  // A message whose origin the other side can check. It is not encrypted.
+  // Adds integrity protection to a message, but does not encrypt it.
   Result<std::string> wrap(std::string_view message);
   Result<std::string> unwrap(std::string_view message);
 
@@ -76,7 +78,7 @@ class GssContext {
   std::string client_;
 };
 
-// The realm of names without one. "" if krb5.conf has no default_realm.
+// Returns default_realm from krb5.conf, or "" if it is not set.
 std::string default_kerberos_realm();
 
 }  // namespace quokka

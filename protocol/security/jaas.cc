@@ -7,8 +7,8 @@
 namespace quokka {
 namespace {
 
-// Words, quoted texts, and the signs = and ;. As Java's StreamTokenizer reads them, with its
-// comments.
+// Splits the text into words, quoted strings and punctuation, and skips comments, as Java's
+// StreamTokenizer does.
 class Tokens {
  public:
   explicit Tokens(std::string_view text) : text_(text) {}
@@ -116,7 +116,7 @@ bool is_flag(std::string text) {
   return false;
 }
 
-// A login module with its options, up to the semicolon. `module` is its first token.
+// Parses a login module and its options, up to the semicolon. `module` is the entry's first token.
 Result<JaasEntry> parse_entry(Tokens& tokens, const Tokens::Token& module) {
   using Kind = Tokens::Token::Kind;
   JaasEntry entry;

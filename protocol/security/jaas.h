@@ -1,10 +1,10 @@
-// Reads sasl.jaas.config, by which Kafka's brokers and clients get their users and passwords:
+// Parses sasl.jaas.config, from which Kafka's brokers and clients get their users and passwords:
 //
-//   org.apache.kafka.common.security.plain.PlainLoginModule required username="admin"
-//   password="secret" user_alice="secret too";
+//   org.apache.kafka.common.security.plain.PlainLoginModule required
+//       username="admin" password="secret" user_alice="secret too";
 //
-// and the file named by -Djava.security.auth.login.config, where such entries stand in sections:
-// Client { ...; };
+// It also parses the file named by -Djava.security.auth.login.config, which groups such entries in
+// sections, as in `Client { ...; };`.
 #pragma once
 
 #include <map>
@@ -24,17 +24,18 @@ struct JaasEntry {
   std::map<std::string, std::string, std::less<>> options;
 
   std::optional<std::string> option(std::string_view name) const;
-  // nullopt for a class that neither Kafka nor the JDK provides.
+  // Returns nullopt for a class that neither Kafka nor the JDK provides.
   std::optional<LoginModule> built_in_module() const;
   bool operator==(const JaasEntry&) const = default;
 };
 
-// INVALID_CONFIG says what is wrong and where, and never shows an option's value.
+// An INVALID_CONFIG error describes the problem and its position, and never shows an option's
+// value.
 Result<JaasEntry> parse_jaas(std::string_view text);
-// The entries of a whole file by the names of its sections.
+// The entries of a JAAS file, by section name.
 using JaasSections = std::map<std::string, std::vector<JaasEntry>, std::less<>>;
 Result<JaasSections> parse_jaas_file(std::string_view text);
-// As parse_jaas reads it.
+// Formats the entry in the syntax that parse_jaas reads.
 std::string text_of(const JaasEntry& entry);
 
 }  // namespace quokka

@@ -26,7 +26,7 @@ std::vector<uint8_t> sha1(std::initializer_list<Bytes> parts) {
   return digest;
 }
 
-// Java's characters are UTF-16. Passwords of key stores are ASCII.
+// Converts to UTF-16, as Java hashes it. Keystore passwords are assumed to be ASCII.
 std::vector<uint8_t> as_java_text(std::string_view password) {
   std::vector<uint8_t> text;
   for (const char c : password) {
@@ -69,8 +69,8 @@ Certificate take_certificate(Fields& fields) {
   return fields.ok() ? Certificate(d2i_X509(nullptr, &at, static_cast<long>(der.size()))) : nullptr;
 }
 
-// Sun's own cipher: a stream of SHA-1 digests, each made of the password and the digest before; the
-// first is the salt in front of the key.
+// Decrypts a key with Sun's proprietary cipher. Its key stream is a chain of SHA-1 digests, each
+// over the password and the previous digest. The chain starts from the salt in front of the key.
 PrivateKey open_key(Bytes encrypted, const std::vector<uint8_t>& password) {
   const unsigned char* at = encrypted.data();
   const Owned<X509_SIG, X509_SIG_free> wrapped(
@@ -109,7 +109,7 @@ Result<std::vector<JksEntry>> jks_entries(std::string_view content, std::string_
   const Bytes all = bytes_of(content);
   if (all.size() < 12 + kDigestBytes) return damaged;
   const Bytes body = all.first(all.size() - kDigestBytes);
-  // Without a password Java reads certificates as well, and does not check them.
+  // Without a password, Java also reads the certificates and skips the integrity check.
   if (!password.empty() &&
       !are_equal_secrets(sha1({as_java_text(password), bytes_of("Mighty Aphrodite"), body}),
                          all.last(kDigestBytes)))

@@ -1,10 +1,13 @@
-// The format JKS, in which Java's keytool kept keys before Java 9:
+// Reads JKS, the default keystore format of Java's keytool before Java 9:
 //
-//   FEEDFEED version:int32 count:int32 entry... sha1 of the password, "Mighty Aphrodite" and all
-//   before entry: 1 alias:text time:int64 key:bytes chain:int32 certificate...       a key; only
-//   its owner's password opens it
-//          2 alias:text time:int64 certificate                                a trusted certificate
-//   certificate: "X.509":text der:bytes        text: length:int16, bytes: length:int32
+//   file        := 0xFEEDFEED version:int32 count:int32 entry... digest
+//   entry       := 1 alias:text time:int64 key:bytes chain:int32 certificate...   (private key)
+//                | 2 alias:text time:int64 certificate                    (trusted certificate)
+//   certificate := "X.509":text der:bytes
+//
+// A text has an int16 length prefix, and bytes have an int32 one. The digest is the SHA-1 of the
+// store password, "Mighty Aphrodite" and all preceding bytes. A private key is encrypted with its
+// own password.
 #pragma once
 
 #include <string_view>
@@ -17,10 +20,10 @@ namespace quokka {
 
 bool is_java_key_store(std::string_view content);
 
-// INVALID_CONFIG for a wrong password and a damaged file.
+// Fails with INVALID_CONFIG if a password is wrong or the file is corrupt.
 Result<KeyStore> read_java_key_store(std::string_view content, std::string_view password,
                                      std::string_view key_password);
-// The trusted certificate entries, and the first certificate of each key entry.
+// Returns the trusted certificate entries, and the first certificate of each key entry.
 Result<std::vector<Certificate>> read_java_trust_store(std::string_view content,
                                                        std::string_view password);
 

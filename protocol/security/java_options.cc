@@ -14,7 +14,7 @@
 namespace quokka {
 namespace {
 
-// How the name of the login module's class ends.
+// Returns the suffix of the class name of the mechanism's login module.
 std::string_view module_of(std::string_view mechanism) {
   if (mechanism == "PLAIN") return ".PlainLoginModule";
   if (mechanism == "GSSAPI") return ".Krb5LoginModule";
@@ -39,8 +39,8 @@ std::optional<std::string> system_property(const Properties& java_properties,
   return name == "user.home" ? account.pw_dir : account.pw_name;
 }
 
-// As Java's PropertyExpander: ${{...}} and an unfinished ${ stay as they are. nullopt if a property
-// is not set.
+// Expands ${name} like Java's PropertyExpander: ${{...}} and an unterminated ${ stay as they are.
+// Returns nullopt if a property is not set.
 std::optional<std::string> with_properties(std::string_view value,
                                            const Properties& java_properties) {
   std::string text;

@@ -27,19 +27,20 @@ inline constexpr const char* kJvmOptionVariables[] = {
 Properties java_properties_of_environment(
     const std::function<const char*(const char* name)>& lookup);
 
-// The JAAS file that -Djava.security.auth.login.config names; empty without the option.
-// INVALID_CONFIG names the file. ${name} in a value is replaced by that system property, which must
-// be set.
+// Parses the JAAS file that -Djava.security.auth.login.config names. The result is empty without
+// that option. ${name} in a value is replaced by that system property, which must be set. An
+// INVALID_CONFIG error names the file.
 Result<JaasSections> jaas_file(const Properties& java_properties);
-// The entries of one of its sections; none without the section.
+// Returns the entries of one section of the JAAS file, or none if the section is missing.
 Result<std::vector<JaasEntry>> jaas_section(const Properties& java_properties,
                                             const std::string& section);
-// The first entry whose login module is one for this SASL mechanism; "" if there is none.
+// Returns the first entry whose login module belongs to this SASL mechanism, or "" if there is
+// none.
 std::string login_for(std::string_view mechanism, const std::vector<JaasEntry>& entries);
 
-// Java takes the path of krb5.conf from -Djava.security.krb5.conf, MIT's library from the variable
-// KRB5_CONFIG. Sets the variable unless it is set. To be called before there are other threads,
-// which may read variables.
+// Java takes the path of krb5.conf from -Djava.security.krb5.conf, but MIT's library takes it from
+// the environment variable KRB5_CONFIG. This sets the variable unless it is already set. Call it
+// before starting other threads, which may read the environment.
 void name_kerberos_configuration(const Properties& java_properties);
 
 }  // namespace quokka

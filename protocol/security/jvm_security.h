@@ -1,5 +1,5 @@
 // The JVM options that restrict who may connect to Kafka. Each one is either obeyed, or makes the
-// feature that it would restrict unavailable, so that no restriction is lost in silence.
+// feature that it would restrict unavailable, so that no restriction is silently lost.
 //
 // Like a JVM's system properties, the options belong to the process.
 #pragma once
@@ -16,16 +16,16 @@ namespace quokka {
 
 // Call it once, before any security config is parsed.
 void set_jvm_properties(Properties java_properties);
-// Any thread. Never nullptr.
+// Thread-safe. Never returns nullptr.
 std::shared_ptr<const Properties> jvm_properties();
 
-// What an option restricts.
+// The feature that an option restricts.
 enum class JvmFeature { process, tls, kerberos, zookeeper_tls };
 
 struct JvmOption {
   enum class Effect { obeyed, harmless, rejected };
 
-  std::string_view name;  // A final * matches any rest.
+  std::string_view name;  // A trailing * matches any suffix.
   Effect effect;
   JvmFeature feature;
   std::string_view meaning;
@@ -34,7 +34,7 @@ struct JvmOption {
 
 // The first row that matches an option applies. Options that match no row restrict nothing.
 std::span<const JvmOption> jvm_options();
-// nullptr if no row matches.
+// Returns nullptr if no row matches.
 const JvmOption* find_jvm_option(std::string_view name);
 
 // INVALID_CONFIG if an option restricts the feature and cannot be obeyed. The message names the

@@ -8,8 +8,8 @@
 namespace quokka {
 namespace {
 
-// RFC 4752: the first byte says which security layers there are, the other three how long a message
-// may be.
+// RFC 4752: the first byte is a bit mask of security layers, and the other three bytes are the
+// maximum message size.
 constexpr char kNoLayer = 1;
 constexpr size_t kLayersBytes = 4;
 
@@ -27,7 +27,7 @@ Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas,
   identity.principal = jaas.option("principal").value_or("");
   if (is_true(jaas.option("useKeyTab"))) {
     identity.key_tab = jaas.option("keyTab").value_or("");
-    // Java has the prefix too.
+    // Java accepts this prefix too.
     if (identity.key_tab.starts_with("FILE:")) identity.key_tab.erase(0, 5);
     if (identity.key_tab.empty() || identity.principal.empty())
       return invalid_config(
@@ -97,7 +97,7 @@ Result<std::string> KerberosClient::next(std::string_view challenge) {
         return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
                      "the server demands a security layer of SASL, which TLS replaces here"};
       state_ = State::chosen;
-      // No name follows, so the broker takes that of the ticket.
+      // No authorization identity follows, so the broker uses the name in the ticket.
       return context_.wrap(std::string{kNoLayer, 0, 0, 0});
     }
     case State::chosen:

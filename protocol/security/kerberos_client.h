@@ -1,4 +1,5 @@
-// The client's side of SASL's mechanism GSSAPI (RFC 4752): a login with a ticket of Kerberos.
+// The client's side of the SASL mechanism GSSAPI (RFC 4752), which authenticates with a Kerberos
+// ticket.
 #pragma once
 
 #include <memory>
@@ -14,16 +15,16 @@ namespace quokka {
 
 inline constexpr std::string_view kGssapi = "GSSAPI";
 
-// Who logs in, and to what.
+// The client's identity, and the service to which it authenticates.
 struct KerberosLogin {
   GssCredential::Source identity;
-  std::string
-      service;  // the first part of the servers' principals: sasl.kerberos.service.name for brokers
+  // The first component of the servers' principals. For brokers it is sasl.kerberos.service.name.
+  std::string service;
 };
 
 // `jaas` has the options of Java's Krb5LoginModule: useKeyTab, keyTab and principal, or
-// useTicketCache and ticketCache. INVALID_CONFIG names what is missing or cannot be used, and
-// `where` the options stand.
+// useTicketCache and ticketCache. An INVALID_CONFIG error names the missing or unusable option, and
+// uses `where` as the origin of the options.
 Result<GssCredential::Source> parse_kerberos_identity(const JaasEntry& jaas,
                                                       const std::string& where);
 // Reads a Kerberos login from sasl.jaas.config. `service` is the value of
@@ -32,8 +33,7 @@ Result<KerberosLogin> parse_kerberos_login(const JaasEntry& jaas, const std::str
 
 class KerberosClient final : public SaslClient {
  public:
-  // Gets the ticket for the service on `host`. Waits for the KDC unless there is one that is still
-  // good.
+  // Gets the ticket for the service on `host`. Blocks on the KDC unless a valid ticket is cached.
   static Result<std::unique_ptr<SaslClient>> begin(const KerberosLogin& login,
                                                    const std::string& host);
 

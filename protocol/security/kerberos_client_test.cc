@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-// libkrb5 loses a copy of the principal when it refuses a key tab. The leak sanitizer asks this
-// function what to pass over. NOLINTBEGIN(readability-identifier-naming): the sanitizer gives the
-// name.
+// libkrb5 leaks a copy of the principal when it rejects a keytab. LeakSanitizer calls this
+// function to get its suppressions.
+// NOLINTBEGIN(readability-identifier-naming): the sanitizer dictates the name.
 extern "C" const char* __lsan_default_suppressions();
 extern "C" const char* __lsan_default_suppressions() { return "leak:krb5_copy_principal"; }
 // NOLINTEND(readability-identifier-naming)
@@ -12,7 +12,7 @@ extern "C" const char* __lsan_default_suppressions() { return "leak:krb5_copy_pr
 namespace quokka {
 namespace {
 
-// What is wrong with the options of a login module; "" if nothing is.
+// Returns the error for these login module options, or "" if they are valid.
 std::string problem(const std::string& options, const std::string& service = "kafka") {
   const Result<KerberosLogin> login = parse_kerberos_login(
       parse_jaas("com.sun.security.auth.module.Krb5LoginModule required " + options + ";").value(),

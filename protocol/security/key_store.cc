@@ -44,7 +44,7 @@ Result<KeyStore> read_pem(std::string_view content, const std::string& key_passw
   const auto text = bio();
   while (x509_st* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr))
     certificates.emplace_back(certificate);
-  ERR_clear_error();  // it ends with "no start line"
+  ERR_clear_error();  // the last read always fails with "no start line"
   store.chain = std::move(certificates);
   return store;
 }

@@ -1,6 +1,6 @@
-// Private keys and certificates as users have them: PEM, PKCS12 (also as Java 8 wrote it), and JKS.
-// The first bytes of a file tell its format. ssl.keystore.type is not asked, because it is often
-// wrong.
+// Reads private keys and certificates from keystores in PEM, PKCS12 (including the variant that
+// Java 8 wrote) and JKS. The format is detected from the content. ssl.keystore.type is ignored,
+// because it is often wrong.
 #pragma once
 
 #include <memory>
@@ -26,16 +26,16 @@ using Certificate = std::unique_ptr<x509_st, CertificateDeleter>;
 
 inline constexpr size_t kStoreBytesMax = 64 << 20;
 
-// Makes the ciphers of Java 8's PKCS12 files available for the rest of the process. Any thread.
+// Makes the ciphers of Java 8's PKCS12 files available for the rest of the process. Thread-safe.
 void load_legacy_ciphers();
 
 struct KeyStore {
   PrivateKey key;                  // nullptr if there is none
-  std::vector<Certificate> chain;  // of the key, its own certificate first
+  std::vector<Certificate> chain;  // begins with the key's own certificate
 };
 
-// `password` opens the file, `key_password` the key; "" is the same as `password`. INVALID_CONFIG
-// says what is wrong, and never shows a password.
+// `password` opens the file, and `key_password` opens the key. An empty `key_password` stands for
+// `password`. An INVALID_CONFIG error describes the problem, and never shows a password.
 Result<KeyStore> read_key_store(std::string_view content, std::string_view password,
                                 std::string_view key_password);
 

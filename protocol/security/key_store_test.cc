@@ -1,4 +1,4 @@
-// Key stores that openssl and Java's keytool made, all with the same key and authority.
+// Tests keystores that openssl and Java's keytool created, all with the same key and CA.
 #include "protocol/security/key_store.h"
 
 #include <gtest/gtest.h>
@@ -49,7 +49,8 @@ TEST(KeyStore, DamagedFilesAreErrors) {
     const std::string whole = content(name);
     for (size_t length = 0; length < whole.size(); length += 1 + length / 8)
       EXPECT_FALSE(read_key_store(whole.substr(0, length), "secret1", "")) << name;
-    // Without a password a JKS file is not checked as a whole, so that its parser sees the damage.
+    // Without a password the integrity check of a JKS file is skipped, so the parser sees the
+    // damage.
     for (int round = 0; round < 300; ++round) {
       std::string damaged = whole;
       damaged[random() % damaged.size()] = static_cast<char>(random());

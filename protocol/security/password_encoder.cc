@@ -56,7 +56,7 @@ size_t utf16_length(std::string_view utf8) {
   return length;
 }
 
-// One password under one key. The names were checked.
+// Encrypts or decrypts one password with one key. The algorithm names must have been validated.
 class Cipher {
  public:
   Cipher(const PasswordEncoding& how, const Buffer& salt)
@@ -72,7 +72,7 @@ class Cipher {
                                   digest.get(), static_cast<int>(key_.size()), key_.data()) == 1;
   }
 
-  // nullopt: OpenSSL refuses, for which its configuration may be the reason.
+  // Returns nullopt if OpenSSL fails, for example because its configuration forbids the cipher.
   std::optional<Buffer> encrypt(std::string_view text, Buffer& initialization_vector) {
     if (!is_ready_) return std::nullopt;
     initialization_vector =

@@ -1,15 +1,15 @@
-// Encrypts the passwords among the settings that ZooKeeper holds, byte for byte as Kafka's
-// PasswordEncoder does:
+// Encrypts the passwords among the dynamic configs in ZooKeeper, in exactly the format of Kafka's
+// PasswordEncoder:
 //
 //   initializationVector:<base64>,keyLength:<bits>,salt:<base64>,keyFactoryAlgorithm:<name>,
 //   cipherAlgorithm:<name>,iterations:<n>,passwordLength:<n>,
 //   encryptedPassword:<base64>
 //
-// keyLength, keyFactoryAlgorithm and iterations say how PBKDF2 makes the key from the secret and
-// the salt. passwordLength counts UTF-16 code units. Names are those of Java's algorithms. With
-// AES/GCM there is authenticationTagLength as well.
+// keyLength, keyFactoryAlgorithm and iterations are the parameters with which PBKDF2 derives the
+// key from the secret and the salt. passwordLength counts UTF-16 code units. Algorithms have their
+// Java names. AES/GCM adds the field authenticationTagLength.
 //
-// Error texts contain neither passwords nor secrets.
+// Error messages contain neither passwords nor secrets.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 namespace quokka {
 
-// password.encoder.*
+// The values of the password.encoder.* configs.
 struct PasswordEncoding {
   std::string secret;
   std::string key_factory = "PBKDF2WithHmacSHA512";
@@ -29,17 +29,17 @@ struct PasswordEncoding {
   int32_t iterations = 4096;
 };
 
-// More would hold up for seconds who waits for a password.
+// More iterations would block the caller for seconds per password.
 inline constexpr int32_t kPasswordIterationsMax = 1'000'000;
 
-// INVALID_CONFIG names the setting that cannot be used, and what can.
+// An INVALID_CONFIG error names the unusable config and its valid values.
 Status check_password_encoding(const PasswordEncoding& encoding);
 
-// Each call gives another text. Takes milliseconds, as decode_password does.
+// Each call returns a different text. It takes milliseconds, as decode_password does.
 Result<std::string> encode_password(const PasswordEncoding& encoding, std::string_view password);
 
-// Needs the secret only: the text names the rest. INVALID_CONFIG if it is no such text or was
-// encoded with another secret.
+// Needs only the secret, because the text has all other parameters. Fails with INVALID_CONFIG if
+// the text is malformed or was encoded with another secret.
 Result<std::string> decode_password(std::string_view secret, std::string_view encoded);
 
 }  // namespace quokka

@@ -11,7 +11,7 @@
 namespace quokka {
 namespace {
 
-// Written by Kafka 3.9.1's PasswordEncoder, each with other algorithms.
+// Kafka 3.9.1's PasswordEncoder wrote these passwords, each with different algorithms.
 constexpr std::string_view kSecret = "the secret, gehéim", kPassword = "pässwörd 𝄞";
 
 std::vector<std::string> kafkas_passwords() {

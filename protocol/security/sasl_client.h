@@ -1,4 +1,4 @@
-// The client's side of SASL: what to say to a broker to be known as a user.
+// The client's side of SASL, which produces the messages that authenticate a user to a broker.
 #pragma once
 
 #include <functional>
@@ -13,41 +13,44 @@ namespace quokka {
 
 struct KerberosLogin;
 
-// One login on one connection. One thread at a time.
+// One authentication on one connection. Only one thread at a time may use it.
 class SaslClient {
  public:
   virtual ~SaslClient() = default;
   virtual std::string begin() = 0;
-  // Answers what the server said. Once is_complete(), nothing more is sent.
+  // Returns the response to the server's challenge. Nothing more is sent once is_complete() is
+  // true.
   virtual Result<std::string> next(std::string_view challenge) = 0;
   virtual bool is_complete() const = 0;
 };
 
 struct SaslLogin {
-  std::string mechanism;       // sasl.mechanism: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512",
-                               // "OAUTHBEARER", "GSSAPI"
-  std::string user, password;  // of OAUTHBEARER: the password is the token, which names the user
-  bool has_delegation_token =
-      false;                 // of SCRAM: its id is the user, and its HMAC in base64 the password
-  std::string problem = {};  // why the login cannot be used at the moment
-  std::shared_ptr<const KerberosLogin> kerberos =
-      nullptr;  // of GSSAPI, which has no user and password
+  // sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.
+  std::string mechanism;
+  // With OAUTHBEARER the password is the token, which also identifies the user.
+  std::string user, password;
+  // SCRAM only. If true, `user` is a token id, and `password` is the token's HMAC in base64.
+  bool has_delegation_token = false;
+  std::string problem = {};  // why this credential cannot be used at the moment
+  // Set only for GSSAPI, which has no user and password.
+  std::shared_ptr<const KerberosLogin> kerberos = nullptr;
 
-  // Whether begin_login() may wait for the network, so that an event loop must not call it.
+  // Returns true if begin_login() may block on the network, and so must not be called on an event
+  // loop.
   bool waits() const { return kerberos != nullptr; }
 };
-// Asked for each connection, on its loop, because a login may change.
+// Called for each connection, on its loop, because the credential may change.
 using LoginSource = std::function<std::shared_ptr<const SaslLogin>()>;
 
-// From sasl.mechanism, sasl.jaas.config and sasl.kerberos.service.name ("" if it is not set); for
-// OAUTHBEARER see TokenLogin. INVALID_CONFIG names what is missing or not supported.
+// Parses sasl.mechanism, sasl.jaas.config and sasl.kerberos.service.name ("" if it is not set). For
+// OAUTHBEARER see TokenLogin. An INVALID_CONFIG error names the missing or unsupported setting.
 Result<SaslLogin> parse_sasl_login(std::string_view mechanism, std::string_view jaas,
                                    const std::string& kerberos_service = "");
 
-// Of all mechanisms but GSSAPI.
+// Supports all mechanisms except GSSAPI.
 std::unique_ptr<SaslClient> make_sasl_client(const SaslLogin& login);
-// For a connection to the broker on `host`. With GSSAPI it gets a ticket for that, and the error
-// says why there is none.
+// Creates the client for a connection to the broker on `host`. With GSSAPI it gets a ticket for
+// that host, and the error explains why that failed.
 Result<std::unique_ptr<SaslClient>> begin_login(const SaslLogin& login, const std::string& host);
 
 }  // namespace quokka

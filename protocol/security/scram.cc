@@ -8,16 +8,16 @@
 namespace quokka {
 namespace {
 
-constexpr int32_t kIterationsAccepted =
-    1'000'000;  // a second of work, in which an event loop does nothing else
+// This many iterations already block an event loop for about a second.
+constexpr int32_t kIterationsAccepted = 1'000'000;
 
 Error not_understood(std::string_view what) {
   return {ErrorCode::SASL_AUTHENTICATION_FAILED,
           "Authentication failed: invalid SCRAM message: " + std::string(what)};
 }
 
-// "r=abc,s=def": the value after `name`=, up to the next comma. Takes it off `text`, with the
-// comma.
+// Parses the first attribute of a text such as "r=abc,s=def". Returns the value after `name`=, and
+// removes the attribute and its comma from `text`.
 std::optional<std::string_view> take_attribute(std::string_view& text, char name) {
   if (text.size() < 2 || text[0] != name || text[1] != '=') return std::nullopt;
   const size_t end = text.find(',');
@@ -32,7 +32,7 @@ std::string escaped_name(std::string_view name) {
   return text;
 }
 
-// Letters and digits only: a nonce must not have a comma.
+// Uses only letters, digits, '-' and '_', because a nonce must not contain a comma.
 std::string draw_nonce() {
   constexpr std::string_view kLetters =
       "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
@@ -106,8 +106,8 @@ Result<ScramCredential> parse_scram_credential(std::string_view text) {
 }
 
 Status ScramServer::begin(std::string_view message) {
-  // The header of GSS-API: no channel binding, and perhaps the name to act as, which is the user's
-  // own.
+  // The GS2 header must specify no channel binding. It may have an authorization id, which must
+  // equal the user name.
   std::string_view rest = message;
   const std::optional<std::string> acts_as = [&]() -> std::optional<std::string> {
     if (!rest.starts_with("n,")) return std::nullopt;
@@ -157,7 +157,7 @@ Result<std::string> ScramServer::finish(std::string_view message) {
   if (!binding ||
       from_base64(*binding) != std::vector<uint8_t>(gs2_header_.begin(), gs2_header_.end()))
     return not_understood("the channel binding differs from that of the first message");
-  // librdkafka before version 2.6 repeats its own part of the nonce, which Kafka does not mind.
+  // librdkafka before version 2.6 repeats its own part of the nonce, which Kafka accepts.
   if (!nonce || !nonce->ends_with(own_nonce_))
     return not_understood("the nonce is not that of this exchange");
 

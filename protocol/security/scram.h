@@ -1,5 +1,5 @@
-// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677) as Kafka speaks them: the credential that
-// ZooKeeper holds, and the messages of both sides.
+// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677) as Kafka implements them: the credential
+// that is stored in ZooKeeper, and the messages of both sides.
 //
 //   client                                      server
 //   n,,n=alice,r=NONCE                 ->
@@ -7,8 +7,8 @@
 //   c=biws,r=NONCEMORE,p=PROOF         ->
 //                                      <-       v=SIGNATURE
 //
-// The password never leaves the client, and the server does not know it. PURE but for the random
-// part of nonces.
+// The password never leaves the client, and the server does not know it. PURE, except for the
+// random part of nonces.
 #pragma once
 
 #include <cstdint>
@@ -22,14 +22,14 @@
 
 namespace quokka {
 
-inline constexpr int32_t kScramIterationsMin = 4096,
-                         kScramIterationsMax = 16384;  // Kafka's, for credentials that are made
+// Kafka's limits for the iteration count of new credentials.
+inline constexpr int32_t kScramIterationsMin = 4096, kScramIterationsMax = 16384;
 
-// A user name in a message of SASL, where "=2C" stands for a comma and "=3D" for an equals sign.
-// nullopt for any other "=".
+// Unescapes a user name in a SASL message, where "=2C" stands for a comma and "=3D" for an equals
+// sign. Returns nullopt if the name has any other "=".
 std::optional<std::string> unescaped_sasl_name(std::string_view text);
 
-// "SCRAM-SHA-256" and "SCRAM-SHA-512"; nullopt for others.
+// Returns the digest of "SCRAM-SHA-256" or "SCRAM-SHA-512", and nullopt for other mechanisms.
 std::optional<Digest> scram_digest(std::string_view mechanism);
 
 struct ScramCredential {
@@ -38,11 +38,11 @@ struct ScramCredential {
 
   bool operator==(const ScramCredential&) const = default;
 };
-// Makes the credential from the salted password: PBKDF2 of the password, the salt and the
-// iterations.
+// Derives the credential from the salted password, which is PBKDF2 of the password with the salt
+// and the iteration count.
 ScramCredential make_scram_credential(Digest digest, std::vector<uint8_t> salt,
                                       Bytes salted_password, int32_t iterations);
-// As it stands in /config/users/<name>: "salt=...,stored_key=...,server_key=...,iterations=8192".
+// The format in /config/users/<name>: "salt=...,stored_key=...,server_key=...,iterations=8192".
 std::string encode(const ScramCredential& credential);
 Result<ScramCredential> parse_scram_credential(std::string_view text);
 
@@ -51,18 +51,17 @@ class ScramServer {
  public:
   explicit ScramServer(Digest digest) : digest_(digest) {}
 
-  // The first message. Afterwards user() is known, and challenge() goes on.
-  // SASL_AUTHENTICATION_FAILED for what is no such message.
+  // Parses the client's first message. After that, user() is known and challenge() comes next.
+  // Fails with SASL_AUTHENTICATION_FAILED if the message is malformed.
   Status begin(std::string_view message);
   const std::string& user() const { return user_; }
-  bool is_token() const {
-    return is_token_;
-  }  // the user is the id of a delegation token, and the password its key (KIP-48)
+  // True if the user is a delegation token id, and the password is its HMAC (KIP-48).
+  bool is_token() const { return is_token_; }
 
-  // The answer to the first message.
+  // Returns the response to the client's first message.
   std::string challenge(const ScramCredential& credential);
-  // The answer to the second message. SASL_AUTHENTICATION_FAILED: the client does not know the
-  // password.
+  // Returns the response to the client's final message. Fails with SASL_AUTHENTICATION_FAILED if
+  // the client does not know the password.
   Result<std::string> finish(std::string_view message);
 
  private:
@@ -76,7 +75,8 @@ class ScramServer {
 // The client's side of one exchange.
 class ScramClient {
  public:
-  // `is_token`: the user is the id of a delegation token, and the password its HMAC in base64.
+  // If `is_token` is true, the user is a delegation token id, and the password is its HMAC in
+  // base64.
   ScramClient(Digest digest, std::string user, std::string password, bool is_token = false)
       : digest_(digest),
         user_(std::move(user)),
@@ -84,10 +84,10 @@ class ScramClient {
         is_token_(is_token) {}
 
   std::string begin();
-  // Answers the server's challenge. It costs milliseconds: the password is hashed thousands of
-  // times.
+  // Returns the response to the server's challenge. This takes milliseconds, because the password
+  // is hashed thousands of times.
   Result<std::string> prove(std::string_view challenge);
-  // Whether the server knows the password as well.
+  // Verifies the server's signature, which proves that the server has the user's credential.
   Status verify(std::string_view message) const;
 
  private:

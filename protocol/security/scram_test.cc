@@ -14,7 +14,7 @@ ScramCredential credential_for(Digest digest, const std::string& password, const
                                derive_key(digest, password, bytes, iterations), iterations);
 }
 
-// The whole exchange; the user is whom the server took the client for.
+// Runs the whole exchange, and returns the user that the server authenticated.
 Result<std::string> authenticate(Digest digest, const std::string& user,
                                  const std::string& password, const ScramCredential& stored) {
   ScramClient client(digest, user, password);

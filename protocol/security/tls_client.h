@@ -1,4 +1,4 @@
-// The client's end of a TLS connection, for whoever moves its bytes.
+// The client's side of a TLS connection. The caller provides the transport.
 #pragma once
 
 #include <string>
@@ -10,17 +10,16 @@ struct ssl_st;
 
 namespace quokka {
 
-// A session that will check that the server's certificate is for `host`, a name or an address. The
-// caller owns it.
+// Returns a session that will verify that the server's certificate is valid for `host`, which is a
+// host name or an IP address. The caller owns the session.
 ssl_st* new_client_session(const TlsContext& context, const std::string& host);
 
-// Why its handshake failed, with advice. `error` is what the transport says.
-// SASL_AUTHENTICATION_FAILED if the server's certificate is not accepted, which trying again does
-// not change: Kafka has no other code for a failed authentication. Else NETWORK_EXCEPTION.
+// Explains a failed handshake, with advice. `error` is the transport's error message. The code is
+// SASL_AUTHENTICATION_FAILED if the server's certificate was rejected, because a retry would not
+// help and Kafka has no other code for a failed authentication. Otherwise it is NETWORK_EXCEPTION.
 Error explain_failed_handshake(const ssl_st* session, const std::string& error);
 
-// Whatever was to be read or written by the session fails from now on, without a look at the memory
-// that it was given.
+// Makes all further reads and writes of the session fail without touching their buffers.
 void stop_session(ssl_st* session);
 
 }  // namespace quokka

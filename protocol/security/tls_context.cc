@@ -55,7 +55,7 @@ int verify_client_certificate(int is_valid, X509_STORE_CTX* check) {
   return 0;
 }
 
-// `bytes`: four of IPv4 or sixteen of IPv6.
+// `bytes` has 4 bytes for IPv4, or 16 for IPv6.
 std::string address_text(const std::string& bytes) {
   std::array<char, INET6_ADDRSTRLEN> text{};
   if (bytes.size() != 4 && bytes.size() != 16) return "";
@@ -69,7 +69,7 @@ int64_t end_of(const X509* certificate) {
              : INT64_MAX;
 }
 
-// Java and OpenSSL look at the common name only if there is no alternative one.
+// Java and OpenSSL use the common name only if there is no subject alternative name.
 std::set<std::string> host_names_of(X509* certificate) {
   std::set<std::string> names;
   const Owned<GENERAL_NAMES, GENERAL_NAMES_free> all(static_cast<GENERAL_NAMES*>(
@@ -144,7 +144,7 @@ class TlsContextMaker {
                            ? SSL_VERIFY_PEER
                            : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
       SSL_CTX_set_verify(native(), mode, &verify_client_certificate);
-      // Sessions of clients with certificates can only be resumed in a context that has a name.
+      // Sessions with client certificates can be resumed only if a session id context is set.
       static constexpr unsigned char kName[] = "quokka";
       SSL_CTX_set_session_id_context(native(), kName, sizeof kName - 1);
     } else {
@@ -251,7 +251,7 @@ class TlsContextMaker {
       if (is_server_) SSL_CTX_add_client_CA(native(), each.get());
     }
     ERR_clear_error();
-    // A single certificate that is no authority is trusted as well, as in Java.
+    // As in Java, a certificate in the truststore is trusted even if it is not a root CA.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
     return {};
   }

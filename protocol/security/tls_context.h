@@ -1,5 +1,5 @@
-// What TLS connections of a listener, or to other brokers, have in common: certificates, whom they
-// trust, versions and ciphers.
+// The state that the TLS connections of a listener, or those to other brokers, share: certificates,
+// trusted CAs, protocol versions and cipher suites.
 #pragma once
 
 #include <memory>
@@ -15,22 +15,23 @@ struct ssl_st;
 
 namespace quokka {
 
-// Immutable. Any thread.
+// This class is immutable, so any thread may use it.
 class TlsContext {
  public:
   enum class Side { server, client };
-  // Reads the files. INVALID_CONFIG names the key, the file, what is wrong and what to do.
+  // Reads the keystore and truststore. An INVALID_CONFIG error names the key, the file, the problem
+  // and the fix.
   static Result<std::shared_ptr<const TlsContext>> make(const TlsSettings& settings, Side side);
   ~TlsContext();
 
-  // For one connection. The caller owns it.
+  // Creates the session of one connection. The caller owns it.
   ssl_st* new_session() const;
   bool checks_host_name() const { return checks_host_name_; }
-  // Whether connections of this context accept the certificate of `other`, but for its name and
-  // time.
+  // Returns whether this context trusts the certificate of `other`, ignoring its host name and
+  // validity period.
   bool trusts(const TlsContext& other) const;
-  // When its own certificate, or one above it, expires first. The largest time there is if it has
-  // none.
+  // Returns the earliest expiry in its own certificate chain, or the maximum time if it has no
+  // certificate.
   WallTime expires() const { return expires_; }
   // The host names and addresses for which its own certificate is valid.
   const std::set<std::string>& host_names() const { return host_names_; }

@@ -40,7 +40,8 @@ std::string explain(unsigned long error) {
   return reason == nullptr ? "SSL handshake failed" : reason;
 }
 
-// What follows at a place of all parts together, up to the end of its part; nothing at their end.
+// Returns the bytes from offset `place` of the concatenated parts to the end of the part that holds
+// that offset. The result is empty at the end of all parts.
 Bytes bytes_from(std::span<const iovec> parts, size_t place) {
   for (const iovec& part : parts) {
     if (place < part.iov_len)
@@ -84,7 +85,7 @@ TlsSocket::Moved TlsSocket::read(std::span<const iovec> into) {
       size_t got = 0;
       const int result = SSL_read_ex(tls_, static_cast<uint8_t*>(part.iov_base) + filled,
                                      part.iov_len - filled, &got);
-      // What has come is given first; what stopped it shows again the next time.
+      // Return the bytes read so far. The condition that stopped the read recurs on the next call.
       if (result != 1) return total > 0 ? Moved{Moved::Kind::moved, total} : judge(result);
       filled += got;
       total += got;
@@ -101,8 +102,8 @@ TlsSocket::Moved TlsSocket::write_record(const void* bytes, size_t count) {
 }
 
 TlsSocket::Moved TlsSocket::write(std::span<const iovec> from) {
-  // The record holds the bytes of `from` between `total` and `next`. Small parts go together, since
-  // each record has its cost.
+  // The record holds the bytes of `from` between `total` and `next`. Small parts are coalesced,
+  // because each TLS record has a fixed overhead.
   std::vector<uint8_t> record = std::exchange(unsent_, {});
   size_t total = 0, next = record.size();
   while (true) {

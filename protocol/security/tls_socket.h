@@ -1,5 +1,5 @@
-// The server's end of a TLS connection on a socket that does not block. The handshake happens
-// within the first reads.
+// The server's side of a TLS connection on a non-blocking socket. The handshake takes place during
+// the first reads.
 #pragma once
 
 #include <sys/uio.h>
@@ -19,17 +19,12 @@ struct ssl_st;
 
 namespace quokka {
 
-// One thread. Does not own the socket.
+// This class is used on one thread, and does not own the socket.
 class TlsSocket {
  public:
   struct Moved {
-    enum class Kind {
-      moved,
-      wants_read,
-      wants_write,
-      ended,
-      failed
-    };  // wants_...: the socket must be ready for it first
+    // After wants_read or wants_write, the caller must wait until the socket is ready for that.
+    enum class Kind { moved, wants_read, wants_write, ended, failed };
     Kind kind = Kind::moved;
     size_t bytes = 0;
   };
@@ -40,22 +35,22 @@ class TlsSocket {
   TlsSocket& operator=(const TlsSocket&) = delete;
 
   Moved read(std::span<const iovec> into);
-  // After wants_write the next call begins with the same bytes.
+  // After wants_write, the next call must begin with the same bytes.
   Moved write(std::span<const iovec> from);
-  // Bytes that were received already: the socket need not become readable for them.
+  // Returns true if received bytes are buffered, so that read() need not wait for the socket.
   bool has_read_ahead() const;
-  // The handshake is done.
+  // Returns true once the handshake is complete.
   bool is_ready() const;
-  // True if the kernel encrypts what is sent (kTLS). Only then may send_file() be called, which
-  // copies nothing into this process.
+  // True if the kernel encrypts outgoing data (kTLS). Only then may the zero-copy send_file() be
+  // called.
   bool can_send_file() const;
   Moved send_file(int fd, int64_t position, size_t length);
-  // Tells the peer that nothing more is sent.
+  // Notifies the peer that nothing more will be sent.
   void end_writing();
 
   // The subject of the client's certificate, which may be empty. nullopt without a certificate.
   std::optional<DistinguishedName> peer_name() const;
-  // Why the last operation failed, for a person.
+  // A readable description of why the last operation failed.
   const std::string& problem() const { return problem_; }
 
  private:
@@ -64,7 +59,7 @@ class TlsSocket {
 
   const std::shared_ptr<const TlsContext> context_;
   ssl_st* const tls_;
-  std::vector<uint8_t> unsent_;  // what was given to OpenSSL and could not be sent
+  std::vector<uint8_t> unsent_;  // a record that was passed to OpenSSL but not sent yet
   std::string problem_;
 };
 

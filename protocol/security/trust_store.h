@@ -15,7 +15,8 @@
 
 namespace quokka {
 
-// The result is never empty. INVALID_CONFIG says what is wrong, and never shows the password.
+// The result is never empty. An INVALID_CONFIG error describes the problem, and never shows the
+// password.
 Result<std::vector<Certificate>> read_trust_store(std::string_view content,
                                                   std::string_view password);
 
