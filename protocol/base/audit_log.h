@@ -1,6 +1,6 @@
-// Lines about who was allowed or denied what. They go to kafka-authorizer.log beside server.log
-// (LogSettings::directory), or without a directory to where all other lines go. Their level is that
-// of the component "authorizer". Any thread.
+// The audit log records which principal was allowed or denied which operation. It is written to
+// kafka-authorizer.log beside server.log (LogSettings::directory), or to the main log if there is
+// no directory. Its level is that of the component "authorizer". Thread-safe.
 #pragma once
 
 #include <string_view>

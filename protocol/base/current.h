@@ -1,5 +1,5 @@
-// An immutable value that is replaced as a whole: whoever has taken it keeps what it took. Any
-// thread.
+// Holds an immutable value that is replaced as a whole. A reader keeps the snapshot that it got.
+// Thread-safe.
 #pragma once
 
 #include <memory>

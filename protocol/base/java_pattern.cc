@@ -95,7 +95,7 @@ std::optional<JavaPattern::Replacement> JavaPattern::replacement(std::string_vie
       if (missing == MissingGroup::is_an_error) return std::nullopt;
       add_plain('$');
     } else {
-      // $12 is the twelfth group if there is one, else the first with a 2 behind it.
+      // $12 is group 12 if that exists, and otherwise group 1 followed by a 2.
       for (++i; (digit = digit_at(i + 1)) && group * 10 + static_cast<uint32_t>(*digit) <= groups;
            ++i)
         group = group * 10 + static_cast<uint32_t>(*digit);

@@ -1,5 +1,5 @@
-// Regular expressions that users bring from Kafka. PCRE2 takes all of java.util.regex that they are
-// known to use, but not the classes that Java intersects ([a-z&&[^x]]) nor \u.
+// Runs the Java regular expressions that users bring from Kafka. PCRE2 supports all of
+// java.util.regex that they are known to use, but not class intersections ([a-z&&[^x]]) or \u.
 #pragma once
 
 #include <memory>
@@ -13,29 +13,29 @@ struct pcre2_real_code_8;
 
 namespace quokka {
 
-// Immutable. Any thread.
+// This class is immutable, so any thread may use it.
 class JavaPattern {
  public:
-  // The error says what is wrong, and at which character.
+  // The error describes the problem and its position in the expression.
   static Result<JavaPattern> compile(const std::string& expression);
 
-  // Whether all of the text fits. An error if it is no UTF-8, and after a million steps, which are
-  // some tens of milliseconds: some expressions take time that doubles with each character of the
-  // text.
+  // Returns whether the whole text matches. Fails if the text is not UTF-8, or after a million
+  // steps (some tens of milliseconds), because some expressions take exponential time in the length
+  // of the text.
   Result<bool> fits(std::string_view text) const;
 
-  // What stands for a group that the expression lacks, as $4 for the second of two.
+  // How a replacement treats a reference to a group that does not exist, such as $4 in an
+  // expression with two groups.
   enum class MissingGroup { is_an_error, is_plain_text };
   class Replacement {
     friend class JavaPattern;
-    std::string text_;  // as PCRE2 has it
+    std::string text_;  // in PCRE2 syntax
   };
-  // $1 or ${name} is what a group of the expression found, \x the character x. nullopt for one that
-  // Java refuses.
+  // Parses a replacement in Java's syntax: $1 or ${name} is a captured group, and \x is the
+  // character x. Returns nullopt if Java would reject it.
   std::optional<Replacement> replacement(std::string_view java, MissingGroup missing) const;
 
-  // The text with the replacement at the first place that fits, or at all. The limit is that of
-  // fits().
+  // Replaces the first match in the text, or all matches. The step limit of fits() applies.
   Result<std::string> replace(std::string_view text, const Replacement& replacement,
                               bool all) const;
 

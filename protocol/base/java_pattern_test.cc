@@ -9,7 +9,7 @@ bool fits(const std::string& expression, std::string_view text) {
   return JavaPattern::compile(expression).value().fits(text).value();
 }
 
-// "refused" if the replacement cannot be read. Java 17 gives the same texts.
+// Returns "refused" if the replacement is invalid. Java 17 gives the same results.
 std::string replaced(const std::string& expression, std::string_view text, std::string_view by,
                      bool all = true,
                      JavaPattern::MissingGroup missing = JavaPattern::MissingGroup::is_an_error) {

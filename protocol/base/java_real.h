@@ -1,4 +1,5 @@
-// Real numbers as Java writes and reads them, which is how Kafka's settings and quotas are stored.
+// Formats and parses floating-point numbers as Java does, because Kafka stores configs and quotas
+// in that format.
 #pragma once
 
 #include <optional>
@@ -7,9 +8,10 @@
 
 namespace quokka {
 
-// 0.5, 100.0, 1.0E7, NaN, Infinity.
+// Returns, for example, 0.5, 100.0, 1.0E7, NaN or Infinity.
 std::string java_real(double value);
-// Blanks around it and a trailing f or d are accepted. nullopt unless all of the text is a number.
+// Accepts surrounding whitespace and a trailing f or d. Returns nullopt unless the whole text is a
+// number.
 std::optional<double> parse_java_real(std::string_view text);
 
 }  // namespace quokka

@@ -11,7 +11,8 @@ constexpr std::string_view kKeyCharacters =
 constexpr std::string_view kSecretKeyParts[] = {
     "password", "secret", "jaas.config", "keystore.key", "master.key", "hmac", "user.info"};
 
-// The position behind the `=` of the first secret key in the argument; its size if there is none.
+// Returns the position after the `=` of the first secret key in the argument, or the argument's
+// size if there is none.
 size_t secret_value_begin(std::string_view argument) {
   for (size_t equals = argument.find('='); equals != std::string_view::npos;
        equals = argument.find('=', equals + 1)) {

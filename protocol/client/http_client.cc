@@ -19,7 +19,7 @@ constexpr size_t kHttpBodyBytesMax = 1 << 20;
 constexpr size_t kReasonBytesMax = 500;
 constexpr int kRedirectsMax = 20;
 
-// In lower case. An IPv6 address has brackets.
+// The parts are in lower case. An IPv6 address has brackets.
 struct HttpOrigin {
   std::string scheme, host, port;
 
@@ -98,7 +98,7 @@ class HttpTransfer {
     set(option, &blob);
   }
 
-  // libcurl takes 0 for no timeout, and rejects very long ones.
+  // libcurl treats 0 as no timeout, and rejects very long timeouts.
   void set_timeout(CURLoption option, Duration timeout) {
     set(option, std::clamp<long>(timeout.to_millis(), 1, INT32_MAX));
   }

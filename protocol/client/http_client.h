@@ -32,7 +32,7 @@ struct HttpResponse {
   std::string body;  // Decompressed, and at most 1 MiB.
 };
 
-// INVALID_CONFIG if this is no http or https URL, or if libcurl cannot be loaded.
+// Fails with INVALID_CONFIG if this is not an http or https URL, or if libcurl cannot be loaded.
 Status check_http_url(const std::string& url);
 
 // Returns the last response, whatever its status. Errors name the server: NETWORK_EXCEPTION,

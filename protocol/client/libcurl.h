@@ -26,7 +26,7 @@ struct Libcurl {
   decltype(&curl_url_set) url_set;
 };
 
-// Any thread. INVALID_CONFIG names the package to install.
+// Thread-safe. An INVALID_CONFIG error names the package to install.
 const Result<Libcurl>& libcurl();
 
 }  // namespace quokka

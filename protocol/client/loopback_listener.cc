@@ -18,8 +18,8 @@ using boost::asio::ip::tcp;
 
 constexpr Duration kAcceptAgain = Duration::millis(100);
 
-// The addresses of both ends name one connection of this machine. So the other end belongs to this
-// process if one of its sockets has them.
+// The addresses of both ends identify one connection on this machine. So the other end belongs to
+// this process if one of the process's sockets has these addresses.
 bool is_of_this_process(const tcp::socket& accepted) {
   boost::system::error_code failed;
   const tcp::endpoint here = accepted.local_endpoint(failed),

@@ -1,6 +1,6 @@
-// Takes connections that this process makes to itself. A library that opens TCP connections on its
-// own, and cannot secure them, is given the port of such a listener; what it sends is then passed
-// on over a Stream that can.
+// Accepts the connections that this process makes to itself. A library that opens its own TCP
+// connections, and cannot secure them, is given the port of such a listener. Its traffic is then
+// forwarded over a secured Stream.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ class LoopbackListener {
  public:
   using OnAccepted = Function<void(std::unique_ptr<Stream>)>;
 
-  // Listens on 127.0.0.1, on a port that the kernel picks. `io` is the context that `loop` runs;
-  // both outlive this. `accepted` runs on the loop. Connections of other processes are closed at
-  // once.
+  // Listens on 127.0.0.1, on a port that the kernel picks. `io` is the context that `loop` runs,
+  // and both must outlive the listener. `accepted` runs on the loop. Connections from other
+  // processes are closed at once.
   static Result<std::unique_ptr<LoopbackListener>> open(boost::asio::io_context& io, Loop& loop,
                                                         OnAccepted accepted);
-  // On the loop's thread, or when the loop does not run.
+  // Must run on the loop's thread, or while the loop is not running.
   ~LoopbackListener();
   LoopbackListener(const LoopbackListener&) = delete;
   LoopbackListener& operator=(const LoopbackListener&) = delete;

@@ -15,11 +15,11 @@
 namespace quokka {
 namespace {
 
-// All brokers since Kafka 2.2 serve it, and it tells when the session ends.
+// All brokers since Kafka 2.2 support this version, and its response has the session lifetime.
 constexpr int16_t kVersion = 1;
 constexpr size_t kAnswerBytesMax = 1 << 20;
 
-// A stream whose session ends: whoever uses it makes a new one in time.
+// A stream whose SASL session expires. Its user must open a new stream before that happens.
 class SessionStream final : public Stream {
  public:
   SessionStream(std::unique_ptr<Stream> inner, Loop& loop, MonoTime renew_at)
@@ -38,7 +38,7 @@ class SessionStream final : public Stream {
   const MonoTime renew_at_;
 };
 
-// The login on one connection.
+// The SASL authentication of one connection.
 struct Login : std::enable_shared_from_this<Login> {
   using Done = Function<void(Result<std::unique_ptr<Stream>>)>;
 
@@ -68,7 +68,7 @@ struct Login : std::enable_shared_from_this<Login> {
   }
 
   void begin(Result<std::unique_ptr<SaslClient>> begun) {
-    if (!done) return;  // the time is over
+    if (!done) return;  // the attempt has timed out
     if (!begun) return fail({begun.code(), name + ": " + begun.error().message});
     client = *std::move(begun);
     SaslHandshakeRequest request;
@@ -102,7 +102,8 @@ struct Login : std::enable_shared_from_this<Login> {
     if (!next) return fail({next.code(), name + ": " + next.error().message});
     if (!client->is_complete()) return say(*std::move(next));
     if (answer.session_lifetime_ms > 0)
-      // As Kafka's clients do: well before the end, since a request must not come too late.
+      // Like Kafka's clients, renew well before the session expires, so that no request arrives too
+      // late.
       stream = std::make_unique<SessionStream>(
           std::move(stream), loop,
           loop.now() + Duration::millis(answer.session_lifetime_ms * 85 / 100));
@@ -140,7 +141,7 @@ struct Login : std::enable_shared_from_this<Login> {
     });
   }
 
-  // A whole frame, without its size.
+  // Reads a whole frame, and passes it on without its size prefix.
   template <class OnFrame>
   void read(OnFrame on_frame) {
     const size_t wanted = in.size() < 4 ? 4 : 4 + static_cast<size_t>(load_be<int32_t>(in.data()));
@@ -172,7 +173,7 @@ struct Login : std::enable_shared_from_this<Login> {
     if (!done) return;
     if (timer != 0) loop.cancel(std::exchange(timer, 0));
     Done called = std::exchange(done, nullptr);
-    // The stream may be what runs this.
+    // This may be running in a callback of the stream, so the stream is destroyed later.
     loop.post([gone = std::shared_ptr<Stream>(std::move(stream))] {});
     called(std::move(result));
   }

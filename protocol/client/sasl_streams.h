@@ -1,5 +1,5 @@
-// Streams whose user has logged in: each connection begins with SaslHandshake and SaslAuthenticate,
-// and is handed over when the broker knows the user.
+// Opens streams that are authenticated with SASL. Each connection begins with SaslHandshake and
+// SaslAuthenticate, and is handed to the caller once the broker has authenticated it.
 #pragma once
 
 #include <memory>
@@ -15,8 +15,8 @@ namespace quokka {
 
 class SaslStreams final : public Streams {
  public:
-  // `inner`, `loop` and `pool` outlive it. A login that has to wait for a ticket does so on the
-  // pool, and without one on the loop.
+  // `inner`, `loop` and `pool` must outlive this object. Fetching a Kerberos ticket blocks the
+  // pool, or the loop if there is no pool.
   SaslStreams(Streams& inner, Loop& loop, LoginSource login, std::string client_id,
               Pool* pool = nullptr)
       : inner_(inner), loop_(loop), login_(std::move(login)), client_id_(std::move(client_id)) {
@@ -28,9 +28,9 @@ class SaslStreams final : public Streams {
             [fixed = std::make_shared<const SaslLogin>(std::move(login))] { return fixed; },
             std::move(client_id)) {}
 
-  // Adds to the errors of the inner streams: SASL_AUTHENTICATION_FAILED and
-  // UNSUPPORTED_SASL_MECHANISM with the broker's reason, or with that of a login that has none to
-  // show.
+  // Besides the errors of the inner streams, it reports SASL_AUTHENTICATION_FAILED and
+  // UNSUPPORTED_SASL_MECHANISM. The message has the broker's reason, or explains why the client has
+  // no credential to present.
   void connect(const std::string& host, uint16_t port, Duration timeout,
                Function<void(Result<std::unique_ptr<Stream>>)> done) override;
 
@@ -39,8 +39,8 @@ class SaslStreams final : public Streams {
   Loop& loop_;
   const LoginSource login_;
   const std::string client_id_;
-  std::shared_ptr<Serial>
-      tickets_;  // one after another, so that a silent KDC takes one thread of the pool at most
+  // Fetches tickets one at a time, so that an unresponsive KDC blocks at most one pool thread.
+  std::shared_ptr<Serial> tickets_;
 };
 
 }  // namespace quokka

@@ -1,4 +1,4 @@
-// A Stream on a connected socket of Asio. Only sources that open sockets include this.
+// A Stream on a connected Asio socket. Only source files that open sockets include this header.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -19,7 +19,7 @@ inline Error network_error(const std::string& where, const std::string& what) {
   return {ErrorCode::NETWORK_EXCEPTION, where + ": " + what};
 }
 
-// `Socket`: Asio's socket, or its stream of TLS after the handshake.
+// `Socket` is an Asio socket, or an Asio TLS stream that has completed its handshake.
 template <class Socket>
 class TcpStream final : public Stream {
  public:
@@ -27,7 +27,8 @@ class TcpStream final : public Stream {
       : socket_(std::move(socket)), name_(std::move(name)), alive_(std::make_shared<bool>(true)) {}
   ~TcpStream() override {
     *alive_ = false;
-    // What was received already is decrypted later, into memory that may be gone by then.
+    // Otherwise bytes that were already received would be decrypted later, into a buffer that may
+    // have been freed.
     if constexpr (std::is_same_v<decltype(socket_->native_handle()), ssl_st*>)
       stop_session(socket_->native_handle());
     boost::system::error_code ignored;
@@ -62,10 +63,10 @@ class TcpStream final : public Stream {
   }
 
  private:
-  const std::shared_ptr<Socket>
-      socket_;  // operations of Asio use it until they have ended, which is later than this
+  // Pending Asio operations share the socket, because they may outlive this object.
+  const std::shared_ptr<Socket> socket_;
   const std::string name_;
-  const std::shared_ptr<bool> alive_;  // completion handlers outlive this
+  const std::shared_ptr<bool> alive_;  // shared with handlers that outlive this object
 };
 
 }  // namespace quokka

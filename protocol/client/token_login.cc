@@ -18,11 +18,11 @@ namespace {
 
 constexpr const char* kUrl = "sasl.oauthbearer.token.endpoint.url";
 constexpr Duration kTokenReadTimeout = Duration::seconds(10);
-constexpr int64_t kRetryMs = 10'000;  // while the last token is valid
-constexpr int64_t kUsedPercent =
-    80;  // of its time, before a token is replaced: sasl.login.refresh.window.factor
+constexpr int64_t kRetryMs = 10'000;  // applies while the last token is still valid
+// A token is renewed after this share of its lifetime (sasl.login.refresh.window.factor).
+constexpr int64_t kUsedPercent = 80;
 
-// As a form has it (application/x-www-form-urlencoded).
+// Encodes the text as application/x-www-form-urlencoded.
 std::string form_text(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789ABCDEF", kPlain = "-_.*";
   std::string coded;
@@ -45,8 +45,7 @@ std::shared_ptr<const SaslLogin> login_with(std::string token, std::string probl
       std::string(kOauthBearer), "", std::move(token), false, std::move(problem), nullptr});
 }
 
-// The claim `exp` of a token (JSON Web Token, RFC 7519), which is not checked otherwise: that is
-// the broker's business.
+// Returns the `exp` claim of a JWT (RFC 7519). Validating the token is left to the broker.
 std::optional<WallTime> end_of(std::string_view token) {
   const size_t first = token.find('.'),
                second = first == std::string_view::npos ? first : token.find('.', first + 1);
@@ -124,7 +123,7 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   }
   if (const Status usable = check_http_url(request.url); !usable)
     return invalid_config(std::string(kUrl) + ": " + usable.error().message);
-  // Java takes 0 for no timeout. Here the default applies then, so that no request hangs for ever.
+  // Java treats 0 as no timeout. Here 0 selects the default, so that no request hangs forever.
   if (settings.connect_timeout > Duration{}) request.connect_timeout = settings.connect_timeout;
   request.timeout =
       request.connect_timeout.value_or(Duration{}) +

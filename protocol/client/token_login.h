@@ -1,6 +1,6 @@
-// The login of a client by tokens (OAUTHBEARER). They come from an identity provider, which knows
-// the client by its own id and secret (OAuth 2.0 client credentials, RFC 6749, section 4.4), or
-// from a file that others keep up to date.
+// Obtains the tokens with which a client authenticates over OAUTHBEARER. They come from an identity
+// provider, which authenticates the client by its id and secret (OAuth 2.0 client credentials, RFC
+// 6749, section 4.4), or from a file that another program keeps up to date.
 #pragma once
 
 #include <memory>
@@ -27,19 +27,20 @@ class TokenLogin {
     std::optional<Duration> connect_timeout = std::nullopt, read_timeout = std::nullopt;
     // sasl.login.retry.backoff.ms, which doubles with each retry.
     Duration retry_backoff = Duration::millis(100);
-    // sasl.login.retry.backoff.max.ms: how long renew() retries. Brokers call it again instead.
+    // sasl.login.retry.backoff.max.ms, the time for which renew() retries. Brokers leave it at 0
+    // and call renew() again instead.
     Duration retry_time_max{};
   };
-  // Fetches no token yet. INVALID_CONFIG names the key, and shows no secret.
+  // Does not fetch a token yet. An INVALID_CONFIG error names the key, and never shows a secret.
   static Result<std::shared_ptr<TokenLogin>> open(const Settings& settings);
-  // The same from the properties of a client.
+  // Like the above, but reads the settings from the properties of a client.
   static Result<std::shared_ptr<TokenLogin>> open(const ConfigLookup& value);
 
-  // Any thread. With the last token, or with the reason why there is none.
+  // Returns a login with the latest token, or with the reason why there is none. Thread-safe.
   std::shared_ptr<const SaslLogin> login() const { return login_.get(); }
 
-  // Any thread. Gets a new token when 80 % of the current one's life are over. If that fails, the
-  // current one is used until it expires. Waits for files and for the network.
+  // Fetches a new token once 80% of the current token's lifetime has passed. If that fails, the
+  // current token is used until it expires. Thread-safe. Blocks on files and on the network.
   Status renew(WallTime now) EXCLUDES(mutex_);
 
  private:

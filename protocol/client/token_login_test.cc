@@ -13,7 +13,7 @@
 namespace quokka::test {
 namespace {
 
-// Nobody here looks at the signature.
+// The client does not verify the signature.
 std::string token(int64_t expires_s) {
   std::string claims =
       to_base64(bytes_of("{\"sub\":\"alice\",\"exp\":" + std::to_string(expires_s) + "}"));

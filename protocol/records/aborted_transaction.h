@@ -1,5 +1,5 @@
-// An aborted transaction in the answer to a fetch: a consumer that reads committed records skips
-// those of the producer from `first_offset` up to the next marker.
+// An aborted transaction in a fetch response. A read_committed consumer skips the producer's
+// records from `first_offset` up to the producer's next marker.
 #pragma once
 
 #include "protocol/base/ids.h"

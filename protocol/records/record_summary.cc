@@ -38,7 +38,7 @@ std::optional<RecordSummary> summarize(Bytes records, int32_t count) {
     int64_t timestamp_delta = 0;
     if (!take_varint(at, end, length) || length <= 0 || length > end - at) return std::nullopt;
     const uint8_t* const record_end = at + length;
-    ++at;  // the attributes
+    ++at;  // skip the attributes
     if (!take_varlong(at, record_end, timestamp_delta) ||
         !take_varint(at, record_end, offset_delta))
       return std::nullopt;

@@ -1,5 +1,4 @@
-// A quick look over the records of an uncompressed batch, for those who need to know only that all
-// is well with them.
+// A fast scan of the records of an uncompressed batch, for callers that only need to validate them.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,8 @@ struct RecordSummary {
   bool all_have_keys = true;
 };
 
-// nullopt: there are no records, or RecordCursor would find fault with them, and tells which.
+// Returns nullopt if there are no records or they are malformed. RecordCursor reports the exact
+// error.
 std::optional<RecordSummary> summarize(Bytes records, int32_t count);
 
 }  // namespace quokka

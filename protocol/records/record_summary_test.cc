@@ -10,7 +10,7 @@
 namespace quokka {
 namespace {
 
-// The same by RecordCursor.
+// Computes the same summary with RecordCursor.
 std::optional<RecordSummary> by_cursor(const BatchView& batch, Bytes records) {
   RecordSummary summary{INT64_MAX, INT64_MIN, true};
   RecordCursor cursor(batch, records);
