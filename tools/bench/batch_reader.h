@@ -1,4 +1,4 @@
-// One partition of a load that is read.
+// Reads one partition during a benchmark.
 #pragma once
 
 #include <functional>
@@ -10,26 +10,26 @@
 
 namespace quokka {
 
-// Fetches one piece after another over a connection of its own, and checks that offsets follow one
-// another and the checksum of one batch in each piece. The run outlives it.
+// Sends one fetch after another over its own connection. It checks that the offsets are
+// consecutive, and verifies the checksum of one batch in each response. The run must outlive it.
 class BatchReader {
  public:
   struct Piece {
-    Offset first, next;  // equal if nothing came
-    size_t bytes = 0;    // of whole batches
+    Offset first, next;  // equal if the response has no records
+    size_t bytes = 0;    // counts only complete batches
     Offset high_watermark;
     MonoTime began;
   };
   using OnRead = std::function<void(BatchReader& reader, const Piece& piece)>;
 
-  // Errors: those of the connection.
+  // Fails if the connection cannot be opened.
   static Result<std::unique_ptr<BatchReader>> open(LoadRun& run, const LedPartition& partition,
                                                    OnRead on_read);
 
-  // Where the next piece begins. Without this it is the beginning of the partition.
+  // Sets the offset of the next fetch. The default is the log start offset.
   void seek(Offset next) { next_ = next; }
-  // Answered when there is something to read, or after half a second. From within `on_read` it goes
-  // out when that returns; elsewhere flush() comes next.
+  // Queues a fetch, to which the broker responds once it has records, or after half a second.
+  // Within `on_read`, the request is sent when the callback returns. Elsewhere, call flush() next.
   void ask(MonoTime began);
   void flush() { connection_->flush(); }
   size_t unanswered() const { return connection_->unanswered(); }
@@ -49,7 +49,7 @@ class BatchReader {
   const LedPartition partition_;
   const OnRead on_read_;
   std::vector<uint8_t> frame_;
-  size_t offset_at_ = 0;  // in the frame
+  size_t offset_at_ = 0;  // the position of the fetch offset in frame_
   Offset next_ = partition_.first;
   std::unique_ptr<FrameConnection> connection_;
 };

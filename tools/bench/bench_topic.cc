@@ -23,8 +23,8 @@ Result<std::unique_ptr<BenchTopic>> BenchTopic::create(BlockingClient& client, i
   wanted.name = topic->name_;
   wanted.num_partitions = partitions;
   wanted.replication_factor = replicas;
-  // Brokers keep the files of a deleted topic for a minute otherwise, and several workloads could
-  // fill the disk.
+  // By default, brokers keep the files of a deleted topic for a minute, so several workloads in a
+  // row could fill the disk.
   CreateTopicsRequest::CreatableTopic::CreatableTopicConfig delay{"file.delete.delay.ms", "0"};
   wanted.configs = {&delay, 1};
   CreateTopicsRequest request;

@@ -1,4 +1,4 @@
-// A topic that exists as long as a benchmark needs it.
+// A topic that exists for the duration of a benchmark.
 #pragma once
 
 #include <memory>
@@ -10,10 +10,10 @@ namespace quokka {
 
 class BenchTopic {
  public:
-  // `client` outlives it. Errors: what the controller answers.
+  // `client` must outlive the topic. Fails with the controller's error.
   static Result<std::unique_ptr<BenchTopic>> create(BlockingClient& client, int32_t partitions,
                                                     int16_t replicas);
-  // Deletes the topic, or says on standard error that it is left.
+  // Deletes the topic, or warns on standard error that it remains.
   ~BenchTopic();
   BenchTopic(const BenchTopic&) = delete;
   BenchTopic& operator=(const BenchTopic&) = delete;

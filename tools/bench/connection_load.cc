@@ -1,4 +1,4 @@
-// Many connections at once, as after a restart of all clients.
+// Opens many connections at once, as after a restart of all clients.
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -20,7 +20,7 @@ class Storm {
         frame_of(ApiVersionsRequest(), 0, run_.settings().client.client_id);
     if (!frame) return frame.error();
     frame_ = std::move(*frame);
-    // Brokers that do not answer are left out.
+    // Unreachable brokers are left out.
     Status tried;
     for (const HostPort& server : run_.settings().client.servers) {
       const auto connected = run_.loop().connect(server);

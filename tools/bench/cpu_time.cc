@@ -13,7 +13,7 @@ Result<Duration> processor_time(const std::vector<int32_t>& processes) {
     std::ifstream file("/proc/" + std::to_string(process) + "/stat");
     std::string line;
     std::getline(file, line);
-    // The program's name, the second field, may have blanks.
+    // The second field is the program's name, which may contain spaces.
     const size_t name_end = line.rfind(')');
     if (name_end == std::string::npos)
       return invalid_request("there is no process " + std::to_string(process));

@@ -1,4 +1,4 @@
-// How much processor time running programs have used, as the kernel counts it.
+// Reads the CPU time that running processes have used, as the kernel counts it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,8 @@
 
 namespace quokka {
 
-// Of all of them together, with their threads. INVALID_REQUEST names the process that is not there.
+// Returns the sum over all the processes and their threads. An INVALID_REQUEST error names a
+// process that does not exist.
 Result<Duration> processor_time(const std::vector<int32_t>& processes);
 
 }  // namespace quokka

@@ -1,4 +1,4 @@
-// Groups whose members all come at once.
+// Makes all members of several consumer groups join at once.
 #include <algorithm>
 #include <deque>
 #include <functional>
@@ -168,7 +168,7 @@ class GroupsLoad {
     return {};
   }
 
-  // The first group of a cluster has to wait until the topic of the coordinators is there.
+  // The first group of a cluster has to wait until __consumer_offsets has been created.
   static Status find_coordinator(BlockingClient& client, LoadedGroup& group) {
     return client.persist([&]() -> Status {
       const auto coordinator = client.coordinator(group.member.group);
@@ -217,7 +217,7 @@ class GroupsLoad {
   }
 
   LoadRun run_;
-  std::deque<Group> groups_;  // members refer to theirs
+  std::deque<Group> groups_;  // a deque, because members keep references to their group
   size_t settled_ = 0;
   MonoTime next_tick_{};
 };

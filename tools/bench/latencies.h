@@ -1,5 +1,5 @@
-// How long many things took, counted in buckets: a percentile is right to 1 %, whatever the number
-// of values. PURE.
+// A histogram of latencies. Percentiles are accurate to 1/64 of their value, regardless of the
+// number of samples. PURE.
 #pragma once
 
 #include <array>
@@ -17,8 +17,8 @@ class Latencies {
     ++count_;
   }
   int64_t count() const { return count_; }
-  // The time within which `share` of all values lie (0.99 for the 99th percentile). Zero without
-  // values.
+  // Returns the latency that `share` of all samples do not exceed (0.99 for the 99th percentile),
+  // or zero if there are no samples.
   Duration percentile(double share) const {
     const auto wanted = static_cast<int64_t>(share * static_cast<double>(count_));
     int64_t seen = 0;
@@ -30,7 +30,7 @@ class Latencies {
   }
 
  private:
-  static constexpr int kBits = 7;  // of a value that its bucket keeps
+  static constexpr int kBits = 7;  // the significant bits that a bucket distinguishes
 
   static size_t index_of(uint64_t value) {
     const int shift = static_cast<int>(std::bit_width(value)) - kBits;

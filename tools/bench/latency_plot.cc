@@ -12,9 +12,9 @@ namespace {
 
 constexpr double kLeft = 70, kTop = 20, kWidth = 560, kHeight = 320,
                  kLegendAt = kLeft + kWidth + 20;
-constexpr double kDecadesMax = 5;  // to the right: the 99.999th percentile
+constexpr double kDecadesMax = 5;  // the x axis ends at the 99.999th percentile
 
-// Of a percentile, given as the share of values that are longer.
+// Returns the x position of a percentile, which is given as the share of samples above it.
 double plot_x(double longer) {
   return kLeft + kWidth * (std::log10(1 / longer) - std::log10(2)) / (kDecadesMax - std::log10(2));
 }
@@ -77,7 +77,7 @@ std::string latency_plot(const std::vector<LatencyCurve>& curves) {
     for (int step = 0; step <= kSteps; ++step) {
       const double longer =
           std::pow(10, -std::log10(2) - (kDecadesMax - std::log10(2)) * step / kSteps);
-      // Behind the last value there is nothing to show.
+      // Stop where there are too few samples for the percentile.
       if (longer * static_cast<double>(latencies.count()) < 1) break;
       const double x = plot_x(longer),
                    y = scale.y(static_cast<double>(latencies.percentile(1 - longer).us));

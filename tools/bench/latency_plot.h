@@ -9,12 +9,12 @@
 namespace quokka {
 
 struct LatencyCurve {
-  std::string name;  // plain text without characters that SVG would take as its own
+  std::string name;  // must not contain characters that need escaping in SVG
   Latencies latencies;
 };
 
-// Both axes are logarithmic: latency upwards, and to the right how few values are longer, from half
-// of them to one in 100,000.
+// Both axes are logarithmic. The y axis is the latency, and the x axis is the percentile, from the
+// 50th to the 99.999th.
 std::string latency_plot(const std::vector<LatencyCurve>& curves);
 
 }  // namespace quokka

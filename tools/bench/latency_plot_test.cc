@@ -7,7 +7,7 @@
 namespace quokka {
 namespace {
 
-// The heights of a curve's points, from the top.
+// Returns the y coordinates of a curve's points, measured from the top.
 std::vector<double> heights_in(const std::string& svg) {
   std::smatch points;
   EXPECT_TRUE(std::regex_search(svg, points, std::regex("polyline points=\"([^\"]*)\"")));

@@ -20,8 +20,8 @@ Error no_leader(const std::string& topic, PartitionIndex partition, const std::s
   return {ErrorCode::LEADER_NOT_AVAILABLE, TopicPartition{topic, partition}.str() + ": " + why};
 }
 
-// A leader refuses records until it has heard from the controller that the topic exists, although
-// it leads the partitions already.
+// A broker may already lead the partitions, but it rejects records until the controller has sent it
+// the topic's metadata.
 Status ask_for_topic(BlockingConnection& leader, const std::string& topic, size_t partitions,
                      Duration timeout) {
   MetadataRequest::MetadataRequestTopic wanted;
@@ -40,7 +40,7 @@ Status ask_for_topic(BlockingConnection& leader, const std::string& topic, size_
                "topic " + topic + " is not known yet to " + leader.address().str()};
 }
 
-// Asks a leader for the ends of the partitions that it leads, which also shows that it knows them.
+// Requests the offsets of the partitions from their leader, which also shows that it serves them.
 Status ask_leader(BlockingConnection& leader, const std::string& topic,
                   const std::vector<LedPartition*>& partitions, Duration timeout) {
   const Result<int16_t> produce =
@@ -71,7 +71,7 @@ Status ask_leader(BlockingConnection& leader, const std::string& topic,
   return {};
 }
 
-// Each leader is asked for `asked_max` of its partitions at most.
+// Queries at most `asked_max` partitions per leader.
 Result<TopicLeaders> ask_for_leaders(BlockingClient& client, const std::string& topic,
                                      size_t partitions, size_t asked_max) {
   const auto metadata = client.metadata(std::vector<std::string>{topic}, false);
@@ -121,8 +121,8 @@ Result<TopicLeaders> ask_until_led(const BlockingClientSettings& settings, const
     const MonoTime now = client.now();
     if (leaders || !is_retriable(leaders.code()) || now > begin + patience || interrupted != 0)
       return leaders;
-    // A broker that is about to start lets the first question wait, which says nothing about its
-    // cost.
+    // The pause is capped, because a starting broker delays the first request, and that delay is
+    // not a measure of the request's cost.
     const Duration cost = std::min(Duration::micros(2 * (now - asked).us), kPauseForCostMax);
     client.pause(std::max({kPauseMin, cost, Duration::micros((now - begin).us / 50)}));
   }

@@ -1,4 +1,4 @@
-// Who leads the partitions of a topic, and whether that broker knows it.
+// Finds the leaders of a topic's partitions, and waits until they are ready to serve them.
 #pragma once
 
 #include <cstdint>
@@ -12,23 +12,23 @@ namespace quokka {
 struct LedPartition {
   PartitionIndex index;
   HostPort leader;
-  int16_t produce_version = 0, fetch_version = 0;  // the highest that the leader and the loads know
-  Offset first{0}, end{0};                         // of its records
+  int16_t produce_version = 0, fetch_version = 0;  // the highest that both sides support
+  Offset first{0}, end{0};                         // the log start and end offsets
 };
 
 struct TopicLeaders {
-  std::vector<LedPartition> partitions;  // in the order of their indexes
+  std::vector<LedPartition> partitions;  // sorted by index
   BrokerId controller;
 };
 
-// Waits until `partitions` partitions, or all that the topic has if that is 0, have leaders that
-// answer for them. Errors: the last reason after `patience`.
+// Waits until `partitions` partitions, or all partitions of the topic if that is 0, have leaders
+// that serve requests for them. After `patience` it fails with the last error.
 Result<TopicLeaders> find_leaders(const BlockingClientSettings& client, const std::string& topic,
                                   size_t partitions, Duration patience);
 
-// find_leaders() for topics with thousands of partitions. Each leader is asked about a hundred of
-// its partitions only, offsets are not filled in, and the pauses between attempts grow, so that the
-// questions do not slow down the brokers whose start is measured.
+// find_leaders() for topics with thousands of partitions. It queries only a hundred partitions per
+// leader, does not fill in offsets, and backs off between attempts, so that the requests do not
+// slow down the brokers whose start is being measured.
 Result<TopicLeaders> wait_for_leaders(const BlockingClientSettings& client,
                                       const std::string& topic, size_t partitions,
                                       Duration patience);

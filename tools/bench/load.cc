@@ -12,11 +12,11 @@
 namespace quokka {
 namespace {
 
-constexpr size_t kReadBackMax = 100;  // partitions whose last batch is read again
+constexpr size_t kReadBackMax = 100;  // the number of partitions whose last batch is read back
 
-// Builds the batch of every request of a load.
+// Builds the batch that every request of a load carries.
 std::vector<uint8_t> load_batch(const LoadSettings& settings, WallTime now) {
-  constexpr size_t kRecordHeadBytesMax = 10;  // Of a record without key and headers.
+  constexpr size_t kRecordHeadBytesMax = 10;  // for a record without key and headers
   BatchBuilder builder{BatchFields{}};
   const std::vector<uint8_t> value(static_cast<size_t>(settings.record_bytes), 'x');
   do builder.add(now.ms, std::nullopt, value);
@@ -25,8 +25,8 @@ std::vector<uint8_t> load_batch(const LoadSettings& settings, WallTime now) {
   return builder.build();
 }
 
-// Sends one PreparedProduce again and again over a connection of its own, and checks that the
-// offsets follow one another. Any error ends the run, which outlives this object.
+// Sends one PreparedProduce repeatedly over its own connection, and checks that the offsets are
+// consecutive. Any error ends the run, which outlives this object.
 class ProduceReplay {
  public:
   using OnWritten = std::function<void(ProduceReplay& replay, MonoTime began)>;
@@ -111,7 +111,7 @@ Result<Readers> open_readers(LoadRun& run, const std::vector<LedPartition>& part
   return readers;
 }
 
-// The last batch of each partition can be read, and the partition ends with it.
+// Checks that the last batch of each partition can be read, and that the partition ends with it.
 Status read_back(LoadRun& run, const Writers& writers) {
   const MonoTime end = run.loop().now() + run.settings().client.request_timeout;
   std::vector<LedPartition> partitions;
@@ -126,7 +126,7 @@ Status read_back(LoadRun& run, const Writers& writers) {
           return run.fail(wrong_offset(reader.partition(), wanted, piece.high_watermark));
         const MonoTime now = run.loop().now();
         if (piece.high_watermark == wanted && piece.next == wanted) return;
-        // The high watermark follows the replicas, which may be behind with acks=1.
+        // With acks=1 the high watermark may lag behind the acknowledged records, so retry.
         if (now > end)
           return run.fail(
               {ErrorCode::REQUEST_TIMED_OUT, "records that were acknowledged cannot be read"});
@@ -144,7 +144,7 @@ Status read_back(LoadRun& run, const Writers& writers) {
   return {};
 }
 
-// Sends records when they are due and reads them.
+// Sends records on schedule and consumes them.
 class EndToEnd {
  public:
   explicit EndToEnd(const LoadSettings& settings)
@@ -195,8 +195,8 @@ class EndToEnd {
     return {};
   }
 
-  // Records go to the partitions in turn, so the offset of one tells its number, and with it when
-  // it was due.
+  // Records go to the partitions round-robin, so a record's offset determines its number, and thus
+  // the time at which it was due.
   void on_read(BatchReader& reader, const BatchReader::Piece& piece) {
     const MonoTime now = run_.loop().now();
     const LedPartition& partition = reader.partition();

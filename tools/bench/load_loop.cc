@@ -13,19 +13,19 @@ LoadLoop::LoadLoop(const BlockingClientSettings& client) : client_(client) {
   if (LoginSource login = login_source(client))
     sasl_.emplace(asio_, loop_, std::move(login), client.client_id);
   if (!sasl_ && client.tls == nullptr) polled_ = std::make_unique<PolledStreams>();
-  // There may be more connections than programs are allowed at first.
+  // A load may need more connections than the soft limit of open files allows.
   rlimit descriptors{};
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
   descriptors.rlim_cur = descriptors.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &descriptors);
-  // Records have a time at which they are to be sent, and the kernel may delay the waits of a
-  // thread by 50 microseconds unless told otherwise.
+  // Records are sent on a schedule, and by default the kernel may delay a thread's timers by 50
+  // microseconds.
   ::prctl(PR_SET_TIMERSLACK, 1UL, 0UL, 0UL, 0UL);
 }
 
 void LoadLoop::wait(MonoTime end) {
   if (polled_) return polled_->wait(end);
-  // The loop's own wait counts in milliseconds, its timers do not.
+  // The loop's own wait has millisecond resolution, but its timers are more precise.
   const Loop::TimerId timer = loop_.call_at(end, [] {});
   bool has_waited = false;
   loop_.run_until([&has_waited] { return std::exchange(has_waited, true); });
@@ -68,7 +68,7 @@ Status LoadLoop::find_address(const HostPort& broker) {
 
 Result<std::unique_ptr<Stream>> LoadLoop::wait_for_connection(
     const std::function<void(OnConnected)>& start) {
-  // Shared, since an attempt that took too long may still end.
+  // The result is shared, because an attempt that timed out may still complete later.
   const auto connected = std::make_shared<std::optional<Result<std::unique_ptr<Stream>>>>();
   start([connected](Result<std::unique_ptr<Stream>> stream) {
     connected->emplace(std::move(stream));

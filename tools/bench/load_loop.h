@@ -1,4 +1,4 @@
-// Where the connections of a load live: one thread that waits for them and for points in time.
+// The single-threaded event loop that runs the connections and timers of a load.
 #pragma once
 
 #include <map>
@@ -15,29 +15,28 @@ class LoadLoop {
  public:
   using OnConnected = PolledStreams::OnConnected;
 
-  // TLS and logins are as `client` has them. `client` outlives this.
+  // Uses the TLS and SASL settings of `client`, which must outlive this object.
   explicit LoadLoop(const BlockingClientSettings& client);
 
   MonoTime now() const { return loop_.now(); }
   WallTime wall_now() const { return loop_.wall_now(); }
-  // Waits until something happens, at most until `end`, and runs the callbacks of all that
-  // happened.
+  // Waits for events, at most until `end`, and runs their callbacks.
   void wait(MonoTime end);
 
-  // Waits for the connection. Errors: NETWORK_EXCEPTION and those of a refused login.
+  // Blocks until the connection is open. Fails with NETWORK_EXCEPTION or an authentication error.
   Result<std::unique_ptr<Stream>> connect(const HostPort& broker);
-  // Does not wait; for brokers that connect() has reached before.
+  // Does not block. Use it only for brokers that connect() has reached before.
   void start_connect(const HostPort& broker, OnConnected done);
 
  private:
-  // The first address of the broker that takes connections. Numeric.
+  // Finds and caches the first IP address of the broker that accepts connections.
   Status find_address(const HostPort& broker);
   Result<std::unique_ptr<Stream>> wait_for_connection(
       const std::function<void(OnConnected)>& start);
 
   const BlockingClientSettings& client_;
   WaitingLoop loop_;
-  // Plain connections are polled; those with TLS or a login are Asio's.
+  // Plaintext connections use epoll directly. Those with TLS or SASL use Asio.
   std::unique_ptr<PolledStreams> polled_;
   TcpStreams asio_{loop_.io_context(), loop_, NameLookups::shared(), -1, client_.tls};
   std::optional<SaslStreams> sasl_;

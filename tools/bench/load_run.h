@@ -1,5 +1,5 @@
-// What all loads have in common: the topic's leaders, the wait for answers, the measurement, and
-// the first thing that goes wrong.
+// The state that all loads share: the topic's leaders, the wait for responses, the measurement, and
+// the first error.
 #pragma once
 
 #include <optional>
@@ -12,21 +12,21 @@
 
 namespace quokka {
 
-// Errors that end a load, with the name of the partition.
+// These errors end a load, and name the partition.
 Error wrong_offset(const LedPartition& partition, Offset expected, Offset came);
 Error refused_partition(const LedPartition& partition, ErrorCode code);
 
-// Used on one thread.
+// This class is used on one thread.
 class LoadRun {
  public:
   explicit LoadRun(const LoadSettings& settings) : settings_(settings), loop_(settings.client) {}
 
   const LoadSettings& settings() const { return settings_; }
-  // One for each connection.
+  // Returns one partition for each connection.
   Result<std::vector<LedPartition>> partitions() const;
   LoadLoop& loop() { return loop_; }
 
-  // The measurement begins now.
+  // Starts the measurement.
   Status begin();
   MonoTime began() const { return began_; }
   // True when no more requests are to be sent.
@@ -40,15 +40,16 @@ class LoadRun {
     result_.bytes += static_cast<int64_t>(bytes);
   }
   void count_latency(Duration took) { result_.latencies.add(took); }
-  // Ends the load with this error, if it is the first.
+  // Ends the load with this error, unless an earlier error has ended it.
   void fail(Error error) {
     if (!problem_) problem_ = std::move(error);
   }
 
-  // Waits until something happens, at most until `end`. Errors: the first thing that went wrong,
-  // REQUEST_TIMED_OUT if no request was answered for a long time, and the user's interruption.
+  // Waits for events, at most until `end`. Fails with the load's first error, with
+  // REQUEST_TIMED_OUT if no request has completed for a long time, or if the user interrupts the
+  // program.
   Status wait(MonoTime end = {INT64_MAX});
-  // The measurement ends now.
+  // Ends the measurement.
   Result<LoadResult> finish();
 
  private:
@@ -57,8 +58,8 @@ class LoadRun {
   MonoTime began_{};
   LoadResult result_;
   std::optional<Error> problem_;
-  Duration broker_processor_{}, own_processor_{};  // used before the measurement
-  int64_t requests_seen_ = 0;                      // when wait() looked the last time
+  Duration broker_processor_{}, own_processor_{};  // CPU time used before the measurement
+  int64_t requests_seen_ = 0;                      // the request count at the last wait()
   MonoTime answered_{}, progress_due_{};
 };
 

@@ -1,4 +1,4 @@
-// Loads against a broker that the test plays: what they count, and that they notice wrong answers.
+// Runs loads against a fake broker, to test their counts and that they detect wrong responses.
 #include "tools/bench/load.h"
 
 #include <gtest/gtest.h>
@@ -18,8 +18,8 @@ namespace {
 using testing::ScriptedBroker;
 using testing::ScriptedRequest;
 
-// A broker with one partition, t-0, that keeps what is written and makes the mistakes that the test
-// asks for.
+// A fake broker with one partition, t-0. It stores the produced batches, and injects the faults
+// that a test sets.
 class OnePartition {
  public:
   OnePartition()
@@ -38,14 +38,15 @@ class OnePartition {
     return settings;
   }
 
-  // Set while no load runs.
-  int64_t first = 0;        // offset
-  int64_t gap = 0;          // offsets left out before the third batch
-  ErrorCode refusal{};      // of the third batch
-  bool is_corrupt = false;  // what is read
-  size_t unread = 0;        // batches at the end that are not shown to readers
-  int late_metadata = 0;  // so many questions pass until the leader has heard of the topic; others
-                          // hear of it at once
+  // Set these only while no load runs.
+  int64_t first = 0;        // the log start offset
+  int64_t gap = 0;          // offsets to skip before the third batch
+  ErrorCode refusal{};      // the error code for the third batch
+  bool is_corrupt = false;  // corrupts the fetched batches
+  size_t unread = 0;        // batches at the end that are hidden from readers
+  // The number of Metadata requests before the leader knows the topic. Other brokers know it at
+  // once.
+  int late_metadata = 0;
 
  private:
   std::optional<std::vector<uint8_t>> respond(const ScriptedRequest& request) {
@@ -69,7 +70,7 @@ class OnePartition {
     MetadataResponse::MetadataResponseTopic topic;
     topic.name = "t";
     topic.partitions = {&partition, 1};
-    // The client asks somebody who leads, and then that leader.
+    // The client first asks any broker for the leader, and then asks that leader.
     if (!knows_topic() && metadata_requests_ % 2 == 0)
       topic.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     MetadataResponse response;
@@ -147,7 +148,7 @@ std::string error_of(const Result<LoadResult>& result) {
 
 TEST(Load, WritesAndReadsAreCounted) {
   OnePartition broker;
-  broker.first = 1000;  // of a topic that was there before
+  broker.first = 1000;  // as in a topic that existed before
   const LoadSettings settings = broker.settings();
   const Result<LoadResult> written = write_load(settings);
   ASSERT_TRUE(written.ok()) << written.error().message;

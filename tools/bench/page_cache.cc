@@ -20,7 +20,7 @@ Status drop_from_page_cache(const std::vector<std::string>& log_directories,
       for (const fs::directory_entry& file : fs::directory_iterator(log.path(), gone)) {
         if (file.path().extension() != ".log") continue;
         const int descriptor = ::open(file.path().c_str(), O_RDONLY | O_CLOEXEC);
-        // Pages that are not on the disk yet would stay.
+        // The kernel does not drop dirty pages, so they are flushed first.
         const int problem = descriptor < 0 || ::fdatasync(descriptor) != 0
                                 ? errno
                                 : ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);

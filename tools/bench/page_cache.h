@@ -8,8 +8,8 @@
 
 namespace quokka {
 
-// Writes the topic's files below these log directories of brokers to the disk and drops them from
-// the kernel's page cache. INVALID_REQUEST: there are none, or one cannot be opened.
+// Flushes the topic's files in these log directories to disk, and drops them from the page cache.
+// Fails with INVALID_REQUEST if there are no such files, or one cannot be opened.
 Status drop_from_page_cache(const std::vector<std::string>& log_directories,
                             const std::string& topic);
 

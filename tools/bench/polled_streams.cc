@@ -52,16 +52,16 @@ class PolledStream final : public Stream {
   void write(std::span<const Bytes> pieces, Function<void(Status)> done) override {
     unwritten_.clear();
     next_ = 0;
-    // sendmsg() changes nothing in these bytes; its interface is older than const.
+    // sendmsg() does not modify these bytes, but struct iovec has no const variant.
     for (const Bytes piece : pieces)
       unwritten_.push_back({const_cast<uint8_t*>(piece.data()), piece.size()});
     on_written_ = std::move(done);
     write_some();
   }
 
-  // What epoll told.
+  // These handle the events that epoll reports.
   void on_readable() {
-    // Nobody reads. An end or an error would be told again and again.
+    // No read is pending. Stop watching, or epoll would report an EOF or error over and over.
     if (!on_read_) return watch(watched_ & ~EPOLLIN);
     const ssize_t count = ::recv(descriptor_, into_.data(), into_.size(), MSG_DONTWAIT);
     if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
@@ -122,13 +122,13 @@ class PolledStream final : public Stream {
   PolledStreams& owner_;
   const int descriptor_;
   const std::string name_;
-  uint32_t watched_ = 0;  // events that epoll tells; 0: it does not know the socket
+  uint32_t watched_ = 0;  // the watched events; 0 if the socket is not in the epoll set
 
   MutableBytes into_;
-  Function<void(Result<size_t>)> on_read_;  // empty: nobody reads
+  Function<void(Result<size_t>)> on_read_;  // empty if no read is pending
 
   std::vector<iovec> unwritten_;
-  size_t next_ = 0;  // the first of them that is not written whole
+  size_t next_ = 0;  // the first piece that is not completely written
   Function<void(Status)> on_written_;
   Status failed_;
 };
@@ -184,14 +184,14 @@ void PolledStreams::wait(MonoTime end) {
       finish_attempt(event.data.fd);
       continue;
     }
-    // A callback may have destroyed it, and another one have taken its descriptor, which then finds
-    // nothing to read.
+    // A callback may have destroyed the stream, and a new stream may have reused its descriptor.
+    // That one then just finds nothing to read.
     const auto at = static_cast<size_t>(event.data.fd);
     if (streams_[at] != nullptr && (event.events & ~static_cast<uint32_t>(EPOLLOUT)) != 0)
       streams_[at]->on_readable();
     if (streams_[at] != nullptr && (event.events & EPOLLOUT) != 0) streams_[at]->on_writable();
   }
-  // What they write now is told the next time.
+  // Writes that these callbacks start are reported by the next call.
   told_.clear();
   told_.swap(written_);
   for (const int descriptor : told_)

@@ -1,5 +1,5 @@
-// Plain TCP connections over an epoll set of their own. A program that loads a broker on its own
-// machine takes processor time from it, so these do what Asio's streams do with fewer system calls.
+// Plaintext TCP connections on a dedicated epoll set. A load generator on the broker's machine
+// takes CPU time away from the broker, so these streams replace Asio's and need fewer system calls.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ namespace quokka {
 
 class PolledStream;
 
-// Used on one thread. Streams may be destroyed at any time, also by their own callbacks, but before
-// this.
+// This class is used on one thread. A stream may be destroyed at any time, even by its own
+// callback, but must be destroyed before this object.
 class PolledStreams {
  public:
   using OnConnected = Function<void(Result<std::unique_ptr<Stream>>)>;
@@ -25,12 +25,11 @@ class PolledStreams {
   PolledStreams(const PolledStreams&) = delete;
   PolledStreams& operator=(const PolledStreams&) = delete;
 
-  // `address` is numeric. `done` runs in wait(), at once if the attempt cannot even begin, or is
-  // destroyed uncalled with this: the caller limits how long the kernel may try. Errors:
-  // NETWORK_EXCEPTION with address and reason.
+  // `address` is an IP address. `done` runs in wait(), or at once if the attempt cannot start.
+  // There is no timeout, so the caller must limit the wait, and `done` is dropped if this object is
+  // destroyed first. Fails with NETWORK_EXCEPTION, which names the address and the reason.
   void connect(const std::string& address, uint16_t port, OnConnected done);
-  // Waits until something happens, at most until `end`, and runs the callbacks of all that
-  // happened.
+  // Waits for events, at most until `end`, and runs their callbacks.
   void wait(MonoTime end);
 
  private:
@@ -43,10 +42,11 @@ class PolledStreams {
   void finish_attempt(int descriptor);
 
   const int epoll_;
-  std::map<int, Attempt> attempts_;     // by descriptor: connections that are being made
+  std::map<int, Attempt> attempts_;     // connection attempts in progress, by descriptor
   std::vector<PolledStream*> streams_;  // by descriptor
-  std::vector<int> written_, told_;  // descriptors of streams whose write has ended: those still to
-                                     // be told, and those being told
+  // The descriptors of streams whose write has completed. The callbacks of written_ are pending,
+  // and those of told_ are being run.
+  std::vector<int> written_, told_;
 };
 
 }  // namespace quokka

@@ -11,7 +11,7 @@ TEST(RateSchedule, SpreadsRecordsEvenlyWithoutDrift) {
   EXPECT_EQ(thirds.due(0), begin);
   EXPECT_EQ(thirds.due(1).us, 1000 + 333333);
   EXPECT_EQ(thirds.due(2).us, 1000 + 666666);
-  // Rounding does not add up: a whole hour later it is exact.
+  // Rounding errors do not accumulate: the schedule is still exact after an hour.
   EXPECT_EQ(thirds.due(3 * 3600).us, 1000 + int64_t{3600} * 1000000);
 }
 

@@ -1,5 +1,5 @@
-// Shows how far a benchmark is and what it measured: a table for people, or a line of JSON for each
-// workload. Files keep it if wanted.
+// Shows the progress and results of a benchmark, as a table or as one line of JSON for each
+// workload. It can also write the results to files.
 #pragma once
 
 #include <functional>
@@ -15,12 +15,12 @@ namespace quokka {
 
 class BenchReport {
  public:
-  // `has_brokers`: the processor time of brokers is measured.
+  // `has_brokers` is true if the brokers' CPU time is measured.
   BenchReport(bool is_json, bool has_brokers);
 
   void add(const BenchWorkload& workload, const LoadResult& result);
-  // Writes results.json, a line for each workload, and latencies.svg. INVALID_REQUEST: the
-  // directory cannot be made or written to.
+  // Writes results.json, with one line for each workload, and latencies.svg. Fails with
+  // INVALID_REQUEST if the directory cannot be created or written to.
   Status write_files(const std::string& directory) const;
 
  private:
@@ -28,12 +28,12 @@ class BenchReport {
   void print_row(const BenchWorkload& workload, const LoadResult& result) const;
 
   const bool is_json_, has_brokers_;
-  std::string lines_;  // of JSON
+  std::string lines_;  // the JSON lines so far
   std::vector<LatencyCurve> curves_;
 };
 
-// A line on the terminal that tells how far a load is. It is gone when this ends. Where standard
-// error is no terminal there is none.
+// Shows the progress of a load in one terminal line, which the destructor erases. It shows nothing
+// if standard error is not a terminal.
 class ProgressLine {
  public:
   ProgressLine();
@@ -41,7 +41,7 @@ class ProgressLine {
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
-  // What shows a load of this name; empty without a terminal.
+  // Returns the progress callback for a load of this name, or an empty function without a terminal.
   std::function<void(const LoadResult&, Duration since_start)> of(std::string_view load) const;
 
  private:

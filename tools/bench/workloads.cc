@@ -6,7 +6,7 @@
 namespace quokka {
 namespace {
 
-// A batch of one byte at most has one record.
+// With batch_bytes = 1, each batch has a single record.
 constexpr BenchWorkload kWorkloads[] = {
     {.name = "produce",
      .purpose = "produces as the other options specify",

@@ -1,4 +1,4 @@
-// What `quokka bench` can measure, by name.
+// The named workloads of `quokka bench`.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ struct BenchWorkload {
   std::string_view name;
   std::string_view purpose;
   Kind kind;
-  std::string_view counted = {};  // what is counted and timed, if that is not records
-  // What holds unless the command line says otherwise.
+  std::string_view counted = {};  // the unit that is counted and timed, if it is not records
+  // Defaults, which the command line can override.
   int32_t connections = 6;
   int32_t in_flight = 5;
   int32_t record_bytes = 100;
@@ -28,10 +28,10 @@ struct BenchWorkload {
 
 inline constexpr std::string_view kDefaultWorkloads = "produce,fetch";
 
-// nullptr if there is none.
+// Returns nullptr if there is no such workload.
 const BenchWorkload* workload_named(std::string_view name);
 std::vector<std::string_view> workload_names();
-// Their names and purposes, for --help.
+// Returns the names and purposes of the workloads, for --help.
 std::string workloads_text();
 
 }  // namespace quokka
