@@ -6,7 +6,7 @@
 namespace quokka {
 namespace {
 
-// The settings of the clients of Apache Kafka 3.9, in ascending order for the binary search.
+// The client config keys of Apache Kafka 3.9, sorted for binary search.
 constexpr std::string_view kKeys[] = {"acks",
                                       "allow.auto.create.topics",
                                       "auto.commit.interval.ms",
@@ -131,7 +131,7 @@ constexpr std::string_view kKeys[] = {"acks",
                                       "value.deserializer",
                                       "value.serializer"};
 
-// Settings that begin with one of these are for serializers and other classes that the user names.
+// Keys with these prefixes configure serializers and other classes that the user names.
 constexpr std::string_view kPrefixes[] = {"key.deserializer.", "key.serializer.",
                                           "metrics.context.", "value.deserializer.",
                                           "value.serializer."};

@@ -1,4 +1,4 @@
-// The names of settings that Kafka's producers, consumers and administration clients have.
+// The config keys of Kafka's producer, consumer and admin client.
 #pragma once
 
 #include <string_view>

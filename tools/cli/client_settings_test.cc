@@ -12,7 +12,8 @@
 namespace quokka {
 namespace {
 
-// As in notes of Kafka's users: KAFKA_OPTS names a JAAS file, and client.properties has no login.
+// A common Kafka setup: KAFKA_OPTS names a JAAS file, and client.properties has no
+// sasl.jaas.config.
 TEST(ClientSettings, LoginMayBeInTheJaasFileOfKafkaOpts) {
   char name[] = "/tmp/quokka-jaas-XXXXXX";
   const std::string directory = ::mkdtemp(name), path = directory + "/jaas.conf";

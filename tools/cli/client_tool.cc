@@ -32,7 +32,7 @@ int run_client_tool(const ClientTool& tool, const std::vector<std::string>& argu
 std::string take_command(std::vector<std::string>& arguments, const ToolUsage& usage) {
   for (size_t i = 0; i < arguments.size(); ++i) {
     if (arguments[i].starts_with("-")) {
-      // The value of an option is no command.
+      // Skip the option's value, so that it is not mistaken for a command.
       const bool has_value_behind = arguments[i].find('=') == std::string::npos &&
                                     arguments[i] != "--help" && arguments[i] != "--version";
       if (has_value_behind) ++i;

@@ -1,5 +1,5 @@
-// What the tools that ask brokers have in common: from the command line to a client, and from the
-// outcome to the exit code.
+// The code that all tools which connect to brokers share. It turns the command line into a client,
+// and the outcome into an exit code.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,8 @@ struct ClientTool {
   const char* config_option = "command-config";
 };
 
-// The servers come from --bootstrap-server, or --zookeeper and --broker-list of old command lines.
+// The servers come from --bootstrap-server, or from the legacy options --zookeeper and
+// --broker-list.
 int run_client_tool(const ClientTool& tool, const std::vector<std::string>& arguments);
 
 // Removes the command of a tool from its arguments and returns it, such as cluster-id of
@@ -27,11 +28,12 @@ int run_client_tool(const ClientTool& tool, const std::vector<std::string>& argu
 // there.
 std::string take_command(std::vector<std::string>& arguments, const ToolUsage& usage);
 
-// An error that a broker answered, in its words if it has any. Ok for NONE.
+// Converts an error code in a response to a Status, with the broker's message if there is one. NONE
+// is OK.
 Status outcome_of(ErrorCode code, std::optional<std::string_view> message,
                   const std::string& about);
 
-// Rows below a header, in columns as wide as they need, as Kafka's tools print them.
+// Formats a header and rows in columns that fit their content, as Kafka's tools do.
 std::string text_of_table(const std::vector<std::string>& header,
                           const std::vector<std::vector<std::string>>& rows);
 

@@ -1,4 +1,4 @@
-// Events as the verifiable producer and consumer print them for test programs.
+// Prints the JSON events of the verifiable producer and consumer, which test programs parse.
 #pragma once
 
 #include "protocol/base/time.h"

@@ -1,4 +1,4 @@
-// Ctrl-C and kill, for tools that put things in order before they end.
+// Handles SIGINT and SIGTERM for tools that clean up before they exit.
 #pragma once
 
 #include <atomic>
@@ -10,17 +10,17 @@
 
 namespace quokka {
 
-inline volatile std::sig_atomic_t interrupted = 0;  // the signal that came, or 0
+inline volatile std::sig_atomic_t interrupted = 0;  // the signal that arrived, or 0
 
-// How long a tool may wait without looking at `interrupted`.
+// The longest time that a tool may wait without checking `interrupted`.
 inline constexpr Duration kInterruptDelay = Duration::millis(100);
 
-// One interruption may come as several signals: `timeout` sends its signal to the program, and
-// again to its process group.
+// One interruption may arrive as several signals: `timeout` sends its signal to the program, and
+// again to its process group. Signals within this time count as one.
 inline constexpr Duration kOneInterruption = Duration::millis(200);
 
-// From now on SIGINT and SIGTERM only set `interrupted`; a second interruption ends the program at
-// once.
+// After this call, SIGINT and SIGTERM only set `interrupted`. A second interruption ends the
+// program at once.
 inline void catch_interruptions() {
   const auto note = [](int signal) {
     static std::atomic<int64_t> first_ms = -1;
@@ -39,8 +39,8 @@ inline void catch_interruptions() {
   std::signal(SIGTERM, note);
 }
 
-// 128 and the signal's number if one came, as a shell reports programs that a signal ended;
-// otherwise `code`.
+// Returns 128 plus the signal number if a signal arrived, as a shell reports it, and otherwise
+// `code`.
 inline int exit_code_after(int code) { return interrupted != 0 ? 128 + interrupted : code; }
 
 }  // namespace quokka

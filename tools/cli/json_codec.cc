@@ -16,7 +16,7 @@ boost::json::string json_text(std::string_view text) {
   return boost::json::string(readable_utf8(text));
 }
 
-// transactional_id: transactionalId
+// Converts transactional_id to transactionalId.
 std::string name_in_json(const char* name) {
   std::string text;
   for (const char* at = name; *at != '\0'; ++at)
@@ -56,7 +56,7 @@ class JsonCodec final : public Codec {
   bool begin_tag(int number, Name name, Versions present, bool is_default) override;
   void end_tag() override {}
 
-  // Sets a field of the object being made. Elements of arrays that are no structs have no name.
+  // Sets a field of the object that is being built. Array elements other than structs have no name.
   void put(Name name, Versions present, boost::json::value value);
 
   boost::json::object fields_;

@@ -1,5 +1,5 @@
-// A message as JSON with the names that Kafka's own JSON has: {"transactionalId":"a"}. Fields that
-// the version lacks are left out, and tags that have their default. Bytes are base64.
+// Converts a message to JSON with Kafka's field names, such as {"transactionalId":"a"}. It omits
+// fields that the version lacks, and tagged fields that have their default. Bytes become base64.
 #pragma once
 
 #include "protocol/wire/codec.h"

@@ -1,4 +1,4 @@
-// Times in the zone of the user.
+// Formats times in the user's time zone.
 #pragma once
 
 #include <cstdio>
@@ -9,7 +9,7 @@
 
 namespace quokka {
 
-// `format` as for strftime.
+// `format` has the syntax of strftime.
 inline std::string local_time(WallTime time, const char* format) {
   const std::time_t seconds = time.ms / 1000;
   std::tm local{};
@@ -18,7 +18,7 @@ inline std::string local_time(WallTime time, const char* format) {
   return {text, std::strftime(text, sizeof text, format, &local)};
 }
 
-// 2024-05-01 17:30:00,123 with the separator ','.
+// Returns, for example, "2024-05-01 17:30:00,123" with the separator ','.
 inline std::string local_time_with_millis(WallTime time, char separator) {
   char millis[8];
   std::snprintf(millis, sizeof millis, "%c%03d", separator, static_cast<int>(time.ms % 1000));

@@ -10,7 +10,7 @@ namespace quokka {
 
 class MappedFile {
  public:
-  // INVALID_REQUEST names the file and the reason.
+  // An INVALID_REQUEST error names the file and the reason.
   static Result<MappedFile> open(const std::string& path);
   ~MappedFile();
   MappedFile(MappedFile&& other) noexcept;

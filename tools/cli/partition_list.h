@@ -1,5 +1,5 @@
-// The JSON by which people name partitions to Kafka's tools:
-// {"partitions":[{"topic":"orders","partition":0,"offset":10}],"version":1}.
+// Parses the JSON with which users pass partitions to Kafka's tools:
+//   {"partitions":[{"topic":"orders","partition":0,"offset":10}],"version":1}
 #pragma once
 
 #include <map>
@@ -10,8 +10,8 @@
 
 namespace quokka {
 
-// INVALID_REQUEST says what is missing or there twice. Offsets are read if `with_offsets`, and are
-// -1 otherwise.
+// An INVALID_REQUEST error names a missing field or a duplicate partition. Offsets are read if
+// `with_offsets` is true, and are -1 otherwise.
 Result<std::map<TopicPartition, int64_t>> parse_partition_list(const std::string& json,
                                                                bool with_offsets);
 

@@ -17,7 +17,7 @@
 namespace quokka {
 namespace {
 
-// By their numbers in a record.
+// The states are indexed by their codes in a record.
 constexpr std::string_view kTransactionStates[] = {
     "Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
     "CompleteCommit", "CompleteAbort", "Dead",          "PrepareEpochFence"};
@@ -29,8 +29,9 @@ Result<int16_t> version_in(Bytes bytes) {
 
 template <class M>
 boost::json::value json_of(const M& message, int16_t version) {
+  // The message is not modified.
   return json_of_object(const_cast<M*>(&message), type_of<M>(), kSchemaOf<M>,
-                        std::min(version, M::kVersionMax));  // nothing is changed
+                        std::min(version, M::kVersionMax));
 }
 
 template <class M>
@@ -42,7 +43,8 @@ Result<StoredPart> part_of(Bytes bytes) {
   return StoredPart{version, boost::json::serialize(json_of(*message, version))};
 }
 
-// What a consumer told its group stands in a field of bytes. What cannot be read stays as it is.
+// Decodes a member's subscription or assignment, which is stored as opaque bytes. The field stays
+// as it is if it cannot be decoded.
 template <class M>
 void decode_field(boost::json::object& member, const char* name, Bytes bytes, Arena& arena) {
   if (const Result<M> message = read_versioned<M>(bytes, arena))

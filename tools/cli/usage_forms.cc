@@ -11,7 +11,7 @@ std::string with_replaced(std::string text, std::string_view what, std::string_v
   return text;
 }
 
-// Text of a man page. A line that begins with a dot or an apostrophe would be a command.
+// Escapes text for a man page, where a line that begins with a dot or an apostrophe is a command.
 std::string for_man(const std::string& text) {
   return "\\&" + with_replaced(with_replaced(text, "\\", "\\e"), "-", "\\-");
 }
@@ -40,7 +40,7 @@ std::string for_bash(const ToolUsage& usage) {
   return "flags='" + flags + "' options='" + options + "'";
 }
 
-// '--topic[The topic.]:String:'
+// Each option has the form '--topic[The topic.]:String:'.
 std::string for_zsh(const ToolUsage& usage) {
   std::string arguments;
   if (!usage.commands.empty())

@@ -1,5 +1,5 @@
-// The help of a tool in the forms that programs read. `make install` writes man pages and
-// completions from them.
+// Formats the help of a tool for other programs. `make install` generates man pages and shell
+// completions from it.
 #pragma once
 
 #include <optional>
@@ -10,8 +10,8 @@
 
 namespace quokka {
 
-// What a tool prints for `--help FORM`. nullopt if there is no such form.
-//   options  each option on a line, with what it does
+// Returns the output of `--help FORM`, or nullopt if the form is unknown. The forms are:
+//   options  one line for each option, with its description
 //   man      a man page
 //   bash     the body of a branch that sets `flags` and `options`, as completion_for_bash needs it
 //   zsh      the arguments of zsh's _arguments

@@ -1,4 +1,4 @@
-// ZooKeeper as a tool uses it: one thing after another.
+// A blocking ZooKeeper session for command-line tools.
 #pragma once
 
 #include <functional>
@@ -16,22 +16,23 @@
 
 namespace quokka {
 
-// One thread.
+// This class is used on one thread.
 class ToolSession {
  public:
-  // `ensemble`: host:port,host:port/chroot. `tls`: the keys zookeeper.ssl.*. The login is that of
-  // KAFKA_OPTS, and with one only this user may change the znodes that are created. INVALID_CONFIG
-  // says what is wrong with any of these.
+  // `ensemble` has the form host:port,host:port/chroot, and `tls` has the zookeeper.ssl.* configs.
+  // SASL credentials come from the JAAS file in KAFKA_OPTS. With credentials, only this user may
+  // change the znodes that the session creates. An INVALID_CONFIG error describes a problem with
+  // any of these.
   static Result<std::unique_ptr<ToolSession>> open(const std::string& ensemble,
                                                    const Properties& tls = {});
-  // Ends the session in order.
+  // Closes the session cleanly.
   ~ToolSession();
   ToolSession(const ToolSession&) = delete;
   ToolSession& operator=(const ToolSession&) = delete;
 
   ZookeeperSession& session() { return client_; }
-  // Waits until `is_done` of what was started. NETWORK_EXCEPTION: no answer came; it names the
-  // ensemble, and why if that is known.
+  // Runs the loop until `is_done` returns true. Fails with NETWORK_EXCEPTION if ZooKeeper does not
+  // respond. The error names the ensemble, and the cause if it is known.
   Status wait(const std::function<bool()>& is_done);
 
  private:
@@ -54,8 +55,8 @@ class ToolSession {
   WaitingLoop loop_;
   Threads pool_;
   std::unique_ptr<TcpStreams> streams_;
-  std::unique_ptr<ZookeeperTunnel>
-      tunnel_;  // nullptr: connections are neither encrypted nor logged in
+  // Nullptr if the connections use neither TLS nor SASL.
+  std::unique_ptr<ZookeeperTunnel> tunnel_;
   ZookeeperClient client_;
 };
 

@@ -1,5 +1,5 @@
-// Settings of consumers from properties with the keys of Kafka's consumers. INVALID_CONFIG names
-// the key, its value and what is possible.
+// Reads consumer settings from properties with Kafka's consumer config keys. An INVALID_CONFIG
+// error names the key, its value and the valid values.
 #pragma once
 
 #include <string>

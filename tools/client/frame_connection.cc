@@ -6,7 +6,7 @@
 namespace quokka {
 namespace {
 
-constexpr size_t kInboxBytes = 4096;  // at least; one is as long as the longest answer
+constexpr size_t kInboxBytes = 4096;  // the minimum; an inbox grows to fit the largest response
 constexpr int32_t kAnswerBytesMax = 1 << 30;
 
 }  // namespace
@@ -38,7 +38,7 @@ void FrameConnection::flush() {
   is_writing_ = true;
   stream_->write(pieces_, [this](const Status& written) {
     is_writing_ = false;
-    // Reading finds the loss too, and tells it.
+    // A failed write needs no handling, because the read detects and reports the lost connection.
     if (written) flush();
   });
 }
@@ -47,7 +47,7 @@ void FrameConnection::read_more() {
   if (begin_ == end_) begin_ = end_ = 0;
   const size_t whole =
       end_ - begin_ < 4 ? 0 : 4 + static_cast<size_t>(load_be<int32_t>(inbox_.data() + begin_));
-  // A frame lies in one piece.
+  // A frame must be contiguous in the inbox.
   if (begin_ > 0 && begin_ + std::max(whole, kInboxBytes / 2) > inbox_.size()) {
     std::memmove(inbox_.data(), inbox_.data() + begin_, end_ - begin_);
     end_ -= std::exchange(begin_, 0);

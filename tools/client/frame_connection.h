@@ -22,7 +22,7 @@ inline void append(std::vector<uint8_t>& bytes, const Encoded& message) {
     bytes.insert(bytes.end(), chunk.bytes.begin(), chunk.bytes.end());
 }
 
-// A whole request as it goes over the wire, with its length and header. Errors: as encode().
+// Encodes a whole request in wire format, with its length and header. Fails if encode() does.
 template <class Request>
 Result<std::vector<uint8_t>> frame_of(const Request& request, int16_t version,
                                       const std::string& client_id) {
@@ -38,7 +38,8 @@ Result<std::vector<uint8_t>> frame_of(const Request& request, int16_t version,
   return frame;
 }
 
-// The message of an answer that a FrameConnection hands over. It borrows from both.
+// Decodes a response that a FrameConnection delivered. The message borrows from `answer` and
+// `arena`.
 template <class Response>
 Result<Response> message_in(Bytes answer, int16_t version, Arena& arena) {
   size_t body_at = 0;
@@ -49,32 +50,33 @@ Result<Response> message_in(Bytes answer, int16_t version, Arena& arena) {
   return decode<Response>(answer.subspan(body_at), version, arena);
 }
 
-// The place of a field, from two encodings of a message that differ in it from its first byte on.
+// Returns the position of a field, given two encodings of a message that first differ in the first
+// byte of that field.
 inline size_t place_of_difference(Bytes one, Bytes other) {
   return static_cast<size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
 }
 
-// Used on one thread. Requests that are sent while answers are handled go out together, after the
-// last of these answers.
+// This class is used on one thread. Requests that are sent from response callbacks are written
+// together, after the last buffered response has been handled.
 class FrameConnection {
  public:
-  // `answer` begins with the response header, and is valid during the call. `began` is what send()
-  // was told.
+  // `answer` begins with the response header, and is valid only during the call. `began` is the
+  // value that was passed to send().
   using OnAnswer = std::function<void(Bytes answer, MonoTime began)>;
-  // Once; nothing comes after it.
+  // Called at most once. No other callback follows it.
   using OnLost = std::function<void(const Error&)>;
 
   FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost);
 
-  // `frame` comes from frame_of(). It lives, and but for its correlation id stays as it is, until
-  // the answer has come. It waits for flush().
+  // Queues a request until flush(). `frame` comes from frame_of(). It must stay alive and
+  // unchanged, except for its correlation id, until the response has arrived.
   void send(Bytes frame, MonoTime began);
   void flush();
   size_t unanswered() const { return unanswered_.size(); }
 
  private:
-  static constexpr size_t kCorrelationAt = 8,
-                          kHeadBytes = 12;  // of a frame: length, API key, version, correlation id
+  // A frame begins with its length, API key, version and correlation id.
+  static constexpr size_t kCorrelationAt = 8, kHeadBytes = 12;
   struct Request {
     std::array<uint8_t, kHeadBytes> head;
     Bytes rest;
@@ -89,13 +91,13 @@ class FrameConnection {
   const OnAnswer on_answer_;
   const OnLost on_lost_;
   std::deque<Request> unanswered_;
-  size_t unsent_ = 0;  // so many at the end of unanswered_ wait for a write
+  size_t unsent_ = 0;  // this many requests at the end of unanswered_ are not written yet
   bool is_writing_ = false;
   int32_t next_correlation_ = 0;
   std::vector<Bytes> pieces_;
   std::vector<uint8_t> inbox_;
-  size_t begin_ = 0,
-         end_ = 0;  // of the bytes in the inbox that have arrived and were not dealt with
+  // The range of inbox_ that has been received but not handled yet.
+  size_t begin_ = 0, end_ = 0;
 };
 
 }  // namespace quokka

@@ -35,7 +35,8 @@ struct GroupMemberSettings {
                                      std::string(kCooperativeStickyAssignor)};
 };
 
-// One thread. A request borrows from the member and from the arguments: encode it at once.
+// This class is used on one thread. A request borrows from the member and from the arguments, so
+// encode it at once.
 class GroupMemberCore {
  public:
   enum class State { OUT, JOINING, SYNCING, MEMBER };

@@ -34,7 +34,7 @@ Result<Offset> produce_result(const ProduceResponse& response, PartitionIndex pa
 // benchmark uses it to keep the client's CPU time out of the measurement. Immutable.
 class PreparedProduce {
  public:
-  // `request` has one batch. Errors: as encode().
+  // `request` must have one batch. Fails if encode() does.
   static Result<PreparedProduce> encode_once(const ProduceRequest& request, int16_t version,
                                              const std::string& client_id);
 

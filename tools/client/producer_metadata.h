@@ -17,7 +17,8 @@ struct ProducerIdentity {
 };
 
 // Passes each distinct warning on at most once per interval, with the number that it suppressed.
-// While a broker is down, every retry fails in the same way, ten times a second. One thread.
+// While a broker is down, every retry fails in the same way, ten times a second. It is used on one
+// thread.
 class ThrottledWarnings {
  public:
   ThrottledWarnings(Duration interval, std::function<void(const std::string&)> warn)
@@ -36,7 +37,8 @@ class ThrottledWarnings {
   std::map<std::string, LastWarning> last_;
 };
 
-// The producer's thread. Each call blocks, and retries retriable errors until its timeout.
+// This class is used on the producer's thread. Each call blocks, and retries retriable errors until
+// its timeout.
 class ProducerMetadata {
  public:
   // `client` and `warnings` outlive this object.

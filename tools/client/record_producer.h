@@ -1,8 +1,8 @@
 // The producer of all tools. It batches records by partition, pipelines requests to the leaders,
 // retries, and can number its batches so that a retry is not written twice (idempotence).
 //
-// One thread. Requests make progress, and `on_done` runs, only during calls of the producer or of
-// its client, which must outlive it.
+// It is used on one thread. Requests make progress, and `on_done` runs, only during calls of the
+// producer or of its client, which must outlive it.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// bench: measures how fast a cluster writes and reads.
+// bench: measures the throughput and latency of a cluster.
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,7 +20,7 @@ namespace quokka {
 namespace bench_tool {
 namespace {
 
-constexpr int64_t kFillBytes = 512 << 20;  // to read: more than the processors' caches hold
+constexpr int64_t kFillBytes = 512 << 20;  // the data for read workloads; exceeds the CPU caches
 constexpr Duration kLeadersPatience = Duration::seconds(600);
 
 ToolUsage usage() {
@@ -221,7 +221,7 @@ class Bench {
 int start(const std::vector<std::string>& arguments) {
   Options options;
   if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
-  catch_interruptions();  // the topic is deleted then, too
+  catch_interruptions();  // so that the topic is deleted after an interruption too
   const Status done = Bench(options).run();
   return exit_code_after(done ? 0 : refuse(done.error()));
 }

@@ -12,7 +12,7 @@ namespace quokka {
 namespace {
 
 constexpr std::string_view kEncoder = "password.encoder.";
-// Listeners have them, too: listener.name.internal.ssl.key.password.
+// These also match with a listener prefix, as in listener.name.internal.ssl.key.password.
 constexpr std::string_view kPasswords[] = {
     "ssl.keystore.password",      "ssl.key.password", "ssl.truststore.password",
     "sasl.jaas.config",           "ssl.keystore.key", "ssl.keystore.certificate.chain",

@@ -1,5 +1,5 @@
-// Passwords among the settings of brokers, which kafka-configs writes to ZooKeeper itself:
-// encrypted, as the broker opens them when it starts.
+// Encrypts the passwords among the broker configs that kafka-configs writes directly to ZooKeeper.
+// The broker decrypts them when it starts.
 #pragma once
 
 #include <map>
@@ -9,9 +9,9 @@
 
 namespace quokka {
 
-// The settings with their passwords encrypted and without password.encoder.*, which says how and is
-// not stored. INVALID_REQUEST if the secret is missing, INVALID_CONFIG if an encoder setting cannot
-// be used.
+// Returns the configs with their passwords encrypted. The password.encoder.* keys control the
+// encryption, and are removed. Fails with INVALID_REQUEST if the secret is missing, and with
+// INVALID_CONFIG if an encoder config is unusable.
 Result<std::map<std::string, std::string>> with_encrypted_passwords(
     const std::map<std::string, std::string>& settings);
 

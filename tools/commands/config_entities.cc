@@ -11,7 +11,7 @@
 namespace quokka {
 namespace {
 
-constexpr std::string_view kDefault = "<default>";  // as ZooKeeper names it
+constexpr std::string_view kDefault = "<default>";  // the default entity's name in ZooKeeper
 
 struct EntityOption {
   const char* option;

@@ -1,6 +1,5 @@
-// doctor: looks at a whole cluster and its machines, and says what to do. It asks over Kafka's
-// protocol only, so that it works with brokers of Apache Kafka too; what only Quokka's brokers know
-// is told by these.
+// doctor: checks a whole cluster and its machines, and recommends fixes. It uses only the Kafka
+// protocol, so it also works with Apache Kafka brokers. Quokka brokers report additional findings.
 #include <algorithm>
 #include <iostream>
 #include <set>
@@ -83,8 +82,8 @@ class Examination {
     return ClusterView().after(update, changes);
   }
 
-  // Clients connect to the address that a broker tells (advertised.listeners), not to the one that
-  // they were given.
+  // Clients connect to the address that a broker advertises (advertised.listeners), not to the
+  // bootstrap address.
   void look_at_addresses(const MetadataResponse& metadata) {
     for (const auto& each : metadata.brokers) {
       const Result<BlockingConnection*> connection = client_.broker(each.node_id);
@@ -99,7 +98,7 @@ class Examination {
 
   void look_at_disks(BrokerId id, BlockingConnection& broker) {
     if (!broker.serves(ApiKey::DESCRIBE_LOG_DIRS)) return;
-    DescribeLogDirsRequest request;  // of no topic: the directories alone
+    DescribeLogDirsRequest request;  // names no topics, so only directories are returned
     const auto answer =
         broker.call<DescribeLogDirsResponse>(request, client_.settings().request_timeout);
     if (!answer) return;
@@ -111,7 +110,8 @@ class Examination {
     }
   }
 
-  // Of some resources, by name. Empty if the broker does not tell. Passwords have an empty value.
+  // Returns the configs of the resources, by resource name. The result is empty if the broker does
+  // not return them. Passwords have an empty value.
   static std::map<std::string, Settings> settings_of(BlockingConnection& broker, int8_t type,
                                                      const std::vector<std::string>& names,
                                                      const std::vector<std::string>& keys,

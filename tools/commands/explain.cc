@@ -1,4 +1,4 @@
-// explain: why partitions, topics, groups and clients do not do what they should.
+// explain: reports why partitions, topics, groups and clients misbehave.
 #include <iostream>
 
 #include "coord/causes/problem_text.h"

@@ -8,8 +8,8 @@
 namespace quokka {
 namespace {
 
-// With one broker: those that can answer do so within two seconds, and one that hangs may be what
-// somebody asks about.
+// The timeout for one broker. A healthy broker responds within two seconds, and a hung one may be
+// the very problem that the user is investigating.
 constexpr Duration kPatienceWithBrokers = Duration::seconds(5);
 
 Explanations explanations_in(const DescribeClusterResponse& response) {

@@ -1,5 +1,5 @@
-// Asks a cluster what is wrong and why: DescribeCluster with a question, which brokers of Apache
-// Kafka pass over.
+// Requests the problems of a cluster and their causes. It sends DescribeCluster with a query in
+// tagged fields, which Apache Kafka brokers ignore.
 #pragma once
 
 #include <set>
@@ -10,13 +10,14 @@
 namespace quokka {
 
 struct Explanations {
-  bool are_told = false;  // false: no broker answers such questions
+  bool are_told = false;  // false if no broker supports such queries
   Problems problems;
 };
-// The same settings for somebody who waits for an answer, although a broker may hang.
+// Returns the settings with a short request timeout, because a user is waiting and a broker may
+// hang.
 BlockingClientSettings impatient(BlockingClientSettings settings);
-// The first broker that tells answers for the whole cluster. Errors: those of metadata, and
-// INVALID_REQUEST for the question.
+// The first broker that supports the query responds for the whole cluster. Fails if the metadata
+// request fails, and with INVALID_REQUEST if the query is invalid.
 Result<Explanations> ask_why(BlockingClient& client, const Question& question);
 
 }  // namespace quokka

@@ -1,4 +1,4 @@
-// kafka-acls: adds, removes and lists the rules of who may do what.
+// kafka-acls: adds, removes and lists ACLs.
 #include <algorithm>
 #include <iostream>
 #include <map>
@@ -87,7 +87,7 @@ std::optional<PatternKind> pattern_in(const Options& options) {
   return std::nullopt;
 }
 
-// Both as Java writes them, which scripts look for.
+// Both overloads use Java's format, because scripts search for it.
 std::string text(const ResourcePattern& resource, bool is_filter) {
   const auto pattern =
       std::find_if(std::begin(kPatterns), std::end(kPatterns),
@@ -189,7 +189,7 @@ class AclsTool {
     return {ResourceType::cluster, PatternKind::literal, std::string(kClusterResource)};
   }
 
-  // For each principal, host and operation one rule.
+  // Returns one ACL for each combination of principal, host and operation.
   Rules rules_for(const std::set<Operation>& operations) const {
     Rules rules;
     for (const auto& [permission, who, from] :

@@ -1,4 +1,4 @@
-// kafka-broker-api-versions: which versions of each API the brokers serve.
+// kafka-broker-api-versions: lists the versions of each API that the brokers support.
 #include <algorithm>
 #include <iostream>
 #include <map>
@@ -21,7 +21,7 @@ ToolUsage usage() {
             "Properties file with client configs, such as those for TLS and SASL."}}};
 }
 
-// What clients of Kafka 3.9 know besides the APIs that Quokka has.
+// The APIs that Kafka 3.9 clients know and Quokka does not implement.
 struct OtherApi {
   int16_t key;
   std::string_view name;

@@ -1,4 +1,4 @@
-// kafka-cluster: the cluster's id.
+// kafka-cluster: prints the cluster id.
 #include <iostream>
 
 #include "tools/cli/client_tool.h"
@@ -33,7 +33,7 @@ Status show_id(const Options&, BlockingClient& client) {
   return {};
 }
 
-// Kafka's sentence. A broker's registration in ZooKeeper ends with its session.
+// Prints Kafka's message. With ZooKeeper, a broker's registration ends with its session.
 Status unregister(const Options&, BlockingClient&) {
   std::cout << "The target cluster does not support the broker unregistration API.\n";
   return {};

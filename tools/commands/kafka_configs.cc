@@ -1,5 +1,5 @@
-// kafka-configs: shows and changes the settings of topics, brokers and groups, quotas, and the
-// passwords of users.
+// kafka-configs: shows and changes the configs of topics, brokers and groups, client quotas, and
+// the SCRAM credentials of users.
 #include <algorithm>
 #include <iostream>
 #include <map>
@@ -73,11 +73,11 @@ ToolUsage usage() {
        {"force", Argument::NONE, "Accepted for compatibility, and ignored."}}};
 }
 
-// Codes of requests.
+// Maps an entity type to its codes in the wire protocol.
 struct ResourceKind {
   std::string_view type;
   int8_t code;
-  int8_t own_source;  // of settings that were made for such an entity; 0: all are shown
+  int8_t own_source;  // the ConfigSource of the entity's own overrides; 0 shows all configs
 };
 constexpr ResourceKind kResources[] = {{"topics", 2, 1},
                                        {"brokers", 4, 2},
@@ -162,7 +162,7 @@ class ConfigsTool {
   }
 
  private:
-  // nullptr for quotas.
+  // Returns nullptr for quota entities.
   const ResourceKind* resource_kind() const {
     const auto found = std::find_if(std::begin(kResources), std::end(kResources),
                                     [&](const ResourceKind& each) { return each.type == type_; });
@@ -189,7 +189,7 @@ class ConfigsTool {
     return names;
   }
 
-  // A broker answers for itself; the rest any of them.
+  // A request about a broker goes to that broker. Any broker serves the other requests.
   template <class Response, class Request>
   Result<Answer<Response>> call_for(const std::string& name, const Request& request) {
     const bool is_of_broker = !name.empty() && type_.starts_with("broker");
@@ -219,7 +219,7 @@ class ConfigsTool {
   using Entries =
       std::vector<DescribeConfigsResponse::DescribeConfigsResult::DescribeConfigsResourceResult>;
 
-  // Calls `see` with the settings that are shown, by name.
+  // Calls `see` with the configs to show, by name.
   template <class See>
   Status with_configs(const ResourceKind& kind, const std::string& name, See see) {
     DescribeConfigsRequest::DescribeConfigsResource resource{kind.code, name, std::nullopt};
@@ -365,7 +365,7 @@ class ConfigsTool {
     return {};
   }
 
-  // Values are not shown: a mistyped mechanism has a password.
+  // The error shows no values, because the value of a mistyped SCRAM mechanism contains a password.
   Status check_quotas(const std::vector<std::string>& keys) const {
     constexpr std::string_view kKnown[] = {"producer_byte_rate", "consumer_byte_rate",
                                            "request_percentage", "controller_mutation_rate",

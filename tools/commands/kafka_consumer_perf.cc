@@ -1,4 +1,4 @@
-// kafka-consumer-perf-test: reads many records, and tells how many a second.
+// kafka-consumer-perf-test: consumes many records, and reports the throughput.
 #include <cstdio>
 #include <iostream>
 
@@ -57,7 +57,7 @@ struct Read {
   int64_t messages = 0, bytes = 0;
 };
 
-// One line of numbers: all that was read, and the rates of `part` in so long.
+// Prints one line with the totals of `all`, and the rates of `part` over the time `took`.
 void print(const std::string& begin, const Read& all, const Read& part, Duration took) {
   const double seconds = std::max(1e-3, static_cast<double>(took.us) / 1e6);
   const double rate = static_cast<double>(part.bytes) / kMebibyte / seconds,

@@ -1,4 +1,5 @@
-// kafka-delegation-tokens: tokens by which programs log in as the user who made them.
+// kafka-delegation-tokens: manages the tokens with which programs authenticate as the token's
+// owner.
 #include <iomanip>
 #include <iostream>
 
@@ -85,7 +86,7 @@ std::string principal(std::string_view type, std::string_view name) {
   return std::string(type) + ":" + std::string(name);
 }
 
-// Type and name.
+// Returns the type and name of each principal.
 std::vector<std::pair<std::string, std::string>> principals(const Options& options,
                                                             const char* option) {
   std::vector<std::pair<std::string, std::string>> all;
@@ -150,7 +151,7 @@ Status create(const Options& options, BlockingClient& client) {
   const auto answer = ask<CreateDelegationTokenResponse>(client, request);
   if (!answer) return answer.error();
   const CreateDelegationTokenResponse& token = answer->message;
-  // Brokers before version 3 of the API name no requester: it is the owner.
+  // Before version 3 the response has no requester, and the requester is always the owner.
   const std::string owner = principal(token.principal_type, token.principal_name);
   const std::string requester =
       token.token_requester_principal_name.empty()

@@ -35,7 +35,7 @@ std::optional<std::string> mistake_in(const Options& options) {
 }
 
 using Offsets = std::map<TopicPartition, int64_t>;
-using Outcomes = std::map<TopicPartition, Result<Offset>>;  // where the log begins now
+using Outcomes = std::map<TopicPartition, Result<Offset>>;  // the new log start offsets
 
 Error refusal(ErrorCode code, int64_t offset) {
   if (code != ErrorCode::OFFSET_OUT_OF_RANGE) return {code, std::string(name(code))};
@@ -43,7 +43,7 @@ Error refusal(ErrorCode code, int64_t offset) {
                     " yet. To delete all records that are committed, write -1."};
 }
 
-// One attempt at all that is not decided yet.
+// Makes one attempt for all partitions that have no final outcome yet.
 Status attempt(BlockingClient& client, const Offsets& offsets, Outcomes& outcomes) {
   std::set<std::string> topics;
   for (const auto& [partition, offset] : offsets) topics.insert(partition.topic);

@@ -1,4 +1,4 @@
-// kafka-dump-log: what is in the files of a log, and whether its indexes fit.
+// kafka-dump-log: prints the files of a log, and checks that its indexes match it.
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
@@ -85,7 +85,7 @@ std::string_view name_of(std::optional<TimestampType> type) {
   return *type == TimestampType::LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime";
 }
 
-// Offsets that do not fit are told at the end, on standard error.
+// Offset mismatches are reported at the end, on standard error.
 class Dump {
  public:
   explicit Dump(const Options& options)
@@ -120,7 +120,7 @@ class Dump {
                             : dump_time_index(path, *base, file->bytes(), log->bytes());
   }
 
-  // Whether all fits.
+  // Prints the gaps and problems, and returns true if there are no problems.
   bool tell_problems() const {
     for (const std::string& each : gaps_) std::cerr << each << "\n";
     for (const std::string& each : problems_) std::cerr << each << "\n";
@@ -230,7 +230,7 @@ class Dump {
     return line;
   }
 
-  // Of magic 0 and 1.
+  // Prints a message set with magic 0 or 1.
   Status dump_messages(const BatchView& entry) {
     LegacyCursor cursor(entry, kLimits, scratch_, plain_);
     LegacyMessage message;
@@ -321,7 +321,7 @@ class Dump {
     return true;
   }
 
-  // relative offset:int32 position:int32
+  // entry := relative_offset:int32 position:int32
   Status dump_index(const std::string& path, int64_t base, Bytes index, Bytes log) {
     constexpr size_t kEntryBytes = 8;
     if (stops_at_form(path, index, kEntryBytes)) return {};
@@ -329,7 +329,7 @@ class Dump {
     for (size_t at = 0; at < index.size(); at += kEntryBytes) {
       const int32_t relative = load_be<int32_t>(index.data() + at);
       const auto position = static_cast<uint32_t>(load_be<int32_t>(index.data() + at + 4));
-      if (relative == 0 && at > 0) return {};  // the rest was made in advance
+      if (relative == 0 && at > 0) return {};  // the rest is preallocated space
       const int64_t offset = base + relative;
       const std::optional<BatchView> batch =
           position < log.size() ? BatchCursor(log.subspan(position)).next() : std::nullopt;
@@ -347,11 +347,11 @@ class Dump {
     return {};
   }
 
-  // timestamp:int64 relative offset:int32
+  // entry := timestamp:int64 relative_offset:int32
   Status dump_time_index(const std::string& path, int64_t base, Bytes index, Bytes log) {
     constexpr size_t kEntryBytes = 12;
     if (stops_at_form(path, index, kEntryBytes)) return {};
-    BatchCursor cursor(log);  // entries and batches go on together
+    BatchCursor cursor(log);  // advances in step with the index entries
     std::optional<BatchView> batch = cursor.next();
     int64_t before = kNoTimestamp;
     for (size_t at = 0; at < index.size(); at += kEntryBytes) {
@@ -382,7 +382,8 @@ class Dump {
     return {};
   }
 
-  // version:int16 producer:int64 first:int64 last:int64 last stable:int64
+  // entry := version:int16 producer_id:int64 first_offset:int64 last_offset:int64
+  //          last_stable_offset:int64
   static Status dump_aborted(Bytes bytes) {
     constexpr size_t kEntryBytes = 34;
     for (; bytes.size() >= kEntryBytes; bytes = bytes.subspan(kEntryBytes))
@@ -394,9 +395,9 @@ class Dump {
     return bytes.empty() ? Status() : invalid_request("the file ends within an entry");
   }
 
-  // version:int16 crc:uint32 count:int32, and for each producer id:int64 epoch:int16 last
-  // sequence:int32 last offset:int64 offset delta:int32 timestamp:int64 coordinator epoch:int32
-  // first offset of its transaction:int64
+  // snapshot := version:int16 crc:uint32 count:int32 producer...
+  // producer := id:int64 epoch:int16 last_sequence:int32 last_offset:int64 offset_delta:int32
+  //             timestamp:int64 coordinator_epoch:int32 transaction_first_offset:int64
   static Status dump_snapshot(Bytes bytes) {
     constexpr size_t kHeaderBytes = 10, kEntryBytes = 46;
     if (bytes.size() < kHeaderBytes ||
@@ -413,7 +414,7 @@ class Dump {
                         ? "OptionalLong.empty"
                         : "OptionalLong[" + std::to_string(load_be<int64_t>(at + 38)) + "]")
                 << " lastTimestamp: " << load_be<int64_t>(at + 26) << " ";
-      // A producer known by its marker only has written nothing yet.
+      // A producer that is known only from a transaction marker has no last batch.
       if (load_be<int64_t>(at + 14) >= 0)
         std::cout << "firstSequence: " << sequence_subtract(last_sequence, delta)
                   << " lastSequence: " << last_sequence
@@ -428,7 +429,7 @@ class Dump {
   const bool prints_data_, prints_records_;
   int64_t last_offset_ = -1;
   std::vector<std::string> problems_;
-  std::vector<std::string> gaps_;  // no problem: compaction leaves them
+  std::vector<std::string> gaps_;  // not errors, because compaction leaves gaps
   DecompressionScratch scratch_;
   std::vector<uint8_t> plain_;
 };

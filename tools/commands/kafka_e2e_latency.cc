@@ -1,5 +1,5 @@
-// kafka-e2e-latency: how long a record takes from a producer through a broker to a consumer, one
-// record after the other.
+// kafka-e2e-latency: measures the latency from a producer through a broker to a consumer, one
+// record at a time.
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -18,7 +18,7 @@ namespace quokka {
 namespace kafka_e2e_latency_tool {
 namespace {
 
-constexpr Duration kPatience = Duration::seconds(60);  // with one record
+constexpr Duration kPatience = Duration::seconds(60);  // the timeout for one record
 constexpr int64_t kProgressInterval = 1000;            // records
 constexpr int64_t kRecordBytesMax = 1 << 30;
 
@@ -89,8 +89,8 @@ Status create_if_missing(BlockingClient& client, const std::string& topic) {
 
 class Measurement {
  public:
-  // Records are read through a client of their own: a broker answers the requests of a connection
-  // one after another.
+  // The consumer has its own client, because a broker serves the requests of one connection in
+  // order.
   Measurement(const Options& options, BlockingClient& producing, BlockingClient& consuming)
       : topic_(*options.text("topic")),
         record_(static_cast<size_t>(*options.number("record-size")), 'A'),
@@ -154,7 +154,7 @@ class Measurement {
     ProducerSettings settings;
     settings.acks = *options.text("producer-acks") == "all" ? int16_t{-1} : int16_t{1};
     settings.idempotent = settings.acks == -1;
-    settings.request_bytes_max = 2 * kRecordBytesMax;  // the broker knows its limit
+    settings.request_bytes_max = 2 * kRecordBytesMax;  // the broker enforces its own limit
     settings.request_timeout = client.settings().request_timeout;
     return settings;
   }

@@ -1,4 +1,4 @@
-// kafka-features: the features of the cluster that all brokers agree on.
+// kafka-features: shows the supported and finalized features of the cluster.
 #include <iostream>
 #include <map>
 

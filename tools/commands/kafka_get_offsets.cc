@@ -1,5 +1,5 @@
-// kafka-get-offsets: where the logs of partitions begin and end, and which offset belongs to a
-// time.
+// kafka-get-offsets: prints the start or end offsets of partitions, or their offsets for a
+// timestamp.
 #include <algorithm>
 #include <iostream>
 #include <map>
@@ -63,11 +63,11 @@ std::optional<std::string> mistake_in(const Options& options) {
   return std::nullopt;
 }
 
-// Some partitions of the topics with a name.
+// Selects partitions of the topics that match a filter.
 struct Wish {
   TopicFilter topics;
   int32_t first = 0, end = INT32_MAX;
-  std::vector<int32_t> only;  // unless empty
+  std::vector<int32_t> only;  // if not empty, only these partitions are selected
 
   bool wants(int32_t partition) const {
     return partition >= first && partition < end &&
@@ -75,7 +75,7 @@ struct Wish {
   }
 };
 
-// "topic:0-3"; each part may be missing.
+// Parses a selection such as "topic:0-3". Each part may be missing.
 Result<Wish> wish_in(std::string_view text) {
   const size_t colon = text.rfind(':');
   const std::string topic(text.substr(0, colon));
@@ -139,8 +139,8 @@ Status run(const Options& options, BlockingClient& client) {
   const Result<ListedOffsets> offsets =
       listed_offsets(client, wanted, *timestamp_of(options.text_or("time", "latest")));
   if (!offsets) return offsets.error();
-  std::map<std::string, std::string>
-      lines;  // in the order of the names with their numbers, as Kafka's
+  // Sorted as text by topic and partition number, as in Kafka's tool.
+  std::map<std::string, std::string> lines;
   for (const auto& [partition, offset] : *offsets) {
     if (!offset)
       warn("Skip getting offsets for topic-partition " + partition.str() +

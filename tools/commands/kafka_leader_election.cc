@@ -1,5 +1,5 @@
-// kafka-leader-election: elects leaders: the preferred ones, or where there is none a replica that
-// was not in sync.
+// kafka-leader-election: triggers preferred leader elections, or unclean elections for partitions
+// without a leader.
 #include <algorithm>
 #include <iostream>
 #include <set>
@@ -18,7 +18,7 @@ namespace kafka_leader_election_tool {
 namespace {
 
 constexpr int32_t kServerTimeoutMs = 30000;
-constexpr std::string_view kTypes[] = {"PREFERRED", "UNCLEAN"};  // by their numbers
+constexpr std::string_view kTypes[] = {"PREFERRED", "UNCLEAN"};  // indexed by election type
 
 ToolUsage usage() {
   return {

@@ -1,4 +1,4 @@
-// kafka-log-dirs: what lies in the log directories of brokers, as one line of JSON.
+// kafka-log-dirs: prints the contents of the brokers' log directories as one line of JSON.
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>

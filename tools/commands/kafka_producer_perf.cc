@@ -1,4 +1,4 @@
-// kafka-producer-perf-test: sends many records, and tells how many a second and how long they took.
+// kafka-producer-perf-test: produces many records, and reports the throughput and latency.
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
@@ -19,7 +19,8 @@ namespace {
 
 constexpr Duration kReportInterval = Duration::seconds(5);
 constexpr double kMebibyte = 1 << 20;
-constexpr size_t kRecordOverhead = 100;  // counted for each record, so that empty ones are sent too
+// Counted for each record besides its value, so that a run of empty records is sent too.
+constexpr size_t kRecordOverhead = 100;
 
 ToolUsage usage() {
   return {"kafka-producer-perf-test",
@@ -77,7 +78,7 @@ std::vector<std::string> with_repeated_option(const std::vector<std::string>& ar
   return words;
 }
 
-// What is sent.
+// Generates the values of the records.
 class Payloads {
  public:
   static Result<Payloads> make(const Options& options) {
@@ -104,7 +105,7 @@ class Payloads {
     return payloads;
   }
 
-  // Valid until the next.
+  // The result is valid until the next call.
   Bytes next(int64_t number) {
     if (!lines_.empty()) return bytes_of(lines_[random_() % lines_.size()]);
     if (is_random_)

@@ -141,7 +141,7 @@ class ReassignTool {
   }
 
  private:
-  // Those that go on, of the whole cluster.
+  // Returns the reassignments in progress in the whole cluster.
   Result<std::map<TopicPartition, OngoingMove>> ongoing() {
     ListPartitionReassignmentsRequest request;
     request.topics = std::nullopt;
@@ -165,8 +165,8 @@ class ReassignTool {
     return moves;
   }
 
-  // Where the partitions of these topics are. UNKNOWN_TOPIC_OR_PARTITION names a topic that is not
-  // there, unless it may be missing.
+  // Returns the replica assignments of these topics. Unless `may_be_missing` is true, an unknown
+  // topic fails with UNKNOWN_TOPIC_OR_PARTITION, which names it.
   Result<ReplicaAssignments> current(const std::set<std::string>& topics,
                                      bool may_be_missing = false) {
     const auto metadata = client_.persist([&] {
@@ -360,7 +360,7 @@ class ReassignTool {
   }
 
   static constexpr int8_t kTopic = 2, kBroker = 4;
-  using Changes = std::map<std::string, std::optional<std::string>>;  // nullopt removes
+  using Changes = std::map<std::string, std::optional<std::string>>;  // nullopt deletes
 
   Status set_configs(int8_t type, const std::string& name, const Changes& changes) {
     constexpr int8_t kSet = 0, kDelete = 1;
@@ -385,7 +385,7 @@ class ReassignTool {
                       (type == kTopic ? "topic " : "broker ") + name);
   }
 
-  // nullopt cancels.
+  // A nullopt replica list cancels the partition's reassignment.
   Status reassign(const std::map<TopicPartition, std::optional<std::vector<BrokerId>>>& wanted,
                   const std::string& failure) {
     using Topic = AlterPartitionReassignmentsRequest::ReassignableTopic;
@@ -420,8 +420,8 @@ class ReassignTool {
     return errors.empty() ? Status() : invalid_request(failure + errors);
   }
 
-  // A replica that comes to a broker first has no directory to leave: it is tried again until the
-  // time is over.
+  // A replica that is new to a broker cannot be moved until the broker has created it, so the
+  // request is retried until the timeout.
   Status move_directories(std::map<Replica, std::string> waiting) {
     const MonoTime end =
         client_.now() + Duration::millis(options_.number("timeout").value_or(kMoveTimeoutMs));
@@ -470,7 +470,7 @@ class ReassignTool {
     std::string current, future;
   };
 
-  // Where the replicas lie now, and where they are moved to.
+  // Returns the current log directory of each replica, and the target of any move in progress.
   Result<std::map<Replica, Directories>> directories_of(
       const std::map<Replica, std::string>& replicas) {
     std::map<Replica, Directories> found;
@@ -522,7 +522,7 @@ class ReassignTool {
     return clear_throttles(plan);
   }
 
-  // Whether any move goes on.
+  // Prints the state of each move, and returns whether any is still in progress.
   Result<bool> verify_directories(const std::map<Replica, std::string>& wanted) {
     const auto found = directories_of(wanted);
     if (!found) return found.error();
@@ -574,7 +574,7 @@ class ReassignTool {
       const Status cleared = set_configs(
           kTopic, topic, {{kLeaderReplicas, std::nullopt}, {kFollowerReplicas, std::nullopt}});
       if (!cleared && cleared.code() != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-        return cleared;  // deleted meanwhile
+        return cleared;  // a topic that was deleted in the meantime is not an error
     }
     return {};
   }
@@ -600,7 +600,8 @@ class ReassignTool {
     }
     const auto found = directories_of(plan.directories);
     if (!found) return found.error();
-    std::map<Replica, std::string> back;  // a move to where the replica lies ends the one under way
+    // Moving a replica to its current directory cancels the move in progress.
+    std::map<Replica, std::string> back;
     for (const auto& [replica, directory] : plan.directories)
       if (const auto at = found->find(replica); at != found->end() && !at->second.future.empty())
         back[replica] = at->second.current;

@@ -19,9 +19,9 @@ namespace quokka {
 namespace kafka_replica_verification_tool {
 namespace {
 
-constexpr BrokerId kDebuggingConsumer(
-    -2);  // in the place of a follower's id: any replica answers, not only the leader
-constexpr int16_t kFetchVersionMax = 12;  // later ones name topics by id
+// With this replica id, followers serve a fetch too, and not only the leader.
+constexpr BrokerId kDebuggingConsumer(-2);
+constexpr int16_t kFetchVersionMax = 12;  // later versions need topic ids
 constexpr int32_t kResponseBytesMax = 50 << 20;
 
 ToolUsage usage() {
@@ -70,7 +70,7 @@ class Verification {
         partition_bytes_(static_cast<int32_t>(options.number("fetch-size").value_or(1 << 20))),
         wait_(Duration::millis(options.number("max-wait-ms").value_or(1000))) {}
 
-  // Finds the replicas, and where to begin.
+  // Finds the replicas and the offsets at which the comparison starts.
   Status open(const TopicFilter& filter, int64_t time) {
     const auto metadata = client_.persist([&] { return client_.metadata(std::nullopt, false); });
     if (!metadata) return metadata.error();
@@ -153,7 +153,7 @@ class Verification {
  private:
   struct Partition {
     size_t replicas = 0;
-    Offset next;  // what lies before it is equal everywhere
+    Offset next;  // all replicas are equal before this offset
   };
   struct Lag {
     int64_t lag = -1;
@@ -161,7 +161,8 @@ class Verification {
     Offset offset;
   };
 
-  // To offsets of that time, but never back. Without such messages, to the end.
+  // Advances to the offsets for this timestamp, or to the log end if no record is that recent. It
+  // never moves back.
   Status move_to(const std::vector<TopicPartition>& names, int64_t time) {
     const Result<ListedOffsets> offsets = listed_offsets(client_, names, time);
     if (!offsets) return offsets.error();
@@ -200,8 +201,8 @@ class Verification {
     return {};
   }
 
-  // An error if batches of different offsets lie at the same place, behind which nothing can be
-  // compared.
+  // Fails if the replicas have batches with different offsets at the same position, because nothing
+  // after that can be compared.
   Status compare(const TopicPartition& name, Partition& partition,
                  const std::map<BrokerId, const Fetched*>& fetched) {
     std::vector<std::pair<BrokerId, BatchCursor>> cursors;
@@ -236,15 +237,16 @@ class Verification {
       }
       if (is_everywhere) partition.next = first->next_offset();
     }
-    // A partition that some broker did not answer for counts as not compared, whatever the others
-    // have.
+    // If any replica did not respond, the partition counts as lagging, whatever the others
+    // returned.
     const int64_t lag = std::max<int64_t>(high_watermark.value - partition.next.value,
                                           fetched.size() == partition.replicas ? 0 : 1);
     if (lag > worst_.lag) worst_ = {lag, name, partition.next};
     return {};
   }
 
-  // Brokers may come back and leaders change; records that are gone are passed over.
+  // Retriable errors are retried, because brokers may return and leaders may change. Deleted
+  // records are skipped.
   Status on_problem(const Error& problem, std::vector<TopicPartition> out_of_range) {
     if (!is_retriable(problem.code) && out_of_range.empty()) return problem;
     if (problem.message != last_problem_) warn(problem.message + "; trying again");

@@ -1,4 +1,4 @@
-// kafka-transactions: which transactions there are, which hang, and the end of those that do.
+// kafka-transactions: lists and describes transactions, and finds and aborts hanging ones.
 #include <algorithm>
 #include <iostream>
 #include <map>
@@ -100,7 +100,7 @@ Status list(const Options& options, BlockingClient& client) {
 
 struct Described {
   BrokerId coordinator;
-  DescribeTransactionsResponse::TransactionState state;  // its arrays are gone
+  DescribeTransactionsResponse::TransactionState state;  // its arrays are no longer valid
   std::string name;
   std::set<TopicPartition> partitions;
 };
@@ -159,11 +159,12 @@ struct Producer {
   ProducerId id;
   int32_t epoch = 0, coordinator_epoch = -1, last_sequence = -1;
   int64_t last_timestamp_ms = -1;
-  Offset transaction_start;  // negative: no transaction
+  Offset transaction_start;  // negative if no transaction is open
 };
 using Producers = std::map<TopicPartition, std::vector<Producer>>;
 
-// Of sorted partitions; the leaders are asked unless `replica` is given.
+// Returns the producers of the partitions, which must be sorted. It queries the leaders, unless
+// `replica` is given.
 Result<Producers> producers_of(BlockingClient& client,
                                const std::vector<TopicPartition>& partitions,
                                std::optional<BrokerId> replica) {
@@ -246,7 +247,7 @@ Status describe_producers(const Options& options, BlockingClient& client) {
   return {};
 }
 
-// Those of a topic, or of a broker's replicas.
+// Returns the partitions of a topic, or those with a replica on a broker.
 Result<std::vector<TopicPartition>> partitions_to_search(const Options& options,
                                                          BlockingClient& client) {
   if (options.has("partition")) return std::vector{partition_in(options)};
@@ -266,8 +267,8 @@ Result<std::vector<TopicPartition>> partitions_to_search(const Options& options,
   return partitions;
 }
 
-// Those whose coordinator knows nothing of the transaction in this partition, so that it will never
-// write a marker there.
+// A transaction hangs if its coordinator does not know that it includes this partition, because the
+// coordinator will then never write a marker there.
 Status find_hanging(const Options& options, BlockingClient& client) {
   const Result<std::vector<TopicPartition>> partitions = partitions_to_search(options, client);
   if (!partitions) return partitions.error();
@@ -338,8 +339,8 @@ Status abort(const Options& options, BlockingClient& client) {
   PartitionIndex index = partition.partition;
   WriteTxnMarkersRequest::WritableTxnMarker::WritableTxnMarkerTopic topic{partition.topic,
                                                                           {&index, 1}};
-  // A transaction that hung from its beginning has no coordinator's epoch. 0 is never above that of
-  // a coordinator.
+  // The producer has no coordinator epoch if no marker was ever written for it. 0 is safe then,
+  // because it never exceeds the real coordinator's epoch.
   WriteTxnMarkersRequest::WritableTxnMarker marker{
       producer.id,
       ProducerEpoch(static_cast<int16_t>(producer.epoch)),

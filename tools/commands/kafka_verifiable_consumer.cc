@@ -1,5 +1,5 @@
-// kafka-verifiable-consumer: reads as a member of a group and prints what happens, for programs
-// that test clusters.
+// kafka-verifiable-consumer: consumes as a member of a group and prints events, for programs that
+// test clusters.
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <iostream>
@@ -118,7 +118,7 @@ class VerifiableConsumer {
     Offset first, last;
   };
 
-  // The generation is another one after each rebalance, also if it brought the same partitions.
+  // Every rebalance changes the generation, even if the assignment stays the same.
   void print_changes() {
     const int32_t generation = member_.is_member() ? member_.committer().generation : -1;
     if (generation == told_generation_) return;
@@ -170,7 +170,7 @@ class VerifiableConsumer {
                  {"offset", record.offset.value}});
   }
 
-  // A member that has to join again hears that from its heartbeats, too.
+  // A failed commit is only reported. If the member must rejoin, its heartbeats detect that too.
   void commit(const OffsetsByPartition& offsets) {
     const Status committed = commit_offsets(client_, group_, offsets, member_.committer());
     boost::json::array all;
@@ -189,8 +189,8 @@ class VerifiableConsumer {
   const bool is_verbose_, commits_;
   BlockingClient& client_;
   RecordConsumer consumer_;
-  std::set<TopicPartition> partitions_, told_;  // assigned now, and in the last event
-  int32_t told_generation_ = -1;                // -1: the last event was no assignment
+  std::set<TopicPartition> partitions_, told_;  // the current and the last reported assignment
+  int32_t told_generation_ = -1;                // -1 unless the last event was an assignment
   GroupMembership member_;
   int64_t consumed_ = 0;
 };

@@ -1,5 +1,5 @@
-// kafka-verifiable-producer: writes 0, 1, 2 ... and prints what became of each, for programs that
-// test clusters.
+// kafka-verifiable-producer: produces the values 0, 1, 2 ... and prints the result of each, for
+// programs that test clusters.
 #include <algorithm>
 #include <boost/json/object.hpp>
 #include <iostream>
@@ -19,7 +19,7 @@ namespace quokka {
 namespace kafka_verifiable_producer_tool {
 namespace {
 
-constexpr int64_t kRecordsAtOnce = 1000;  // between two looks at the network
+constexpr int64_t kRecordsAtOnce = 1000;  // records between two polls of the network
 constexpr const char* kBufferBytes = "1048576";
 
 ToolUsage usage() {
@@ -61,7 +61,8 @@ std::optional<std::string> mistake_in(const Options& options) {
   return std::nullopt;
 }
 
-// Keys and values follow from the number of a record, so none is kept until it is acknowledged.
+// Keys and values are computed from a record's number, so they need not be kept until the
+// acknowledgement.
 class VerifiableProducer {
  public:
   VerifiableProducer(const Options& options, BlockingClient& client,
@@ -95,7 +96,7 @@ class VerifiableProducer {
     producer_.flush();
     print_event(client_.wall_now(), "shutdown_complete");
     const double seconds = std::max(1e-3, static_cast<double>((client_.now() - begin).us) / 1e6);
-    // Numbers stand here as Java writes them, for scripts that do not parse JSON.
+    // The numbers are formatted as in Java, for scripts that do not parse JSON.
     std::cout << R"({"timestamp":)" << client_.wall_now().ms << R"(,"name":"tool_data","sent":)"
               << sent_ << R"(,"acked":)" << acked_ << R"(,"target_throughput":)" << throughput_
               << R"(,"avg_throughput":)" << java_real(static_cast<double>(acked_) / seconds)
@@ -109,7 +110,7 @@ class VerifiableProducer {
  private:
   std::string value_of(int64_t number) const { return prefix_ + std::to_string(number); }
 
-  // Sends what is due, and waits until the next record is.
+  // Sends the pending records, and waits until the next record is due.
   void pace(MonoTime begin) {
     if (throughput_ <= 0) {
       if (sent_ % kRecordsAtOnce == 0) producer_.work({}), std::cout << std::flush;
@@ -150,8 +151,8 @@ class VerifiableProducer {
   const std::string topic_;
   const int64_t throughput_;
   const std::string prefix_;
-  const int64_t keys_;        // 0: records have none
-  const int64_t created_ms_;  // --message-create-time; negative: the current time
+  const int64_t keys_;        // the number of distinct keys; 0 if records have no key
+  const int64_t created_ms_;  // --message-create-time; if negative, the current time is used
   BlockingClient& client_;
   RecordProducer producer_;
   int64_t sent_ = 0, acked_ = 0;

@@ -1,5 +1,5 @@
-// Kafka's tools for clusters without ZooKeeper: what of them makes sense here, and a clear answer
-// to the rest.
+// Kafka's tools for KRaft clusters. They implement the commands that make sense with ZooKeeper, and
+// print a clear message for the others.
 #include <algorithm>
 #include <iostream>
 #include <random>

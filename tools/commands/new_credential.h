@@ -1,4 +1,4 @@
-// The password of a user who logs in with SCRAM, as kafka-configs is given it.
+// Turns the password that is given to kafka-configs into a SCRAM credential.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,8 @@
 
 namespace quokka {
 
-// Numbers of requests; nullopt and "" for what is none.
+// Convert between mechanism names and their codes in the wire protocol. An unknown mechanism gives
+// nullopt or "".
 std::optional<int8_t> mechanism_number(std::string_view mechanism);
 std::string mechanism_numbered(int8_t number);
 
@@ -21,8 +22,8 @@ struct NewCredential {
   std::vector<uint8_t> salt, salted_password;
 };
 
-// `words`: "iterations=8192,password=secret" or "password=secret". The password is salted here, and
-// no broker sees it.
+// `words` has the form "iterations=8192,password=secret" or "password=secret". The password is
+// salted here, so no broker sees it.
 Result<NewCredential> new_credential(const std::string& mechanism, std::string_view words);
 
 }  // namespace quokka

@@ -23,7 +23,7 @@ Result<boost::json::object> object_of(const std::string& json) {
   return std::move(whole.as_object());
 }
 
-// Empty if it is not there. `is_wrong` if it is no array.
+// Returns an empty array if the key is missing. Sets `is_wrong` if the value is not an array.
 const boost::json::array& array_in(const boost::json::object& object, const char* key,
                                    bool& is_wrong) {
   static const boost::json::array none;
@@ -152,8 +152,8 @@ Moves moves_of(Moves under_way, const ReplicaAssignments& proposed,
 
 std::map<std::string, ThrottledReplicaLists> throttled_replicas(const Moves& moves) {
   struct Parts {
-    std::set<std::string> leaders,
-        followers;  // in the order of their texts, as Kafka's tool writes them
+    // Sorted as text, as Kafka's tool writes them.
+    std::set<std::string> leaders, followers;
   };
   std::map<std::string, Parts> topics;
   for (const auto& [partition, move] : moves) {

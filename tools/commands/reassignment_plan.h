@@ -1,5 +1,5 @@
-// Which brokers are to hold the replicas of partitions, in the JSON of kafka-reassign-partitions,
-// and which throttles such moves need. PURE.
+// Parses and writes the JSON replica assignments of kafka-reassign-partitions, and computes the
+// throttles that a reassignment needs. PURE.
 //
 //   {"version":1,"partitions":[
 //     {"topic":"orders","partition":0,"replicas":[1,2],"log_dirs":["any","/data/2"]}]}
@@ -28,28 +28,28 @@ struct Replica {
 
 struct ReassignmentPlan {
   ReplicaAssignments replicas;
-  std::map<Replica, std::string> directories;  // of the replicas whose directory matters
+  std::map<Replica, std::string> directories;  // only the replicas whose directory is not "any"
 };
 
-// INVALID_REQUEST says what is missing, empty or there twice.
+// An INVALID_REQUEST error names the missing, empty or duplicate entry.
 Result<ReassignmentPlan> parse_reassignment_plan(const std::string& json);
 std::string text_of(const ReplicaAssignments& assignments);
 
-// Of {"topics":[{"topic":"orders"}],"version":1}.
+// Parses {"topics":[{"topic":"orders"}],"version":1}.
 Result<std::set<std::string>> parse_topics_to_move(const std::string& json);
 
-// One partition on its way.
+// The reassignment of one partition.
 struct Move {
   std::set<BrokerId> sources, destinations;
 };
 using Moves = std::map<TopicPartition, Move>;
 
-// All moves, when `proposed` is started in addition to those under way.
+// Returns all moves that will be in progress once `proposed` is added to the current ones.
 Moves moves_of(Moves under_way, const ReplicaAssignments& proposed,
                const ReplicaAssignments& current);
 
-// The settings of topics that throttle these moves: "0:1,1:2" are the replicas of partitions 0 and
-// 1 on brokers 1 and 2.
+// The values of the topic configs that throttle these moves. For example, "0:1,1:2" stands for
+// partition 0 on broker 1 and partition 1 on broker 2.
 struct ThrottledReplicaLists {
   std::string leaders, followers;
 };

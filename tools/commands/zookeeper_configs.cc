@@ -21,7 +21,7 @@ namespace {
 
 using Configs = std::map<std::string, std::string>;
 
-// As ZooKeeper has them, and as people are shown them.
+// An entity's name in ZooKeeper, and the name that is shown to the user.
 struct Entity {
   znodes::ConfigEntity znode;
   std::string shown;
@@ -53,7 +53,7 @@ class Zookeeper {
  public:
   explicit Zookeeper(ToolSession& session) : session_(session) {}
 
-  // Empty if there is no such znode.
+  // Returns an empty list if the znode does not exist.
   Result<std::vector<std::string>> children(const std::string& path) {
     std::optional<ZkOutcome> ended;
     std::vector<std::string> names;
@@ -80,7 +80,7 @@ class Zookeeper {
     return data ? znodes::parse_config(path, *data) : Result<Configs>(Configs());
   }
 
-  // A broker that runs applies and checks changes itself.
+  // A running broker must validate and apply config changes itself.
   Status check_not_running(const Entity& entity) {
     if (entity.znode.type != znodes::ConfigType::brokers) return {};
     const Result<std::vector<std::string>> running = children(std::string(znodes::kBrokerIds));
@@ -127,7 +127,7 @@ class Zookeeper {
   ToolSession& session_;
 };
 
-// The first broker creates the chroot otherwise, and it has not run yet.
+// Normally the first broker creates the chroot, but no broker may have run yet.
 Status create_chroot(const std::string& ensemble, const Properties& tls) {
   const Result<ConnectString> connect = parse_connect_string(ensemble);
   if (!connect) return connect.error();
@@ -143,7 +143,7 @@ Status create_chroot(const std::string& ensemble, const Properties& tls) {
   return *created;
 }
 
-// Credentials take the place of users' passwords, and those of brokers are encrypted.
+// Replaces the passwords of users with SCRAM credentials, and encrypts the passwords of brokers.
 Result<Configs> stored(const Entity& entity, const Configs& added,
                        const std::set<std::string>& removed) {
   Configs stored = added;

@@ -1,5 +1,5 @@
-// The settings that kafka-configs reads and writes in ZooKeeper itself, because no broker runs yet:
-// the passwords of users, and the settings of brokers.
+// The configs that kafka-configs reads and writes directly in ZooKeeper, for use before the brokers
+// run: the SCRAM credentials of users, and broker configs.
 #pragma once
 
 #include <map>
@@ -13,9 +13,9 @@
 
 namespace quokka {
 
-// Both print the result to standard output. INVALID_REQUEST if the broker runs: then its settings
-// have to be changed with --bootstrap-server. `ensemble` and `tls` are those of
-// ToolSession::open().
+// Both functions print the result to standard output. They fail with INVALID_REQUEST if the broker
+// is running, because its configs must then be changed with --bootstrap-server. `ensemble` and
+// `tls` are passed to ToolSession::open().
 Status describe_in_zookeeper(const std::string& ensemble, const Properties& tls,
                              const std::vector<ConfigEntity>& entities);
 Status alter_in_zookeeper(const std::string& ensemble, const Properties& tls,
