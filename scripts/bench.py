@@ -3,12 +3,12 @@
 machine.
 
 It starts ZooKeeper and brokers on free ports of 127.0.0.1, with data below build/. With --kafka,
-or KAFKA_DIR in the environment, brokers of Apache Kafka in that directory are measured by turns
-with Quokka's. The figures are medians of the rounds, with the smallest and the largest; a ratio
-is that of two neighbouring measurements, above 1 where Quokka is better. Processor time is that
-of the whole broker; what loads it runs on the same machine. The table is printed, and it lies in
-build/bench/ as results.md, results.json and results.svg. If the run ends early, it has what was
-measured.
+or KAFKA_DIR in the environment, it alternates between Quokka and the Apache Kafka in that
+directory. Each figure is the median of the rounds, with the minimum and the maximum. A ratio
+compares two consecutive measurements, and is above 1 where Quokka is better. CPU time is that of
+the whole broker, and the load generator runs on the same machine. The table is printed, and also
+written to build/bench/ as results.md, results.json and results.svg. If the run ends early, the
+table has the results so far.
 """
 
 import argparse
@@ -31,11 +31,11 @@ from types import TracebackType
 
 TREE = Path(__file__).resolve().parent.parent
 BROKER, TOOLS = TREE / "build/release/quokka-broker", TREE / "build/release/quokka-tools"
-REMOVED = TREE / f"build/bench-removed-{os.getpid()}"  # data of clusters that were measured
+REMOVED = TREE / f"build/bench-removed-{os.getpid()}"  # data of finished clusters
 START_SECONDS_MAX = 120
 UNFLUSHED_MEGABYTES = 2147  # 2 GiB
-SETTLE_SECONDS = 30  # after partitions were created, until a broker is idle
-WARM_UP_MEGABYTES_MAX = 8000  # of the disk
+SETTLE_SECONDS = 30  # for a broker to become idle after creating partitions
+WARM_UP_MEGABYTES_MAX = 8000  # limits the disk space that a warm-up uses
 Figures = dict[str, float]
 
 
@@ -59,7 +59,7 @@ def wait_until(condition: Callable[[], bool], what: str, pause: float = 0.02) ->
 
 
 class Server:
-    """A program that listens on a port, in a process group of its own. It can be started again."""
+    """A program that listens on a port and runs in its own process group. It can be restarted."""
 
     def __init__(
         self, command: list[str], port: int, log: Path, environment: dict[str, str]
@@ -100,7 +100,7 @@ class Server:
 
 
 class Zookeeper(Server):
-    """One server for all clusters, each below a path of its own."""
+    """One ZooKeeper server for all clusters, each of which has its own chroot."""
 
     def __init__(self, directory: Path) -> None:
         port = free_port()
@@ -119,7 +119,7 @@ class Zookeeper(Server):
         self.wait_until_it_listens()
 
     def registered(self, path: str) -> dict[str, str]:
-        """The paths of ephemeral znodes below this one, and the session of each."""
+        """Returns the ephemeral znodes below this path, and the session that owns each."""
         with socket.create_connection(("127.0.0.1", self.port)) as connection:
             connection.sendall(b"dump")
             answer = b"".join(iter(lambda: connection.recv(65536), b"")).decode()
@@ -137,10 +137,9 @@ class System:
     """Quokka or Apache Kafka."""
 
     name: str
-    start: list[str]  # the command that starts a broker, without its settings
-    warms_up: (
-        bool  # Java compiles what runs often, so that a broker is several times slower at first
-    )
+    start: list[str]  # the command that starts a broker, without its configs
+    # A Java broker is several times slower until the JIT has compiled its hot code.
+    warms_up: bool
 
 
 class Cluster:
@@ -222,7 +221,7 @@ class Cluster:
         )
 
     def measure(self, *words: str) -> Figures:
-        """One workload of `quokka bench`."""
+        """Runs one workload of `quokka bench`."""
         pids = ",".join(
             str(broker.process.pid) for broker in self.brokers if broker.process.poll() is None
         )
@@ -231,7 +230,7 @@ class Cluster:
         return {key: value for key, value in figures.items() if isinstance(value, float | int)}
 
     def create_topic(self, partitions: int, replicas: int) -> None:
-        # Apache Kafka may need longer than a client waits. Whoever goes on waits for the leaders.
+        # Apache Kafka may exceed the client's timeout. The caller then waits for the leaders.
         words = [
             "--create",
             "--topic",
@@ -248,7 +247,7 @@ class Cluster:
         )
 
     def wait_for_leaders(self, partitions: int) -> float:
-        """When all partitions had leaders that answer, as time.time() tells it."""
+        """Returns the time.time() at which all partitions had responsive leaders."""
         return self.measure(
             "--workloads", "leaders", "--topic", "bench", "--partitions", str(partitions)
         )["finished_at"]
@@ -256,8 +255,8 @@ class Cluster:
     def close(self) -> None:
         for broker in self.brokers:
             broker.end(signal.SIGKILL)
-        # Some disks take minutes to remove ten thousand folders. That waits until everything is
-        # measured; only the room that records take is needed.
+        # Some disks take minutes to remove ten thousand directories, so that is postponed until
+        # everything is measured. Only the disk space of the records is needed now.
         for file in self.home.glob("*/data/*/*.log"):
             if file.stat().st_size > 1 << 20:
                 file.unlink()
@@ -283,12 +282,12 @@ def processor_seconds(pid: int) -> float:
 
 
 def machine_seconds() -> float:
-    """What all processors together did for programs."""
+    """Returns the CPU time that all processes on the machine have used."""
     return sum(map(int, Path("/proc/stat").read_text().split()[1:4])) / os.sysconf("SC_CLK_TCK")
 
 
 def own_megabytes(pid: int) -> float:
-    """Memory without that of files."""
+    """Returns the memory of a process, excluding file-backed pages."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return int(next(line for line in lines if line.startswith("RssAnon:")).split()[1]) / 1024
 
@@ -329,7 +328,7 @@ def recovery(cluster: Cluster, _: argparse.Namespace) -> Figures:
         "600",
     )
     broker.end(signal.SIGKILL)
-    # Apache Kafka does not start while the old registration is there.
+    # Apache Kafka does not start while its old registration exists.
     wait_until(lambda: not cluster.ids(), "the end of a killed broker's session")
     began = time.time()
     broker.start()
@@ -352,7 +351,7 @@ def fail_over(cluster: Cluster, options: argparse.Namespace) -> Figures:
 
 
 def foreign_seconds(ours: list[Server]) -> float:
-    """Processor time of programs that have nothing to do with the benchmark."""
+    """Returns the CPU time of processes that are unrelated to the benchmark."""
     clients = resource.getrusage(resource.RUSAGE_CHILDREN)
     return (
         machine_seconds()
@@ -373,8 +372,8 @@ class Figure:
 
 @dataclass(frozen=True)
 class Workload:
-    """Either words for `quokka bench`, or a function that does more with a cluster that is made for
-    each measurement.
+    """Either arguments for `quokka bench`, or a function that runs a more complex scenario on a
+    fresh cluster for each measurement.
     """
 
     name: str
@@ -467,14 +466,13 @@ WORKLOADS = (
 
 @dataclass
 class Results:
-    """What was measured: by workload and system, one set of figures for each round."""
+    """The results by workload and system, with one set of figures for each round."""
 
     systems: list[str]
     partitions: int
     rounds: dict[str, dict[str, list[Figures]]] = field(default_factory=dict)
-    foreign_shares: list[float] = field(
-        default_factory=list
-    )  # of the processors, that other programs had meanwhile
+    # The share of CPU time that other programs used during each measurement.
+    foreign_shares: list[float] = field(default_factory=list)
 
     def values(self, workload: Workload, figure: Figure, system: str) -> list[float]:
         return [round[figure.key] * figure.scale for round in self.rounds[workload.name][system]]
@@ -488,7 +486,7 @@ class Results:
         return [above / below if below else float("inf") for above, below in pairs]
 
     def of_all_systems(self) -> "Results":
-        """Without the rounds of a run that ended early in which a system is missing."""
+        """Omits the rounds that lack a system because the run ended early."""
         rounds = {}
         for name, measured in self.rounds.items():
             if whole := min(len(measured.get(system, [])) for system in self.systems):
@@ -533,7 +531,7 @@ def table(results: Results) -> str:
 
 
 def plot(results: Results) -> str:
-    """A bar for each figure and system, as long as its share of the largest in the row."""
+    """Draws a bar for each figure and system, scaled to the largest value in its row."""
     colours = ("#2f6f9f", "#c9973f")
     parts, y = [], 40
     for system, colour, x in zip(results.systems, colours, (520, 620), strict=False):
@@ -572,7 +570,7 @@ def plot(results: Results) -> str:
 
 
 def conditions(options: argparse.Namespace) -> dict[str, str]:
-    """What a reader needs to judge the figures and to repeat them."""
+    """Describes the setup, so that a reader can judge and reproduce the figures."""
     processor = next(
         (
             line.split(":")[1].strip()
@@ -650,7 +648,7 @@ class Bench:
                         self.note(workload, system.name, workload.measure(cluster, self.options))
 
     def run_together(self, workloads: list[Workload], brokers: int) -> None:
-        """Those that leave a cluster as it was."""
+        """Runs the workloads that leave a cluster unchanged."""
         clusters: dict[str, Cluster] = {}
         try:
             for system in self.systems:
@@ -790,13 +788,13 @@ def main() -> None:
     options = parse_options()
     signal.signal(
         signal.SIGTERM, lambda *_: sys.exit("bench.py: terminated")
-    )  # so that the servers end too
+    )  # so that the servers are stopped too
     directory = TREE / "build/bench"
     directory.mkdir(parents=True, exist_ok=True)
     for left in directory.iterdir():
         if left.is_dir():
             shutil.rmtree(left, ignore_errors=True)
-        elif not left.name.startswith("results."):  # these stay until there are new ones
+        elif not left.name.startswith("results."):  # results stay until they are replaced
             left.unlink()
     subprocess.run(
         [TREE / "scripts/make-certificates.sh", "--dir", directory / "certificates", "127.0.0.1"],

@@ -19,7 +19,7 @@ if [ "${1:-}" = --wait ]; then
   shift 2
 fi
 
-# Prints where a process listens, a line for each socket: the address, a blank, the port.
+# Prints one line for each listening socket of a process: the address, a space and the port.
 listening_sockets() {  # process id
   local own local_address state inode host word
   own=" $(find "/proc/$1/fd" -lname 'socket:*' -printf '%l ' 2> /dev/null | tr -d 'a-z:[]')"
@@ -37,12 +37,14 @@ listening_sockets() {  # process id
   done < <(cat "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2> /dev/null)
 }
 
-# Sets `address` and `scheme` of the HTTP port of a running broker; `address` is empty if it has none. The settings may have changed since the
-# broker was started, so they only tell which socket to ask first.
+# Sets `address` and `scheme` to the HTTP port of a running broker. `address` is empty if it has
+# none. The config file may have changed since the broker started, so it only decides which socket
+# is probed first.
 find_http_port() {  # process id
   local words port sockets host
   mapfile -d '' -t words < "/proc/$1/cmdline"
-  port=$({ properties_in "${words[1]}"; printf '%s\n' "${words[@]:2}" | sed 's/^--override=//'; } | sed -n 's/^quokka\.admin\.port=//p' | tail -n 1)
+  port=$({ properties_in "${words[1]}"; printf '%s\n' "${words[@]:2}" | sed 's/^--override=//'; } |
+    sed -n 's/^quokka\.admin\.port=//p' | tail -n 1)
   sockets=$(listening_sockets "$1")
   while read -r host port; do
     for scheme in http https; do
@@ -53,20 +55,23 @@ find_http_port() {  # process id
   address=""
 }
 
-# Prints the status with which the broker answers for a page, or nothing if it does not answer. Listeners for clients answer HTTP with 400.
+# Prints the HTTP status of a page, or nothing if the broker does not respond. Status 400 is not
+# printed, because that is how a Kafka listener responds to HTTP.
 status_of() {  # page
   local request="GET $1 HTTP/1.0"$'\r\n\r\n' answer="" host=${address%/*}
   if [ "$scheme" = https ]; then
     if [[ $host == *:* ]]; then host=[$host]; fi
-    answer=$(timeout 5 openssl s_client -quiet -connect "$host:${address#*/}" <<< "$request" 2> /dev/null) || true
+    answer=$(timeout 5 openssl s_client -quiet -connect "$host:${address#*/}" \
+      <<< "$request" 2> /dev/null) || true
   else
     # shellcheck disable=SC2016
-    answer=$(timeout 5 bash -c 'exec 3<> "/dev/tcp/$0"; echo "$1" >&3; cat <&3' "$address" "$request" 2> /dev/null) || true
+    answer=$(timeout 5 bash -c 'exec 3<> "/dev/tcp/$0"; echo "$1" >&3; cat <&3' \
+      "$address" "$request" 2> /dev/null) || true
   fi
   sed -nE '1s/^HTTP[^ ]* (200|401|404|503).*/\1/p' <<< "$answer"
 }
 
-# Repeats a condition until it holds or the time is over.
+# Repeats a command until it succeeds or the timeout expires.
 wait_until() {  # command...
   local until=$((SECONDS + wait_seconds))
   until "$@"; do
@@ -74,10 +79,11 @@ wait_until() {  # command...
     sleep 0.5
   done
 }
-# A broker that does not know the page, or does not answer, cannot say no.
-# Partitions that are unavailable without this broker at any time, since they have too few replicas, are no reason to wait.
+# A broker that lacks the page, or does not respond, counts as safe to stop. The check ignores
+# partitions that have too few replicas to ever be available without this broker.
 may_stop() { [ "$(status_of "/health/safe-to-stop?unavoidable=ignore")" != 503 ]; }
-# systemd starts a broker that ended anew, so it would be waited for in vain. The new process may listen elsewhere than the old one.
+# Also succeeds if the broker has exited, because systemd would keep restarting it and the wait
+# would be in vain. The new process may listen on another port than the old one.
 is_ready_or_ended() {  # unit
   systemctl is-active --quiet "$1" || return 0
   find_http_port "$(systemctl show --property MainPID --value "$1")"
@@ -95,7 +101,8 @@ restart() {  # unit
   if [ -n "$address" ] && ! may_stop; then
     echo "$1: waiting, since partitions would be unavailable without this broker"
     if ! wait_until may_stop; then
-      echo "$1 was not restarted and goes on running: partitions would still be unavailable without it. Try again later: $0 $1"
+      echo "$1 was not restarted and goes on running:" \
+        "partitions would still be unavailable without it. Try again later: $0 $1"
       return 1
     fi
   fi
@@ -110,11 +117,14 @@ restart() {  # unit
 }
 
 if [ $# -eq 0 ]; then
-  mapfile -t units < <(systemctl list-units --plain --no-legend --state=running 'quokka.service' 'quokka@*.service' | cut -d ' ' -f 1)
+  mapfile -t units < <(systemctl list-units --plain --no-legend --state=running \
+    'quokka.service' 'quokka@*.service' | cut -d ' ' -f 1)
   set -- "${units[@]}"
-  if [ $# -eq 0 ]; then echo "No broker runs as a service here. To start one: systemctl enable --now quokka"; fi
+  if [ $# -eq 0 ]; then
+    echo "No broker runs as a service here. To start one: systemctl enable --now quokka"
+  fi
 fi
 for unit in "$@"; do
-  # The others have to go on while this one does not.
+  # Stop at the first failure: while this broker may be down, the others must keep running.
   restart "$unit" || exit 1
 done

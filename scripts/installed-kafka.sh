@@ -20,12 +20,16 @@ if [ "$PROGRAM" = installed-kafka.sh ]; then
   shift
 fi
 
-# Packages leave out the .sh. Quokka's own scripts have Kafka's names, too.
+# Packages of Kafka omit the .sh suffix. Quokka's own scripts have the same names as Kafka's, and
+# are skipped.
 run_if_there() {  # directory, argument...
   local candidate directory=$1
   shift
   for candidate in "$directory/$PROGRAM" "$directory/${PROGRAM%.sh}"; do
-    if [ -x "$candidate" ] && [ ! -e "$(dirname "$(readlink -f "$candidate")")/installed-kafka.sh" ]; then exec "$candidate" "$@"; fi
+    if [ -x "$candidate" ] &&
+      [ ! -e "$(dirname "$(readlink -f "$candidate")")/installed-kafka.sh" ]; then
+      exec "$candidate" "$@"
+    fi
   done
 }
 
@@ -34,10 +38,13 @@ if [ -n "${KAFKA_HOME:-}" ]; then
   fail "there is no $PROGRAM of Apache Kafka in KAFKA_HOME, $KAFKA_HOME/bin"
 fi
 IFS=: read -r -a directories <<< "$PATH"
-for directory in "${directories[@]}" /opt/kafka*/bin /usr/local/kafka*/bin /usr/share/kafka*/bin /usr/lib/kafka*/bin "${HOME:-/root}"/kafka*/bin; do
+for directory in "${directories[@]}" /opt/kafka*/bin /usr/local/kafka*/bin /usr/share/kafka*/bin \
+  /usr/lib/kafka*/bin "${HOME:-/root}"/kafka*/bin; do
   run_if_there "$directory" "$@"
 done
 if [[ "$PROGRAM $*" =~ kafka-jmx|JmxTool ]]; then
-  echo "$PROGRAM: brokers of Quokka have no JMX; curl localhost:9644/metrics tells their metrics" >&2
+  echo "$PROGRAM: brokers of Quokka have no JMX;" \
+    "curl localhost:9644/metrics tells their metrics" >&2
 fi
-fail "it needs Apache Kafka's Java code, and no Kafka is installed here. Unpack a release of Apache Kafka, and set KAFKA_HOME to its directory"
+fail "it needs Apache Kafka's Java code, and no Kafka is installed here." \
+  "Unpack a release of Apache Kafka, and set KAFKA_HOME to its directory"

@@ -8,7 +8,7 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"
 
 print_help_if_asked "${1:-}"
-# Kafka's own script has options for Java.
+# Skip the options that Kafka's script accepts before the class name.
 while [[ ${1:-} == -* ]]; do
   case $1 in
     -name) shift 2 ;;

@@ -38,19 +38,21 @@ done
 [[ $days =~ ^[1-9][0-9]{0,4}$ ]] || fail "--days $days is not a number of days"
 [ -n "$user" ] || [ "${#names[@]}" -gt 0 ] || fail "no name is given. $usage"
 [ -z "$user" ] || [ "${#names[@]}" -eq 0 ] || fail "--client takes one user and no other names"
-[[ $user =~ ^[A-Za-z0-9._-]*$ ]] || fail "a user's name has letters, digits, dots, dashes and underscores here, not '$user'"
+[[ $user =~ ^[A-Za-z0-9._-]*$ ]] ||
+  fail "a user's name has letters, digits, dots, dashes and underscores here, not '$user'"
 command -v openssl > /dev/null || fail "openssl is missing: apt-get install openssl"
 
-mkdir -p "$directory"  # for everybody, as the authority's certificate is
+mkdir -p "$directory"  # before the umask, so that everyone can read the CA certificate in it
 umask 077
 authority=$directory/authority
 if [ ! -e "$authority.key" ]; then
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$authority.key" -out "$authority.pem" -days 3650 \
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
+    -keyout "$authority.key" -out "$authority.pem" -days 3650 \
     -subj "/O=Quokka/CN=Test authority" 2> /dev/null || fail "openssl cannot make $authority.pem"
-  chmod 644 "$authority.pem"  # for every client
+  chmod 644 "$authority.pem"  # every client needs to read it
 fi
 
-# The names that a client may connect to.
+# The subject alternative names: the hosts and addresses to which clients may connect.
 alternatives=""
 for name in "${names[@]}"; do
   [[ $name =~ ^[A-Za-z0-9.:*_-]+$ ]] || fail "'$name' is neither a host name nor an address"
@@ -62,10 +64,16 @@ done
 made=$directory/${user:-broker}
 extensions=$(mktemp)
 trap 'rm -f "$extensions" "$made.csr" "$made.key" "$made.crt"' EXIT
-if [ -n "$user" ]; then echo "extendedKeyUsage=clientAuth"; else printf 'extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=%s\n' "$alternatives"; fi > "$extensions"
+if [ -n "$user" ]; then
+  echo "extendedKeyUsage=clientAuth"
+else
+  printf 'extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=%s\n' "$alternatives"
+fi > "$extensions"
 sign() {
-  openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$made.key" -out "$made.csr" -subj "/O=Quokka/CN=${user:-broker}" &&
-    openssl x509 -req -in "$made.csr" -CA "$authority.pem" -CAkey "$authority.key" -CAcreateserial -CAserial "$authority.serial" -days "$days" \
+  openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$made.key" \
+    -out "$made.csr" -subj "/O=Quokka/CN=${user:-broker}" &&
+    openssl x509 -req -in "$made.csr" -CA "$authority.pem" -CAkey "$authority.key" \
+      -CAcreateserial -CAserial "$authority.serial" -days "$days" \
       -extfile "$extensions" -out "$made.crt"
 }
 sign 2> /dev/null || fail "openssl cannot make $made.pem"
@@ -73,7 +81,8 @@ cat "$made.key" "$made.crt" "$authority.pem" > "$made.pem"
 
 here=$(cd "$directory" && pwd)
 if [ -n "$user" ]; then
-  echo "For a Java client (with librdkafka: ssl.key.location, ssl.certificate.location, ssl.ca.location):"
+  echo "For a Java client" \
+    "(with librdkafka: ssl.key.location, ssl.certificate.location, ssl.ca.location):"
 else
   echo "For server.properties:"
 fi

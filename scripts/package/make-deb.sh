@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: make-deb.sh VERSION
 #
-# Called by `make deb`: puts the programs that are built into build/quokka_VERSION_ARCHITECTURE.deb.
+# Called by `make deb`. Packages the built programs as build/quokka_VERSION_ARCHITECTURE.deb.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 version=$1
@@ -20,10 +20,12 @@ strip --strip-unneeded "$tree"/usr/bin/quokka-{broker,tools}
 install -D -m 644 LICENSE "$tree/usr/share/doc/quokka/copyright"
 
 mkdir -p "$tree/etc/quokka" "$tree/usr/lib/systemd/system"
-sed 's|^log\.dirs=.*|log.dirs=/var/lib/quokka|' config/server.properties > "$tree/etc/quokka/server.properties"
+sed 's|^log\.dirs=.*|log.dirs=/var/lib/quokka|' config/server.properties \
+  > "$tree/etc/quokka/server.properties"
 grep -qx 'log.dirs=/var/lib/quokka' "$tree/etc/quokka/server.properties"
 sed 1d "$package/quokka.service" > "$tree/usr/lib/systemd/system/quokka.service"
-sed -E -e 1d -e 's/^Description=.*/& %i/' -e 's/server\.properties/%i.properties/' -e 's/^(Environment=LOG_DIR|LogsDirectory)=.*/&\/%i/' \
+sed -E -e 1d -e 's/^Description=.*/& %i/' -e 's/server\.properties/%i.properties/' \
+  -e 's/^(Environment=LOG_DIR|LogsDirectory)=.*/&\/%i/' \
   -e 's/^StateDirectory=.*/&-%i/' \
   "$package/quokka.service" > "$tree/usr/lib/systemd/system/quokka@.service"
 
@@ -31,10 +33,13 @@ sed -E -e 1d -e 's/^Description=.*/& %i/' -e 's/server\.properties/%i.properties
 # dpkg-shlibdeps wants the control file of a source package.
 mkdir "$work/debian"
 printf 'Source: quokka\n\nPackage: quokka\nArchitecture: any\n' > "$work/debian/control"
-libraries=$(cd "$work" && dpkg-shlibdeps -O tree/usr/bin/quokka-broker tree/usr/bin/quokka-tools | sed 's/^shlibs:Depends=//')
+libraries=$(cd "$work" && dpkg-shlibdeps -O tree/usr/bin/quokka-broker tree/usr/bin/quokka-tools |
+  sed 's/^shlibs:Depends=//')
 
 mkdir "$tree/DEBIAN"
-for script in postinst prerm postrm; do install -m 755 "$package/$script.sh" "$tree/DEBIAN/$script"; done
+for script in postinst prerm postrm; do
+  install -m 755 "$package/$script.sh" "$tree/DEBIAN/$script"
+done
 (cd "$tree" && find etc -type f -printf '/%p\n' | sort) > "$tree/DEBIAN/conffiles"
 (cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) > "$tree/DEBIAN/md5sums"
 # Earlier packages had dates as versions, such as 0.20261224. The epoch makes this one an upgrade.
@@ -55,4 +60,5 @@ Description: message broker that speaks the Kafka protocol
  the command-line tools with Kafka's names and options.
 END
 rm -f build/quokka_*.deb
-dpkg-deb --root-owner-group --build "$tree" "build/quokka_${version}_$(dpkg --print-architecture).deb"
+dpkg-deb --root-owner-group --build "$tree" \
+  "build/quokka_${version}_$(dpkg --print-architecture).deb"

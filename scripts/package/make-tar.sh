@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # usage: make-tar.sh VERSION PROGRAM...
 #
-# Called by `make tar`: puts the programs, which look for their libraries in libs/ beside bin/, and these libraries into
-# build/quokka-VERSION-linux-PROCESSOR.tar.gz. The C library is the only one that the other machine needs.
+# Called by `make tar`. Packs the programs and their shared libraries into
+# build/quokka-VERSION-linux-ARCHITECTURE.tar.gz. The programs look for the libraries in libs/
+# beside bin/, so the target machine needs only the C library.
 # Two features load a library of that machine when they are configured: Kerberos, and libcurl for
 # the http and https URLs of an identity provider.
 set -euo pipefail
@@ -18,13 +19,14 @@ tree=$work/$name
 strip --strip-unneeded "$tree"/bin/quokka-{broker,tools}
 cp LICENSE "$tree"
 
-# Libraries that are linked statically have their licences in the packages of their headers.
+# The licence of a statically linked library is in its -dev package.
 packages=(libssl-dev)
 mkdir "$tree/libs" "$tree/licenses"
 while read -r library; do
-  # Packages name their files in /lib, or in /usr/lib, to which /lib is a link.
+  # A package may list a file under /usr/lib, or under /lib, which is a link to it.
   file=$(readlink -f "$library")
-  package=$({ dpkg-query --search "$file" "${file#/usr}" 2> /dev/null || true; } | head -n 1 | cut -d: -f1)
+  package=$({ dpkg-query --search "$file" "${file#/usr}" 2> /dev/null || true; } |
+    head -n 1 | cut -d: -f1)
   if [ -z "$package" ]; then
     echo "make tar: $file is of no Debian package, so its licence is not known" >&2
     exit 1
@@ -34,8 +36,11 @@ while read -r library; do
   packages+=("$package")
 done < <(ldd "$@" | sed -nE 's/^\t.* => (\/[^ ]+) .*/\1/p' | sort -u)
 strip --strip-unneeded "$tree"/libs/*
-for package in "${packages[@]}"; do cp -L "/usr/share/doc/$package/copyright" "$tree/licenses/$package"; done
+for package in "${packages[@]}"; do
+  cp -L "/usr/share/doc/$package/copyright" "$tree/licenses/$package"
+done
 
 rm -f build/quokka-*.tar.gz
-tar -C "$work" --owner=0 --group=0 --numeric-owner -czf "build/$name-linux-$(uname -m).tar.gz" "$name"
+tar -C "$work" --owner=0 --group=0 --numeric-owner \
+  -czf "build/$name-linux-$(uname -m).tar.gz" "$name"
 echo "build/$name-linux-$(uname -m).tar.gz"

@@ -1,4 +1,7 @@
 #!/usr/bin/env bash
-# Run by dpkg before the files are removed. During an upgrade the brokers go on; postinst restarts them.
+# dpkg runs this before removing the files. During an upgrade the brokers keep running, and
+# postinst restarts them.
 set -euo pipefail
-if [ "${1:-}" = remove ] && [ -d /run/systemd/system ]; then systemctl stop quokka.service 'quokka@*.service'; fi
+if [ "${1:-}" = remove ] && [ -d /run/systemd/system ]; then
+  systemctl stop quokka.service 'quokka@*.service'
+fi
