@@ -117,7 +117,11 @@ Status ConfigSubsystem::apply_at_start() {
   return {};
 }
 
-void ConfigSubsystem::watch(StepDone done) { store_->start(*this, std::move(done)); }
+void ConfigSubsystem::watch(StepDone done) {
+  is_watching_ = true;
+  if (const auto file = std::exchange(postponed_file_, std::nullopt)) reread(*file);
+  store_->start(*this, std::move(done));
+}
 
 void ConfigSubsystem::on_config(const znodes::ConfigEntity& entity,
                                 const znodes::ConfigMap& config) {
@@ -137,6 +141,10 @@ void ConfigSubsystem::on_config(const znodes::ConfigEntity& entity,
 }
 
 void ConfigSubsystem::reread(const Properties& file) {
+  if (!is_watching_) {
+    postponed_file_ = file;
+    return log_info("Postponing the reload of server.properties until the broker has registered");
+  }
   ConfigSources known = context_.configuration().get()->sources;
   const RereadProperties changes = reread_properties(known.fixed, file);
   for (const std::string& name : changes.changed) log_info("{} changed in server.properties", name);

@@ -29,7 +29,9 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   // Reads the configs of all entities, reports each one, and follows changes from then on.
   void watch(StepDone done);
 
-  // Applies a server.properties file that was read again.
+  // Applies a server.properties file that was read again. Before watch(), it only keeps the newest
+  // file for that step: until then, the start builds parts from NodeContext::config() and publishes
+  // those configs, which would undo the change.
   void reread(const Properties& file);
   void tick() override;
 
@@ -48,6 +50,8 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   ListenerSubsystem& listeners_;
   std::unique_ptr<ConfigStore> store_;
   StoredSettings stored_;
+  bool is_watching_ = false;
+  std::optional<Properties> postponed_file_;
   std::vector<std::string> logged_remarks_;
   TickInterval deleted_topics_check_{Duration::seconds(30)};
 };

@@ -327,6 +327,23 @@ TEST_F(NodeTest, APropertiesFileThatIsReadAgainCountsAtOnce) {
   EXPECT_TRUE(stop());
 }
 
+TEST_F(NodeTest, APropertiesFileThatIsReadAgainWhileLogsLoadIsNotLost) {
+  make(config());
+  node->start([this](Status status) { answer = std::move(status); }, nullptr);
+  // The dynamic configs are published just before the logs are loaded.
+  while (calls.connections_max == 0) ASSERT_TRUE(loop.run_one());
+  Properties file = config().sources.fixed;
+  file["max.connections"] = "77";
+  file["advertised.listeners"] = "PLAINTEXT://reloaded:1";
+  node->reread(file);
+  loop.advance(Duration::millis(10));
+  ASSERT_TRUE(answer && answer->ok());
+  EXPECT_EQ(node->current_config()->config.max_connections, 77);
+  EXPECT_EQ(calls.connections_max, 77);
+  EXPECT_NE(zookeeper.data("/brokers/ids/1")->find("reloaded:1"), std::string::npos);
+  EXPECT_TRUE(stop());
+}
+
 TEST_F(NodeTest, ListenersFollowTheSettingsInTheSameRegistration) {
   make(config());
   ASSERT_TRUE(start() && answer->ok());
