@@ -1,6 +1,7 @@
 #include "broker/config/loggers.h"
 
 #include <optional>
+#include <span>
 
 namespace quokka {
 namespace {
@@ -9,10 +10,13 @@ constexpr std::string_view kRoot = "root";
 
 // Of the broker's components those that log.
 constexpr std::string_view kComponents[] = {
-    "admin",   "authorizer", "broker",  "cleaner", "client", "config",       "configs",
-    "control", "controller", "disk",    "fetch",   "group",  "handlers",     "journal",
-    "log",     "net",        "node",    "peers",   "quota",  "registration", "replica",
-    "runner",  "security",   "session", "topics",  "txn"};
+    "admin",   "authorizer", "broker",   "cleaner", "client", "config",       "configs",
+    "control", "controller", "disk",     "fetch",   "group",  "handlers",     "journal",
+    "log",     "net",        "node",     "peers",   "quota",  "registration", "replica",
+    "request", "runner",     "security", "session", "topics", "txn"};
+// The components that serve requests. A Kafka logger that stands for "handlers" covers all of them.
+constexpr std::string_view kRequestComponents[] = {"handlers", "control", "fetch", "request",
+                                                   "topics"};
 
 struct KafkaLogger {
   std::string_view name;  // of a package or class; loggers below it are the component's as well
@@ -43,13 +47,18 @@ bool is_below(std::string_view logger, std::string_view parent) {
          (logger.size() == parent.size() || logger[parent.size()] == '.');
 }
 
-// "" for root; nullopt if there is no such logger.
-std::optional<std::string_view> component_of(std::string_view logger) {
-  if (logger == kRoot || logger == "kafka") return std::string_view();
-  for (std::string_view component : kComponents)
-    if (logger == component) return component;
-  for (const KafkaLogger& known : kKafkaLoggers)
-    if (is_below(logger, known.name)) return known.component;
+using LoggerComponents = std::span<const std::string_view>;
+
+// Empty for root; nullopt if there is no such logger.
+std::optional<LoggerComponents> components_of(std::string_view logger) {
+  if (logger == kRoot || logger == "kafka") return LoggerComponents();
+  for (const std::string_view& component : kComponents)
+    if (logger == component) return LoggerComponents(&component, 1);
+  for (const KafkaLogger& known : kKafkaLoggers) {
+    if (!is_below(logger, known.name)) continue;
+    if (known.component == "handlers") return LoggerComponents(kRequestComponents);
+    return LoggerComponents(&known.component, 1);
+  }
   return std::nullopt;
 }
 
@@ -71,8 +80,8 @@ std::vector<std::pair<std::string, LogLevel>> logger_levels() {
 }
 
 Status set_logger(std::string_view logger, std::string_view level, bool check_only) {
-  const std::optional<std::string_view> component = component_of(logger);
-  if (!component) return does_not_exist(logger);
+  const std::optional<LoggerComponents> components = components_of(logger);
+  if (!components) return does_not_exist(logger);
   const std::optional<LogLevel> parsed = parse_log_level(level);
   if (!parsed || *parsed == LogLevel::off)
     return invalid_config("Cannot set the log level of " + std::string(logger) + " to " +
@@ -80,21 +89,20 @@ Status set_logger(std::string_view logger, std::string_view level, bool check_on
                           " as it is not a supported log level. Valid log levels are DEBUG, ERROR, "
                           "FATAL, INFO, TRACE, WARN");
   if (check_only) return {};
-  if (component->empty())
-    set_log_level(*parsed);
-  else
-    set_log_level(*component, *parsed);
+  if (components->empty()) set_log_level(*parsed);
+  for (const std::string_view component : *components) set_log_level(component, *parsed);
   log_info("The log level of {} is {} now", logger, *parsed);
   return {};
 }
 
 Status reset_logger(std::string_view logger, bool check_only) {
-  const std::optional<std::string_view> component = component_of(logger);
-  if (!component) return does_not_exist(logger);
-  if (component->empty())
+  const std::optional<LoggerComponents> components = components_of(logger);
+  if (!components) return does_not_exist(logger);
+  if (components->empty())
     return Error{ErrorCode::INVALID_REQUEST,
                  "Removing the log level of the root logger is not allowed"};
-  if (!check_only) clear_log_level(*component);
+  if (check_only) return {};
+  for (const std::string_view component : *components) clear_log_level(component);
   return {};
 }
 

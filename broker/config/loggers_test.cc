@@ -20,12 +20,33 @@ TEST(Loggers, EveryComponentThatLogsHasOne) {
       std::stringstream text;
       text << std::ifstream(entry.path()).rdbuf();
       if (text.str().find("log_info(") == std::string::npos &&
-          text.str().find("log_warn") == std::string::npos)
+          text.str().find("log_warn") == std::string::npos &&
+          text.str().find("log_error") == std::string::npos)
         continue;
       EXPECT_TRUE(known.contains(entry.path().parent_path().filename().string()))
           << entry.path() << " logs: add its folder to broker/config/loggers.cc";
     }
   }
+}
+
+TEST(Loggers, KafkasNamesForRequestHandlingCoverAllComponentsThatServeRequests) {
+  for (const char* logger : {"kafka.server", "kafka.server.KafkaApis", "kafka.request.logger",
+                             "kafka.network.RequestChannel$"}) {
+    const auto components = {"handlers", "control", "fetch", "request", "topics"};
+    ASSERT_TRUE(set_logger(logger, "TRACE", false).ok());
+    for (const char* component : components)
+      EXPECT_EQ(log_level(component), LogLevel::trace) << logger << " " << component;
+    EXPECT_EQ(log_level("net"), log_level());
+    ASSERT_TRUE(reset_logger(logger, false).ok());
+    for (const char* component : components) EXPECT_EQ(log_level(component), log_level());
+  }
+}
+
+TEST(Loggers, TheNameOfAComponentCoversOnlyThatComponent) {
+  ASSERT_TRUE(set_logger("handlers", "TRACE", false).ok());
+  EXPECT_EQ(log_level("handlers"), LogLevel::trace);
+  EXPECT_EQ(log_level("fetch"), log_level());
+  ASSERT_TRUE(reset_logger("handlers", false).ok());
 }
 
 }  // namespace
