@@ -116,6 +116,21 @@ TEST(DurablePartitionTest, AFollowerAsksOnWhenWhatItHasIsOnItsDevice) {
   EXPECT_FALSE(broker.partition()->follower().await_sync([](ErrorCode) {}));
 }
 
+TEST(DurablePartitionTest, AFollowerFlushesTheBatchesBeforeOneThatItRejects) {
+  ReplicasOnMemory broker(flushed_every(1));
+  ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
+  broker.run();
+  std::vector<uint8_t> batches = leader_batches(0, 2, 0);
+  const std::vector<uint8_t> repeated = leader_batches(0, 1, 0);
+  batches.insert(batches.end(), repeated.begin(), repeated.end());
+  PartitionFollower& follower = broker.partition()->follower();
+  ASSERT_EQ(follower.append_fetched(LeaderEpoch(0), batches, Offset(0), Offset(0)).code(),
+            ErrorCode::OFFSET_OUT_OF_RANGE);
+  broker.run();
+  ASSERT_TRUE(follower.fetch_from()) << "the follower waits for a flush that never began";
+  EXPECT_EQ(follower.fetch_from()->offset, Offset(2));
+}
+
 TEST(DurablePartitionTest, WhoLeadsWithAnUnsyncedEndSyncsItFirst) {
   ReplicasOnMemory broker(flushed_every(1));
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);

@@ -150,7 +150,8 @@ Status PartitionFollower::append_around_the_end(LeaderEpoch sent_under, Bytes ba
 
 Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
                                          Offset leader_high_watermark, Offset leader_log_start) {
-  if (const Status status = check_batches(name_, batches); !status) return status;
+  Status status = check_batches(name_, batches);
+  if (!status) return status;
   bool flush = false;
   ReleasedRequests released;
   {
@@ -158,27 +159,33 @@ Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
     if (!following_ || (guard_on("H7 a") && !following_->accepts(sent_under)))
       return Error{ErrorCode::FENCED_LEADER_EPOCH,
                    name_.str() + ": the leader changed while the fetch was in flight"};
-    Log& log = *log_->log;
     if (!batches.empty()) {
-      Result<AppendResult> result = log.append_as_follower(batches, clock_.wall_now());
-      if (!result) return result.error();
-      following_->on_appended();
+      const Result<AppendResult> result = log_->log->append_as_follower(batches, clock_.wall_now());
+      if (result)
+        following_->on_appended();
+      else
+        status = result.error();
+      // A failed append keeps the batches before the rejected one, and they need their flush too.
       flush = claim_flush(*log_);
     }
-    following_->on_leaders_high_watermark(leader_high_watermark);
-    const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
-    if (high_watermark > log.high_watermark()) {
-      log.set_high_watermark(high_watermark);
-      parked_.release_consumers(released);
-    }
-    const Offset log_start = std::min(leader_log_start, log.high_watermark());
-    if (log_start > log.log_start()) {
-      if (const Status status = log.retention().raise_log_start(log_start); !status) return status;
-    }
+    if (status) status = follow_offsets(leader_high_watermark, leader_log_start, released);
   }
   if (flush) directories_.upkeep().flush_soon(log_);
   released.notify();
-  return {};
+  return status;
+}
+
+Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset leader_log_start,
+                                         ReleasedRequests& released) {
+  Log& log = *log_->log;
+  following_->on_leaders_high_watermark(leader_high_watermark);
+  const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
+  if (high_watermark > log.high_watermark()) {
+    log.set_high_watermark(high_watermark);
+    parked_.release_consumers(released);
+  }
+  const Offset log_start = std::min(leader_log_start, log.high_watermark());
+  return log_start > log.log_start() ? log.retention().raise_log_start(log_start) : Status();
 }
 
 template <class Truncation>

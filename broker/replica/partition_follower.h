@@ -63,6 +63,9 @@ class PartitionFollower {
       EXCLUDES(*log_->mutex);
 
  private:
+  // Raises the high watermark and the log start offset to the leader's, as far as this log reaches.
+  Status follow_offsets(Offset leader_high_watermark, Offset leader_log_start,
+                        ReleasedRequests& released) REQUIRES(*log_->mutex);
   // These two read the log on the pool, while only their caller can change it. batch_base returns
   // the base offset of the batch that holds `offset`, or of the next batch.
   Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);
