@@ -26,6 +26,9 @@ struct FetchQuery {
   // never returns just a part of its first batch (KIP-74).
   bool guarantees_progress = true;
   bool into_memory = false;  // return buffers instead of file slices
+  // Fill SourceRecords::batches. The batch headers are then read, so a read is cold unless all its
+  // records are in the page cache. The boundaries describe the records before any conversion.
+  bool lists_batches = false;
 
   // The fetch waits for `bytes_min` until then.
   MonoTime deadline;

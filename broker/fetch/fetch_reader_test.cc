@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "broker/disk/cold_read_pool.h"
+#include "broker/fetch/batch_boundaries.h"
 #include "broker/fetch/segment_source.h"
 #include "broker/quota/replication_throttle.h"
 #include "broker/replica/testing/partition_for_test.h"
@@ -44,12 +45,14 @@ struct RecordingRequester final : FetchRequester {
     for (const FetchedPartition& partition : result.partitions) {
       bytes.push_back(partition.read.records.bytes());
       errors.push_back(partition.read.error);
+      batches.push_back(partition.read.records.batches);
     }
   }
   void on_failed(ErrorCode /*error*/) override { ADD_FAILURE(); }
 
   std::vector<int64_t> bytes;  // empty until the fetch completes
   std::vector<ErrorCode> errors;
+  std::vector<std::vector<BatchBoundary>> batches;
 };
 
 // Broker 1 leads two partitions with three batches each. The cold read pool takes one read.
@@ -146,6 +149,58 @@ TEST_F(FetchReaderTest, ColdAndWarmPartitionsObeyTheSameLimits) {
       EXPECT_EQ(fetch_and_run()->bytes, sizes) << cold << " cold, limit " << bytes_max;
     }
   }
+}
+
+TEST_F(FetchReaderTest, BatchBoundariesAreListedOnlyOnRequest) {
+  EXPECT_TRUE(fetch()->batches[0].empty());
+  // The large batch and the many small ones each need more than one read of headers.
+  std::vector<BatchBoundary> expected{{Offset(2), Offset(2), 0, batch_}};
+  for (int i = 0; i < 200; ++i) {
+    const auto batch = batch_of({.records = i == 0 ? 1000 : 2});
+    const BatchBoundary last = expected.back();
+    expected.push_back({last.last_offset + 1, last.last_offset + (i == 0 ? 1000 : 2),
+                        last.position + last.bytes, static_cast<int64_t>(batch.size())});
+    ASSERT_TRUE(append_one(*on_.partition(0), {to_append(batch), LeaderEpoch(0)}));
+  }
+  query_.lists_batches = true;
+  for (const bool into_memory : {false, true}) {
+    query_.into_memory = into_memory;
+    EXPECT_EQ(fetch(2)->batches.at(0), expected);
+  }
+}
+
+TEST_F(FetchReaderTest, ABatchThatALimitCutsHasNoBoundary) {
+  query_.lists_batches = true;
+  const std::vector<BatchBoundary> first{{Offset(0), Offset(0), 0, batch_}};
+  for (const int cold : {0, 2}) {
+    source_->cold_partitions = cold;
+    for (const int64_t part : {int64_t{0}, int64_t{5}, int64_t{30}, batch_ - 1}) {
+      query_.bytes_max = 4 * batch_ + part;
+      EXPECT_EQ(fetch_and_run()->batches.at(1), first) << cold << " cold, " << part << " bytes";
+    }
+  }
+}
+
+TEST_F(FetchReaderTest, TheBatchHeadersOfAColdFileAreReadOnThePool) {
+  on_.disk.set_cold(true);
+  EXPECT_FALSE(fetch()->bytes.empty()) << "a plain fetch near the log end reads no file";
+  query_.lists_batches = true;
+  const auto requester = fetch();
+  EXPECT_TRUE(requester->bytes.empty());
+  run();
+  EXPECT_EQ(requester->batches.at(0).size(), 3u);
+}
+
+TEST(BatchBoundaries, TheListEndsBeforeADamagedHeader) {
+  const std::vector<uint8_t> bytes = leader_batches(0, 2, 0);
+  SourceRecords records;
+  records.buffer = std::make_unique<uint8_t[]>(bytes.size());
+  records.buffer_bytes = static_cast<int64_t>(bytes.size());
+  std::ranges::copy(bytes, records.buffer.get());
+  records.buffer[bytes.size() / 2 + 8] = 0xff;  // a negative length
+  EXPECT_EQ(find_batch_boundaries(records)->size(), 1u);
+  records.buffer[16] = 9;  // an unknown magic
+  EXPECT_EQ(find_batch_boundaries(records).code(), ErrorCode::CORRUPT_MESSAGE);
 }
 
 TEST_F(FetchReaderTest, AtTheTimeoutAFetchReturnsThePartitionsThatAreRead) {

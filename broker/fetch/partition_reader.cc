@@ -82,7 +82,7 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
       leader_throttle_.holds_back(*wish.topic, wish.partition, pass.now) &&
       !partition.is_in_sync(query.replica))
     return std::nullopt;
-  return SourceRead{partition, read, *std::move(snapshot), query.into_memory};
+  return SourceRead{partition, read, *std::move(snapshot), query.into_memory, query.lists_batches};
 }
 
 // The last source is not asked for its start: it has the rest, down to the log start offset.

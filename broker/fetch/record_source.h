@@ -12,6 +12,16 @@
 
 namespace quokka {
 
+// The offsets and the place of one whole batch within SourceRecords.
+struct BatchBoundary {
+  // For a compressed message set of magic 0 or 1, both are its last offset.
+  Offset base_offset, last_offset;
+  int64_t position = 0;  // from the start of the slice or buffer
+  int64_t bytes = 0;
+
+  bool operator==(const BatchBoundary&) const = default;
+};
+
 // Consecutive batches of one partition, either in a file or in memory. They begin at a batch
 // boundary, possibly below the fetch offset. A byte limit may cut the last batch.
 struct SourceRecords {
@@ -21,13 +31,19 @@ struct SourceRecords {
 
   Offset base_offset;             // of the first batch
   int64_t first_batch_bytes = 0;  // its full size, even if it is cut
+  // Empty unless SourceRead::lists_batches is set. It leaves out a last batch that a limit has cut.
+  std::vector<BatchBoundary> batches;
   // For read_committed. It may list more transactions than the batches contain.
   std::vector<AbortedTransaction> aborted;
   // More records follow in another file or object, so waiting for new ones would not add any here.
   bool has_more = false;
 
   int64_t bytes() const { return buffer ? buffer_bytes : slice.length; }
-  void truncate(int64_t bytes) { (buffer ? buffer_bytes : slice.length) = bytes; }
+  void truncate(int64_t bytes) {
+    (buffer ? buffer_bytes : slice.length) = bytes;
+    while (!batches.empty() && batches.back().position + batches.back().bytes > bytes)
+      batches.pop_back();
+  }
 };
 
 // One read of one partition that has passed the checks of leadership, epochs and offsets.
@@ -36,7 +52,8 @@ struct SourceRead {
   Partition::Read request;
   // The partition's offsets at one moment. No record at or above `snapshot.end` may be returned.
   Partition::ReadAnswer snapshot;
-  bool into_memory = false;  // the caller needs a buffer, not a file slice
+  bool into_memory = false;    // the caller needs a buffer, not a file slice
+  bool lists_batches = false;  // the source must fill SourceRecords::batches (batch_boundaries.h)
 };
 
 // Stores a range of offsets of each partition. FetchReader owns its sources, and all event loops

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/fetch/batch_boundaries.h"
+
 namespace quokka {
 namespace {
 
@@ -17,13 +19,28 @@ Result<SourceRecords> locate_records(const ReadPlan& plan) {
   return records;
 }
 
-Result<SourceRecords> load_records(SourceRecords records) {
+Status load_buffer(SourceRecords& records) {
   const FileSlice slice = std::exchange(records.slice, {});
   const auto length = static_cast<size_t>(slice.length);
   records.buffer.reset(new uint8_t[length]);
   records.buffer_bytes = slice.length;
-  const Status status = read_slice(slice, MutableBytes(records.buffer.get(), length));
-  if (!status) return status.error();
+  return read_slice(slice, MutableBytes(records.buffer.get(), length));
+}
+
+// False if the caller needs only the place of the records in their file.
+bool needs_content(const SourceRead& read, const SourceRecords& records) {
+  return (read.into_memory || read.lists_batches) && records.bytes() > 0;
+}
+
+Result<SourceRecords> read_content(const SourceRead& read, SourceRecords records) {
+  if (read.into_memory) {
+    if (const Status status = load_buffer(records); !status) return status.error();
+  }
+  if (read.lists_batches) {
+    Result<std::vector<BatchBoundary>> batches = find_batch_boundaries(records);
+    if (!batches) return batches.error();
+    records.batches = *std::move(batches);
+  }
   return records;
 }
 
@@ -36,16 +53,16 @@ Offset SegmentSource::start_offset(const SourceRead& read) const {
 std::optional<Result<SourceRecords>> SegmentSource::try_read(const SourceRead& read) {
   if (read.snapshot.plan.cold()) return std::nullopt;
   Result<SourceRecords> records = locate_records(read.snapshot.plan);
-  if (!records || !read.into_memory || records->bytes() == 0) return records;
+  if (!records || !needs_content(read, *records)) return records;
   const FileSlice& slice = records->slice;
   if (!slice.file->is_cached(slice.position, slice.length)) return std::nullopt;
-  return load_records(*std::move(records));
+  return read_content(read, *std::move(records));
 }
 
 Result<SourceRecords> SegmentSource::read_blocking(const SourceRead& read, MonoTime /*deadline*/) {
   Result<SourceRecords> records = locate_records(read.snapshot.plan);
-  if (!records || !read.into_memory || records->bytes() == 0) return records;
-  return load_records(*std::move(records));
+  if (!records || !needs_content(read, *records)) return records;
+  return read_content(read, *std::move(records));
 }
 
 }  // namespace quokka

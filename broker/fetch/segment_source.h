@@ -6,7 +6,8 @@
 namespace quokka {
 
 // Runs the read plan that the partition made under its lock. It returns file slices for zero-copy
-// sends, and reads the records themselves only if the caller needs them in memory. It has no state.
+// sends, and reads the records themselves only if the caller needs them in memory or needs the
+// batch boundaries. It has no state.
 class SegmentSource : public RecordSource {
  public:
   // The local log start offset.
