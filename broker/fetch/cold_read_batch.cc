@@ -14,7 +14,8 @@ void ColdReadBatch::run(RunningReads& running, int64_t bytes_max, MonoTime deadl
   int64_t bytes = 0;
   for (Entry& entry : entries_) {
     if (is_abandoned_ || bytes >= bytes_max) return;
-    entry.result = running.run(entry.source, entry.read, deadline);
+    entry.result = running.run(&entry.source, *entry.partition, deadline,
+                               [&] { return entry.source.read_blocking(entry.read, deadline); });
     if (entry.result->ok()) bytes += (*entry.result)->bytes();
     ++finished_;
   }

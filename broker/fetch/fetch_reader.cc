@@ -181,7 +181,7 @@ int64_t FetchOperation::read_partition(size_t index, FetchPass& pass, ColdReadBa
   if (!records) records = source.try_read(*read);
   if (!records) {
     if (read->request.bytes_max == 0 && !read->request.min_one_message) return 0;
-    if (running_reads_.is_stalled(source, *read, pass.now)) return 0;
+    if (running_reads_.is_stalled(&source, *replica, pass.now)) return 0;
     if (!cold_) cold_ = std::make_shared<ColdReadBatch>();
     cold_->add(index, replica, source, *std::move(read));
     return 0;

@@ -7,6 +7,7 @@
 #include "broker/fetch/fetch_query.h"
 #include "broker/fetch/partition_reader.h"
 #include "broker/fetch/running_reads.h"
+#include "broker/fetch/timestamp_searcher.h"
 
 namespace quokka {
 
@@ -33,7 +34,8 @@ class FetchReader {
               ColdReadPool& cold_reads)
       : partition_reader_(self, replicas, view, leader_throttle),
         sessions_(sessions),
-        cold_reads_(cold_reads) {}
+        cold_reads_(cold_reads),
+        timestamps_(cold_reads) {}
 
   // Call it before the first fetch, beginning with the source of the newest records. A read goes to
   // the first source that starts at or below its offset.
@@ -53,11 +55,14 @@ class FetchReader {
                                     const FetchQuery& query,
                                     std::shared_ptr<FetchRequester> requester);
 
+  TimestampSearcher& timestamps() { return timestamps_; }
+
  private:
   PartitionReader partition_reader_;
   FetchSessions& sessions_;
   ColdReadPool& cold_reads_;
   RunningReads running_reads_;
+  TimestampSearcher timestamps_;
 };
 
 }  // namespace quokka

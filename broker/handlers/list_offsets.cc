@@ -2,13 +2,14 @@
 //
 // Version 0 answers the base offsets of segments; 1 one offset with its timestamp; 2 isolation level; 4 leader epochs; 5 OFFSET_NOT_AVAILABLE; 7 the
 // largest timestamp (-3); 8 the start of the local log (-4); 9 the end of tiered storage (-5), which does not exist here: -1.
-// A timestamp is searched on the cold read pool, since it may read what is not in the page cache. A replica id counts only from the brokers' listener.
+// TimestampSearcher (broker/fetch) searches timestamps on the cold read pool, with a timeout.
+// A replica id counts only from the brokers' listener.
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "broker/disk/cold_read_pool.h"
+#include "broker/fetch/fetch_reader.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/replica/current_leaders.h"
@@ -26,6 +27,7 @@ namespace {
 struct Parts {
   ReplicaTable& replicas;
   ViewHolder& view;
+  TimestampSearcher& timestamps;
   const Access access;
 };
 
@@ -47,7 +49,7 @@ std::optional<int16_t> version_of(int64_t timestamp) {
   }
 }
 
-class OffsetSearch {
+class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
  public:
   OffsetSearch(const Parts& parts, CallPtr call, Decoded<ListOffsetsRequest> decoded)
       : parts_(parts), call_(std::move(call)), decoded_(std::move(decoded)), version_(call_->version()), view_(parts.view.get()) {
@@ -60,20 +62,7 @@ class OffsetSearch {
     }
   }
 
-  bool may_wait_for_disk() const {
-    for (const auto& topic : decoded_.request.topics) {
-      for (const PartitionWish& wish : topic.partitions) {
-        if (version_ >= 1 && (wish.timestamp >= 0 || wish.timestamp == kLargestTimestamp)) return true;
-      }
-    }
-    return false;
-  }
   void run();
-  // Like run(), but each search by timestamp gets an error that clients retry.
-  void run_without_disk() {
-    may_read_disk_ = false;
-    run();
-  }
 
  private:
   bool is_client() const { return replica_id_.value == -1; }
@@ -81,8 +70,10 @@ class OffsetSearch {
   ErrorCode unavailable() const { return version_ >= 5 ? ErrorCode::OFFSET_NOT_AVAILABLE : ErrorCode::LEADER_NOT_AVAILABLE; }
   PartitionAnswer look_up(std::string_view topic, const PartitionWish& wish);
   void answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) const;
-  void answer_time(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) const;
+  void plan_time(const PartitionPtr& partition, const PartitionWish& wish, PartitionAnswer& answer);
+  void answer_time(const Result<TimestampMatch>& match, PartitionAnswer& answer) const;
   void answer_segments(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer);
+  void respond(const TimestampMatches& matches);
 
   const Parts parts_;
   CallPtr call_;
@@ -91,12 +82,13 @@ class OffsetSearch {
   const ClusterViewPtr view_;
   BrokerId replica_id_{-1};
   Isolation isolation_ = Isolation::read_uncommitted;
-  bool may_read_disk_ = true;
+  std::vector<std::vector<PartitionAnswer>> partitions_;  // by topic, in the order of the request
+  std::vector<TimestampQuery> queries_;
+  std::vector<std::pair<size_t, size_t>> queried_;  // the place in partitions_ of each query
   std::vector<std::unique_ptr<std::vector<int64_t>>> old_style_;  // what the answer of version 0 borrows
 };
 
 void OffsetSearch::answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) const {
-  if (wish.timestamp >= 0 || wish.timestamp == kLargestTimestamp) return answer_time(partition, wish, answer);
   const Result<Partition::OffsetView> view = partition.offsets(wish.current_leader_epoch, is_leader_only());
   if (!view) {
     answer.error_code = view.code();
@@ -111,25 +103,26 @@ void OffsetSearch::answer_offset(const Partition& partition, const PartitionWish
   }
 }
 
-void OffsetSearch::answer_time(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) const {
-  const Result<Partition::TimestampSearch> search = partition.plan_timestamp_search(
-      wish.current_leader_epoch, is_leader_only(), wish.timestamp == kLargestTimestamp ? std::nullopt : std::optional(wish.timestamp));
-  if (!search) {
-    answer.error_code = search.code();
-    return;
-  }
-  if (!may_read_disk_) {
-    answer.error_code = unavailable();
-    return;
-  }
-  const Result<std::optional<TimestampedOffset>> found = search->plan.run();
-  if (!found) {
-    answer.error_code = found.code();
-  } else if (*found && (*found)->offset < search->view.end(isolation_)) {
-    answer.timestamp = (*found)->timestamp;
-    answer.offset = (*found)->offset;
-    answer.leader_epoch = (*found)->leader_epoch;
-  } else if (is_client() && search->view.high_watermark_lags && *found) {
+// Adds a query. The retriable error stands unless the search finishes in time.
+void OffsetSearch::plan_time(const PartitionPtr& partition, const PartitionWish& wish,
+                             PartitionAnswer& answer) {
+  TimestampQuery query{partition, wish.current_leader_epoch, is_leader_only(), std::nullopt};
+  if (wish.timestamp != kLargestTimestamp) query.timestamp = wish.timestamp;
+  const ErrorCode error =
+      partition->plan_timestamp_search(wish.current_leader_epoch, is_leader_only(), query.timestamp)
+          .code();
+  answer.error_code = error == ErrorCode::NONE ? unavailable() : error;
+  if (error == ErrorCode::NONE) queries_.push_back(std::move(query));
+}
+
+void OffsetSearch::answer_time(const Result<TimestampMatch>& match, PartitionAnswer& answer) const {
+  answer.error_code = match.code();
+  if (!match || !match->record) return;
+  if (match->record->offset < match->offsets.end(isolation_)) {
+    answer.timestamp = match->record->timestamp;
+    answer.offset = match->record->offset;
+    if (version_ >= 4) answer.leader_epoch = match->record->leader_epoch;
+  } else if (is_client() && match->offsets.high_watermark_lags) {
     answer.error_code = unavailable();
   }
 }
@@ -185,6 +178,8 @@ PartitionAnswer OffsetSearch::look_up(std::string_view topic, const PartitionWis
     answer.error_code = missing_partition_error(parts_.replicas, *view_, topic, wish.partition_index);
   } else if (version_ == 0) {
     answer_segments(*partition, wish, answer);
+  } else if (wish.timestamp >= 0 || wish.timestamp == kLargestTimestamp) {
+    plan_time(partition, wish, answer);
   } else {
     answer_offset(*partition, wish, answer);
   }
@@ -199,11 +194,9 @@ void OffsetSearch::run() {
       if (!seen.emplace(topic.name, wish.partition_index).second) twice.emplace(topic.name, wish.partition_index);
     }
   }
-  std::vector<std::vector<PartitionAnswer>> partitions;
-  std::vector<TopicAnswer> topics;
   Places<std::string_view, PartitionIndex, int64_t> places;
   for (const auto& topic : decoded_.request.topics) {
-    std::vector<PartitionAnswer>& answers = partitions.emplace_back();
+    std::vector<PartitionAnswer>& answers = partitions_.emplace_back();
     for (const PartitionWish& wish : topic.partitions) {
       // Version 0, whose answer may list every segment, takes the earliest, the latest and one time of each.
       if (version_ == 0 && !places.of(topic.name, wish.partition_index, std::min<int64_t>(wish.timestamp, 0)).is_new) continue;
@@ -214,24 +207,32 @@ void OffsetSearch::run() {
       } else {
         PartitionAnswer& answer = answers.emplace_back(look_up(topic.name, wish));
         if (version_ < 4) answer.leader_epoch = LeaderEpoch();  // there is no room for it
+        if (queried_.size() < queries_.size())
+          queried_.emplace_back(partitions_.size() - 1, answers.size() - 1);
       }
     }
-    topics.push_back({topic.name, answers});
   }
+  if (queries_.empty()) return respond({});
+  parts_.timestamps.search(
+      call_->loop(), std::move(queries_),
+      [self = shared_from_this()](const TimestampMatches& matches) { self->respond(matches); });
+}
+
+void OffsetSearch::respond(const TimestampMatches& matches) {
+  for (size_t i = 0; i < matches.size(); ++i)
+    if (matches[i]) answer_time(*matches[i], partitions_[queried_[i].first][queried_[i].second]);
+  std::vector<TopicAnswer> topics;
+  for (const auto& topic : decoded_.request.topics)
+    topics.push_back({topic.name, partitions_[topics.size()]});
   ListOffsetsResponse response;
   response.topics = topics;
   reply(std::move(call_), response);
 }
 
-void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, ColdReadPool& cold_reads,
-            const Access& access) {
-  const Parts parts{replicas, view, access};
-  auto search = std::make_shared<OffsetSearch>(parts, std::move(call), std::move(decoded));
-  if (search->may_wait_for_disk()) {
-    if (!cold_reads.try_run([search] { search->run(); })) search->run_without_disk();
-  } else {
-    search->run();
-  }
+void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas,
+            ViewHolder& view, FetchReader& reader, const Access& access) {
+  const Parts parts{replicas, view, reader.timestamps(), access};
+  std::make_shared<OffsetSearch>(parts, std::move(call), std::move(decoded))->run();
 }
 
 }  // namespace

@@ -401,6 +401,55 @@ TEST_F(RecordHandlersTest, ATimestampSearchGetsARetriableErrorWhileTheColdReadPo
   EXPECT_EQ(search(), ErrorCode::NONE);
 }
 
+TEST_F(RecordHandlersTest, TheResultOfATimestampSearchGoesToItsPartition) {
+  for (const int64_t timestamp : {100, 200}) {
+    BatchBuilder builder(BatchFields{});
+    builder.add(timestamp, bytes_of("key"), bytes_of("value"));
+    const std::vector<uint8_t> batch = builder.build();
+    ASSERT_EQ(produce("orders", Bytes(batch)), ErrorCode::NONE);
+  }
+  using Topic = ListOffsetsRequest::ListOffsetsTopic;
+  std::vector<Topic::ListOffsetsPartition> partitions(2);
+  partitions[0].partition_index = PartitionIndex(5);  // this broker has no replica of it
+  partitions[0].timestamp = partitions[1].timestamp = 150;
+  const std::vector<Topic> topics{{"unknown", partitions}, {"orders", partitions}};
+  ListOffsetsRequest request;
+  request.replica_id = BrokerId(-1);
+  request.topics = topics;
+  for (const int16_t version : {int16_t{1}, int16_t{9}}) {
+    const auto answer = broker_->ask<ListOffsetsResponse>(handle_list_offsets, request, version);
+    const auto& orders = answer->response.topics[1].partitions;
+    EXPECT_NE(orders[0].error_code, ErrorCode::NONE);
+    EXPECT_EQ(orders[1].error_code, ErrorCode::NONE);
+    EXPECT_EQ(orders[1].offset, Offset(1));
+    EXPECT_EQ(orders[1].timestamp, 200);
+  }
+}
+
+TEST_F(RecordHandlersTest, ATimestampSearchGetsARetriableErrorWhileTheDiskHangs) {
+  lead({BrokerId(1)}, LeaderEpoch(0), 1);
+  using Topic = ListOffsetsRequest::ListOffsetsTopic;
+  std::vector<Topic::ListOffsetsPartition> partitions(2);
+  partitions[0].timestamp = -1;  // the latest offset, which needs no disk
+  partitions[1].partition_index = PartitionIndex(1);
+  partitions[1].timestamp = 1;
+  const std::vector<Topic> topics{{"orders", partitions}};
+  ListOffsetsRequest request;
+  request.replica_id = BrokerId(-1);
+  request.topics = topics;
+  broker_->read_threads.hangs = true;
+  CallUnderTest call(cluster_.loop, request, 9);
+  handle_list_offsets(*broker_->services, call.take());
+  cluster_.loop.advance(Duration::seconds(9));
+  EXPECT_FALSE(call.outcome().is_done());
+  cluster_.loop.advance(Duration::seconds(1));
+  ASSERT_TRUE(call.outcome().is_done());
+  EXPECT_TRUE(call.is_released());
+  const auto answer = call.answer<ListOffsetsResponse>();
+  EXPECT_EQ(answer->response.topics[0].partitions[0].offset, Offset(0));
+  EXPECT_EQ(answer->response.topics[0].partitions[1].error_code, ErrorCode::OFFSET_NOT_AVAILABLE);
+}
+
 // Broker 2 fetches both partitions, of which one is throttled.
 TEST_F(RecordHandlersTest, OfAThrottledPartitionAFollowerOutOfSyncGetsNothingWhileTheRateIsAboveTheLimit) {
   const std::vector<uint8_t> batch = one_record();

@@ -47,10 +47,13 @@ struct PoolOnLoop final : Pool {
   explicit PoolOnLoop(Loop& l) : loop(l) {}
   void run(Task work) override {
     ++tasks;
+    if (hangs) return held.push_back(std::move(work));
     loop.post(std::move(work));
   }
   Loop& loop;
   size_t tasks = 0;
+  bool hangs = false;  // new work goes to `held` and does not run
+  std::vector<Task> held;
 };
 
 struct NoProposals final : IsrProposals {
