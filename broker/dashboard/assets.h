@@ -7,7 +7,7 @@
 namespace quokka {
 
 struct Asset {
-  std::string_view path;  // below which the page finds it: "/dashboard/plots.js"
+  std::string_view path;  // the URL path, such as "/dashboard/plots.js"
   std::string_view content_type;
   std::string_view content;
 };

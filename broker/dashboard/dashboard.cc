@@ -29,8 +29,8 @@ AdminAnswer refusal(int status, const std::string& sentence) {
   return {status, "text/plain; charset=utf-8", sentence + "\n"};
 }
 
-// "b c" of "a=1&name=b%20c". nullopt if the query does not have it, or what it has is no
-// percent-encoding.
+// Decodes a query parameter, such as "b c" from "a=1&name=b%20c". Returns nullopt if it is missing
+// or its percent-encoding is invalid.
 std::optional<std::string> value_in(std::string_view query, std::string_view name) {
   while (!query.empty()) {
     const size_t end = query.find('&');
@@ -80,7 +80,7 @@ json::object object_of(const TopicSummary& topic, const Traffic::TopicRate* rate
           {"under_replicated", topic.under_replicated}};
 }
 
-// Those in trouble come first, then the busiest.
+// Topics with problems come first, then those with the most traffic.
 std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster,
                                              const std::string& search, const TopicRates& rates) {
   struct Ranked {
@@ -162,7 +162,7 @@ AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_
                                                             : json::value(each.leader.value)},
                       {"replicas", ids_of(each.replicas)},
                       {"isr", ids_of(each.isr)}};
-    // Of the copy that this broker has.
+    // These values come from this broker's replica.
     if (const PartitionPtr own =
             ports_.replicas != nullptr ? ports_.replicas->find(topic_name, each.index) : nullptr) {
       const Partition::State state = own->state();

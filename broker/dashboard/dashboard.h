@@ -18,26 +18,26 @@ namespace quokka {
 
 class ReplicaTable;
 
-// By topic.
+// The key is the topic name.
 using TopicRates = std::map<std::string, Traffic::TopicRate, std::less<>>;
 
 // The broker owns it. The pages run on the thread of the admin endpoint.
 class Dashboard {
  public:
   static constexpr size_t kRowsShown = 50,
-                          kRowsMax = 1000;  // of topics or partitions in one answer
+                          kRowsMax = 1000;  // topics or partitions in one response
 
   struct Ports {
     BrokerId self;
     std::string cluster_id;
     const ViewHolder& view;
-    const ReplicaTable* replicas;  // nullptr: only leaders and replicas are told of a partition
-    // Asks all brokers what they did since then. `done` runs on any thread.
+    const ReplicaTable* replicas;  // if nullptr, partitions are shown without offsets and sizes
+    // Requests the metric samples since `after` from all brokers. `done` runs on any thread.
     std::function<void(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done)>
         ask_figures;
     std::function<WallTime()> wall_now;
   };
-  // What `ports` refers to outlives this, and this outlives the answers that are under way.
+  // The objects in `ports` must outlive the dashboard, and the dashboard its pending responses.
   explicit Dashboard(Ports ports) : ports_(std::move(ports)) {}
 
   void add_to(std::map<std::string, AdminEndpoint::Page>& pages);
@@ -47,15 +47,15 @@ class Dashboard {
   AdminAnswer topics(const std::string& query);
   AdminAnswer partitions_of(const std::string& topic_name, size_t rows_max) const;
   AdminAnswer history(const std::string& query);
-  // Counts the cluster anew only after its metadata changed: with many topics that takes
-  // milliseconds, and every open page asks every few seconds.
+  // Recomputes the summary only after the metadata has changed. With many topics that takes
+  // milliseconds, and every open page polls every few seconds.
   const ClusterSummary& summary();
 
   const Ports ports_;
   std::unique_ptr<const ClusterSummary> summary_;
   Mutex mutex_;
   std::shared_ptr<const TopicRates> rates_ GUARDED_BY(mutex_) =
-      std::make_shared<const TopicRates>();  // as brokers told them last
+      std::make_shared<const TopicRates>();  // updated by each request for /api/history
 };
 
 }  // namespace quokka

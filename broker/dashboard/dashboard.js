@@ -1,4 +1,5 @@
-// Asks the broker every few seconds and shows what it says. The address after # keeps the search and what is open: #search=orders&topic=orders-eu&broker=2.
+// Polls the broker every few seconds and shows the responses. The URL fragment keeps the search and
+// the expanded rows: #search=orders&topic=orders-eu&broker=2.
 import { samplesOf, together } from './figures.js';
 import { Plots } from './plots.js';
 import { innerTable, show, showRows } from './rows.js';
@@ -19,7 +20,7 @@ const histories = new Map(); // broker to its samples of the last hour
 let interval = 10000; // between samples
 let plotted = ''; // the broker in the plots; '' for all
 let heardAt = null; // the last time that the broker answered
-let lookedAt = Date.now(); // since when somebody looks at this page: others do not ask
+let lookedAt = Date.now(); // when the page became visible; a hidden page does not poll
 
 const tail = (column) => [{ column: `${column}_p50`, name: 'median', tone: 'first' }, { column: `${column}_p99`, name: 'p99', tone: 'second' }];
 const plots = new Plots(at('plots'), [
@@ -64,7 +65,7 @@ function verdictOf() {
   return ['good', 'The cluster is healthy'];
 }
 
-// A broker that is down harms hundreds of partitions in the same way: they are told as one.
+// A broker that is down harms hundreds of partitions in the same way: show them as one problem.
 function alike(all) {
   const groupsOf = new Map();
   for (const each of all) {
@@ -188,7 +189,7 @@ function showGroup(cell, { group, coordinator, protocol, topics: of }) {
 
 // --- Topics
 
-const details = new Map(); // topic to what the broker said of its partitions
+const details = new Map(); // topic to the response that lists its partitions
 
 function topicState({ leaderless, under_replicated: behind }) {
   if (leaderless) return { text: `${count(leaderless)} without leader`, kind: 'bad' };
@@ -233,7 +234,7 @@ function showTopic(cell, detail) {
   if (rest > 0) show(table.caption ?? table.createCaption(), `${count(detail.partitions.length)} of ${count(detail.total)} partitions, those in trouble first.`);
 }
 
-// --- Asking
+// --- Requests
 
 async function askCluster() {
   cluster = await ask('api/cluster');
@@ -247,7 +248,7 @@ async function askProblems() {
 async function askHistory(after = Math.max(0, ...[...histories.values()].map((samples) => samples.at(-1)?.at_ms - 3 * interval || 0))) {
   const told = await ask(`api/history?after=${after}`);
   const newest = (broker) => histories.get(broker)?.at(-1)?.at_ms ?? 0;
-  // A broker that was not heard for a while has more to tell.
+  // If a broker was unreachable for a while, request its older samples too.
   if (told.brokers.some(({ broker, samples }) => samples.length > 0 && newest(broker) < after)) return askHistory(0);
   for (const each of told.brokers) {
     const samples = (histories.get(each.broker) ?? []).concat(samplesOf(each).filter((sample) => sample.at_ms > newest(each.broker)));
@@ -265,7 +266,7 @@ async function askGroups() {
 async function askTopics() {
   const asked = search;
   const found = await ask(`api/topics?limit=${rowsShown.topics}&search=${encodeURIComponent(asked)}`);
-  if (asked !== search) return; // the answer to what was typed since is on its way
+  if (asked !== search) return; // a request for the newer search text is in flight
   topics = found;
   const shown = topics.topics.map(({ topic }) => topic).filter((topic) => opened.topic.has(topic));
   showTopics();
@@ -275,7 +276,7 @@ async function askTopics() {
   if (shown.length) showTopics();
 }
 
-// What one page does not tell must not hide the others.
+// One failed request must not hide the results of the others.
 async function attempt(asking, note) {
   try {
     await asking();
@@ -311,7 +312,7 @@ async function refresh() {
   }
 }
 
-// --- What somebody does
+// --- User input
 
 function remember() {
   const state = new URLSearchParams();

@@ -1,4 +1,5 @@
-// Samples of several brokers, as of one: sums of what they do, and the slowest or busiest of them where a sum says nothing.
+// Merges the samples of several brokers. It adds the values up, or takes the maximum where a sum
+// has no meaning.
 
 const WORST = ['produce_ms_p50', 'produce_ms_p99', 'fetch_ms_p50', 'fetch_ms_p99', 'cpu_percent'];
 
@@ -20,7 +21,7 @@ function combined(at, parts) {
 export function together(histories, interval) {
   const lists = histories.filter((list) => list.length > 0);
   if (lists.length < 2) return lists[0] ?? [];
-  // A broker whose first or newest sample is on its way must not look like one that does nothing.
+  // A broker whose first or newest sample is still pending must not look idle.
   const first = Math.max(...lists.map((list) => list[0].at_ms).filter((at, _, all) => at < Math.min(...all) + 2 * interval));
   const last = Math.min(...lists.map((list) => list.at(-1).at_ms).filter((at, _, all) => at > Math.max(...all) - 2 * interval));
   const next = lists.map(() => 0);

@@ -1,4 +1,4 @@
-// The pages of the HTTP endpoint that tell what is wrong and why: /api/problems, /api/groups,
+// The pages of the HTTP endpoint that report problems and their causes: /api/problems, /api/groups,
 // /explain and /health/safe-to-stop.
 #pragma once
 
@@ -11,7 +11,8 @@ namespace quokka {
 
 class Insight;
 
-// `insight` outlives the endpoint. With `has_password`, pages that need none name no topics.
+// `insight` must outlive the endpoint. With `has_password`, the pages that need no password omit
+// topic names.
 void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insight& insight,
                        bool has_password);
 

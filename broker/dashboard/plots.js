@@ -1,4 +1,4 @@
-// Plots of the last hour in SVG. All share one cursor: what lies under it in one is shown in all.
+// Plots of the last hour in SVG. They share one cursor, so all show values of the same moment.
 import { clock, clockWithSeconds } from './words.js';
 import { show } from './rows.js';
 
@@ -80,7 +80,7 @@ class Plot {
     this.picture.replaceChildren(...parts, this.cursor);
   }
 
-  // Samples without a hole between them.
+  // Splits the samples into runs without gaps.
   runs(samples, column, interval) {
     const runs = [];
     let before = null;
@@ -96,7 +96,7 @@ class Plot {
     return runs;
   }
 
-  // The values of one sample, which is the latest unless somebody points at another.
+  // Shows the values of the sample under the cursor, or else of the latest one.
   tell(sample, isPointedAt) {
     const values = this.lines.map(({ column, name, tone, format = this.format }) => {
       const value = sample?.[column] ?? null;

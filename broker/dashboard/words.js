@@ -32,6 +32,6 @@ export function duration(seconds) {
   return `${seconds < 10 ? Number(seconds.toFixed(1)) : Math.round(seconds)} s`;
 }
 
-// In the time zone of whoever looks.
+// Uses the browser's time zone.
 export const clock = (ms, parts = { hour: '2-digit', minute: '2-digit' }) => new Date(ms).toLocaleTimeString('en-GB', parts);
 export const clockWithSeconds = (ms) => clock(ms, { hour: '2-digit', minute: '2-digit', second: '2-digit' });

@@ -1,7 +1,7 @@
-// Lets the listeners and their security follow the settings while the broker runs: opens those that
-// are new, has the advertised addresses written into /brokers/ids/<id>, from where the controller
-// tells all brokers, and closes those that are gone. One change at a time. An address that cannot
-// be had changes nothing.
+// Applies config changes to the listeners and their security while the broker runs. It opens new
+// listeners, has the advertised addresses written to /brokers/ids/<id>, from where the controller
+// sends them to all brokers, and closes removed listeners. It makes one change at a time. If an
+// address cannot be bound, nothing changes.
 #pragma once
 
 #include <functional>
@@ -17,14 +17,14 @@
 
 namespace quokka {
 
-// On the loop of coordination.
+// ListenerSubsystem owns it and calls it on the coordination loop.
 class ListenerChanges {
  public:
   struct Ports {
     CallSource& calls;
     Pool& pool;
     Loop& loop;
-    // Writes what is advertised into the registration of this broker.
+    // Writes the advertised addresses to this broker's registration.
     std::function<void(const std::vector<ListenerEndpoint>& advertised,
                        Function<void(Status)> done)>
         announce;
@@ -32,13 +32,13 @@ class ListenerChanges {
     std::function<void(const Listeners& now)> changed;
   };
 
-  // `open`: the listeners that are open, as the settings have them. Destroyed when neither the loop
-  // nor the pool runs.
+  // `open` has the open listeners as they are configured. Destroy the object only after the loop
+  // and the pool have stopped.
   ListenerChanges(Listeners open, Ports ports);
 
-  // The settings changed, or are to be tried once more. They have these listeners now.
+  // Changes the listeners to `wanted`. Calling it again retries a change that has failed.
   void follow(const Listeners& wanted);
-  // Whether the listeners could follow these settings.
+  // Checks whether these configs could be applied, without applying them.
   void try_out(const ConfigSnapshot& wanted, Function<void(Status)> done);
 
  private:
@@ -46,7 +46,7 @@ class ListenerChanges {
   void finish(const Listeners& tried);
 
   const Ports ports_;
-  Serial queue_;  // of calls to Ports::calls
+  Serial queue_;  // orders the calls to Ports::calls
   Listeners open_;
   Listeners wanted_;
   bool is_changing_ = false;

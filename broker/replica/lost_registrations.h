@@ -1,6 +1,6 @@
-// The registrations of this broker that ended while it ran, without its doing: others may have
-// taken over the roles that were given in them. Their numbers tell no order: they begin low again
-// when ZooKeeper is restored from a backup. Any thread.
+// The broker epochs of the registrations that this broker lost while it was running. Other brokers
+// may have taken over the roles that it got in those epochs. The epochs cannot be ordered, because
+// they start low again when ZooKeeper is restored from a backup. Any thread may call this class.
 #pragma once
 
 #include <algorithm>

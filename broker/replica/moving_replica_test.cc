@@ -42,7 +42,7 @@ TEST(MovingReplica, ALeaderGoesOn) {
   ASSERT_EQ(place_of(broker), "/b");
   EXPECT_TRUE(broker.acks.empty());
   EXPECT_EQ(waiter->wakes, 0);
-  // Who waited before is answered by what happens afterwards.
+  // A request that waited before the move completes after it.
   const auto fetched = broker.fetch_as(kTwo, produced);
   ASSERT_TRUE(fetched.ok());
   EXPECT_EQ(broker.acks, std::vector<ErrorCode>(static_cast<size_t>(produced), ErrorCode::NONE));
@@ -51,7 +51,7 @@ TEST(MovingReplica, ALeaderGoesOn) {
   EXPECT_EQ(broker.log_end(), Offset(produced + 1));
 }
 
-// Producers wait for this broker's device, and the copy has to be there before they are answered.
+// Producers wait for the local fsync, so the copy must be on disk before they get a response.
 TEST(MovingReplica, ADurableLeaderAnswersAll) {
   LogConfig durable;
   durable.flush_messages = 1;
