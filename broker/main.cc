@@ -132,7 +132,7 @@ void share_heap() {
 int main(int argc, char** argv) {
   const Result<CommandLine> command_line = parse_command_line({argv + 1, argv + argc});
   hide_secret_arguments({argv + 1, argv + argc});
-  if (!command_line) return refuse(command_line.error().message + "\n" + command_line_usage());
+  if (!command_line) return refuse(command_line.error().message);
   if (command_line->help) {
     std::puts(command_line_help().c_str());
     return 0;
