@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "broker/disk/cold_read_pool.h"
 #include "broker/fetch/segment_source.h"
 #include "broker/node/deleted_topics.h"
 
@@ -31,8 +30,7 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
       topic_creator_({context.loop(), context.services().get<ZookeeperSession>(),
                       context.configuration(), context.view(), context.ports().random}) {
   fetch_reader_.add_source(std::make_unique<SegmentSource>());
-  context.services().provide(traffic_, fetch_reader_, context.ports().cold_reads, scratches_,
-                             topic_creator_);
+  context.services().provide(traffic_, fetch_reader_, scratches_, topic_creator_);
 }
 
 void RequestSubsystem::tick() {

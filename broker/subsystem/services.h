@@ -13,7 +13,6 @@ namespace quokka {
 
 class Authorizer;
 class ClientQuotas;
-class ColdReadPool;
 class ConfigStore;
 class Configuration;
 class ControlRequests;
@@ -102,7 +101,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,
                                      // requests
-                                     FetchReader, ColdReadPool, TopicCreator, Traffic, ScratchPool,
+                                     FetchReader, TopicCreator, Traffic, ScratchPool,
                                      // diagnosis
                                      Explainer> {};
 

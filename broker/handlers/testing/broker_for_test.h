@@ -122,7 +122,7 @@ struct BrokerForTest {
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
-    services->provide(*fetch_reader, cold_reads, *topic_creator, traffic, scratches, explainer);
+    services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
   }
 
   void set_properties(Properties properties) {
