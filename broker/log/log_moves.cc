@@ -22,7 +22,7 @@ void LogMoves::resume() {
   for (const FutureLogPtr& future : ports_.logs.futures()) {
     const PartitionLogPtr original = ports_.logs.find(future->partition);
     if (!original) continue;  // LogTable::create uses the copy
-    log_info("Going on to move {} from {} to {}, which was not finished when the broker ended",
+    log_info("Resuming the move of {} from {} to {}, which was unfinished at the last shutdown",
              future->partition, original->health()->path(), future->health->path());
     enqueue(std::make_shared<Move>(original, future));
   }

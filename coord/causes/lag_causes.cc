@@ -182,7 +182,7 @@ Problems find_late_groups(const std::vector<GroupLag>& groups) {
                         "It has " + records_text(group->records().value_or(1)) +
                             " to read. The oldest one is " + duration_text(of_seconds(seconds)) +
                             " old." + (group->members == 0 ? " The group has no members." : ""),
-                        "quokka explain tells why if you name the group with --group."});
+                        "quokka explain shows the cause if you name the group with --group."});
   return problems;
 }
 

@@ -138,7 +138,7 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     if (incoming.size() >= 4 && incoming.size() == wanted)
       return on_frame(*this, std::exchange(incoming, {}));
     if (wanted > kLoginFrameBytesMax)
-      return fail("the answer is none of ZooKeeper's; is this the right port?");
+      return fail("the response is not from ZooKeeper; is this the right port?");
     const size_t had = incoming.size();
     incoming.resize(wanted);
     remote->read_some(MutableBytes(incoming).subspan(had),
