@@ -19,7 +19,14 @@ VERSION ?= $(shell sed -n 's/.* kVersion = "\(.*\)";/\1/p' protocol/base/version
 COMMIT ?= $(shell git rev-parse --short=7 HEAD 2> /dev/null || echo unknown)
 
 CPPFLAGS += -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DTHREADED
-CXXFLAGS += -std=c++20 -pthread -Wall -Wextra -Wconversion -Wshadow $(if $(filter 1-release,$(WERROR)-$(VARIANT)),-Werror)
+CXXFLAGS += -std=c++20 -pthread
+# The analyses behind g++'s warnings lengthen the release build, so it runs them only with WERROR=1.
+WARNINGS := -Wall -Wextra -Wconversion -Wshadow
+ifneq ($(VARIANT),release)
+  CXXFLAGS += $(WARNINGS)
+else ifeq ($(WERROR),1)
+  CXXFLAGS += $(WARNINGS) -Werror
+endif
 LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lxxhash -lzstd -lpcre2-8 -lspdlog -lfmt -lssl -lcrypto -lpthread
 
 # Tests are not optimized, which halves the time of their build; what they test is.
@@ -33,6 +40,8 @@ ifneq ($(filter release guards,$(VARIANT)),)
   CXXFLAGS += -O2 -g1 -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
   # Sources of a batch are no headers.
   CXXFLAGS += -Wno-subobject-linkage
+  # g++ starts to collect garbage at 1 GB instead of 256 MB, which shortens the build.
+  CXXFLAGS += --param=ggc-min-heapsize=524288
   TEST_CXXFLAGS := -O0
 else ifeq ($(VARIANT),asan)
   # Of clang, which builds it in half the time; good for the fuzzers too, and locks are analysed by the way.
@@ -66,15 +75,27 @@ UNIT_TESTS := $(filter-out integration-tests/%,$(TESTS))
 PRELOADS := $(filter integration-tests/faults/preload/%,$(SOURCES))
 LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOADS),$(SOURCES))
 
-# Sources of one folder are compiled in batches, up to BATCH of them as if they were one file, because most of the time goes into what they all
-# include. So their anonymous namespaces must not have a name twice. `make clean; make BATCH=1` compiles each source alone.
-BATCH ?= 24
+# The release build compiles the sources that handle records with -O2. All others get -O1, which
+# compiles in two thirds of the time.
+HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
+  replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
+  tools/client
+HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc produce.cc)
+
+# Up to BATCH sources of one folder are compiled as one translation unit, because most of the time
+# goes into the headers that they share. Their anonymous namespaces must therefore not repeat a
+# name. `make clean; make BATCH=1` compiles each source alone. The integration tests repeat some
+# names, and keep a batch size that separates them.
+BATCH ?= $(if $(filter integration-tests/%,$(1)),24,64)
 empty :=
 space := $(empty) $(empty)
 # A batch is one word: a.cc|b.cc|c.cc.
 batches_in_order = $(if $(1),$(subst $(space),|,$(wordlist 1,$(BATCH),$(1))) \
   $(call batches_in_order,$(wordlist 2,$(words $(1)),$(wordlist $(BATCH),$(words $(1)),$(1)))))
-batches = $(foreach folder,$(sort $(dir $(1))),$(call batches_in_order,$(filter $(wildcard $(folder)*.cc),$(1))))
+batches_by_folder = $(foreach folder,$(sort $(dir $(1))), \
+  $(call batches_in_order,$(filter $(wildcard $(folder)*.cc),$(1))))
+batches = $(call batches_by_folder,$(filter $(HOT),$(1))) \
+  $(call batches_by_folder,$(filter-out $(HOT),$(1)))
 sources_in = $(subst |, ,$(1))
 # Named after the first and the last source, so that a name never stands for another choice of the same files.
 object_of = $(OUT)/$(basename $(firstword $(call sources_in,$(1))))$(if $(findstring |,$(1)),..$(notdir $(basename $(lastword $(call sources_in,$(1)))))).o
@@ -88,7 +109,8 @@ ROOMS := integration-tests testing tools broker coord protocol
 archives = $(foreach r,$(1),$(if $(call library_of,$(r)),$(OUT)/lib$(r).a))
 ARCHIVES := $(call archives,testing tools broker coord protocol)
 
-PROGRAMS := $(patsubst broker/main.cc,$(OUT)/quokka-broker,$(patsubst tools/main.cc,$(OUT)/quokka-tools,$(filter broker/main.cc tools/main.cc,$(MAINS))))
+# The tools come first, because a build that ends with their largest batch leaves CPUs idle.
+PROGRAMS := $(OUT)/quokka-tools $(OUT)/quokka-broker
 
 # One test program a folder.
 UNIT_FOLDERS := $(sort $(patsubst %/,%,$(dir $(UNIT_TESTS))))
@@ -139,11 +161,8 @@ $(call object_of,$(1)): $(call sources_in,$(1)) $(if $(filter %_test.cc,$(call s
 endef
 $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rule,$(batch)))))
 
-# These folders are on no path of a record, and -O1 shortens the first build.
-RARELY_RUN := broker/admin broker/config broker/dashboard broker/insight broker/node coord/causes coord/configs coord/registration \
-  tools/commands
 ifeq ($(VARIANT),release)
-$(filter $(addsuffix /%,$(RARELY_RUN:%=$(OUT)/%)),$(foreach room,$(ROOMS),$(call library_of,$(room)))): OPTIMIZATION := -O1
+$(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := -O1
 endif
 
 # The page of the dashboard is compiled in.

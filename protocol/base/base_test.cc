@@ -52,6 +52,27 @@ TEST(ResultTest, HoldsAValueOrAnError) {
   EXPECT_DEATH((void)bad.value(), "why");
 }
 
+TEST(ResultTest, CopiesAndAssignmentsReleaseThePreviousValue) {
+  static_assert(!std::is_copy_constructible_v<Result<std::unique_ptr<int>>>);
+  const auto shared = std::make_shared<int>(7);
+  const Error error{ErrorCode::CORRUPT_MESSAGE, std::string(100, 'x')};
+  {
+    Result<std::shared_ptr<int>> first = shared;
+    Result<std::shared_ptr<int>> second = first;
+    EXPECT_EQ(shared.use_count(), 3);
+    first = error;
+    EXPECT_EQ(shared.use_count(), 2);
+    first = first.error();
+    const Result<std::shared_ptr<int>> failed = first;
+    EXPECT_EQ(failed.error().message, error.message);
+    first = std::move(second);
+    EXPECT_EQ(*first, shared);
+    first = *first;
+    EXPECT_EQ(shared.use_count(), 2);
+  }
+  EXPECT_EQ(shared.use_count(), 1);
+}
+
 TEST(FunctionTest, OwnsWhatItNeeds) {
   auto value = std::make_unique<int>(5);
   Function<int(int)> add = [v = std::move(value)](int x) { return *v + x; };

@@ -1,9 +1,10 @@
 // A value or an error: how functions report operating errors. Programmer errors assert (check.h).
 #pragma once
 
+#include <new>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "protocol/base/check.h"
 #include "protocol/base/error_code.h"
@@ -23,41 +24,75 @@ inline Error invalid_request(std::string message) { return {ErrorCode::INVALID_R
 
 [[noreturn]] void fail_without_value(const Error& error);
 
+// The state is a union because the build instantiates hundreds of these types, and std::variant
+// takes several times as long to compile.
 template <class T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}      // NOLINT: implicit by design
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT: implicit by design
+  Result(T value) : value_(std::move(value)), ok_(true) {}       // NOLINT: implicit by design
+  Result(Error error) : error_(std::move(error)), ok_(false) {}  // NOLINT: implicit by design
 
-  bool ok() const { return state_.index() == 0; }
+  Result(const Result& other) requires std::is_copy_constructible_v<T> : ok_(other.ok_) {
+    if (ok_) {
+      new (&value_) T(other.value_);
+    } else {
+      new (&error_) Error(other.error_);
+    }
+  }
+  Result(Result&& other) noexcept { move_from(other); }
+  // The argument is a value, so that it can be made from this result or a part of it.
+  Result& operator=(Result other) noexcept {
+    destroy();
+    move_from(other);
+    return *this;
+  }
+  ~Result() { destroy(); }
+
+  bool ok() const { return ok_; }
   explicit operator bool() const { return ok(); }
 
   T& value() & {
     if (!ok()) [[unlikely]]
-      fail_without_value(std::get<1>(state_));
-    return *std::get_if<0>(&state_);
+      fail_without_value(error_);
+    return value_;
   }
   const T& value() const& {
     if (!ok()) [[unlikely]]
-      fail_without_value(std::get<1>(state_));
-    return *std::get_if<0>(&state_);
+      fail_without_value(error_);
+    return value_;
   }
-  T&& value() && {
-    if (!ok()) [[unlikely]]
-      fail_without_value(std::get<1>(state_));
-    return std::move(*std::get_if<0>(&state_));
-  }
+  T&& value() && { return std::move(value()); }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
   T&& operator*() && { return std::move(*this).value(); }
   T* operator->() { return &value(); }
   const T* operator->() const { return &value(); }
 
-  const Error& error() const { QUOKKA_CHECK(!ok(), "no error in this result"); return std::get<1>(state_); }
+  const Error& error() const { QUOKKA_CHECK(!ok(), "no error in this result"); return error_; }
   ErrorCode code() const { return ok() ? ErrorCode::NONE : error().code; }
 
  private:
-  std::variant<T, Error> state_;
+  void move_from(Result& other) noexcept {
+    ok_ = other.ok_;
+    if (ok_) {
+      new (&value_) T(std::move(other.value_));
+    } else {
+      new (&error_) Error(std::move(other.error_));
+    }
+  }
+  void destroy() noexcept {
+    if (ok_) {
+      value_.~T();
+    } else {
+      error_.~Error();
+    }
+  }
+
+  union {
+    T value_;
+    Error error_;
+  };
+  bool ok_;
 };
 
 template <>
