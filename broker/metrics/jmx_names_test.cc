@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <ctime>
+#include <limits>
 
 #include "broker/metrics/registry.h"
 
@@ -68,26 +70,33 @@ TEST(JmxNames, SamplesOfAMetricStandTogetherBelowOneHeading) {
             "# TYPE process_open_fds gauge\nprocess_open_fds 9\n");
 }
 
-#ifndef QUOKKA_SANITIZED
-// The goal for a scrape is 50 ms, which registry_bench measures. This test catches only large
-// regressions, so that it passes on a busy machine.
-TEST(JmxNames, AScrapeOfFortyThousandPartitionsIsCheap) {
+// Returns the CPU time of the fastest of three scrapes, in clock ticks.
+double scrape_cpu_time(int partitions) {
   std::vector<std::string> labels;
   for (const char* name : {"Size", "LogStartOffset", "LogEndOffset"})
-    for (int i = 0; i < 40000; ++i)
+    for (int i = 0; i < partitions; ++i)
       labels.push_back(label_text(name, {{"topic", "topic-" + std::to_string(i / 10)},
                                          {"partition", std::to_string(i % 10)}}));
   Registry registry;
   registry.collect([&](MetricSink& sink) {
     for (const std::string& text : labels) sink.gauge_of_text("kafka_log_Log", text, 123456);
   });
-  const std::clock_t begin = std::clock();
-  const std::string text = in_jmx_names(registry.render());
-  EXPECT_LT(1000.0 * static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC, 250)
-      << "ms of the processor";
-  EXPECT_GT(text.size(), labels.size() * 40);
+  std::clock_t fastest = std::numeric_limits<std::clock_t>::max();
+  for (int round = 0; round < 3; ++round) {
+    const std::clock_t begin = std::clock();
+    const std::string text = in_jmx_names(registry.render());
+    fastest = std::min(fastest, std::clock() - begin);
+    EXPECT_GT(text.size(), labels.size() * 40);
+  }
+  return static_cast<double>(fastest);
 }
-#endif
+
+// The test compares two sizes, so that it holds on any machine and in any build variant.
+// registry_bench measures the absolute time. The factor is 20 for linear cost and 400 for
+// quadratic cost.
+TEST(JmxNames, TheCostOfAScrapeGrowsLinearlyWithPartitions) {
+  EXPECT_LT(scrape_cpu_time(20000), 100 * scrape_cpu_time(1000));
+}
 
 TEST(JmxNames, ALabelValueIsNotTakenForTheNameLabel) {
   Registry registry;
