@@ -1,10 +1,13 @@
-# Quokka's build: one file, non-recursive. `make -j2` builds a release; VARIANT=debug|asan|tsan builds beside it.
+# Quokka's build is this one non-recursive Makefile. `make -j2` builds the release variant, and
+# VARIANT=debug|asan|tsan builds another one beside it.
 #
-#   all unit-test integration-test install-test mixed-test short-mixed-test faults simulation broken-guards check tidy format
-#   compile_commands.json asan tsan thread-safety fuzz bench install deb tar clean
+#   all unit-test integration-test install-test mixed-test short-mixed-test faults simulation
+#   broken-guards check tidy format compile_commands.json asan tsan thread-safety fuzz bench install
+#   deb tar clean
 #
-# Sources are found by their place and name: x_test.cc is a unit test of its folder, x_fuzz.cc a libFuzzer target, x_bench.cc a benchmark,
-# a main.cc a program; all else goes into the library of its top-level folder.
+# Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
+# libFuzzer target, x_bench.cc a benchmark and main.cc a program. All other sources go into the
+# library of their top-level folder.
 
 VARIANT ?= release
 WERROR ?= 0
@@ -29,22 +32,23 @@ else ifeq ($(WERROR),1)
 endif
 LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lxxhash -lzstd -lpcre2-8 -lspdlog -lfmt -lssl -lcrypto -lpthread
 
-# Tests are not optimized, which halves the time of their build; what they test is.
+# Tests are compiled without optimization, which halves their build time.
 TEST_CXXFLAGS :=
 ifneq ($(filter release guards,$(VARIANT)),)
   # `guards` is the release build with the switches of protocol/base/guard.h.
   CXX := g++
   CPPFLAGS += $(if $(filter guards,$(VARIANT)),-DQUOKKA_GUARD_SWITCHES)
-  # g++ 14 sees uninitialized values in std::variant where there are none, and g++ 12 wrong copies in std::string, which it reports from
-  # precompiled headers only. AddressSanitizer looks for such copies in the other build.
+  # These warnings have false positives: in std::variant with g++ 14, and in std::string with g++ 12
+  # and precompiled headers. The asan variant detects real overflows.
   CXXFLAGS += -O2 -g1 -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
-  # Sources of a batch are no headers.
+  # g++ mistakes the included sources of a batch for headers.
   CXXFLAGS += -Wno-subobject-linkage
   # g++ starts to collect garbage at 1 GB instead of 256 MB, which shortens the build.
   CXXFLAGS += --param=ggc-min-heapsize=524288
   TEST_CXXFLAGS := -O0
 else ifeq ($(VARIANT),asan)
-  # Of clang, which builds it in half the time; good for the fuzzers too, and locks are analysed by the way.
+  # This variant uses clang, which builds it in half the time, provides libFuzzer and analyses
+  # locks.
   CXX := $(CLANGXX)
   CPPFLAGS += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
   CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined \
@@ -97,14 +101,15 @@ batches_by_folder = $(foreach folder,$(sort $(dir $(1))), \
 batches = $(call batches_by_folder,$(filter $(HOT),$(1))) \
   $(call batches_by_folder,$(filter-out $(HOT),$(1)))
 sources_in = $(subst |, ,$(1))
-# Named after the first and the last source, so that a name never stands for another choice of the same files.
+# An object is named after its first and last source, so that another batch size does not reuse it.
 object_of = $(OUT)/$(basename $(firstword $(call sources_in,$(1))))$(if $(findstring |,$(1)),..$(notdir $(basename $(lastword $(call sources_in,$(1)))))).o
 objects = $(foreach batch,$(call batches,$(1)),$(call object_of,$(batch)))
 BATCHES := $(call batches,$(LIBRARY_SOURCES)) $(call batches,$(TESTS))
-# Fakes and harnesses lie in folders named testing/. They have a library of their own, which no program of the product links.
+# Fakes and harnesses are in folders named testing/. They have a library of their own, which no
+# program of the product links.
 FAKES := $(foreach source,$(LIBRARY_SOURCES),$(if $(findstring /testing/,$(source)),$(source)))
 library_of = $(call objects,$(if $(filter testing,$(1)),$(FAKES),$(filter-out $(FAKES),$(filter $(1)/%,$(LIBRARY_SOURCES)))))
-# Whole archives are not needed: every program is linked from these in the direction of the rooms.
+# The top-level folders, in link order. A folder depends only on those after it.
 ROOMS := integration-tests testing tools broker coord protocol
 archives = $(foreach r,$(1),$(if $(call library_of,$(r)),$(OUT)/lib$(r).a))
 ARCHIVES := $(call archives,testing tools broker coord protocol)
@@ -112,7 +117,7 @@ ARCHIVES := $(call archives,testing tools broker coord protocol)
 # The tools come first, because a build that ends with their largest batch leaves CPUs idle.
 PROGRAMS := $(OUT)/quokka-tools $(OUT)/quokka-broker
 
-# One test program a folder.
+# Each folder has one test program.
 UNIT_FOLDERS := $(sort $(patsubst %/,%,$(dir $(UNIT_TESTS))))
 UNIT_PROGRAMS := $(patsubst %,$(OUT)/%/unit-tests,$(UNIT_FOLDERS))
 INTEGRATION_FOLDERS := $(sort $(patsubst %/,%,$(dir $(filter integration-tests/%,$(TESTS)))))
@@ -127,15 +132,15 @@ BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
 all: $(PROGRAMS)
 
-# What most sources include of the libraries is parsed once: for tests, and with other flags for the rest. g++ finds x.h.gch when x.h is
-# included, and clang takes the file itself.
+# The headers that most sources include are precompiled, once for the tests and once for the rest.
+# g++ finds x.h.gch when x.h is included, and clang takes the name of the precompiled file.
 PRECOMPILED := $(OUT)/precompiled.h.gch
 TEST_PRECOMPILED := $(OUT)/precompiled_test.h.gch
 include_precompiled = $(if $(findstring clang,$(CXX)),-include-pch $(1),-include $(1:.gch=))
 export CCACHE_SLOPPINESS := pch_defines,time_macros
-# No two precompiled headers are equal; to ccache they are if the text in them is.
+# Precompiled headers are not reproducible, so ccache compares a checksum of their source text.
 export CCACHE_PCH_EXTSUM := 1
-# A clean clone in another folder takes what was compiled before.
+# A clone in another directory reuses the cached objects.
 export CCACHE_NOHASHDIR := 1
 
 $(TEST_PRECOMPILED): PRECOMPILED_FLAGS := $(TEST_CXXFLAGS)
@@ -168,7 +173,7 @@ endif
 # The page of the dashboard is compiled in.
 $(filter $(OUT)/broker/dashboard/%,$(call library_of,broker)): $(wildcard broker/dashboard/*.html broker/dashboard/*.css broker/dashboard/*.js)
 
-# The file is written only when the commit has changed, so that nothing is linked again without need.
+# The file is written only when the commit has changed, which avoids needless linking.
 $(OUT)/commit.cc: always
 	@mkdir -p $(@D)
 	@echo 'namespace quokka { extern const char* const kCommit = "$(COMMIT)"; }' > $@.$$$$; \
@@ -190,8 +195,8 @@ $(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(call 
 	$(LINK) $(LIBS)
 $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
-# Programs of `make tar` find the libraries that they bring along. OpenSSL is linked into them, and not exported, so that the Kerberos library and
-# libcurl of the machine can load their own.
+# The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
+# exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
 $(PORTABLE_PROGRAMS): LDFLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
 $(PORTABLE_PROGRAMS): LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
@@ -199,7 +204,8 @@ $(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc
 	$(LINK) $(LIBS) -lgtest_main -lgmock -lgtest
 $(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(call archives,$(ROOMS))
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest_main -lgmock -lgtest
-# Loaded into a broker under test; without sanitizers, which must come first.
+# Tests preload these libraries into a broker. They are built without sanitizers, whose runtime
+# would have to be loaded first.
 PRELOAD_LIBRARIES := $(patsubst integration-tests/faults/preload/%.cc,$(OUT)/integration-tests/faults/%.so,$(PRELOADS))
 $(PRELOAD_LIBRARIES): $(OUT)/integration-tests/faults/%.so: integration-tests/faults/preload/%.cc
 	@mkdir -p $(@D)
@@ -208,7 +214,7 @@ $(OUT)/integration-tests/faults/integration-tests $(OUT)/integration-tests/situa
 FAULT_MATRIX := $(OUT)/integration-tests/faults/matrix
 $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS))
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest
-# A fuzzer needs its own folder's archive and those below, not a build of everything under sanitizers.
+# A fuzzer links only the libraries that its folder depends on, which shortens its build.
 rooms_of_protocol := protocol
 rooms_of_coord := coord protocol
 rooms_of_broker := broker coord protocol
@@ -225,7 +231,8 @@ ROOM ?=
 unit-programs: $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 unit-test: unit-programs
 	@scripts/dev/run_tests.py -j "$$(nproc)" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
-# Those of mixed/ need a tree of Apache Kafka. `GTEST_FILTER='*Killed*' make mixed-test RUNS=2`: 24 kills, twice 6 in each of two clusters.
+# The tests in mixed/ need an Apache Kafka installation. For example, `GTEST_FILTER='*Killed*' make
+# mixed-test RUNS=2` kills 6 brokers per run in each of two clusters.
 MIXED_TEST := $(OUT)/integration-tests/mixed/integration-tests
 integration-programs: all $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 install-test: all $(PORTABLE_PROGRAMS)
@@ -246,8 +253,8 @@ short-mixed-test: mixed-program
 	@integration-tests/mixed/lay-out-kafka.sh build/kafka-tree
 	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=TwoQuokkaOneKafka/%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
 
-# `make simulation SEEDS=1-100`: whole clusters in one thread, from seeds, in two processes. TRACE=1 tells what happens,
-# ONLY=kill causes no other fault, which happen for DISTURBED seconds.
+# `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
+# events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.
 SEEDS ?= 1-20
 SIMULATE := $(OUT)/integration-tests/simulation/simulate
 SIMULATION := $(OUT)/integration-tests/simulation/main.o $(call objects,$(filter integration-tests/simulation/%,$(LIBRARY_SOURCES)))
@@ -256,14 +263,14 @@ $(SIMULATE): $(SIMULATION) $(ARCHIVES)
 simulation: $(SIMULATE)
 	@$< $(SEEDS) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
 
-# `make faults RUNS=10 ROWS=F1,F4`: rows of the fault table; the report lies in build/.
+# `make faults RUNS=10 ROWS=F1,F4` runs rows of the fault table and writes a report to build/.
 RUNS ?= 1
 ROWS ?=
 faults: all $(FAULT_MATRIX) $(PRELOAD_LIBRARIES)
 	$(FAULT_MATRIX) build/faults.md $(RUNS) "$(ROWS)" $(SEED)
 
-# `make broken-guards GUARDS=H14`: each guard of integration-tests/hazards.md is switched off, and the tests it names must turn red. With
-# GUARDS="--simulation H4" simulated clusters must find it.
+# `make broken-guards GUARDS=H14` disables a guard of integration-tests/hazards.md and expects its
+# tests to fail. With GUARDS="--simulation H4", the simulation must detect the fault.
 GUARDS ?=
 broken-guards:
 	+@$(MAKE) --no-print-directory $(if $(findstring --simulation,$(GUARDS)),VARIANT=guards build/guards/$(SIMULATE:$(OUT)/%=%),VARIANT=asan unit-programs)
@@ -277,12 +284,12 @@ tidy:
 	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
 format:
 	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh --fix
-# For editors and clangd. It lists each source alone, although the build compiles them in batches.
+# Editors and clangd read this file. It lists each source alone, although the build uses batches.
 compile_commands.json:
 	@{ separator='['; for source in $(SOURCES); do \
 	  printf '%s\n{"directory": "%s", "file": "%s", "command": "%s -c %s"}' "$$separator" '$(CURDIR)' $$source \
 	    '$(CXX) $(CPPFLAGS) -std=c++20 -Wall -Wextra' $$source; separator=,; done; printf '\n]\n'; } > $@
-# For tidy.sh: the sources that are compiled together, on a line.
+# Prints each batch on a line, for tidy.sh.
 batches:
 	@printf '%s\n' $(foreach batch,$(BATCHES),'$(batch)')
 
@@ -302,7 +309,7 @@ bench: $(BENCH_PROGRAMS) all
 	@for program in $(BENCH_PROGRAMS); do $$program || exit 1; done
 	@scripts/bench.py
 
-# What belongs to the tree stays there.
+# Scripts that work only in the source tree are not installed.
 USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh,$(wildcard scripts/*.sh))
 BIN := $(DESTDIR)$(PREFIX)/bin
 SHARED := $(DESTDIR)$(PREFIX)/share/quokka
@@ -312,13 +319,14 @@ install: all
 	install -d "$(BIN)" "$(SHARED)/scripts" "$(SHARED)/config"
 	install -m 755 $(PROGRAMS) "$(BIN)"
 	install -m 755 $(USER_SCRIPTS) "$(SHARED)/scripts"
-	@# Settings of an earlier installation are the user's by now.
+	@# Existing configuration files are kept, because the user may have edited them.
 	for file in config/*; do [ -e "$(SHARED)/$$file" ] || install -m 644 "$$file" "$(SHARED)/config" || exit 1; done
 	ln -sfn scripts "$(SHARED)/bin"
-	@# Kafka's places: its scripts in bin/, and config/ beside it, unless the system has its settings elsewhere.
+	@# As in Kafka, the scripts are in bin/ with config/ beside it, except below /usr.
 	for script in $(filter scripts/kafka-% scripts/zookeeper-% scripts/connect-% scripts/trogdor.sh,$(USER_SCRIPTS)); do ln -sf "../share/quokka/$$script" "$(BIN)" || exit 1; done
 	ln -sf quokka-tools "$(BIN)/quokka"
-	@# The tools write their man pages and completions themselves. bash looks for a file with the name of the command.
+	@# The tools generate their man pages and completions. bash looks for a completion file with
+	@# the name of the command.
 	install -d "$(MAN)" "$(COMPLETIONS)" "$(DESTDIR)$(PREFIX)/share/zsh/site-functions"
 	$(OUT)/quokka-tools --completion bash > "$(COMPLETIONS)/quokka-tools"
 	$(OUT)/quokka-tools --completion zsh > "$(DESTDIR)$(PREFIX)/share/zsh/site-functions/_quokka"
@@ -326,7 +334,8 @@ install: all
 	  $(OUT)/quokka-tools --man $$tool > "$(MAN)/$$tool.1" && ln -sf quokka-tools "$(COMPLETIONS)/$$tool.sh" || exit 1; done
 	[ "$(PREFIX)" = /usr ] || [ -e "$(DESTDIR)$(PREFIX)/config" ] || ln -sfn share/quokka/config "$(DESTDIR)$(PREFIX)/config"
 
-# Packages are built for the machines they are built on: Debian's, and any Linux whose C library is not older.
+# The Debian package runs on the release that built it. The archive runs on any Linux whose C
+# library is at least as new.
 deb: all
 	+@scripts/package/make-deb.sh "$(VERSION)"
 tar: all $(PORTABLE_PROGRAMS)
