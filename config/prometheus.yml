@@ -1,4 +1,5 @@
-# Configuration of Prometheus for a local cluster (scripts/cluster-start.sh): prometheus --config.file=config/prometheus.yml
+# Configures Prometheus for a local cluster from scripts/cluster-start.sh:
+#   prometheus --config.file=config/prometheus.yml
 # For brokers on other machines set quokka.admin.host and a password, as docs/metrics.md describes.
 global:
   scrape_interval: 15s

@@ -1,11 +1,15 @@
-// Shows text and table rows, and changes only what differs, so that focus, selection and scroll position stay.
+// Renders text and table rows. It changes only what differs, which preserves the focus, the
+// selection and the scroll position.
 //
-// Whatever is shown is text, never markup: names of topics, groups and clients are chosen by others. A text is a string or a list of parts, and a part
-// a string or {text, kind}. `kind` is a class of the style sheet; 'name' keeps a text of another writing direction from mixing with what follows.
+// Content is always inserted as text and never as markup, because users choose the names of topics,
+// groups and clients. A text is a string or a list of parts, and a part is a string or
+// {text, kind}. `kind` is a CSS class. The class 'name' isolates right-to-left text from the rest.
 
 function element(part) {
   if (typeof part !== 'object') return String(part);
-  const made = document.createElement(part.opens ? 'button' : part.link ? 'a' : part.kind?.startsWith('name') ? 'bdi' : 'span');
+  const made = document.createElement(
+    part.opens ? 'button' : part.link ? 'a' : part.kind?.startsWith('name') ? 'bdi' : 'span',
+  );
   made.className = part.kind ?? '';
   made.textContent = part.text;
   if (part.title) made.title = part.title;
@@ -28,7 +32,7 @@ export function show(place, text) {
   if (hadFocus) place.querySelector('button')?.focus();
 }
 
-function fill(row, { cells, detail }, headings) {
+function fill(row, {cells, detail}, headings) {
   if (detail) {
     if (!row.firstChild) row.append(document.createElement('td'));
     row.className = 'detail';
@@ -66,7 +70,8 @@ export function showRows(table, rows) {
     else body.insertBefore(row, next);
   }
   for (const gone of known.values()) gone.remove();
-  if (focused !== document.activeElement && body.contains(focused)) focused.focus({ preventScroll: true });
+  if (focused !== document.activeElement && body.contains(focused))
+    focused.focus({preventScroll: true});
 }
 
 // A table below another row. `headings`: [[title, class], ...].

@@ -19,19 +19,29 @@ export const perSecond = (value) => `${amount(value)}/s`;
 export const bytes = (value) => joined(scaled(value, 1000, ['B', 'kB', 'MB', 'GB', 'TB', 'PB']));
 export const bytesPerSecond = (value) => `${bytes(value)}/s`;
 export const percent = (value) => `${scaled(value, Infinity, [''])[0]} %`;
-export const milliseconds = (value) => (value >= 999.5 ? `${scaled(value / 1000, Infinity, [''])[0]} s` : `${scaled(value, Infinity, [''])[0]} ms`);
+export const milliseconds = (value) =>
+  value >= 999.5
+    ? `${scaled(value / 1000, Infinity, [''])[0]} s`
+    : `${scaled(value, Infinity, [''])[0]} ms`;
 
 // 1,234,567
 export const count = (value) => value.toLocaleString('en');
-export const counted = (value, one, many = `${one}s`) => `${count(value)} ${value === 1 ? one : many}`;
+export const counted = (value, one, many = `${one}s`) =>
+  `${count(value)} ${value === 1 ? one : many}`;
 
 export function duration(seconds) {
-  for (const [size, unit] of [[86400, 'd'], [3600, 'h'], [60, 'min']]) {
+  for (const [size, unit] of [
+    [86400, 'd'],
+    [3600, 'h'],
+    [60, 'min'],
+  ]) {
     if (seconds >= 2 * size) return `${Math.round(seconds / size)} ${unit}`;
   }
   return `${seconds < 10 ? Number(seconds.toFixed(1)) : Math.round(seconds)} s`;
 }
 
 // Uses the browser's time zone.
-export const clock = (ms, parts = { hour: '2-digit', minute: '2-digit' }) => new Date(ms).toLocaleTimeString('en-GB', parts);
-export const clockWithSeconds = (ms) => clock(ms, { hour: '2-digit', minute: '2-digit', second: '2-digit' });
+export const clock = (ms, parts = {hour: '2-digit', minute: '2-digit'}) =>
+  new Date(ms).toLocaleTimeString('en-GB', parts);
+export const clockWithSeconds = (ms) =>
+  clock(ms, {hour: '2-digit', minute: '2-digit', second: '2-digit'});

@@ -100,10 +100,10 @@ TEST_F(DashboardTest, ShowsProblemsAndThatTheBrokerDoesNotAnswer) {
   EXPECT_TRUE(shows("Broker 2 is down") || shows("no leader")) << browser->text();
   EXPECT_THAT(browser->errors(), IsEmpty());
   cluster->broker(1).pause();
-  EXPECT_TRUE(shows("has not answered since")) << browser->text();
+  EXPECT_TRUE(shows("has not responded since")) << browser->text();
   cluster->broker(1).resume();
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
-    return browser->text().find("has not answered since") == std::string::npos;
+    return browser->text().find("has not responded since") == std::string::npos;
   })) << browser->text();
   cluster->start_broker(2);
   cluster->wait_until_ready(2);

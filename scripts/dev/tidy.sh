@@ -90,6 +90,11 @@ check "$python" 100 ruff check --quiet --config .ruff.toml
 check "$python" 100 ruff format --quiet --check --config .ruff.toml
 check "$python_without_tests" 1000 mypy --strict --no-error-summary --cache-dir build/mypy
 check "$scripts" 100 shellcheck -x
+# No formatter limits the line length of these languages.
+# shellcheck disable=SC2016
+check "$(newer_files '*.sh' '*.js' '*.css' '*.yml')" 1000 awk '
+  length > 100 { print FILENAME ":" FNR ": the line is longer than 100 columns"; long = 1 }
+  END { exit long }'
 
 if [ -n "$missing" ]; then
   echo "tidy: incomplete, because these linters are not installed:$missing. scripts/check.sh --all installs them."
