@@ -170,6 +170,9 @@ ifeq ($(VARIANT),release)
 $(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := -O1
 endif
 
+# In a batch, the constants of one source here shadow the parameters of the next.
+$(OUT)/integration-tests/faults/%.o: private CXXFLAGS += -Wno-shadow
+
 # The page of the dashboard is compiled in.
 $(filter $(OUT)/broker/dashboard/%,$(call library_of,broker)): $(wildcard broker/dashboard/*.html broker/dashboard/*.css broker/dashboard/*.js)
 
