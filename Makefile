@@ -79,8 +79,9 @@ UNIT_TESTS := $(filter-out integration-tests/%,$(TESTS))
 PRELOADS := $(filter integration-tests/faults/preload/%,$(SOURCES))
 LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOADS),$(SOURCES))
 
-# The release build compiles the sources that handle records with -O2. All others get -O1, which
-# compiles in two thirds of the time.
+# The release build compiles the sources that handle records with -O2. All others get -O1 and no
+# line tables, which saves about a third of their compile time.
+COLD_OPTIMIZATION := -O1 -g0 -fno-inline-functions-called-once
 HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
   replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
   tools/client
@@ -167,7 +168,7 @@ endef
 $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rule,$(batch)))))
 
 ifeq ($(VARIANT),release)
-$(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := -O1
+$(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := $(COLD_OPTIMIZATION)
 endif
 
 # In a batch, the constants of one source here shadow the parameters of the next.
