@@ -195,7 +195,10 @@ $(foreach r,$(ROOMS),$(eval $(call archive_rule,$(r))))
 
 LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(CXXFLAGS) $(QUICK_LINKER) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 
-$(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(call archives,broker coord protocol)
+# The linker keeps the first copy of a template function, so the -O2 objects precede the libraries.
+BROKER_HOT_SOURCES := $(filter broker/%,$(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES))))
+$(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o \
+  $(call objects,$(BROKER_HOT_SOURCES)) $(call archives,broker coord protocol)
 	$(LINK) $(LIBS)
 $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
