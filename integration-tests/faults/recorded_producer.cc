@@ -5,6 +5,20 @@
 #include "integration-tests/faults/workload.h"
 
 namespace quokka {
+namespace {
+
+// librdkafka takes NOT_LEADER_OR_FOLLOWER for "not persisted", but a leader that loses its
+// leadership also returns it for records that it has appended. A retry resolves this, unless the
+// producer gives up first: on a timeout, or on the fatal error of a sequence number out of order,
+// which purges the queues of all partitions.
+bool was_never_appended(const RdKafka::Message& message) {
+  const bool gave_up = message.err() == RdKafka::ERR__PURGE_QUEUE ||
+                       message.err() == RdKafka::ERR__MSG_TIMED_OUT ||
+                       message.err() == RdKafka::ERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
+  return !gave_up && message.status() == RdKafka::Message::MSG_STATUS_NOT_PERSISTED;
+}
+
+}  // namespace
 
 RecordedProducer::RecordedProducer(Options options, std::function<void(const Send&)> on_acknowledged)
     : options_(std::move(options)), on_acknowledged_(std::move(on_acknowledged)) {
@@ -58,7 +72,7 @@ void RecordedProducer::dr_cb(RdKafka::Message& message) {
     send.outcome = Outcome::acknowledged;
     send.offset = message.offset();
     on_acknowledged_(send);
-  } else if (message.status() == RdKafka::Message::MSG_STATUS_NOT_PERSISTED) {
+  } else if (was_never_appended(message)) {
     send.outcome = Outcome::failed;
   }
 }
