@@ -243,7 +243,7 @@ unit-test: unit-programs
 MIXED_TEST := $(OUT)/integration-tests/mixed/integration-tests
 integration-programs: all $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 install-test: all $(PORTABLE_PROGRAMS)
-	+@integration-tests/promises/install-test.sh
+	@integration-tests/promises/install-test.sh
 # Integration tests mostly wait, so more of them run at a time than there are CPUs.
 TEST_JOBS ?= 3
 integration-test: integration-programs

@@ -27,7 +27,7 @@ fail() {
 git clone -q "file://$PWD" "$work/clone"
 ln -s "$PWD/build" "$work/clone/build"
 make_in_clone() {
-  make -s -C "$work/clone" -o all -o build/release/portable/quokka-broker \
+  MAKEFLAGS="" make -s -C "$work/clone" -o all -o build/release/portable/quokka-broker \
     -o build/release/portable/quokka-tools "$@"
 }
 cd /

@@ -67,7 +67,7 @@ command -v "clang-tidy-$llvm" > /dev/null || missing+=" clang-tidy-$llvm"
 # Seconds for each file, so only for what changed. Most of them go into what the files include, so those that are compiled together are looked at
 # together: all but the last are included in it.
 read -r -a flags <<< "${CPPFLAGS:--I.}"
-tidied=$({ "${MAKE:-make}" -s --no-print-directory batches; cat <<< "$changed_sources"; } | awk -F'|' -v changed="$changed_sources" '
+tidied=$({ MAKEFLAGS="" "${MAKE:-make}" -s --no-print-directory batches; cat <<< "$changed_sources"; } | awk -F'|' -v changed="$changed_sources" '
   BEGIN { count = split(changed, names, "\n"); for (i = 1; i <= count; i++) if (names[i] != "") waits[names[i]] = 1 }
   {
     line = ""
