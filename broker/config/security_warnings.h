@@ -10,7 +10,7 @@
 
 namespace quokka {
 
-// Returns one warning for each such key in server.properties.
+// Returns one warning for each security config in server.properties that has no effect.
 std::vector<std::string> security_warnings(const Properties& given, const Listeners& listeners);
 
 }  // namespace quokka

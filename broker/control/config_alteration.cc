@@ -152,10 +152,11 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
   const std::string name = whose == SettingsOf::broker ? std::to_string(parts_.identity.id.value)
                                                        : std::string(znodes::kDefaultEntity);
   const znodes::ConfigEntity entity{znodes::ConfigType::brokers, name, std::nullopt};
-  // Cluster-wide defaults are not tried out on this broker, which may override them.
+  // A cluster-wide default is stored without checking that this broker can apply it, because a
+  // per-broker config may override it here.
   if (whose == SettingsOf::all_brokers)
     return change_config(parts_.session, entity, edit, check_only, std::move(done));
-  // A config is stored only if this broker can apply it.
+  // A per-broker config is stored only if this broker can apply it.
   change_config(parts_.session, entity, edit, true,
                 [=, parts = parts_, done = std::move(done)](Status valid) mutable {
                   if (!valid) return done(std::move(valid));

@@ -12,8 +12,8 @@ namespace {
 
 // Supported since Apache Kafka 3.0.
 constexpr int16_t kListTransactions = 0, kDescribeTransactions = 0;
-// The timeout of each of the two requests. Together they must take less than Insight::kPatience,
-// which is how long another broker waits for this one.
+// The timeout of ListTransactions and of DescribeTransactions. Together they must take less than
+// Insight::kPatience, which is how long another broker waits for this one.
 constexpr Duration kPatience = Duration::millis(500);
 
 }  // namespace

@@ -46,7 +46,8 @@ Result<ListenerSecurity> security_of(const ConfigSources& sources, const Listene
                                      const Credentials& credentials);
 Result<PeerSecurity> security_of_peers(const ConfigSources& sources, const Listeners& listeners);
 Result<AdminSecurity> security_of_admin(const ConfigSources& sources);
-// Builds all of the above that `config` needs, to validate them, and discards the results.
+// Validates the security configs: it builds the TLS and SASL settings that `config` needs, and
+// discards them.
 Status check_security(const ConfigSources& sources, const BrokerConfig& config);
 
 // Returns the principal that the other brokers see for this one, or "" if it depends on their

@@ -26,7 +26,7 @@
 namespace quokka {
 namespace {
 
-// A server that all tests share, with SASL, a TLS port and its certificates.
+// A ZooKeeper server with SASL and a TLS port, and its certificates. All tests here share it.
 class SecuredServer {
  public:
   static SecuredServer& shared() {

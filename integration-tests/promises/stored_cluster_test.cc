@@ -105,7 +105,7 @@ bool is_committed(const Row& row) {
   return row.topic != "transactions" || row.value.starts_with("committed");
 }
 
-// Returns the records that a compacted topic must keep, however much has been compacted since.
+// Returns the last record of each key, unless it is a tombstone. Compaction must keep these.
 std::map<std::string, Row> last_of_each_key(const std::vector<Row>& rows) {
   std::map<std::string, Row> last;
   for (const Row& row : rows) last[row.key] = row;

@@ -33,7 +33,7 @@ class TokenLogin {
   };
   // Does not fetch a token yet. An INVALID_CONFIG error names the key, and never shows a secret.
   static Result<std::shared_ptr<TokenLogin>> open(const Settings& settings);
-  // Like the above, but reads the settings from the properties of a client.
+  // Opens a login with the settings in the properties of a client. It fetches no token yet.
   static Result<std::shared_ptr<TokenLogin>> open(const ConfigLookup& value);
 
   // Returns a login with the latest token, or with the reason why there is none. Thread-safe.

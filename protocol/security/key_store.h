@@ -34,8 +34,9 @@ struct KeyStore {
   std::vector<Certificate> chain;  // begins with the key's own certificate
 };
 
-// `password` opens the file, and `key_password` opens the key. An empty `key_password` stands for
-// `password`. An INVALID_CONFIG error describes the problem, and never shows a password.
+// `password` is the key store's password, and `key_password` decrypts the private key. If
+// `key_password` is empty, `password` is used for both. An INVALID_CONFIG error describes the
+// problem, and never shows a password.
 Result<KeyStore> read_key_store(std::string_view content, std::string_view password,
                                 std::string_view key_password);
 
