@@ -185,6 +185,9 @@ struct BrokerConfig {
   bool quokka_admin_tls = false;
   int32_t quokka_connections_unauthenticated_max = 0;
   bool quokka_strict_config = false;
+  std::string quokka_health_host;
+  int32_t quokka_health_port = -1;  // -1: none
+  bool quokka_internal_replication_factor_adaptive = false;
 
   // Transactions
   int32_t transaction_state_log_load_buffer_size = 0;

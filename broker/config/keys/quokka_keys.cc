@@ -31,6 +31,15 @@ constexpr ConfigKey kQuokkaRows[] = {
      at_start(FIELD(BrokerConfig, quokka_connections_unauthenticated_max)),
      "Maximum number of connections per TLS or SASL listener that have not authenticated yet. At "
      "the limit, a new connection replaces the oldest."},
+    {"quokka.health.host", text, "0.0.0.0", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_health_host)),
+     "Bind address of the health port."},
+    {"quokka.health.port", int32, "-1", read_only, between(-1, 65535), at_start(FIELD(BrokerConfig, quokka_health_port)),
+     "Number of a second HTTP port that serves only /health/live and /health/ready, for the probes "
+     "of a container platform. -1 disables it."},
+    {"quokka.internal.replication.factor.adaptive", boolean, "false", read_only, any_value,
+     at_start(FIELD(BrokerConfig, quokka_internal_replication_factor_adaptive)),
+     "Whether a cluster with fewer brokers than offsets.topic.replication.factor or "
+     "transaction.state.log.replication.factor creates these topics with one replica per broker."},
     {"quokka.requests.in.flight.max", int32, "256", read_only, at_least(1), at_start(FIELD(BrokerConfig, quokka_requests_in_flight_max)),
      "Maximum number of in-flight requests per connection. At the limit, the broker stops "
      "reading from that connection."},
