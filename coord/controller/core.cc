@@ -319,6 +319,15 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
       answer.error = ErrorCode::UNKNOWN_SERVER_ERROR;
     if (answer.error == ErrorCode::NONE)
       answer.error = check_isr_proposal(request, asked, *partition, picture_);
+    if (strands_leader(request, answer.error, partition)) {
+      answer.error = ErrorCode::FENCED_LEADER_EPOCH;
+      LeaderAndIsr state = *partition->state;
+      state.leader_epoch = state.leader_epoch.next();
+      propose(effects, {tp, Cause::marked, std::move(state)});
+    }
+    // Leaders that send version 0 retry only after an error of the whole request.
+    if (request.version == 0 && answer.error == ErrorCode::NOT_CONTROLLER)
+      alter_answer_->error = answer.error;
     if (answer.error == ErrorCode::NONE) {
       answer.state = *partition->state;
       if (asked.isr != answer.state.isr || asked.recovering != answer.state.recovering) {
