@@ -101,6 +101,10 @@ struct Broker::Parts final : public CallSource {
   }
   void close_removed_listeners() override { server->close_removed_listeners(kStopDeadline); }
   void follow_security() override;
+  void prepare_inter_broker_security() override {
+    security.follow(node.current_config()->sources, coordination.wall_now());
+    security.certificates().look(coordination.wall_now());
+  }
   Status try_security(const ConfigSnapshot& wanted) override;
   void start() override { server->start(keys_served_first()); }
   void admit_clients() override { server->admit_all(); }

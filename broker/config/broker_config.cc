@@ -10,6 +10,7 @@
 #include "broker/config/broker_keys.h"
 #include "broker/config/config_rules.h"
 #include "broker/config/given_settings.h"
+#include "broker/config/kafka2_keys.h"
 #include "broker/config/listener_security_config.h"
 #include "broker/config/protocol_version.h"
 #include "broker/config/security_warnings.h"
@@ -242,10 +243,10 @@ std::vector<std::string> names_without_effect(const Properties& stored) {
 }
 
 ConfigRemarks remarks_on(const Properties& given) {
-  ConfigRemarks remarks;
+  ConfigRemarks remarks{kafka2_key_warnings(given), {}};
   for (const auto& [name, value] : given) {
     const ConfigKey* key = find_broker_key(name);
-    if (is_authorizer_key(name)) continue;
+    if (is_authorizer_key(name) || is_kafka2_key(name)) continue;
     if (!key) {
       if (is_plugin_key(name)) {
         remarks.not_acted_upon.push_back(name);

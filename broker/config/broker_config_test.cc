@@ -50,7 +50,9 @@ TEST(BrokerConfigTest, DefaultsAreKafkas) {
 
 TEST(BrokerConfigTest, TheProtocolVersionChoosesWhatOtherBrokersAreSent) {
   EXPECT_EQ(inter_broker_versions("3.9-IV0"), InterBrokerVersions());
-  EXPECT_EQ(inter_broker_versions("3.0-IV1"), (InterBrokerVersions{12, 7, 5, 7, 3, 0, false}));
+  EXPECT_EQ(inter_broker_versions("3.0-IV1"), (InterBrokerVersions{12, 7, 5, 7, 3, 0, false, false}));
+  EXPECT_EQ(inter_broker_versions("2.8-IV1"), (InterBrokerVersions{12, 6, 5, 7, 3, 0, false, false, false}));
+  EXPECT_EQ(inter_broker_versions("2.1-IV2"), inter_broker_versions("2.8-IV1"));
   EXPECT_EQ(inter_broker_versions("3.3-IV3"), inter_broker_versions("3.3-IV0"));
   EXPECT_EQ(inter_broker_versions("3.6-IV2").fetch, 15);
 }
@@ -189,7 +191,7 @@ TEST(BrokerConfigTest, WhatWouldWeakenSecurityOrDurabilityRefusesTheStartByName)
       {"alter.config.policy.class.name", "P"},
       {"principal.builder.class", "P"},
       {"config.providers", "file"},
-      {"inter.broker.protocol.version", "2.8"},
+      {"inter.broker.protocol.version", "2.0"},
   };
   for (const auto& [key, value] : refused) {
     expect_error({{key, value}}, key);

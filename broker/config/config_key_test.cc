@@ -117,9 +117,9 @@ TEST(ProtocolVersionTest, ReleasesStandForTheirHighestVersion) {
   EXPECT_EQ(full_protocol_version("2.4-IV0"), "2.4-IV0");
   EXPECT_EQ(full_protocol_version("3"), std::nullopt);
   EXPECT_EQ(full_protocol_version(""), std::nullopt);
-  EXPECT_TRUE(is_served_protocol_version("3.0-IV1"));
+  EXPECT_TRUE(is_served_protocol_version("2.1-IV1"));
   EXPECT_TRUE(is_served_protocol_version("3.9-IV0"));
-  EXPECT_FALSE(is_served_protocol_version("3.0-IV0"));
+  EXPECT_FALSE(is_served_protocol_version("2.1-IV0"));
   EXPECT_FALSE(is_served_protocol_version("4.0-IV0"));
 }
 

@@ -221,6 +221,16 @@ is set by default. [Operations](operations.md#limit-clients) shows how to set th
 | `controller_mutation_rate` | `users`, `clients` | Maximum number of partitions created or deleted per second. |
 | `connection_creation_rate` | `ips` | Maximum number of new connections per second. |
 
+## Keys of Kafka 2
+
+Kafka 3.0 removed these keys. Each gives a warning with its replacement.
+
+| key | status | meaning |
+|---|---|---|
+| `host.name`, `port` | obeyed in a cluster [taken over from Kafka 2](take-over.md#kafka-2) | The address of the PLAINTEXT listener, if `listeners` is not set. |
+| `advertised.host.name`, `advertised.port` | the same | Its advertised address, if `advertised.listeners` is not set. |
+| `quota.producer.default`, `quota.consumer.default` | no effect | Use a default [client quota](#client-quotas). |
+
 ## Other keys
 
 | key | default | status | meaning |

@@ -126,7 +126,8 @@ Status refuse_what_would_weaken(const Properties& given) {
     auto full = full_protocol_version(version->second);
     if (full && !is_served_protocol_version(*full))
       return invalid_config("inter.broker.protocol.version=" + version->second +
-                            " is not possible: brokers speak 3.0-IV1 to 3.9-IV0 here. Older clusters are upgraded to 3.0 or later first.");
+                            " is not possible: Quokka supports 2.1 to 3.9. Upgrade an older cluster to Kafka 2.1 first, or set 2.1 and give up the "
+                            "way back to the older release.");
   }
   return {};
 }

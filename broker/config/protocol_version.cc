@@ -24,16 +24,22 @@ struct Since {
 // What brokers send from a protocol version on, newest first. The values are the members of InterBrokerVersions in their order.
 constexpr Since sent_since[] = {{"3.9-IV0", {17, 9, 7, 8, 4, 3, true}},  {"3.7-IV4", {16, 8, 7, 8, 4, 3, true}},  {"3.5-IV1", {15, 8, 7, 8, 4, 3, true}},
                                 {"3.5-IV0", {14, 8, 7, 8, 4, 2, false}}, {"3.4-IV0", {13, 7, 7, 8, 4, 2, false}}, {"3.3-IV0", {13, 7, 6, 7, 3, 2, false}},
-                                {"3.2-IV0", {13, 7, 6, 7, 3, 1, false}}, {"3.1-IV0", {13, 7, 5, 7, 3, 0, false}}, {"3.0-IV1", {12, 7, 5, 7, 3, 0, false}}};
+                                {"3.2-IV0", {13, 7, 6, 7, 3, 1, false}}, {"3.1-IV0", {13, 7, 5, 7, 3, 0, false}}, {"3.0-IV1", {12, 7, 5, 7, 3, 0, false}},
+                                {"0.8.0", {12, 6, 5, 7, 3, 0, false}}};
 
 }  // namespace
 
 InterBrokerVersions inter_broker_versions(std::string_view full_name) {
   const auto given = find(full_name);
-  for (const Since& since : sent_since)
-    if (find(since.version) <= given) return since.versions;
-  return {};
+  InterBrokerVersions sent = std::ranges::find_if(sent_since, [given](const Since& since) { return find(since.version) <= given; })->versions;
+  sent.stops_replica_at_same_epoch = given >= find("3.6-IV0");
+  sent.controller_allocates_producer_ids = given >= find("3.0-IV0");
+  return sent;
 }
+
+bool is_protocol_version_at_least(std::string_view full_name, std::string_view other) { return find(full_name) >= find(other); }
+
+bool may_store_consumer_groups(std::string_view full_name) { return is_protocol_version_at_least(full_name, "3.5-IV0"); }
 
 std::optional<std::string_view> full_protocol_version(std::string_view name) {
   // "2.5.1" is a release of 2.5; versions that begin with 0 have three numbers.
@@ -51,7 +57,7 @@ std::optional<std::string_view> full_protocol_version(std::string_view name) {
 
 bool is_served_protocol_version(std::string_view full_name) {
   auto at = find(full_name);
-  return at >= find("3.0-IV1") && at <= find("3.9-IV0");
+  return at >= find(kOldestProtocolVersion) && at <= find(kNewestProtocolVersion);
 }
 
 }  // namespace quokka

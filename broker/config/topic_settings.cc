@@ -1,6 +1,7 @@
 #include "broker/config/topic_settings.h"
 
 #include "broker/config/broker_keys.h"
+#include "broker/config/protocol_version.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/guard.h"
 
@@ -65,6 +66,20 @@ Status check_topic_overrides(const Properties& overrides, const ConfigSources& b
     if (!status) return status;
   }
   return check_together(effective_topic_settings(overrides, broker));
+}
+
+Status check_new_topic_keys(const Properties& overrides, const Properties& before, const ConfigSources& broker) {
+  const std::string version(*full_protocol_version(*broker.effective("inter.broker.protocol.version")));
+  if (is_protocol_version_at_least(version, "3.0-IV0")) return {};
+  for (const auto& [name, value] : overrides) {
+    const bool is_of_kafka3 = name == kBeforeMax || name == kAfterMax || name.ends_with(".level") || name.starts_with("local.retention.") ||
+                              name.starts_with("remote.");
+    const bool is_too_new = is_of_kafka3 || (name == "max.compaction.lag.ms" && !is_protocol_version_at_least(version, "2.3-IV0"));
+    if (is_too_new && !before.contains(name))
+      return invalid_config("The topic config " + name + " is unknown to Kafka at inter.broker.protocol.version=" + version +
+                            ". Raise that version on all brokers to use it.");
+  }
+  return {};
 }
 
 Properties effective_topic_settings(const Properties& overrides, const ConfigSources& broker) {

@@ -14,6 +14,10 @@ namespace quokka {
 // INVALID_CONFIG with Kafka's sentence unless every name is known, every value valid, and they fit together and with the broker's settings.
 Status check_topic_overrides(const Properties& overrides, const ConfigSources& broker);
 
+// Rejects a key that is not among the overrides `before` and that Kafka 2 does not know, while the protocol version is that of Kafka 2. After
+// a roll back, Kafka would reject every later change of that topic's configs.
+Status check_new_topic_keys(const Properties& overrides, const Properties& before, const ConfigSources& broker);
+
 // The value of every topic key that is in force on this broker.
 Properties effective_topic_settings(const Properties& overrides, const ConfigSources& broker);
 

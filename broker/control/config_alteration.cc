@@ -114,6 +114,9 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
     if (!overrides) return overrides.error();
     if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid)
       return valid.error();
+    const Status known =
+        check_new_topic_keys(*overrides, now ? *now : Properties(), settings->sources);
+    if (!known) return known.error();
     return overrides;
   };
   change_config(parts_.session, {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit,

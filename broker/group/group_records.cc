@@ -13,7 +13,7 @@ namespace quokka {
 namespace {
 
 constexpr int16_t kOffsetKeyVersion = 1, kGroupKeyVersion = 2;
-constexpr int16_t kOffsetValueVersion = 3, kExpiringOffsetValueVersion = 1, kGroupValueVersion = 3;
+constexpr int16_t kOffsetValueVersion = 3, kExpiringOffsetValueVersion = 1, kGroupValueVersion = 3, kGroupValueVersionOf21 = 2;
 // topic_id := high:int64 low:int64. It is a record header because Kafka ignores headers in this topic, whereas a new version of the value would
 // stop older brokers and tools from reading it.
 constexpr std::string_view kTopicIdHeader = "topic_id";
@@ -51,7 +51,7 @@ TopicId topic_id_in(std::span<const HeaderView> headers) {
   return {};
 }
 
-std::vector<uint8_t> group_value(const GroupRecord& record) {
+std::vector<uint8_t> group_value(const GroupRecord& record, int16_t version) {
   GroupMetadataValue value;
   value.protocol_type = record.protocol_type;
   value.generation = record.generation;
@@ -71,7 +71,7 @@ std::vector<uint8_t> group_value(const GroupRecord& record) {
     member.assignment = bytes_of(each.assignment);
   }
   value.members = members;
-  return versioned(value, kGroupValueVersion);
+  return versioned(value, version);
 }
 
 // What follows the version, as a message of that version.
@@ -130,7 +130,7 @@ Result<GroupRecord> read_group(Bytes bytes) {
 
 }  // namespace
 
-JournalEntry encode_group_record(const StoredGroupRecord& record) {
+JournalEntry encode_group_record(const StoredGroupRecord& record, bool has_static_members) {
   if (record.consumer) return encode_consumer_record(record.group, *record.consumer);
   JournalEntry entry;
   if (record.partition) {
@@ -145,7 +145,7 @@ JournalEntry encode_group_record(const StoredGroupRecord& record) {
     GroupMetadataKey key;
     key.group = record.group;
     entry.key = versioned(key, kGroupKeyVersion);
-    if (record.metadata) entry.value = group_value(*record.metadata);
+    if (record.metadata) entry.value = group_value(*record.metadata, has_static_members ? kGroupValueVersion : kGroupValueVersionOf21);
   }
   return entry;
 }

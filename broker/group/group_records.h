@@ -14,7 +14,8 @@
 
 namespace quokka {
 
-JournalEntry encode_group_record(const StoredGroupRecord& record);
+// Without `has_static_members`, a classic group has version 2, which Kafka 2.1 and 2.2 read.
+JournalEntry encode_group_record(const StoredGroupRecord& record, bool has_static_members = true);
 
 // nullopt if the key has a version that this broker does not use. The message of INVALID_RECORD names the bad field.
 Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::optional<Bytes> value, std::span<const HeaderView> headers = {});

@@ -45,6 +45,14 @@ TEST(GroupRecords, AreWrittenAsKafkaWritesThem) {
   EXPECT_EQ(encode_group_record({"grp", partition, std::nullopt, std::nullopt}).value, std::nullopt);
 }
 
+TEST(GroupRecords, AGroupHasVersion2BeforeStaticMembers) {
+  StoredGroupRecord record;
+  record.group = "g";
+  record.metadata.emplace();
+  EXPECT_EQ(encode_group_record(record, false).value->at(1), 2);
+  EXPECT_EQ(encode_group_record(record).value->at(1), 3);
+}
+
 TEST(GroupRecords, EveryVersionIsRead) {
   for (int version = 0; version <= 4; ++version) {
     SCOPED_TRACE(version);

@@ -13,6 +13,7 @@ GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journa
     : loop_(ports.loop),
       partition_(journal.partition),
       topics_(view),
+      has_static_members_(settings.has_static_members),
       core_(std::move(settings), topics_),
       deleted_topics_(loop_, view, std::move(read_topics), core_.offsets(), [this](GroupEffects effects) { perform(std::move(effects)); }),
       journal_(std::move(journal), ports, *this) {}
@@ -22,6 +23,11 @@ ErrorCode GroupShard::readiness() const { return coordinator_readiness(journal_)
 // --- Requests
 
 void GroupShard::join(const JoinGroup& join, Function<void(JoinAnswer)> done) {
+  if (join.instance_id && !has_static_members_) {
+    JoinAnswer refusal;
+    refusal.error = ErrorCode::UNSUPPORTED_VERSION;
+    return done(std::move(refusal));
+  }
   const GroupRequestId request = next_request_++;
   joining_.emplace(request, std::move(done));
   perform(core_.on_join(request, join, now()));
@@ -179,7 +185,7 @@ void GroupShard::perform(GroupEffects effects, Journal::Done written) {
 void GroupShard::append(const GroupWrite& write, Journal::Done done) {
   std::vector<JournalEntry> entries;
   entries.reserve(write.records.size());
-  for (const StoredGroupRecord& record : write.records) entries.push_back(encode_group_record(record));
+  for (const StoredGroupRecord& record : write.records) entries.push_back(encode_group_record(record, has_static_members_));
   Journal::Terms terms;
   if (write.is_offset_commit) terms.base_sequence = 0;
   if (write.transaction) {

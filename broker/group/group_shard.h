@@ -71,6 +71,7 @@ class GroupShard final : public JournalState {
   Loop& loop_;
   const TopicPartition partition_;
   const ViewTopics topics_;
+  const bool has_static_members_;
   GroupCore core_;
   DeletedTopicOffsets deleted_topics_;
   Journal journal_;

@@ -35,6 +35,7 @@ struct GroupSettings {
   int32_t offset_metadata_bytes_max = 4096;    // offset.metadata.max.bytes
   int64_t offset_retention_ms = 604'800'000;   // offsets.retention.minutes
   ConsumerGroupSettings consumer{};
+  bool has_static_members = true;  // false below protocol version 2.3, whose group records cannot hold them
 };
 
 struct JoinGroup {

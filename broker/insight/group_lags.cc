@@ -13,7 +13,7 @@ namespace {
 
 // Apache Kafka supports these versions since 3.0, except for ConsumerGroupDescribe (KIP-848).
 constexpr int16_t kListGroups = 4, kDescribeGroups = 5, kConsumerGroupDescribe = 0,
-                  kOffsetFetch = 8;
+                  kOffsetFetch = 8, kOffsetFetchOfOneGroup = 7;
 
 }  // namespace
 
@@ -104,8 +104,38 @@ void GroupLags::describe_consumer_group(BrokerId coordinator, const std::string&
       });
 }
 
+template <class Topics>
+void GroupLags::take_offsets(std::string_view group, const Topics& topics) {
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != ErrorCode::NONE || partition.committed_offset.value < 0) continue;
+      positions_.push_back({std::string(group),
+                            {std::string(topic.name), partition.partition_index},
+                            partition.committed_offset,
+                            {},
+                            {},
+                            {}});
+    }
+  }
+}
+
+// Kafka 2 cannot fetch the offsets of several groups with one request.
+void GroupLags::fetch_offsets_of_one(BrokerId coordinator, const std::string& name,
+                                     Gathering& gathering) {
+  OffsetFetchRequest request;
+  request.group_id = name;
+  request.topics = std::nullopt;  // all topics
+  ask<OffsetFetchResponse>(
+      coordinator, request, kOffsetFetchOfOneGroup, gathering,
+      [this, name](const OffsetFetchResponse& response) { take_offsets(name, response.topics); });
+}
+
 void GroupLags::fetch_offsets(BrokerId coordinator, const std::vector<std::string>& names,
                               Gathering& gathering) {
+  if (ports_.links.may_reach_kafka2()) {
+    for (const std::string& name : names) fetch_offsets_of_one(coordinator, name, gathering);
+    return;
+  }
   std::vector<OffsetFetchRequest::OffsetFetchRequestGroup> groups;
   for (const std::string& name : names) {
     auto& group = groups.emplace_back();
@@ -115,24 +145,10 @@ void GroupLags::fetch_offsets(BrokerId coordinator, const std::vector<std::strin
   OffsetFetchRequest request;
   request.groups = groups;
   ask<OffsetFetchResponse>(coordinator, request, kOffsetFetch, gathering,
-                           [this](const OffsetFetchResponse& response) { take_offsets(response); });
-}
-
-void GroupLags::take_offsets(const OffsetFetchResponse& response) {
-  for (const auto& group : response.groups) {
-    for (const auto& topic : group.topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::NONE || partition.committed_offset.value < 0)
-          continue;
-        positions_.push_back({std::string(group.group_id),
-                              {std::string(topic.name), partition.partition_index},
-                              partition.committed_offset,
-                              {},
-                              {},
-                              {}});
-      }
-    }
-  }
+                           [this](const OffsetFetchResponse& response) {
+                             for (const auto& group : response.groups)
+                               take_offsets(group.group_id, group.topics);
+                           });
 }
 
 void GroupLags::finish(const std::vector<ReadPosition>& positions) {

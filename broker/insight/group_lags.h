@@ -47,7 +47,9 @@ class GroupLags : public std::enable_shared_from_this<GroupLags> {
   void describe_consumer_group(BrokerId coordinator, const std::string& name, Gathering& gathering);
   void fetch_offsets(BrokerId coordinator, const std::vector<std::string>& names,
                      Gathering& gathering);
-  void take_offsets(const OffsetFetchResponse& response);
+  void fetch_offsets_of_one(BrokerId coordinator, const std::string& name, Gathering& gathering);
+  template <class Topics>
+  void take_offsets(std::string_view group, const Topics& topics);
   void finish(const std::vector<ReadPosition>& positions);
 
   const Ports ports_;

@@ -28,8 +28,12 @@ void TransactionNames::look(Loop& loop, BrokerLinks& links, const std::vector<Br
     for (OpenTransaction& each : self->open_) each.all_have_answered = self->all_have_answered_;
     self->done_(std::move(self->open_));
   });
-  for (const BrokerId each : brokers)
-    self->list(each, {producers.begin(), producers.end()}, gathering);
+  if (links.may_reach_kafka2()) {
+    self->all_have_answered_ = false;
+  } else {
+    for (const BrokerId each : brokers)
+      self->list(each, {producers.begin(), producers.end()}, gathering);
+  }
   gathering->all_are_asked();
 }
 

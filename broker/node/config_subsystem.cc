@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "broker/config/config_key.h"
+#include "broker/config/kafka2_keys.h"
+#include "broker/config/protocol_version.h"
 #include "broker/node/deleted_topics.h"
 #include "broker/node/listener_subsystem.h"
 #include "broker/security/stored_passwords.h"
@@ -32,7 +34,8 @@ void ConfigSubsystem::load(StepDone done) {
     const std::optional<Properties> own = stored(std::to_string(context_.self().value));
     decode_own_configs(own);
     if (own && StoredPasswords(context_.config()).renewed(*own)) reencode_passwords();
-    if (Status status = apply_at_start(); !status) return done(std::move(status));
+    if (Status status = apply_at_start(context_.configuration().get()->sources.fixed); !status)
+      return done(std::move(status));
     load_topic_configs(std::move(done));
   };
   store_->load(znodes::ConfigType::brokers, std::move(apply));
@@ -104,10 +107,31 @@ Result<BrokerConfig> ConfigSubsystem::config_from(const ConfigSources& sources) 
   return config;
 }
 
-Status ConfigSubsystem::apply_at_start() {
+Status ConfigSubsystem::complete_file(const std::string& protocol_version, bool is_from_kafka2) {
+  protocol_version_ = protocol_version;
+  is_from_kafka2_ = is_from_kafka2;
+  const Properties file = context_.configuration().get()->sources.fixed;
+  for (const auto& [name, value] : listeners_of_kafka2(file)) {
+    if (is_from_kafka2) {
+      log_info("Using {}={}, because this cluster was taken over from Kafka 2", name, value);
+    } else {
+      log_warn("Not using {}={}, because this cluster was not taken over from Kafka 2", name,
+               value);
+    }
+  }
+  return apply_at_start(completed(file));
+}
+
+Properties ConfigSubsystem::completed(Properties file) const {
+  if (protocol_version_ != kNewestProtocolVersion)
+    file.try_emplace("inter.broker.protocol.version", protocol_version_);
+  if (is_from_kafka2_) file.merge(listeners_of_kafka2(file));
+  return file;
+}
+
+Status ConfigSubsystem::apply_at_start(const Properties& fixed) {
   Configuration& configuration = context_.configuration();
-  Result<SettingsInForce> merged =
-      stored_settings_at_start(configuration.get()->sources.fixed, context_.self(), stored_);
+  Result<SettingsInForce> merged = stored_settings_at_start(fixed, context_.self(), stored_);
   if (!merged) return merged.error();
   Result<BrokerConfig> config = config_from(merged->sources);
   if (!config) return config.error();
@@ -146,7 +170,7 @@ void ConfigSubsystem::reread(const Properties& file) {
     return log_info("Postponing the reload of server.properties until the broker has registered");
   }
   ConfigSources known = context_.configuration().get()->sources;
-  const RereadProperties changes = reread_properties(known.fixed, file);
+  const RereadProperties changes = reread_properties(known.fixed, completed(file));
   for (const std::string& name : changes.changed) log_info("{} changed in server.properties", name);
   for (const std::string& name : changes.postponed)
     log_warn("The change of {} in server.properties takes effect when this broker starts again",

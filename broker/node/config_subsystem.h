@@ -26,6 +26,9 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   // Needs the ZooKeeper session and the broker id. Reads the configs of brokers and topics, so that
   // they are in force before logs are loaded and other parts are built.
   void load(StepDone done);
+  // Adds what server.properties leaves to the cluster: the protocol version and, in a cluster that
+  // was taken over from Kafka 2, the listeners that keys such as host.name stand for.
+  Status complete_file(const std::string& protocol_version, bool is_from_kafka2);
   // Reads the configs of all entities, reports each one, and follows changes from then on.
   void watch(StepDone done);
 
@@ -40,7 +43,8 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   void load_topic_configs(StepDone done);
   void decode_own_configs(const std::optional<Properties>& stored);
   void reencode_passwords();
-  Status apply_at_start();
+  Status apply_at_start(const Properties& fixed);
+  Properties completed(Properties file) const;
   void apply_while_running(const ConfigSources& known);
   Result<BrokerConfig> config_from(const ConfigSources& sources) const;
   void log_new_remarks(std::vector<std::string> remarks);
@@ -50,6 +54,8 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   ListenerSubsystem& listeners_;
   std::unique_ptr<ConfigStore> store_;
   StoredSettings stored_;
+  std::string protocol_version_;
+  bool is_from_kafka2_ = false;
   bool is_watching_ = false;
   std::optional<Properties> postponed_file_;
   std::vector<std::string> logged_remarks_;

@@ -28,6 +28,9 @@ RunnerConfig runner_config(const BrokerConfig& config) {
   runner.controller.delete_topics = config.delete_topic_enable;
   runner.inter_broker_listener = config.listeners.inter_broker;
   runner.versions = inter_broker_versions(config.inter_broker_protocol_version);
+  const std::string& version = config.inter_broker_protocol_version;
+  runner.feature.version = is_protocol_version_at_least(version, "3.3-IV0") ? 2 : 1;
+  runner.feature.status = is_protocol_version_at_least(version, "2.7-IV0") ? 1 : 0;
   return runner;
 }
 

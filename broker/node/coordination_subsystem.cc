@@ -1,5 +1,6 @@
 #include "broker/node/coordination_subsystem.h"
 
+#include "broker/config/protocol_version.h"
 #include "coord/registration/broker_id.h"
 #include "coord/registration/cluster_admission.h"
 #include "coord/registration/cluster_setup.h"
@@ -160,7 +161,10 @@ znodes::Broker CoordinationSubsystem::registration_of(
     znode.endpoints.push_back(
         {each.listener, each.host, each.port, static_cast<int16_t>(each.protocol)});
   znode.rack = context_.config().broker_rack;
-  znode.has_consumer_protocol = context_.config().consumer_protocol;
+  znode.is_quokka = true;
+  znode.has_consumer_protocol =
+      context_.config().consumer_protocol &&
+      may_store_consumer_groups(context_.config().inter_broker_protocol_version);
   return znode;
 }
 

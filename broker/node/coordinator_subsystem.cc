@@ -6,6 +6,7 @@
 #include "broker/config/protocol_version.h"
 #include "broker/control/coordinator_events.h"
 #include "broker/peers/controller_channel.h"
+#include "coord/registration/producer_id_block.h"
 #include "protocol/messages/allocate_producer_ids.h"
 
 namespace quokka {
@@ -27,6 +28,8 @@ GroupCoordinator::Settings group_settings(const BrokerConfig& config) {
   settings.groups.members_max = static_cast<size_t>(config.group_max_size);
   settings.groups.offset_metadata_bytes_max = config.offset_metadata_max_bytes;
   settings.groups.offset_retention_ms = int64_t{config.offsets_retention_minutes} * 60'000;
+  settings.groups.has_static_members =
+      is_protocol_version_at_least(config.inter_broker_protocol_version, "2.3-IV0");
   settings.groups.consumer = {
       config.group_consumer_session_timeout_ms, config.group_consumer_heartbeat_interval_ms,
       static_cast<size_t>(config.group_consumer_max_size), config.group_consumer_assignors,
@@ -156,6 +159,16 @@ void CoordinatorSubsystem::drain(Task done) {
 }
 
 void CoordinatorSubsystem::allocate_producer_ids(BlockAllocated done) {
+  const std::string& version = context_.config().inter_broker_protocol_version;
+  if (!inter_broker_versions(version).controller_allocates_producer_ids) {
+    auto convert = [done = std::move(done)](const Result<znodes::ProducerIdBlock>& block) mutable {
+      if (!block) return done(block.error());
+      done(ProducerIdBlock{ProducerId(block->first),
+                           static_cast<int32_t>(block->last - block->first + 1)});
+    };
+    return claim_producer_id_block(context_.services().get<ZookeeperSession>(), context_.self(),
+                                   std::move(convert));
+  }
   AllocateProducerIdsRequest request;
   request.broker_id = context_.self();
   request.broker_epoch = BrokerEpoch(context_.broker_epoch().load());

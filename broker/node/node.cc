@@ -8,6 +8,7 @@
 #include "broker/node/coordination_subsystem.h"
 #include "broker/node/coordinator_subsystem.h"
 #include "broker/node/listener_subsystem.h"
+#include "broker/node/protocol_version_subsystem.h"
 #include "broker/node/quota_subsystem.h"
 #include "broker/node/replication_subsystem.h"
 #include "broker/node/request_subsystem.h"
@@ -25,6 +26,7 @@ Node::Node(LoadedConfig config, NodePorts ports)
       coordination_(subsystems_->add<CoordinationSubsystem>(*subsystems_)),
       listeners_(subsystems_->add<ListenerSubsystem>(coordination_)),
       configs_(subsystems_->add<ConfigSubsystem>(*subsystems_, listeners_)),
+      protocol_version_(subsystems_->add<ProtocolVersionSubsystem>(configs_)),
       security_(subsystems_->add<SecuritySubsystem>()) {
   subsystems_->add<QuotaSubsystem>();
 }
@@ -57,6 +59,7 @@ void Node::run_start(StepDone started) {
           [this](StepDone done) { storage_.detect_missing_disks(std::move(done)); },
           [this](StepDone done) { storage_.bind_identity(cluster_id(), std::move(done)); },
           [this](StepDone done) { configs_.load(std::move(done)); },
+          [this](StepDone done) { protocol_version_.settle(std::move(done)); },
           [this](StepDone done) { security_.load(std::move(done)); },
           [this](StepDone done) { storage_.load(std::move(done)); },
           [this](StepDone done) {

@@ -23,6 +23,7 @@ class ListenerSubsystem;
 class NodeContext;
 class Refusals;
 class ReplicaTable;
+class ProtocolVersionSubsystem;
 class SecuritySubsystem;
 class StorageSubsystem;
 class SubsystemList;
@@ -85,6 +86,7 @@ class Node {
   CoordinationSubsystem& coordination_;
   ListenerSubsystem& listeners_;
   ConfigSubsystem& configs_;
+  ProtocolVersionSubsystem& protocol_version_;
   SecuritySubsystem& security_;
   ControllerSubsystem* controller_ = nullptr;
 

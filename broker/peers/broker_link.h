@@ -18,6 +18,7 @@ struct LinkSettings {
   Duration request_timeout = Duration::seconds(30);
   Duration connect_timeout_max = Duration::seconds(30);  // connect_timeout grows to it while attempts fail
   std::string user{};                                    // the principal by which this broker logs in, for log lines; "" if it is not known
+  bool may_reach_kafka2 = false;                         // the protocol version is below 3.0, so requests of Kafka 3 must not be sent
 };
 
 // The loop's own thread only.
@@ -47,6 +48,7 @@ class BrokerLinks {
       : loop_(loop), streams_(streams), view_(view), settings_(std::move(settings)) {}
 
   ClientConnection* to(BrokerId id) { return links_.try_emplace(id, loop_, streams_, view_, settings_).first->second.to(id); }
+  bool may_reach_kafka2() const { return settings_.may_reach_kafka2; }
 
  private:
   Loop& loop_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/config/config_key.h"
+#include "broker/config/protocol_version.h"
 #include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
@@ -196,7 +197,16 @@ DelegationTokenStore::TokenPtr DelegationTokenStore::with_hmac(
       DelegationTokens::Token{std::move(details), std::move(hmac)});
 }
 
+// A token that Kafka 3.3 has created for another owner keeps its requester at any version.
+std::string DelegationTokenStore::encoded(const znodes::DelegationToken& details) const {
+  return encode(details, settings_.stores_requester || details.requester != details.owner ? 3 : 1);
+}
+
 void DelegationTokenStore::create(Wish wish, Function<void(Result<TokenPtr>)> done) {
+  if (!settings_.stores_requester && wish.owner != wish.requester)
+    return done(
+        Error{ErrorCode::UNSUPPORTED_VERSION,
+              "a token for another owner needs inter.broker.protocol.version=3.3 or later"});
   if (tokens_.size() >= settings_.tokens_max)
     return done(Error{
         ErrorCode::POLICY_VIOLATION,
@@ -224,7 +234,7 @@ void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
   ++creation->attempts;
   const Notification notification = token_notification(details.token_id);
   write_and_notify(
-      session_, {ZkOp::create(path, encode(details))}, notification,
+      session_, {ZkOp::create(path, encoded(details))}, notification,
       [this, creation, path](const MultiResult& result) {
         const ZkOutcome outcome = result.outcome;
         if (outcome == ZkOutcome::connection_loss && creation->attempts < kTokenAttemptsMax)
@@ -340,7 +350,7 @@ void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
 
 void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const TokenPtr& token,
                                  int32_t version) {
-  const ZkOp op = ZkOp::set(wanted->path, encode(token->details), version);
+  const ZkOp op = ZkOp::set(wanted->path, encoded(token->details), version);
   write_and_notify(session_, {op}, token_notification(wanted->id),
                    [this, wanted, token](const MultiResult& result) {
                      const ZkOutcome outcome = result.outcome;
@@ -373,6 +383,8 @@ DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& con
   settings.renewal_ms = config.delegation_token_expiry_time_ms;
   settings.expiry_check_interval =
       Duration::millis(config.delegation_token_expiry_check_interval_ms);
+  settings.stores_requester =
+      is_protocol_version_at_least(config.inter_broker_protocol_version, "3.3-IV0");
   return settings;
 }
 

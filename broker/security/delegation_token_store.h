@@ -30,6 +30,8 @@ class DelegationTokenStore final : public ZookeeperListener {
     Duration expiry_check_interval;
     // A Kafka broker cannot start if the list of token names exceeds 4 MiB.
     size_t tokens_max = 100'000;
+    // Below protocol version 3.3, tokens are stored without a requester of their own.
+    bool stores_requester = true;
   };
   struct Ports {
     ZookeeperSession& session;
@@ -80,6 +82,7 @@ class DelegationTokenStore final : public ZookeeperListener {
   void on_watch(WatchEvent, const std::string&) override {}
 
  private:
+  std::string encoded(const znodes::DelegationToken& details) const;
   struct Creation;
   struct Change;
   // Takes the token as it is stored in ZooKeeper, and returns its new expiry time, or nullopt to

@@ -139,6 +139,29 @@ TEST_F(DelegationTokenStoreTest, OnlyItsOwnerAndRenewersMayChangeIt) {
   EXPECT_TRUE(broker.knows(*token));
 }
 
+TEST(DelegationTokenFormat, Kafka2CanReadTheTokensOfItsProtocolVersion) {
+  ManualLoop loop;
+  FakeZookeeper server(loop);
+  FakeSession session(server, loop);
+  Numbers random(1);
+  DelegationTokens tokens;
+  DelegationTokenStore store({"secret", kHour, kHour, Duration::seconds(60), 100, false},
+                             {session, loop, random, tokens});
+  loop.run_ready();
+  store.start([](const Status&) {});
+  loop.run_ready();
+  std::vector<ErrorCode> outcomes;
+  for (const std::string& requester : {kRequester, kOwner})
+    store.create({kOwner, requester, {}, 0}, [&](const Result<DelegationTokens::TokenPtr>& token) {
+      outcomes.push_back(token.code());
+    });
+  loop.run_ready();
+  EXPECT_EQ(outcomes, (std::vector{ErrorCode::UNSUPPORTED_VERSION, ErrorCode::NONE}));
+  const std::string stored =
+      server.data("/delegation_token/tokens/" + tokens.all().at(0)->details.token_id).value_or("");
+  EXPECT_TRUE(stored.ends_with(R"("version":1})")) << stored;
+}
+
 TEST_F(DelegationTokenStoreTest, ThereIsALimit) {
   TokenBroker broker(server, loop, 1, 2);
   const auto token = *broker.create();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/config/configuration.h"
+#include "broker/config/protocol_version.h"
 #include "broker/config/topic_configs.h"
 #include "broker/metrics/registry.h"
 #include "broker/peers/broker_link.h"
@@ -69,7 +70,8 @@ class NodeContext {
             capped(config_.socket_connection_setup_timeout_ms),
             request_timeout,
             capped(config_.socket_connection_setup_timeout_max_ms),
-            login_of_brokers(configuration_.get()->sources, config_.listeners)};
+            login_of_brokers(configuration_.get()->sources, config_.listeners),
+            !is_protocol_version_at_least(config_.inter_broker_protocol_version, "3.0-IV0")};
   }
 
   // Runs the steps one after another, and calls `done` after the last one or the first error. Once

@@ -29,6 +29,8 @@ class CallSource {
  public:
   virtual ~CallSource() = default;
 
+  // On a pool thread, before listen(); may block. Applies the dynamic configs to connections to other brokers.
+  virtual void prepare_inter_broker_security() {}
   // Once, on a pool thread; may block. Opens the listeners; no call comes before start(). Returns `listeners.advertised` with every host and port
   // filled in. `handler` and `metrics` outlive the source's last call.
   virtual Result<std::vector<ListenerEndpoint>> listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) = 0;

@@ -111,6 +111,7 @@ Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const 
   if (Status status = validate_topic_name(wanted.name); !status) return status.error();
   if (Status status = check_given_assignment(wanted, view); !status) return status.error();
   if (Status status = check_topic_overrides(wanted.configs, settings.sources); !status) return status.error();
+  if (Status status = check_new_topic_keys(wanted.configs, {}, settings.sources); !status) return status.error();
   return TopicPlan{std::move(wanted.name), *std::move(assignment), std::move(wanted.configs)};
 }
 

@@ -16,6 +16,7 @@
 #include "coord/controller/core.h"
 #include "coord/controller/peers.h"
 #include "coord/view/cluster_view.h"
+#include "coord/znodes/controller.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/result.h"
@@ -29,6 +30,7 @@ struct RunnerConfig {
   ControllerConfig controller;
   std::string inter_broker_listener;  // name of the listener on which brokers are reached
   InterBrokerVersions versions{};
+  znodes::Feature feature{};  // what /feature must hold at this protocol version
 };
 
 // What the controller asks its own broker. Called on the controller's loop.

@@ -6,8 +6,8 @@
 
 namespace quokka {
 
-// Refuses, by name: a cluster that is being migrated to KRaft (/migration, or a KRaft controller in /controller), and a live broker with an
-// inter.broker.protocol.version before 2.7, whose leaders write in-sync sets into ZooKeeper themselves. `done` runs on the session's loop.
+// Refuses, by name: a cluster that is being migrated to KRaft (/migration, or a KRaft controller in /controller).
+// `done` runs on the session's loop.
 void ask_admission(ZookeeperSession& session, Function<void(Status)> done);
 
 }  // namespace quokka

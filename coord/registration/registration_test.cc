@@ -129,13 +129,6 @@ TEST_F(ClusterAdmission, AKraftControllerIsRefusedByName) {
   EXPECT_NE(answer().find("KRaft controller 3000"), std::string::npos) << answer();
 }
 
-TEST_F(ClusterAdmission, ABrokerThatWritesInSyncSetsItselfIsRefusedByName) {
-  put_broker("1", 5);
-  put_broker("12", 4);
-  EXPECT_NE(answer().find("broker 12"), std::string::npos) << answer();
-  EXPECT_NE(answer().find("inter.broker.protocol.version"), std::string::npos) << answer();
-}
-
 TEST_F(ClusterSetup, TwoBrokersAgreeOnTheClusterId) {
   FakeSession other(server, loop);
   loop.run_ready();

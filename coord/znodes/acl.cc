@@ -91,17 +91,17 @@ std::string delegation_token_path(std::string_view token_id) {
   return is_child_name(token_id) ? child_path(kDelegationTokens, token_id) : std::string();
 }
 
-std::string encode(const DelegationToken& token) {
+std::string encode(const DelegationToken& token, int32_t version) {
   JsonWriter json;
   json.open().field("issueTimestamp", token.issue_timestamp_ms).open_array("renewers");
   for (const std::string& each : token.renewers) json.element(sanitize(each));
-  return json.close_array()
-      .field("tokenRequester", sanitize(token.requester))
-      .field("tokenId", token.token_id)
+  json.close_array();
+  if (version >= 3) json.field("tokenRequester", sanitize(token.requester));
+  return json.field("tokenId", token.token_id)
       .field("owner", sanitize(token.owner))
       .field("expiryTimestamp", token.expiry_timestamp_ms)
       .field("maxTimestamp", token.max_timestamp_ms)
-      .field("version", 3)
+      .field("version", version)
       .close()
       .take();
 }

@@ -62,7 +62,8 @@ struct DelegationToken {
 
   bool operator==(const DelegationToken&) const = default;
 };
-std::string encode(const DelegationToken& token);
+// Kafka before 3.3 reads only version 1, which has no requester.
+std::string encode(const DelegationToken& token, int32_t version = 3);
 Result<DelegationToken> parse_delegation_token(std::string_view path, std::string_view json);
 
 }  // namespace quokka::znodes

@@ -108,4 +108,12 @@ Result<ProducerIdBlock> parse_producer_id_block(std::string_view text) {
   return block;
 }
 
+Result<ProducerIdBlock> next_producer_id_block(std::string_view json, BrokerId broker) {
+  constexpr int64_t kBlockSize = 1000;
+  const Result<ProducerIdBlock> last = json.empty() ? ProducerIdBlock() : parse_producer_id_block(json);
+  if (!last) return last;
+  if (last->last > INT64_MAX - kBlockSize) return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "all producer ids are used up"};
+  return ProducerIdBlock{broker, last->last + 1, last->last + kBlockSize};
+}
+
 }  // namespace quokka::znodes

@@ -66,5 +66,7 @@ struct ProducerIdBlock {
 
 std::string encode(const ProducerIdBlock& block);
 Result<ProducerIdBlock> parse_producer_id_block(std::string_view json);
+// Returns the block that follows the one in `json`, which is empty before the first block.
+Result<ProducerIdBlock> next_producer_id_block(std::string_view json, BrokerId broker);
 
 }  // namespace quokka::znodes

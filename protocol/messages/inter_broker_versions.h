@@ -16,6 +16,9 @@ struct InterBrokerVersions {
   // Topic ids need version 2, and replica epochs need version 3.
   int16_t alter_partition = 3;
   bool verifies_transactions = true;
+  // Older brokers ignore a StopReplica whose leader epoch equals theirs.
+  bool stops_replica_at_same_epoch = true;
+  bool controller_allocates_producer_ids = true;
 
   bool operator==(const InterBrokerVersions&) const = default;
 };

@@ -30,8 +30,9 @@ constexpr ConfigKey kClusterRows[] = {
     {"controller.socket.timeout.ms", int32, "30000", read_only, any_value, at_start(FIELD(BrokerConfig, controller_socket_timeout_ms)),
      "Timeout of the controller's requests to brokers."},
     {"inter.broker.protocol.version", text, "3.9-IV0", read_only, protocol_version, on_loading(COMPUTED(BrokerConfig, inter_broker_protocol_version)),
-     "Version of the inter-broker protocol, from 3.0 to 3.9. In a mixed cluster, set it to the "
-     "version of the oldest Kafka broker."},
+     "Version of the inter-broker protocol and of stored formats, from 2.1 to 3.9. If the key is "
+     "not set, the broker uses the version of the cluster that it takes over. Raising it closes "
+     "the way back to older releases of Kafka."},
     {"leader.imbalance.check.interval.seconds", int64, "300", read_only, at_least(1),
      at_start(FIELD(BrokerConfig, leader_imbalance_check_interval_seconds)),
      "How often the controller checks for partitions that are not led by their preferred "

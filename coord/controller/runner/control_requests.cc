@@ -125,7 +125,8 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, Cont
   return {send.to, send.to_epoch, ControlRequest{kLeaderAndIsrKey, version, encoded(message, version), nullptr}};
 }
 
-AddressedRequest request(const StopReplicaSend& send, BrokerId controller, ControllerEpoch epoch, int16_t version) {
+AddressedRequest request(const StopReplicaSend& send, BrokerId controller, ControllerEpoch epoch, const InterBrokerVersions& versions) {
+  const int16_t version = versions.stop_replica;
   using Message = StopReplicaRequest;
   Message message;
   message.controller_id = controller;
@@ -139,7 +140,9 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
       names.push_back(partition.tp.topic);
       partitions.emplace_back();
     }
-    partitions.back().push_back({partition.tp.partition, partition.leader_epoch, partition.remove});
+    // A replica may be removed without a new leader epoch. Older brokers obey that only if the request has no epoch.
+    const bool omits_epoch = partition.remove && partition.leader_epoch.value >= 0 && !versions.stops_replica_at_same_epoch;
+    partitions.back().push_back({partition.tp.partition, omits_epoch ? LeaderEpoch(-1) : partition.leader_epoch, partition.remove});
   }
   std::vector<Message::StopReplicaTopicState> topics(names.size());
   for (size_t i = 0; i < names.size(); ++i) {
@@ -159,7 +162,7 @@ std::vector<AddressedRequest> control_requests(const Send& send, BrokerId contro
   if (const auto* leader_and_isr = std::get_if<LeaderAndIsrSend>(&send))
     made.push_back(request(*leader_and_isr, controller, epoch, picture, inter_broker_listener, versions.leader_and_isr));
   else
-    made.push_back(request(std::get<StopReplicaSend>(send), controller, epoch, versions.stop_replica));
+    made.push_back(request(std::get<StopReplicaSend>(send), controller, epoch, versions));
   return made;
 }
 

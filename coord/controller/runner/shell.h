@@ -51,7 +51,6 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   static constexpr Duration kElectionPause = Duration::seconds(1);
   // After all in-sync replicas of a partition failed, the controller waits twice this long for those that are not back.
   static constexpr Duration kLogsAwaitedHalf = Duration::millis(2500);
-  static constexpr int64_t kProducerIdBlock = 1000;
   static constexpr size_t kPartitionsLoggedMax = 20;  // of one kind, in one event
 
   // What waits for its turn: an event for the core, or a request that the runner serves itself. `refuse` answers the caller if the controller

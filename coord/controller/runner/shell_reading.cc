@@ -24,7 +24,7 @@ void ControllerRunner::Shell::set_up_feature() {
                          if (written == ZkOutcome::connection_loss) return again.set_up_feature();  // it may be there or not
                          again.read_everything();
                        };
-                       znodes::Feature wanted;
+                       znodes::Feature wanted = self.config_.feature;
                        if (outcome == ZkOutcome::no_node) {
                          return self.ports_.session.create(
                              path, znodes::encode(wanted), CreateMode::persistent,

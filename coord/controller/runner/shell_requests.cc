@@ -114,14 +114,9 @@ void ControllerRunner::Shell::allocate(BrokerId broker, BrokerEpoch broker_epoch
                          log_error("Cannot allocate producer ids, because znode {} cannot be read: {}", path, outcome);
                          return answer(self, Error{ErrorCode::UNKNOWN_SERVER_ERROR, path + " cannot be read"});
                        }
-                       znodes::ProducerIdBlock last;
-                       if (data && !data->empty()) {
-                         auto parsed = znodes::parse_producer_id_block(*data);
-                         if (!parsed) return answer(self, parsed.error());
-                         last = *parsed;
-                       }
-                       if (last.last > INT64_MAX - kProducerIdBlock) return answer(self, Error{ErrorCode::UNKNOWN_SERVER_ERROR, "all producer ids are used up"});
-                       const znodes::ProducerIdBlock next{broker, last.last + 1, last.last + kProducerIdBlock};
+                       const Result<znodes::ProducerIdBlock> following = znodes::next_producer_id_block(data.value_or(""), broker);
+                       if (!following) return answer(self, following.error());
+                       const znodes::ProducerIdBlock next = *following;
                        std::vector<ZkOp> ops;
                        ops.push_back(ZkOp::check(std::string(znodes::kControllerEpoch), self.epoch_version_));
                        ops.push_back(ZkOp::set(path, znodes::encode(next), stat.version));
@@ -129,7 +124,7 @@ void ControllerRunner::Shell::allocate(BrokerId broker, BrokerEpoch broker_epoch
                                                    if (result.failed_op() == size_t{0}) {
                                                      again.on_writes_end(WritesEnd::deposed);
                                                    } else if (result.outcome == ZkOutcome::ok) {
-                                                     answer(again, ProducerIdRange{ProducerId(next.first), static_cast<int32_t>(kProducerIdBlock)});
+                                                     answer(again, ProducerIdRange{ProducerId(next.first), static_cast<int32_t>(next.last - next.first + 1)});
                                                    } else if (result.outcome == ZkOutcome::bad_version || result.outcome == ZkOutcome::connection_loss) {
                                                      again.allocate(broker, broker_epoch, answered);  // a block that was lost on the way is lost
                                                    } else {

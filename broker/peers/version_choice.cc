@@ -1,0 +1,154 @@
+#include "broker/peers/version_choice.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/config/protocol_version.h"
+
+namespace quokka {
+namespace {
+
+constexpr std::string_view kStopAllAdvice =
+    "stop all brokers, write the cluster's inter.broker.protocol.version into each "
+    "server.properties, and start Quokka on their data. `quokka preflight` prints the steps";
+
+std::string lower_version(const std::string& a, const std::string& b) {
+  return is_protocol_version_at_least(a, b) ? b : a;
+}
+
+// A Kafka broker whose file gives no version runs with that of its release.
+std::string version_of_peer(const KafkaPeer& peer) {
+  return peer.protocol_version.empty() ? std::string(*full_protocol_version(peer.release))
+                                       : peer.protocol_version;
+}
+
+// The oldest version that leaves these traces. Kafka 2.3 to 2.6 store the same formats, and a lower
+// estimate would reject static group members. Since Kafka 3.3 the traces are also Quokka's own.
+std::string estimated_version(ControllerTraces traces) {
+  switch (traces) {
+    case ControllerTraces::before_2_7:
+      return "2.3-IV1";
+    case ControllerTraces::since_2_7:
+      return "2.7-IV2";
+    case ControllerTraces::since_2_8:
+      return "2.8-IV1";
+    case ControllerTraces::none:
+    case ControllerTraces::since_3_3:
+      break;
+  }
+  return std::string(kNewestProtocolVersion);
+}
+
+Status check_stored_version(const std::string& version) {
+  if (is_served_protocol_version(version)) return {};
+  return invalid_config(fmt::format(
+      "znode {} has the protocol version {}, which this release does not support. Start a newer "
+      "release, or set inter.broker.protocol.version",
+      znodes::kClusterVersion, version));
+}
+
+Error unknown_version_error(const KafkaPeer& peer) {
+  return {ErrorCode::BROKER_NOT_AVAILABLE,
+          fmt::format("Kafka broker {} is registered, but its protocol version is unknown: {}. "
+                      "Repair the connection to it, or set inter.broker.protocol.version to the "
+                      "version of the cluster (2.8 or later for a live cluster)",
+                      peer.id.value, peer.silence)};
+}
+
+// Only the operator raises the version, so without the file's word the lowest known one applies.
+Result<VersionChoice> version_in_force(const VersionFacts& facts, const KafkaPeer* lowest) {
+  VersionChoice choice;
+  if (facts.given) {
+    choice.in_force = *facts.given;
+    choice.origin = "from server.properties";
+    return choice;
+  }
+  if (facts.stored) {
+    if (Status status = check_stored_version(facts.stored->protocol_version); !status)
+      return status.error();
+    choice.in_force = facts.stored->protocol_version;
+    choice.origin = fmt::format("from znode {}", znodes::kClusterVersion);
+  }
+  if (lowest != nullptr &&
+      (!facts.stored || !is_protocol_version_at_least(version_of_peer(*lowest), choice.in_force))) {
+    choice.in_force = lower_version(version_of_peer(*lowest), std::string(kNewestProtocolVersion));
+    choice.origin = fmt::format("from Kafka broker {}", lowest->id.value);
+  }
+  if (!choice.in_force.empty()) return choice;
+  if (!facts.peers.empty()) return unknown_version_error(facts.peers.front());
+  choice.in_force = estimated_version(facts.traces);
+  choice.is_estimate = choice.in_force != kNewestProtocolVersion;
+  choice.origin = choice.is_estimate ? "estimated from the znodes" : "the default";
+  return choice;
+}
+
+// Kafka 3 may run with the protocol version of Kafka 2, so the word of live brokers counts first.
+bool is_from_kafka2(const VersionFacts& facts, const std::string& in_force) {
+  const auto has_responded = [](const KafkaPeer& peer) { return !peer.release.empty(); };
+  const auto is_kafka2 = [](const KafkaPeer& peer) { return peer.release.starts_with("2."); };
+  if (std::ranges::any_of(facts.peers, has_responded))
+    return std::ranges::any_of(facts.peers, is_kafka2);
+  if (facts.stored) return facts.stored->is_from_kafka2;
+  return !is_protocol_version_at_least(in_force, "3.0-IV0");
+}
+
+}  // namespace
+
+Status check_kafka_peer(const KafkaPeer& peer, std::string_view in_force) {
+  const int32_t id = peer.id.value;
+  if (peer.release.empty()) {
+    if (!peer.is_registered_before_2_7) return {};
+    return invalid_config(fmt::format(
+        "Kafka broker {} runs with an inter.broker.protocol.version below 2.7, and Quokka shares a "
+        "cluster only with brokers at 2.8 or later. Either upgrade Kafka and raise that version, "
+        "or {}",
+        id, kStopAllAdvice));
+  }
+  const std::string newest(*full_protocol_version(peer.release));
+  if (!is_protocol_version_at_least(newest, kOldestLiveProtocolVersion))
+    return invalid_config(
+        fmt::format("Broker {} runs Kafka {}, and Quokka shares a cluster only with Kafka 2.8 or "
+                    "later. To take this cluster over, {}",
+                    id, peer.release, kStopAllAdvice));
+  if (!is_protocol_version_at_least(version_of_peer(peer), kOldestLiveProtocolVersion))
+    return invalid_config(fmt::format(
+        "Kafka broker {} runs with inter.broker.protocol.version={}, and Quokka shares a cluster "
+        "only with brokers at 2.8 or later. Either raise the version by a rolling restart of "
+        "Kafka, or {}",
+        id, version_of_peer(peer), kStopAllAdvice));
+  if (!is_protocol_version_at_least(newest, in_force) &&
+      !is_protocol_version_at_least(version_of_peer(peer), in_force))
+    return invalid_config(fmt::format(
+        "Broker {} runs Kafka {}, which does not understand inter.broker.protocol.version={}. Set "
+        "inter.broker.protocol.version={} on the Quokka brokers until the last Kafka broker is "
+        "gone",
+        id, peer.release, in_force, version_of_peer(peer)));
+  return {};
+}
+
+Result<VersionChoice> choose_protocol_version(const VersionFacts& facts) {
+  // A version that the file does not give is lowered to that of the peers.
+  const std::string needed = facts.given.value_or(std::string(kOldestLiveProtocolVersion));
+  const KafkaPeer* lowest = nullptr;
+  for (const KafkaPeer& peer : facts.peers) {
+    if (Status status = check_kafka_peer(peer, needed); !status) return status.error();
+    if (peer.release.empty()) continue;
+    if (lowest == nullptr ||
+        !is_protocol_version_at_least(version_of_peer(peer), version_of_peer(*lowest)))
+      lowest = &peer;
+  }
+  Result<VersionChoice> choice = version_in_force(facts, lowest);
+  if (!choice) return choice;
+  // In such a cluster, a silent broker may be one that Quokka must not run beside.
+  if (lowest == nullptr && !facts.peers.empty() &&
+      !is_protocol_version_at_least(choice->in_force, kOldestLiveProtocolVersion))
+    return unknown_version_error(facts.peers.front());
+  choice->to_store.protocol_version =
+      lowest == nullptr ? choice->in_force
+                        : lower_version(choice->in_force, version_of_peer(*lowest));
+  choice->to_store.is_from_kafka2 = is_from_kafka2(facts, choice->in_force);
+  return choice;
+}
+
+}  // namespace quokka

@@ -1,0 +1,72 @@
+// A cluster that Kafka 2 has left behind: its protocol version, and the keys of its files.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/clients/kafka_client.h"
+#include "integration-tests/cluster/local_cluster.h"
+
+namespace quokka {
+namespace {
+
+class ProtocolVersionTest : public testing::Test {
+ protected:
+  void restart(const BrokerKeys& keys) {
+    cluster_.stop_broker(1);
+    start(keys);
+  }
+  void start(const BrokerKeys& keys) {
+    cluster_.start_broker(1, keys);
+    cluster_.wait_until_ready(1);
+  }
+  std::string text(const std::string& path) { return znodes_.text(path).value_or(""); }
+  std::string stored() { return text("/cluster/quokka_protocol_version"); }
+
+  LocalCluster cluster_{{.brokers = 1, .start_brokers = false}};
+  ClusterZnodes znodes_{cluster_.zookeeper_connect()};
+};
+
+TEST_F(ProtocolVersionTest, TheVersionOfKafka2StaysUntilTheFileRaisesIt) {
+  using testing::HasSubstr;
+  znodes_.write("/controller_epoch", "3");
+  start({});
+  EXPECT_THAT(stored(), HasSubstr(R"("protocol_version":"2.3-IV1","from_kafka2":1)"));
+
+  KafkaProducer producer(cluster_.bootstrap(), {{"enable.idempotence", "true"}});
+  KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait("orders", 1, 1);
+  producer.send("orders", 0, "first");
+  producer.flush_all_delivered();
+  EXPECT_THAT(text("/latest_producer_id_block"), HasSubstr(R"("block_end":"999")"));
+
+  restart({});
+  EXPECT_THAT(stored(), HasSubstr("2.3-IV1"));
+  EXPECT_THAT(text("/feature"), HasSubstr(R"("version":1,"status":0)"));
+  EXPECT_THAT(text("/brokers/ids/1"), testing::Not(HasSubstr("consumer_protocol")));
+
+  restart({{"inter.broker.protocol.version", "3.9"}});
+  EXPECT_THAT(stored(), HasSubstr(R"("protocol_version":"3.9-IV0","from_kafka2":1)"));
+  EXPECT_THAT(text("/feature"), HasSubstr(R"("version":2,"status":1)"));
+  EXPECT_THAT(text("/brokers/ids/1"), HasSubstr("consumer_protocol"));
+}
+
+TEST_F(ProtocolVersionTest, KeysOfKafka2ApplyOnlyInAClusterThatCameFromIt) {
+  using testing::HasSubstr;
+  const BrokerKeys keys = {{"advertised.host.name", "localhost"}, {"advertised.port", "9093"}};
+  start({});
+  cluster_.stop_broker(1);
+  cluster_.start_broker(1, keys);
+  cluster_.wait_until_ready(1);
+  EXPECT_THAT(text("/brokers/ids/1"), HasSubstr(cluster_.address(1)));
+  EXPECT_THAT(cluster_.broker(1).output(),
+              HasSubstr("write advertised.listeners=PLAINTEXT://localhost:9093"));
+
+  cluster_.stop_broker(1);
+  znodes_.write("/cluster/quokka_protocol_version",
+                R"({"version":1,"protocol_version":"3.9-IV0","from_kafka2":1})");
+  const int port = std::stoi(cluster_.address(1).substr(cluster_.address(1).find(':') + 1));
+  start({{"advertised.host.name", "localhost"}, {"advertised.port", std::to_string(port)}});
+  EXPECT_THAT(text("/brokers/ids/1"), HasSubstr("PLAINTEXT://localhost:" + std::to_string(port)));
+}
+
+}  // namespace
+}  // namespace quokka
