@@ -1,5 +1,6 @@
-// quokka-broker server.properties [--override key=value]...
+// quokka-broker [--check] server.properties [--override key=value]...
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -13,25 +14,23 @@
 #include <unistd.h>
 
 #include "broker/broker.h"
-#include "broker/config/broker_config.h"
+#include "broker/check/check_report.h"
+#include "broker/check/start_check.h"
 #include "broker/config/command_line.h"
 #include "broker/config/config_reference.h"
-#include "broker/security/jaas_logins.h"
-#include "broker/security/security_settings.h"
 #include "broker/zookeeper_access.h"
 #include "protocol/base/log.h"
 #include "protocol/base/secret_text.h"
+#include "protocol/base/text_parts.h"
 #include "protocol/base/version.h"
-#include "protocol/security/java_options.h"
-#include "protocol/security/jvm_security.h"
 
 namespace {
 
 using namespace quokka;
 
-int refuse(const std::string& why) {
+int refuse(const std::string& why, int status) {
   std::fprintf(stderr, "quokka-broker: %s\n", why.c_str());
-  return 1;
+  return status;
 }
 
 // SIGTERM, SIGINT and SIGHUP are waited for by the main thread; a peer that hangs up must not kill the process.
@@ -56,68 +55,63 @@ void raise_descriptor_limit() {
   log_info("The limit of open files (ulimit -n) is {}", static_cast<uint64_t>(limit.rlim_cur));
 }
 
-Result<LoadedConfig> load(const CommandLine& command_line, const StartEnvironment& environment) {
-  Result<LoadedConfig> config = load_broker_config(command_line.properties_path, command_line.overrides);
-  if (!config) return config;
-  // An empty password is none. DescribeConfigs would list it like any other, and `quokka doctor` would not warn.
-  if (config->sources.effective("quokka.admin.password").value_or("").empty()) config->sources.fixed.erase("quokka.admin.password");
-  if (const Status status = add_jaas_logins(environment.java_properties, config->sources); !status) return status.error();
-  return config;
+void reread(Broker& broker, const CommandLine& command_line) {
+  Result<Properties> file = reread_broker_config(command_line);
+  if (!file) return log_error("{} was read again and cannot be used; nothing changes: {}", command_line.properties_path, file.error().message);
+  broker.reread(*std::move(file));
 }
 
-void reread(Broker& broker, const CommandLine& command_line, const StartEnvironment& environment) {
-  Result<LoadedConfig> config = load(command_line, environment);
-  if (!config) return log_error("{} was read again and cannot be used; nothing changes: {}", command_line.properties_path, config.error().message);
-  broker.reread(std::move(config->sources.fixed));
+// Returns the exit status.
+int serve(LoadedConfig config, const ZookeeperSecurity& zookeeper, const CommandLine& command_line, const sigset_t& signals) {
+  std::atomic<int> failure_status = 1;
+  const ZookeeperAccess access(zookeeper, config.config);
+  Broker broker(std::move(config));
+  if (zookeeper.tls) broker.renew_certificates("connections to ZooKeeper", zookeeper.tls_settings, zookeeper.tls);
+  broker.start(
+      [&](const Status& status) {
+        if (status) return;
+        log_error("Fatal error during startup: the broker does not start: {}", status.error().message);
+        if (is_config_error(status.code())) failure_status = command_line.config_error_status;
+        kill(getpid(), SIGUSR1);
+      },
+      [](const std::string& why) {
+        log_error("Shutting down after a fatal error: this broker cannot go on: {}", why);
+        kill(getpid(), SIGUSR1);
+      });
+  int signal = 0;
+  while (sigwait(&signals, &signal) == 0 && signal == SIGHUP) reread(broker, command_line);
+  log_info("Shutting down: the broker is stopping");
+  broker.stop();
+  return signal == SIGUSR1 ? failure_status.load() : 0;
 }
 
-int run(const CommandLine& command_line, const StartEnvironment& environment, const sigset_t& signals) {
-  name_kerberos_configuration(environment.java_properties);
-  set_jvm_properties(environment.java_properties);
-  if (const Status status = check_jvm_options(environment.java_properties, JvmFeature::process); !status) return refuse(status.error().message);
-  Result<LoadedConfig> config = load(command_line, environment);
-  if (!config) return refuse(config.error().message);
-  if (const Status status = check_security(config->sources, config->config); !status) return refuse(status.error().message);
-  const ConfigSources& sources = config->sources;
-  const Result<ZookeeperSecurity> zookeeper =
-      security_of_zookeeper([&sources](const std::string& key) { return sources.fixed.contains(key) ? sources.effective(key) : std::nullopt; },
-                            environment.java_properties);
-  if (!zookeeper) return refuse(zookeeper.error().message);
-  if (const Status status = open_log(environment.log); !status) return refuse(status.error().message);
+int run(const CommandLine& command_line, const sigset_t& signals) {
+  const StartCheck check = check_start(command_line);
+  if (check.config.has_errors()) {
+    for (const ConfigProblem& each : check.config.problems())
+      if (each.is_error()) refuse(each.message, 1);
+    return command_line.config_error_status;
+  }
+  if (const Status status = open_log(check.environment.log); !status) return refuse(status.error().message, 1);
   log_info("Starting {}", version_text());
-  if (!environment.ignored.empty()) log_info("Ignoring environment variables that only have a meaning for Java: {}", environment.ignored);
-  for (const std::string& warning : config->remarks.warnings) log_warn("{}", warning);
-  if (!config->remarks.not_acted_upon.empty()) {
-    std::string names;
-    for (const std::string& key : config->remarks.not_acted_upon) names += (names.empty() ? "" : ", ") + key;
-    log_info("These configuration keys are set but not acted upon yet: {}", names);
-  }
+  if (!check.environment.ignored.empty())
+    log_info("Ignoring environment variables that only have a meaning for Java: {}", check.environment.ignored);
+  LoadedConfig config = check.config.loaded();
+  for (const std::string& warning : config.remarks.warnings) log_warn("{}", warning);
+  if (!config.remarks.not_acted_upon.empty())
+    log_info("These configuration keys are set but not acted upon yet: {}", joined(config.remarks.not_acted_upon, ", "));
   raise_descriptor_limit();
-
-  bool failed = false;
-  {
-    const ZookeeperAccess access(*zookeeper, config->config);
-    Broker broker(*std::move(config));
-    if (zookeeper->tls) broker.renew_certificates("connections to ZooKeeper", zookeeper->tls_settings, zookeeper->tls);
-    broker.start(
-        [](const Status& status) {
-          if (status) return;
-          log_error("Fatal error during startup: the broker does not start: {}", status.error().message);
-          kill(getpid(), SIGUSR1);
-        },
-        [](const std::string& why) {
-          log_error("Shutting down after a fatal error: this broker cannot go on: {}", why);
-          kill(getpid(), SIGUSR1);
-        });
-    int signal = 0;
-    while (sigwait(&signals, &signal) == 0 && signal == SIGHUP) reread(broker, command_line, environment);
-    failed = signal == SIGUSR1;
-    log_info("Shutting down: the broker is stopping");
-    broker.stop();
-  }
+  const int status = serve(std::move(config), check.zookeeper, command_line, signals);
   log_info("Shut down completed: the broker has stopped");
   flush_log();
-  return failed ? 1 : 0;
+  return status;
+}
+
+int print_check(const CommandLine& command_line) {
+  const CheckedConfig config = check_start(command_line).config;
+  const std::string report = command_line.json ? check_report_json(config) : check_report(config, command_line.properties_path);
+  std::fputs(report.c_str(), stdout);
+  return config.has_errors() ? 1 : 0;
 }
 
 // By default glibc has eight heaps for each processor, and what the threads that load partitions free stays in theirs: with 10,000 partitions a
@@ -130,9 +124,10 @@ void share_heap() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const Result<CommandLine> command_line = parse_command_line({argv + 1, argv + argc});
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  const Result<CommandLine> command_line = parse_command_line(arguments);
   hide_secret_arguments({argv + 1, argv + argc});
-  if (!command_line) return refuse(command_line.error().message);
+  if (!command_line) return refuse(command_line.error().message, config_error_status_in(arguments));
   if (command_line->help) {
     std::puts(command_line_help().c_str());
     return 0;
@@ -145,9 +140,8 @@ int main(int argc, char** argv) {
     std::fputs(config_reference().c_str(), stdout);
     return 0;
   }
-  const Result<StartEnvironment> environment = read_environment([](const char* name) -> const char* { return std::getenv(name); });
-  if (!environment) return refuse(environment.error().message);
+  if (command_line->check) return print_check(*command_line);
   share_heap();
   const sigset_t signals = block_signals();
-  return run(*command_line, *environment, signals);
+  return run(*command_line, signals);
 }

@@ -19,7 +19,7 @@ std::optional<std::string> trimmed_value(const Properties& source, const char* k
 }
 
 // Kafka's authorizer can have a ZooKeeper connection of its own. Here it shares the broker's.
-Status check_shares_zookeeper(const ConfigSources& sources) {
+void check_shares_zookeeper(const ConfigSources& sources, std::vector<std::string>& errors) {
   constexpr std::string_view kPrefix = "authorizer.";
   for (const auto& [name, value] : sources.fixed) {
     const bool is_url = name == "authorizer.zookeeper.url";
@@ -27,12 +27,11 @@ Status check_shares_zookeeper(const ConfigSources& sources) {
     const std::string own_name = is_url ? "zookeeper.connect" : name.substr(kPrefix.size());
     const ConfigKey* const key = find_broker_key(own_name);
     if (key == nullptr || canonical_value(*key, value) == sources.effective(own_name)) continue;
-    return invalid_config(
+    errors.push_back(
         name + " differs from " + own_name +
         ", but ACLs are read over the broker's own ZooKeeper connection. Copy the "
         "ACLs to that ZooKeeper if they are elsewhere, then remove the key");
   }
-  return {};
 }
 
 // Kafka applies a dynamic super.users or allow.everyone.if.no.acl.found at its next start. Quokka
@@ -60,26 +59,30 @@ Status reject_stricter_dynamic_authorizer_configs(const BrokerConfig& config,
 
 }  // namespace
 
-Status set_authorizer_config(BrokerConfig& config, const ConfigSources& sources) {
+std::vector<std::string> set_authorizer_config(BrokerConfig& config, const ConfigSources& sources) {
+  std::vector<std::string> errors;
   const std::string name = sources.effective("authorizer.class.name").value_or("");
   config.has_authorizer = !name.empty();
   // SimpleAclAuthorizer is the name of the class before Kafka 2.4.
   if (config.has_authorizer && name != "kafka.security.authorizer.AclAuthorizer" &&
       name != "kafka.security.auth.SimpleAclAuthorizer")
-    return invalid_config(
+    errors.push_back(
         "authorizer.class.name=" + name +
         ": classes cannot be loaded; kafka.security.authorizer.AclAuthorizer is built in");
   auto super_users = parse_super_users(trimmed_value(sources.fixed, kSuperUsers).value_or(""));
-  if (!super_users) return super_users.error();
-  config.super_users = *std::move(super_users);
+  if (super_users)
+    config.super_users = *std::move(super_users);
+  else
+    errors.push_back(super_users.error().message);
   const std::string allows = trimmed_value(sources.fixed, kAllowEveryone).value_or("");
   if (!allows.empty() && !boolean_in(allows))
-    return invalid_config(std::string(kAllowEveryone) + "=" + allows +
-                          ": it must be true or false");
+    errors.push_back(std::string(kAllowEveryone) + "=" + allows + ": it must be true or false");
   config.allow_everyone_if_no_acl_found = boolean_in(allows) == true;
-  if (!config.has_authorizer) return {};
-  if (Status shared = check_shares_zookeeper(sources); !shared) return shared;
-  return reject_stricter_dynamic_authorizer_configs(config, sources);
+  if (!config.has_authorizer) return errors;
+  check_shares_zookeeper(sources, errors);
+  if (const Status kept = reject_stricter_dynamic_authorizer_configs(config, sources); !kept)
+    errors.push_back(kept.error().message);
+  return errors;
 }
 
 Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view text) {

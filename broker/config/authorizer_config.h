@@ -6,14 +6,15 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/config/broker_config.h"
 
 namespace quokka {
 
-// Sets the authorizer's fields of `config` from server.properties. INVALID_CONFIG if a value is
-// wrong, or if the ACLs are meant to be read from another ZooKeeper or in another way.
-Status set_authorizer_config(BrokerConfig& config, const ConfigSources& sources);
+// Sets the authorizer's fields of `config` from server.properties. Returns a message for each wrong
+// value, and if the ACLs are meant to be read from another ZooKeeper or in another way.
+std::vector<std::string> set_authorizer_config(BrokerConfig& config, const ConfigSources& sources);
 
 // super.users: "User:admin;User:CN=broker,O=Example". INVALID_CONFIG for an entry that is not a
 // principal.

@@ -5,15 +5,14 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include "broker/config/authorizer_config.h"
 #include "broker/config/broker_keys.h"
+#include "broker/config/config_draft.h"
 #include "broker/config/config_rules.h"
-#include "broker/config/given_settings.h"
-#include "broker/config/kafka2_keys.h"
 #include "broker/config/listener_security_config.h"
 #include "broker/config/protocol_version.h"
-#include "broker/config/security_warnings.h"
 #include "protocol/base/secret_text.h"
 
 namespace quokka {
@@ -131,24 +130,85 @@ void leave_buffers_to_kernel(BrokerConfig& config) {
     if (*size == 102'400) *size = -1;
 }
 
-Status check_given_values(const Properties& given) {
-  for (const auto& [name, value] : given) {
-    const ConfigKey* key = find_broker_key(name);
-    if (!key) continue;
-    Status status = check_value(*key, value);
-    if (!status) return status;
+// Removes the invalid values from the sources, so that the later steps can rely on the types.
+void check_given_values(ConfigDraft& draft) {
+  const auto all = {&draft.sources.fixed, &draft.sources.cluster_default, &draft.sources.broker};
+  for (Properties* given : all)
+    std::erase_if(*given, [&](const auto& setting) {
+      if (draft.rejected.contains(setting.first)) return true;
+      const ConfigKey* key = find_broker_key(setting.first);
+      const Status valid = key ? check_value(*key, setting.second) : Status();
+      if (valid) return false;
+      draft.errors.push_back(config_error(setting.first, valid.error().message));
+      draft.rejected.insert(setting.first);
+      return true;
+    });
+  if (draft.rejected.contains("node.id")) draft.rejected.insert("broker.id");
+  for (const Properties* given : all)
+    for (const auto& setting : *given)
+      if (const Status allowed = refuse_what_would_weaken({setting}); !allowed)
+        draft.errors.push_back(config_error(setting.first, allowed.error().message));
+}
+
+// A rule that involves a rejected key was checked against a value that nobody gave.
+void add_violation(ConfigDraft& draft, std::string message) {
+  const auto is_rejected = [&](const std::string& key) { return draft.rejected.contains(key); };
+  if (std::ranges::none_of(keys_in(message), is_rejected))
+    draft.errors.push_back(config_error("", std::move(message)));
+}
+
+template <class Value>
+void set_or_reject(ConfigDraft& draft, const char* key, Value& field, Result<Value> parsed) {
+  if (parsed) {
+    field = *std::move(parsed);
+    return;
   }
-  return {};
+  draft.errors.push_back(config_error(key, parsed.error().message));
+  draft.rejected.insert(key);
+}
+
+// resolve_listeners stops at its first error, and its messages do not tell the two lists apart. So
+// advertised.listeners is also parsed without the other list.
+void report_listeners(ConfigDraft& draft, Properties effective, const std::string& first) {
+  const std::string bound = std::exchange(effective["listeners"], "");
+  const std::string advertised = draft.sources.effective("advertised.listeners").value_or("");
+  const Result<Listeners> alone = resolve_listeners(effective, draft.sources.fixed);
+  const std::string second = alone ? "" : alone.error().message;
+  const bool is_about_advertised = advertised != bound && !advertised.empty() &&
+                                   second.find(advertised) != std::string::npos &&
+                                   second.find(advertised) > second.find("listeners");
+  if (!is_about_advertised || first != second) draft.errors.push_back(config_error("", first));
+  const auto cause = [](const std::string& message) { return message.substr(message.rfind('\'') + 1); };
+  if (is_about_advertised && (first == second || cause(first) != cause(second)))
+    draft.errors.push_back(config_error("advertised.listeners", second));
+}
+
+void set_listeners(ConfigDraft& draft, const Properties& effective) {
+  for (const char* key : {"listeners", "advertised.listeners", "listener.security.protocol.map", "inter.broker.listener.name",
+                          "security.inter.broker.protocol", "control.plane.listener.name"})
+    if (draft.rejected.contains(key)) return;
+  Result<Listeners> listeners = resolve_listeners(effective, draft.sources.fixed);
+  if (!listeners) return report_listeners(draft, effective, listeners.error().message);
+  BrokerConfig& config = draft.config;
+  config.listeners = std::move(*listeners);
+  draft.has_listeners = true;
+  for (const ListenerEndpoint& each : config.listeners.bound)
+    config.listener_limits[each.listener] = {value_for(each, "max.connections", draft.sources, config.max_connections),
+                                             value_for(each, "max.connection.creation.rate", draft.sources, config.max_connection_creation_rate)};
 }
 
 // The configs of listeners are parsed here only to be validated: broker/security parses them when it opens a listener.
-Status set_security(BrokerConfig& config, const ConfigSources& sources) {
+void set_security(ConfigDraft& draft) {
+  BrokerConfig& config = draft.config;
+  const ConfigSources& sources = draft.sources;
   if (!sources.effective("delegation.token.secret.key"))
     config.delegation_token_secret_key = sources.effective("delegation.token.master.key").value_or("");
-  for (const ListenerEndpoint& each : config.listeners.bound)
-    if (const auto parsed = listener_security_config(sources, each); !parsed) return parsed.error();
-  if (const auto parsed = peer_security_config(sources, config.listeners); !parsed) return parsed.error();
-  return set_authorizer_config(config, sources);
+  if (draft.has_listeners) {
+    for (const ListenerEndpoint& each : config.listeners.bound)
+      if (const auto parsed = listener_security_config(sources, each); !parsed) add_violation(draft, parsed.error().message);
+    if (const auto parsed = peer_security_config(sources, config.listeners); !parsed) add_violation(draft, parsed.error().message);
+  }
+  for (std::string& message : set_authorizer_config(config, sources)) add_violation(draft, std::move(message));
 }
 
 // Prefixes of keys that belong to plugins, which have keys of their own.
@@ -190,19 +250,20 @@ std::optional<std::string> ConfigSources::effective(std::string_view key) const 
   return std::nullopt;
 }
 
-Result<BrokerConfig> make_broker_config(const ConfigSources& sources) {
-  for (const Properties* given : {&sources.fixed, &sources.cluster_default, &sources.broker}) {
-    Status status = check_given_values(*given);
-    if (!status) return status.error();
-  }
-  for (const Properties* given : {&sources.fixed, &sources.cluster_default, &sources.broker})
-    if (const Status refused = refuse_what_would_weaken(*given); !refused) return refused.error();
+ConfigDraft draft_broker_config(ConfigSources given, std::set<std::string> rejected) {
+  ConfigDraft draft;
+  draft.sources = std::move(given);
+  draft.rejected = std::move(rejected);
+  check_given_values(draft);
 
-  BrokerConfig config;
+  const ConfigSources& sources = draft.sources;
+  BrokerConfig& config = draft.config;
   Properties effective = effective_properties(sources);
   for (const auto& [name, value] : effective) set_field(config, find_broker_key(name)->effect.field, value);
-  Status status = set_identity(config, sources);
-  if (!status) return status.error();
+  if (const Status status = set_identity(config, sources); !status) {
+    add_violation(draft, status.error().message);
+    draft.rejected.insert("broker.id");
+  }
   config.inter_broker_protocol_version = *full_protocol_version(effective.at("inter.broker.protocol.version"));
   for (std::string_view directory : between_commas(effective.at("log.dirs"))) config.log_dirs.push_back(absolute_path(directory));
   for (std::string_view host : between_commas(effective.at("quokka.admin.allowed.hosts"))) config.quokka_admin_allowed_hosts.emplace_back(host);
@@ -211,26 +272,23 @@ Result<BrokerConfig> make_broker_config(const ConfigSources& sources) {
   set_where_given(config, sources);
   leave_buffers_to_kernel(config);
 
-  Result<std::map<std::string, int32_t>> overrides = parse_ip_overrides(effective["max.connections.per.ip.overrides"]);
-  if (!overrides) return overrides.error();
-  config.max_connections_per_ip_overrides = std::move(*overrides);
-  Result<std::vector<std::string>> assignors = parse_consumer_assignors(effective["group.consumer.assignors"]);
-  if (!assignors) return assignors.error();
-  config.group_consumer_assignors = std::move(*assignors);
+  set_or_reject(draft, "max.connections.per.ip.overrides", config.max_connections_per_ip_overrides,
+                parse_ip_overrides(effective["max.connections.per.ip.overrides"]));
+  set_or_reject(draft, "group.consumer.assignors", config.group_consumer_assignors, parse_consumer_assignors(effective["group.consumer.assignors"]));
   // Kafka's default is without the consumer protocol in this mode, which cannot be told from the wish to be without it but by who says so.
   const std::string protocols = "," + effective.at("group.coordinator.rebalance.protocols") + ",";
   config.consumer_protocol = !sources.fixed.contains("group.coordinator.rebalance.protocols") || protocols.find(",consumer,") != std::string::npos;
-  Result<Listeners> listeners = resolve_listeners(effective, sources.fixed);
-  if (!listeners) return listeners.error();
-  config.listeners = std::move(*listeners);
-  for (const ListenerEndpoint& each : config.listeners.bound)
-    config.listener_limits[each.listener] = {value_for(each, "max.connections", sources, config.max_connections),
-                                             value_for(each, "max.connection.creation.rate", sources, config.max_connection_creation_rate)};
+  set_listeners(draft, effective);
 
-  status = check_together(config, effective);
-  if (status) status = set_security(config, sources);
-  if (!status) return status.error();
-  return config;
+  for (std::string& message : check_together(config, effective)) add_violation(draft, std::move(message));
+  set_security(draft);
+  return draft;
+}
+
+Result<BrokerConfig> make_broker_config(const ConfigSources& sources) {
+  ConfigDraft draft = draft_broker_config(sources);
+  if (!draft.errors.empty()) return invalid_config(std::move(draft.errors.front().message));
+  return std::move(draft.config);
 }
 
 std::vector<std::string> names_without_effect(const Properties& stored) {
@@ -264,24 +322,6 @@ ConfigRemarks remarks_on(const Properties& given) {
     }
   }
   return remarks;
-}
-
-Result<LoadedConfig> load_broker_config(const std::string& path, const std::vector<std::string>& overrides) {
-  const Result<GivenSettings> given = GivenSettings::read(path, overrides);
-  if (!given) return given.error();
-  LoadedConfig loaded;
-  loaded.sources.fixed = given->values();
-  Result<BrokerConfig> config = make_broker_config(loaded.sources);
-  if (!config) return given->explained(config.error());
-  loaded.config = std::move(*config);
-  loaded.remarks = remarks_on(loaded.sources.fixed);
-  for (std::string& remark : given->remarks()) loaded.remarks.warnings.push_back(std::move(remark));
-  for (std::string& warning : security_warnings(loaded.sources.fixed, loaded.config.listeners)) loaded.remarks.warnings.push_back(std::move(warning));
-  if (loaded.config.quokka_strict_config) {
-    for (const std::string& warning : loaded.remarks.warnings)
-      if (warning.starts_with("unknown key")) return Error{ErrorCode::INVALID_CONFIG, warning + " (quokka.strict.config is set)"};
-  }
-  return loaded;
 }
 
 }  // namespace quokka

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "protocol/base/secret_text.h"
+#include "protocol/base/text_parts.h"
 #include "protocol/security/java_options.h"
 #include "protocol/security/jvm_security.h"
 
@@ -18,9 +19,14 @@ namespace po = boost::program_options;
 po::options_description options() {
   po::options_description all("Options");
   all.add_options()("override", po::value<std::vector<std::string>>())(
-      "override-from-env", po::value<std::vector<std::string>>());
-  for (const char* flag : {"help", "version", "config-reference"}) all.add_options()(flag, "");
+      "override-from-env", po::value<std::vector<std::string>>())("config-error-status", po::value<std::string>());
+  for (const char* flag : {"help", "version", "config-reference", "check", "json"}) all.add_options()(flag, "");
   return all;
+}
+
+std::optional<int> failure_status_in(std::string_view text) {
+  const std::optional<int> status = number_in<int>(text);
+  return status && *status >= 1 && *status <= 255 ? status : std::nullopt;
 }
 
 // From key=VARIABLE to key=value.
@@ -38,11 +44,11 @@ Result<std::vector<std::string>> overrides_from_environment(const std::vector<st
 }  // namespace
 
 std::string command_line_usage() {
-  return "USAGE: kafka-server-start.sh [-daemon] server.properties [--override key=value]* [--override-from-env key=VARIABLE]*";
+  return "USAGE: kafka-server-start.sh [-daemon | --check] server.properties [--override key=value]* [--override-from-env key=VARIABLE]*";
 }
 
 std::string command_line_help() {
-  return R"(USAGE: quokka-broker server.properties [--override key=value]...
+  return R"(USAGE: quokka-broker [--check [--json]] server.properties [--override key=value]...
                      [--override-from-env key=VARIABLE]...
 
 Runs a Kafka-compatible broker in the foreground. kafka-server-start.sh takes the same arguments,
@@ -52,6 +58,10 @@ Options:
   --override key=value              Override a config in the properties file.
   --override-from-env key=VARIABLE  Override a config with the value of an environment variable,
                                     which `ps` does not show. --override takes precedence.
+  --check                           List all errors and warnings of the configs, the keystores, the
+                                    JAAS file and the log directories, and exit. It changes nothing.
+  --json                            Print the result of --check as one JSON object.
+  --config-error-status N           Exit with status N if a wrong config prevents the start.
   --config-reference                Print every config key with its default and meaning.
   --version                         Print the version.
   --help                            Print this help.
@@ -66,7 +76,8 @@ Signals:
   SIGTERM, SIGINT        Perform a controlled shutdown.
   SIGHUP                 Reload the properties file.
 
-The exit status is 0 after a shutdown, and 1 after an invalid config or a fatal error.)";
+The exit status is 0 after a shutdown, and 1 after an invalid config or a fatal error. With --check,
+it is 1 if there are errors, and otherwise 0.)";
 }
 
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
@@ -88,6 +99,14 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
   line.help = values.count("help") > 0;
   line.version = values.count("version") > 0;
   line.config_reference = values.count("config-reference") > 0;
+  line.check = values.count("check") > 0;
+  line.json = values.count("json") > 0;
+  if (line.json && !line.check) return invalid_config("--json needs --check. " + command_line_usage());
+  if (values.count("config-error-status") > 0) {
+    const std::optional<int> status = failure_status_in(values["config-error-status"].as<std::string>());
+    if (!status) return invalid_config("--config-error-status takes an exit status from 1 to 255");
+    line.config_error_status = *status;
+  }
   if (values.count("override") > 0) line.overrides = values["override"].as<std::vector<std::string>>();
   if (values.count("override-from-env") > 0) {
     const Result<std::vector<std::string>> given = overrides_from_environment(values["override-from-env"].as<std::vector<std::string>>());
@@ -102,6 +121,15 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
     return Error{ErrorCode::INVALID_CONFIG, "one properties file is taken, not also " + without_secret(paths[1]) + ". " + command_line_usage()};
   line.properties_path = paths[0];
   return line;
+}
+
+int config_error_status_in(const std::vector<std::string>& arguments) {
+  const std::string option = "--config-error-status";
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (arguments[i] == option && i + 1 < arguments.size()) return failure_status_in(arguments[i + 1]).value_or(1);
+    if (arguments[i].starts_with(option + "=")) return failure_status_in(arguments[i].substr(option.size() + 1)).value_or(1);
+  }
+  return 1;
 }
 
 Result<StartEnvironment> read_environment(const char* (*lookup)(const char* name)) {

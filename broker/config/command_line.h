@@ -14,6 +14,9 @@ struct CommandLine {
   bool help = false;
   bool version = false;
   bool config_reference = false;  // print docs/configuration-reference.md
+  bool check = false;             // list the problems of the configs instead of starting
+  bool json = false;              // with `check`
+  int config_error_status = 1;    // the exit status of a start that fails because of a wrong config
   std::string properties_path;
   std::vector<std::string> overrides;  // key=value
 };
@@ -25,6 +28,9 @@ std::string command_line_help();
 
 // `server.properties [--override key=value]...`, as Kafka's. INVALID_CONFIG says what is wrong in one line.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);
+
+// The value of --config-error-status, also among arguments that parse_command_line rejects. The default is 1.
+int config_error_status_in(const std::vector<std::string>& arguments);
 
 struct StartEnvironment {
   LogSettings log;  // a file in LOG_DIR if that is set; the console unless QUOKKA_LOG_CONSOLE=no; the level in QUOKKA_LOG_LEVEL

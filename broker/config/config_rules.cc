@@ -9,6 +9,8 @@
 namespace quokka {
 namespace {
 
+using Errors = std::vector<std::string>;
+
 int64_t number(const Properties& effective, const char* key) { return integer_in(effective.at(key)); }
 
 std::string key_and_value(const Properties& effective, const char* key) {
@@ -16,96 +18,89 @@ std::string key_and_value(const Properties& effective, const char* key) {
   return std::string(key) + "=" + (at == effective.end() ? "" : at->second);
 }
 
-Status check_identity(const BrokerConfig& config) {
+void check_identity(const BrokerConfig& config, Errors& errors) {
   int32_t id = config.broker_id.value;
   if (!config.broker_id_generation_enable && id < 0)
-    return invalid_config("broker.id=" + std::to_string(id) + ": broker.id must be greater than or equal to 0");
+    errors.push_back("broker.id=" + std::to_string(id) + ": broker.id must be greater than or equal to 0");
   if (config.broker_id_generation_enable && (id < -1 || id > config.reserved_broker_max_id))
-    return invalid_config("broker.id=" + std::to_string(id) +
-                          ": broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id (" +
-                          std::to_string(config.reserved_broker_max_id) + ")");
-  return {};
+    errors.push_back("broker.id=" + std::to_string(id) +
+                     ": broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id (" +
+                     std::to_string(config.reserved_broker_max_id) + ")");
 }
 
-Status check_logs(const BrokerConfig& config, const Properties& effective) {
-  if (number(effective, "log.roll.ms") < 1) return invalid_config("log.roll.ms must be greater than or equal to 1");
-  if (number(effective, "log.roll.jitter.ms") < 0) return invalid_config("log.roll.jitter.ms must be greater than or equal to 0");
+void check_logs(const BrokerConfig& config, const Properties& effective, Errors& errors) {
+  if (number(effective, "log.roll.ms") < 1) errors.push_back("log.roll.ms must be greater than or equal to 1");
+  if (number(effective, "log.roll.jitter.ms") < 0) errors.push_back("log.roll.jitter.ms must be greater than or equal to 0");
   int64_t retention_ms = number(effective, "log.retention.ms");
-  if (retention_ms < 1 && retention_ms != -1) return invalid_config("log.retention.ms must be unlimited (-1) or, greater than or equal to 1");
-  if (config.log_dirs.empty()) return invalid_config("At least one log directory must be defined via log.dirs or log.dir.");
+  if (retention_ms < 1 && retention_ms != -1) errors.push_back("log.retention.ms must be unlimited (-1) or, greater than or equal to 1");
+  if (config.log_dirs.empty()) errors.push_back("At least one log directory must be defined via log.dirs or log.dir.");
   for (auto directory = config.log_dirs.begin(); directory != config.log_dirs.end(); ++directory)
-    if (std::find(config.log_dirs.begin(), directory, *directory) != directory) return invalid_config("log.dirs names " + *directory + " twice");
+    if (std::find(config.log_dirs.begin(), directory, *directory) != directory) errors.push_back("log.dirs names " + *directory + " twice");
   int64_t threads = number(effective, "log.cleaner.threads");
   if (threads == 0 || number(effective, "log.cleaner.dedupe.buffer.size") / threads <= 1024 * 1024)
-    return invalid_config(key_and_value(effective, "log.cleaner.dedupe.buffer.size") +
-                          ": log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread (" +
-                          key_and_value(effective, "log.cleaner.threads") + ").");
+    errors.push_back(key_and_value(effective, "log.cleaner.dedupe.buffer.size") +
+                     ": log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread (" +
+                     key_and_value(effective, "log.cleaner.threads") + ").");
   if (number(effective, "log.cleaner.min.compaction.lag.ms") > number(effective, "log.cleaner.max.compaction.lag.ms"))
-    return invalid_config(key_and_value(effective, "log.cleaner.min.compaction.lag.ms") + " must not be above " +
-                          key_and_value(effective, "log.cleaner.max.compaction.lag.ms"));
-  return {};
+    errors.push_back(key_and_value(effective, "log.cleaner.min.compaction.lag.ms") + " must not be above " +
+                     key_and_value(effective, "log.cleaner.max.compaction.lag.ms"));
 }
 
-Status check_internal_topics(const BrokerConfig& config) {
-  if (config.offsets_topic_compression_codec >= 0 && config.offsets_topic_compression_codec <= 4) return {};
-  return invalid_config("offsets.topic.compression.codec=" + std::to_string(config.offsets_topic_compression_codec) +
-                        " is no codec: 0 is none, 1 gzip, 2 snappy, 3 lz4, 4 zstd");
+void check_internal_topics(const BrokerConfig& config, Errors& errors) {
+  if (config.offsets_topic_compression_codec >= 0 && config.offsets_topic_compression_codec <= 4) return;
+  errors.push_back("offsets.topic.compression.codec=" + std::to_string(config.offsets_topic_compression_codec) +
+                   " is no codec: 0 is none, 1 gzip, 2 snappy, 3 lz4, 4 zstd");
 }
 
-Status check_replication(const BrokerConfig& config) {
+void check_replication(const BrokerConfig& config, Errors& errors) {
   const std::string selector = config.replica_selector_class.value_or("");
   if (!selector.empty() && selector != "org.apache.kafka.common.replica.LeaderSelector" &&
       selector != "org.apache.kafka.common.replica.RackAwareReplicaSelector")
-    return invalid_config("replica.selector.class=" + selector +
-                          ": classes cannot be loaded; org.apache.kafka.common.replica.RackAwareReplicaSelector is built in");
+    errors.push_back("replica.selector.class=" + selector +
+                     ": classes cannot be loaded; org.apache.kafka.common.replica.RackAwareReplicaSelector is built in");
   std::string wait = "replica.fetch.wait.max.ms=" + std::to_string(config.replica_fetch_wait_max_ms) + ": ";
   if (config.replica_fetch_wait_max_ms > config.replica_socket_timeout_ms)
-    return invalid_config(wait +
-                          "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts");
+    errors.push_back(wait +
+                     "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts");
   if (config.replica_fetch_wait_max_ms > config.replica_lag_time_max_ms)
-    return invalid_config(
+    errors.push_back(
         wait + "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent changes in ISR");
-  return {};
 }
 
-Status check_network(const BrokerConfig& config, const Properties& effective) {
+void check_network(const BrokerConfig& config, const Properties& effective, Errors& errors) {
   if (config.queued_max_request_bytes > 0 && config.queued_max_request_bytes < config.socket_request_max_bytes)
-    return invalid_config(key_and_value(effective, "queued.max.request.bytes") +
-                          ": queued.max.request.bytes must be larger or equal to socket.request.max.bytes (" +
-                          std::to_string(config.socket_request_max_bytes) + ")");
+    errors.push_back(key_and_value(effective, "queued.max.request.bytes") +
+                     ": queued.max.request.bytes must be larger or equal to socket.request.max.bytes (" +
+                     std::to_string(config.socket_request_max_bytes) + ")");
   if (config.max_connections_per_ip == 0 && config.max_connections_per_ip_overrides.empty())
-    return invalid_config(
+    errors.push_back(
         "max.connections.per.ip=0: max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.");
   int64_t delay_ms = number(effective, "connection.failed.authentication.delay.ms");
   if (config.connections_max_idle_ms >= 0 && delay_ms >= config.connections_max_idle_ms)
-    return invalid_config("connection.failed.authentication.delay.ms=" + std::to_string(delay_ms) +
-                          " should always be less than connections.max.idle.ms=" + std::to_string(config.connections_max_idle_ms) +
-                          " to prevent failed authentication responses from timing out");
-  return {};
+    errors.push_back("connection.failed.authentication.delay.ms=" + std::to_string(delay_ms) +
+                     " should always be less than connections.max.idle.ms=" + std::to_string(config.connections_max_idle_ms) +
+                     " to prevent failed authentication responses from timing out");
 }
 
-Status check_mode(const Properties& effective) {
+void check_mode(const Properties& effective, Errors& errors) {
   std::string protocols = "," + effective.at("group.coordinator.rebalance.protocols") + ",";
   if (protocols.find(",classic,") == std::string::npos || protocols.find(",share,") != std::string::npos)
-    return invalid_config(key_and_value(effective, "group.coordinator.rebalance.protocols") + ": it must contain classic, and share is not served");
-  return {};
+    errors.push_back(key_and_value(effective, "group.coordinator.rebalance.protocols") + ": it must contain classic, and share is not served");
 }
 
-Status check_consumer_groups(const BrokerConfig& config) {
-  const auto within = [](std::string_view what, int32_t low, int32_t value, int32_t high) -> Status {
+void check_consumer_groups(const BrokerConfig& config, Errors& errors) {
+  const auto within = [&](std::string_view what, int32_t low, int32_t value, int32_t high) {
     const std::string key = "group.consumer.", end = std::string(what) + ".ms";
-    if (low > high) return invalid_config(key + "max." + end + " must be greater than or equal to " + key + "min." + end);
-    if (value < low || value > high)
-      return invalid_config(key + end + "=" + std::to_string(value) + " must be between " + key + "min." + end + "=" + std::to_string(low) + " and " +
-                            key + "max." + end + "=" + std::to_string(high));
-    return Status();
+    if (low > high)
+      errors.push_back(key + "max." + end + " must be greater than or equal to " + key + "min." + end);
+    else if (value < low || value > high)
+      errors.push_back(key + end + "=" + std::to_string(value) + " must be between " + key + "min." + end + "=" + std::to_string(low) + " and " +
+                       key + "max." + end + "=" + std::to_string(high));
   };
-  Status status = within("heartbeat.interval", config.group_consumer_min_heartbeat_interval_ms, config.group_consumer_heartbeat_interval_ms,
-                         config.group_consumer_max_heartbeat_interval_ms);
-  if (status)
-    status = within("session.timeout", config.group_consumer_min_session_timeout_ms, config.group_consumer_session_timeout_ms,
-                    config.group_consumer_max_session_timeout_ms);
-  return status;
+  within("heartbeat.interval", config.group_consumer_min_heartbeat_interval_ms, config.group_consumer_heartbeat_interval_ms,
+         config.group_consumer_max_heartbeat_interval_ms);
+  within("session.timeout", config.group_consumer_min_session_timeout_ms, config.group_consumer_session_timeout_ms,
+         config.group_consumer_max_session_timeout_ms);
 }
 
 }  // namespace
@@ -132,18 +127,19 @@ Status refuse_what_would_weaken(const Properties& given) {
   return {};
 }
 
-Status check_together(const BrokerConfig& config, const Properties& effective) {
+std::vector<std::string> check_together(const BrokerConfig& config, const Properties& effective) {
+  Errors errors;
   if (config.zookeeper_connect.empty())
-    return invalid_config(
+    errors.push_back(
         "Missing required configuration `zookeeper.connect` which has no default value: host:port of the ZooKeeper servers, separated by commas.");
-  Status status = check_identity(config);
-  if (status) status = check_mode(effective);
-  if (status) status = check_consumer_groups(config);
-  if (status) status = check_logs(config, effective);
-  if (status) status = check_replication(config);
-  if (status) status = check_internal_topics(config);
-  if (status) status = check_network(config, effective);
-  return status;
+  check_identity(config, errors);
+  check_mode(effective, errors);
+  check_consumer_groups(config, errors);
+  check_logs(config, effective, errors);
+  check_replication(config, errors);
+  check_internal_topics(config, errors);
+  check_network(config, effective, errors);
+  return errors;
 }
 
 }  // namespace quokka

@@ -11,6 +11,7 @@ namespace quokka {
 Status refuse_what_would_weaken(const Properties& given);
 
 // Kafka's checks across keys, with its sentences. `effective` has the value of every key that has one.
-Status check_together(const BrokerConfig& config, const Properties& effective);
+// Returns a message for each violated rule. It names all keys of the rule, the one at fault first.
+std::vector<std::string> check_together(const BrokerConfig& config, const Properties& effective);
 
 }  // namespace quokka

@@ -1,11 +1,14 @@
 #include "broker/config/given_settings.h"
 
 #include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <fstream>
 #include <optional>
 
+#include "broker/config/authorizer_config.h"
 #include "broker/config/broker_keys.h"
 #include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
@@ -47,29 +50,29 @@ std::string_view invisible_character(std::string_view value) {
   return {};
 }
 
-// What helps with a value that its key refuses, beside the reason that the error gives.
-std::string advice_on(const ConfigKey& key, std::string_view value, std::string_view error) {
-  if (const std::string_view character = invisible_character(value); !character.empty()) return "the value contains " + std::string(character);
-  if (is_quoted(value)) return "write the value without quotes";
-  if (value.find('#') != std::string_view::npos) return "a comment needs a line of its own";
-  if (error.find("Not a number") == std::string_view::npos) return {};
-  const std::string allowed = key.allowed.str();
-  return (key.type == ConfigType::real ? "allowed is a number such as 0.5" : "allowed is a whole number in plain digits, such as 1000") +
-         (allowed.empty() ? "" : ", " + allowed);
+// Only a line that begins with # is a comment. In a value, # is an ordinary character.
+bool has_trailing_comment(std::string_view value) {
+  return value.starts_with('#') || value.find(" #") != std::string_view::npos || value.find("\t#") != std::string_view::npos;
 }
 
-// The words of a message that may be keys.
-std::vector<std::string> keys_in(std::string_view message) {
-  constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-  std::vector<std::string> words;
-  for (size_t begin = message.find_first_of(letters); begin != std::string_view::npos;) {
-    const size_t end = std::min(message.find_first_not_of(letters, begin), message.size());
-    std::string_view word = message.substr(begin, end - begin);
-    while (word.ends_with('.')) word.remove_suffix(1);
-    words.emplace_back(word);
-    begin = message.find_first_of(letters, end);
-  }
-  return words;
+// False for passwords, and for unknown keys, which may be passwords.
+bool may_be_shown(const std::string& name) {
+  const ConfigKey* key = find_broker_key(name);
+  return key ? !key->sensitive() : is_authorizer_key(name);
+}
+
+// What helps with a value that causes an error, beside the reason that the error gives.
+std::string advice_on(const std::string& name, std::string_view value, std::string_view error) {
+  if (!may_be_shown(name)) return {};
+  if (const std::string_view character = invisible_character(value); !character.empty()) return "the value contains " + std::string(character);
+  if (is_quoted(value)) return "write the value without quotes";
+  const ConfigKey* key = find_broker_key(name);
+  const bool is_invalid = key && !check_value(*key, value);
+  if (has_trailing_comment(value) || (is_invalid && value.find('#') != std::string_view::npos)) return "a comment needs a line of its own";
+  if (!is_invalid || error.find("Not a number") == std::string_view::npos) return {};
+  const std::string allowed = key->allowed.str();
+  return (key->type == ConfigType::real ? "allowed is a number such as 0.5" : "allowed is a whole number in plain digits, such as 1000") +
+         (allowed.empty() ? "" : ", " + allowed);
 }
 
 std::string without_empty_places(const std::string& list) {
@@ -109,42 +112,62 @@ std::string GivenSettings::place_of(const std::string& key) const {
   return lines == lines_.end() ? path_ : path_ + ", line " + std::to_string(lines->second.back());
 }
 
-Error GivenSettings::explained(const Error& error) const {
-  const std::vector<std::string> named = keys_in(error.message);
-  const auto setting = std::find_if(named.begin(), named.end(), [&](const std::string& word) { return values_.contains(word); });
-  if (setting != named.end()) {
-    std::string message = place_of(*setting) + ": " + error.message;
-    const ConfigKey* key = find_broker_key(*setting);
-    const std::string& value = values_.at(*setting);
-    if (const std::string advice = key && !check_value(*key, value) ? advice_on(*key, value, error.message) : ""; !advice.empty())
-      message += " (" + advice + ")";
-    return {error.code, std::move(message)};
-  }
-  // The error names a key that is not set. A setting with a misspelled name may have been meant for it.
-  for (const auto& [name, value] : values_) {
-    if (find_broker_key(name)) continue;
-    const std::string_view meant = nearest_broker_key(name);
-    if (!meant.empty() && std::find(named.begin(), named.end(), meant) != named.end())
-      return {error.code, place_of(name) + ": " + error.message + " (is " + std::string(meant) + " meant by " + name + "?)"};
-  }
-  return {error.code, path_ + ": " + error.message};
+int GivenSettings::line_of(const std::string& key) const {
+  const auto lines = lines_.find(key);
+  return lines == lines_.end() || overrides_.contains(key) ? INT_MAX : lines->second.back();
 }
 
-std::vector<std::string> GivenSettings::remarks() const {
-  std::vector<std::string> remarks;
+std::string GivenSettings::key_named_in(std::string_view message, std::string_view listener) const {
+  for (const std::string& word : keys_in(message)) {
+    const std::string prefixed = "listener.name." + std::string(listener) + "." + word;
+    if (!listener.empty())
+      for (const auto& [name, value] : values_)
+        if (boost::iequals(name, prefixed)) return name;
+    if (values_.contains(word)) return word;
+  }
+  return {};
+}
+
+ConfigProblem GivenSettings::explained(ConfigProblem problem) const {
+  std::string advice;
+  if (const auto setting = values_.find(problem.key); setting != values_.end() && problem.is_error()) {
+    advice = advice_on(problem.key, setting->second, problem.message);
+  } else if (problem.is_error()) {
+    // The error names a key that is not set. A setting with a misspelled name may have been meant for it.
+    const std::vector<std::string> named = keys_in(problem.message);
+    for (const auto& [name, value] : values_) {
+      const std::string_view meant = find_broker_key(name) ? "" : nearest_broker_key(name);
+      if (meant.empty() || std::find(named.begin(), named.end(), meant) == named.end()) continue;
+      problem.key = name;
+      advice = "is " + std::string(meant) + " meant by " + name + "?";
+      break;
+    }
+  }
+  problem.message = place_of(problem.key) + ": " + problem.message + (advice.empty() ? "" : " (" + advice + ")");
+  return problem;
+}
+
+std::vector<ConfigProblem> GivenSettings::remarks() const {
+  std::vector<ConfigProblem> remarks;
   for (const auto& [key, lines] : lines_)
     if (lines.size() > 1 && !overrides_.contains(key))
-      remarks.push_back(path_ + " sets " + key + " in lines " + std::to_string(lines[lines.size() - 2]) + " and " + std::to_string(lines.back()) +
-                        ": the last one counts");
+      remarks.push_back(config_warning(
+          key, without_secret(key) + " is also set in line " + std::to_string(lines[lines.size() - 2]) + ": the last one counts"));
   for (const auto& [name, value] : values_) {
-    const ConfigKey* key = find_broker_key(name);
-    if (!key || key->sensitive()) continue;
-    if (is_quoted(value)) remarks.push_back(place_of(name) + ": the quotes in " + name + "=" + value + " are taken as part of the value");
+    if (!may_be_shown(name)) continue;
+    const std::string setting = name + "=" + value;
+    if (is_quoted(value)) remarks.push_back(config_warning(name, "the quotes in " + setting + " are taken as part of the value"));
+    if (has_trailing_comment(value))
+      remarks.push_back(config_warning(
+          name, "the comment in " + setting + " is taken as part of the value, as in Kafka. A comment needs a line of its own" +
+                    (is_of_directories(name) || name == "zookeeper.connect"
+                         ? ". If a broker has run with this value, its data is under that whole name: move the data before you change the value"
+                         : "")));
     const bool has_home = is_of_directories(name) && (trimmed(value).starts_with('~') || value.find(",~") != std::string::npos);
     const bool has_variable = value.find("${") != std::string::npos || (is_of_directories(name) && value.find('$') != std::string::npos);
     if (has_home || has_variable)
-      remarks.push_back(place_of(name) + ": " + name + "=" + value + " is taken as written: " + (has_home ? "~ is" : "variables are") +
-                        " not replaced in this file");
+      remarks.push_back(
+          config_warning(name, setting + " is taken as written: " + (has_home ? "~ is" : "variables are") + " not replaced in this file"));
   }
   return remarks;
 }

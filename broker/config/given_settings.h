@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/config/config_problem.h"
 #include "protocol/base/properties.h"
 #include "protocol/base/result.h"
 
@@ -18,11 +19,15 @@ class GivenSettings {
   // As written, but for empty places in lists ("delete,"), which templates leave.
   const Properties& values() const { return values_; }
 
-  // An error about these settings, completed for the person who wrote them: the place of the setting that it speaks of, what is allowed if it does
-  // not say so, and a misspelled key that was probably meant.
-  Error explained(const Error& error) const;
-  // One sentence for each setting that probably does not mean what was intended: a key that is set twice, quotes, `~` and variables.
-  std::vector<std::string> remarks() const;
+  // The first given key that a message names, or "". A key with the prefix of `listener` is preferred.
+  std::string key_named_in(std::string_view message, std::string_view listener) const;
+  // The line that sets the key. A key that the file does not set comes after all lines.
+  int line_of(const std::string& key) const;
+  // A problem of these settings, completed for the person who wrote them: the place of its key, and for an error what is allowed if it does
+  // not say so, or a misspelled key that was probably meant.
+  ConfigProblem explained(ConfigProblem problem) const;
+  // A warning for each setting that probably does not mean what was intended: a key that is set twice, quotes, comments, `~` and variables.
+  std::vector<ConfigProblem> remarks() const;
 
  private:
   std::string place_of(const std::string& key) const;  // "server.properties, line 7"

@@ -110,12 +110,12 @@ TEST_F(GivenSettingsTest, AnErrorSaysWhereAndWhatIsAllowed) {
 TEST_F(GivenSettingsTest, WhatProbablyMeansSomethingElseIsSaid) {
   EXPECT_EQ(warnings_of("broker.rack=r1\n"), std::vector<std::string>());
   EXPECT_EQ(warnings_of("Min.Insync.Replicas=2\nLOG_DIRS=/a\n"),
-            (std::vector<std::string>{"unknown key LOG_DIRS has no effect; did you mean log.dirs?",
-                                      "unknown key Min.Insync.Replicas has no effect; did you mean min.insync.replicas?"}));
+            (std::vector<std::string>{"server.properties, line 2: unknown key Min.Insync.Replicas has no effect; did you mean min.insync.replicas?",
+                                      "server.properties, line 3: unknown key LOG_DIRS has no effect; did you mean log.dirs?"}));
   EXPECT_EQ(warnings_of("broker.rack='r1'\n"),
             std::vector<std::string>{"server.properties, line 2: the quotes in broker.rack='r1' are taken as part of the value"});
   EXPECT_EQ(warnings_of("broker.rack=r1\nbroker.rack=r2\n"),
-            std::vector<std::string>{"server.properties sets broker.rack in lines 2 and 3: the last one counts"});
+            std::vector<std::string>{"server.properties, line 3: broker.rack is also set in line 2: the last one counts"});
   EXPECT_EQ(warnings_of("log.dirs=~/data\n"),
             std::vector<std::string>{"server.properties, line 2: log.dirs=~/data is taken as written: ~ is not replaced in this file"});
   EXPECT_EQ(warnings_of("log.dirs=$HOME/data\n"),
