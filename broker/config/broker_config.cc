@@ -13,6 +13,7 @@
 #include "broker/config/config_rules.h"
 #include "broker/config/listener_security_config.h"
 #include "broker/config/protocol_version.h"
+#include "protocol/base/config_providers.h"
 #include "protocol/base/secret_text.h"
 
 namespace quokka {
@@ -148,6 +149,10 @@ void check_given_values(ConfigDraft& draft) {
     for (const auto& setting : *given)
       if (const Status allowed = refuse_what_would_weaken({setting}); !allowed)
         draft.errors.push_back(config_error(setting.first, allowed.error().message));
+  for (const Properties* dynamic : {&draft.sources.cluster_default, &draft.sources.broker})
+    for (const auto& [name, value] : *dynamic)
+      if (is_provider_key(name) && !value.empty())
+        draft.errors.push_back(config_error(name, name + " is not possible as a dynamic config: declare config providers in server.properties"));
 }
 
 // A rule that involves a rejected key was checked against a value that nobody gave.
@@ -213,7 +218,7 @@ void set_security(ConfigDraft& draft) {
 
 // Prefixes of keys that belong to plugins, which have keys of their own.
 bool is_plugin_key(std::string_view name) {
-  for (std::string_view prefix : {"listener.name.", "rsm.config.", "rlmm.config.", "config.providers", "authorizer.zookeeper.", "kafka.metrics.",
+  for (std::string_view prefix : {"listener.name.", "rsm.config.", "rlmm.config.", "authorizer.zookeeper.", "kafka.metrics.",
                                   "metrics.", "log4j."})
     if (name.starts_with(prefix)) return true;
   return false;
@@ -304,7 +309,7 @@ ConfigRemarks remarks_on(const Properties& given) {
   ConfigRemarks remarks{kafka2_key_warnings(given), {}};
   for (const auto& [name, value] : given) {
     const ConfigKey* key = find_broker_key(name);
-    if (is_authorizer_key(name) || is_kafka2_key(name)) continue;
+    if (is_authorizer_key(name) || is_provider_key(name)) continue;
     if (!key) {
       if (is_plugin_key(name)) {
         remarks.not_acted_upon.push_back(name);

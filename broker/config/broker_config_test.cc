@@ -190,7 +190,6 @@ TEST(BrokerConfigTest, WhatWouldWeakenSecurityOrDurabilityRefusesTheStartByName)
       {"create.topic.policy.class.name", "P"},
       {"alter.config.policy.class.name", "P"},
       {"principal.builder.class", "P"},
-      {"config.providers", "file"},
       {"inter.broker.protocol.version", "2.0"},
   };
   for (const auto& [key, value] : refused) {
@@ -210,8 +209,9 @@ TEST(BrokerConfigTest, WhatWouldWeakenSecurityOrDurabilityRefusesTheStartByName)
 }
 
 TEST(BrokerConfigTest, SecretsDoNotAppearInTheRefusal) {
-  std::string error = error_of({{"config.providers.vault.param.token", "hunter2"}});
-  EXPECT_NE(error, "");
+  ConfigSources from = sources();
+  from.broker["config.providers.vault.param.token"] = "hunter2";
+  const std::string error = make_broker_config(from).error().message;
   EXPECT_EQ(error.find("hunter2"), std::string::npos);
 }
 

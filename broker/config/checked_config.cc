@@ -37,7 +37,8 @@ CheckedConfig::CheckedConfig(const std::string& path, const std::vector<std::str
   given_ = *std::move(given);
   ConfigSources sources;
   sources.fixed = given_->values();
-  draft_ = draft_broker_config(std::move(sources));
+  draft_ = draft_broker_config(std::move(sources), given_->provided().rejected);
+  for (const ConfigProblem& problem : given_->provided().problems) add(problem);
   for (const ConfigProblem& error : draft_.errors) add(error);
   add_remarks();
 }

@@ -236,7 +236,7 @@ Kafka 3.0 removed these keys. Each gives a warning with its replacement.
 | key | default | status | meaning |
 |---|---|---|---|
 | `sasl.oauthbearer.header.urlencode` | `false` | obeyed | Whether the client id and secret are URL-encoded in token requests. It needs the prefix of the inter-broker listener. |
-| `config.providers`, `config.providers.*` | | rejected | Java classes that resolve `${...}` placeholders in values. |
+| `config.providers`, `config.providers.*` | | obeyed | [Config providers](configuration.md#config-providers) for variables, files and directories. Other classes are rejected. |
 | `rsm.config.*`, `rlmm.config.*`, `kafka.metrics.*`, `metrics.*`, `log4j.*` | | no effect | Configs of Java plugins. |
 )";
 

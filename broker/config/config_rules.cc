@@ -110,8 +110,6 @@ Status refuse_what_would_weaken(const Properties& given) {
     return invalid_config(setting + " is not possible: " + std::string(reason) + ". Remove the key to start without it.");
   };
   for (const auto& [name, value] : given) {
-    if (name.starts_with("config.providers") && !value.empty())
-      return refusal(name + "=[hidden]", "values kept elsewhere cannot be fetched yet: write them into the properties file");
     const ConfigKey* key = find_broker_key(name);  // with a listener prefix a key promises the same
     if (!key || key->effect.kind != KeyEffect::Kind::refused) continue;
     const std::string_view harmless = key->default_value ? key->default_value : "";

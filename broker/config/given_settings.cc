@@ -99,6 +99,7 @@ Result<GivenSettings> GivenSettings::read(const std::string& path, const std::ve
     given.overrides_[argument.substr(0, equals)] = argument.substr(equals + 1);
   }
   for (const auto& [key, value] : given.overrides_) given.values_[key] = value;
+  given.provided_ = resolve_given_values(given.values_);
   for (auto& [name, value] : given.values_) {
     const ConfigKey* key = find_broker_key(name);
     if (key && key->type == ConfigType::list && !check_value(*key, value)) value = without_empty_places(value);
@@ -110,6 +111,11 @@ std::string GivenSettings::place_of(const std::string& key) const {
   if (overrides_.contains(key)) return "--override";
   const auto lines = lines_.find(key);
   return lines == lines_.end() ? path_ : path_ + ", line " + std::to_string(lines->second.back());
+}
+
+const std::string& GivenSettings::as_written(const std::string& key) const {
+  const auto written = provided_.written.find(key);
+  return written == provided_.written.end() ? values_.at(key) : written->second;
 }
 
 int GivenSettings::line_of(const std::string& key) const {
@@ -132,6 +138,8 @@ ConfigProblem GivenSettings::explained(ConfigProblem problem) const {
   std::string advice;
   if (const auto setting = values_.find(problem.key); setting != values_.end() && problem.is_error()) {
     advice = advice_on(problem.key, setting->second, problem.message);
+    if (has_provider_reference(setting->second) && !provided_.rejected.contains(problem.key) && !is_provider_key(problem.key))
+      advice = "no config provider has resolved the reference";
   } else if (problem.is_error()) {
     // The error names a key that is not set. A setting with a misspelled name may have been meant for it.
     const std::vector<std::string> named = keys_in(problem.message);
@@ -153,8 +161,9 @@ std::vector<ConfigProblem> GivenSettings::remarks() const {
     if (lines.size() > 1 && !overrides_.contains(key))
       remarks.push_back(config_warning(
           key, without_secret(key) + " is also set in line " + std::to_string(lines[lines.size() - 2]) + ": the last one counts"));
-  for (const auto& [name, value] : values_) {
-    if (!may_be_shown(name)) continue;
+  for (const auto& each : values_) {
+    const std::string &name = each.first, &value = as_written(name);
+    if (!may_be_shown(name) || provided_.rejected.contains(name)) continue;
     const std::string setting = name + "=" + value;
     if (is_quoted(value)) remarks.push_back(config_warning(name, "the quotes in " + setting + " are taken as part of the value"));
     if (has_trailing_comment(value))
@@ -165,7 +174,7 @@ std::vector<ConfigProblem> GivenSettings::remarks() const {
                          : "")));
     const bool has_home = is_of_directories(name) && (trimmed(value).starts_with('~') || value.find(",~") != std::string::npos);
     const bool has_variable = value.find("${") != std::string::npos || (is_of_directories(name) && value.find('$') != std::string::npos);
-    if (has_home || has_variable)
+    if (has_home || (has_variable && !provided_.written.contains(name)))
       remarks.push_back(
           config_warning(name, setting + " is taken as written: " + (has_home ? "~ is" : "variables are") + " not replaced in this file"));
   }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/config/config_problem.h"
+#include "broker/config/provided_values.h"
 #include "protocol/base/properties.h"
 #include "protocol/base/result.h"
 
@@ -16,8 +17,9 @@ class GivenSettings {
   // INVALID_CONFIG names the file that cannot be read, the line that cannot be parsed, or the override without a key.
   static Result<GivenSettings> read(const std::string& path, const std::vector<std::string>& overrides);
 
-  // As written, but for empty places in lists ("delete,"), which templates leave.
+  // With the values of config providers, and without the empty places in lists ("delete,") that templates leave.
   const Properties& values() const { return values_; }
+  const ProvidedValues& provided() const { return provided_; }
 
   // The first given key that a message names, or "". A key with the prefix of `listener` is preferred.
   std::string key_named_in(std::string_view message, std::string_view listener) const;
@@ -31,8 +33,10 @@ class GivenSettings {
 
  private:
   std::string place_of(const std::string& key) const;  // "server.properties, line 7"
+  const std::string& as_written(const std::string& key) const;
 
   Properties values_;
+  ProvidedValues provided_;
   std::string path_;
   PropertyLines lines_;
   Properties overrides_;

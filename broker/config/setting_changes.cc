@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "broker/config/broker_keys.h"
+#include "broker/config/provided_values.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/text_parts.h"
 
@@ -129,6 +130,8 @@ Result<ConfigSnapshot> check_broker_settings(SettingsOf whose, const Properties&
   for (const auto& [name, value] : all)
     if (const auto before = stored.find(name); before == stored.end() || before->second != value)
       wanted[name] = value;
+  if (const Status resolved = resolve_requested_values(in_force.fixed, wanted); !resolved)
+    return resolved.error();
   const std::string fixed = keys_that(
       wanted, [](const ConfigKey& key, const std::string& name) { return is_fixed(key, name); });
   if (!fixed.empty()) return invalid_request("Cannot update these configs dynamically: " + fixed);

@@ -8,6 +8,7 @@
 #include "broker/config/authorizer_config.h"
 #include "broker/config/broker_keys.h"
 #include "broker/config/listener_keys.h"
+#include "broker/config/provided_values.h"
 #include "broker/config/topic_keys.h"
 #include "broker/config/topic_settings.h"
 #include "protocol/base/guard.h"
@@ -56,6 +57,7 @@ Properties cautious_settings() {
 struct MergedSettings {
   SettingsInForce in_force;
   std::string lost_security;  // why a stored security config is not in force; "" if all are
+  std::string unresolved_security;  // the same for a reference to a config provider
 };
 
 // The stored listeners may have replaced a PLAINTEXT listener of server.properties.
@@ -76,6 +78,17 @@ bool is_unusable_restriction(const StoredSetting& setting, bool is_unreadable) {
   return setting.name.ends_with(".sasl.jaas.config") || setting.name.ends_with(".ssl.truststore.certificates");
 }
 
+// Replaces the references in the value, or sets the reason why the setting cannot be used.
+void resolve_setting(StoredSetting& setting, ConfigProviders& providers, MergedSettings& merged) {
+  Result<std::string> resolved = resolve_stored_value(providers, setting.name, setting.value, setting.level->of_all_brokers);
+  if (resolved) {
+    setting.value = *std::move(resolved);
+    return;
+  }
+  setting.reason = resolved.error().message;
+  if (restricts_access(setting.name) && !setting.level->of_all_brokers) merged.unresolved_security = loss_of(setting);
+}
+
 std::vector<StoredSetting> settings_in(const Level& level, const std::optional<Properties>& stored,
                                        const std::map<std::string, std::string>& unreadable, MergedSettings& merged) {
   std::vector<std::string>& remarks = merged.in_force.remarks;
@@ -85,9 +98,14 @@ std::vector<StoredSetting> settings_in(const Level& level, const std::optional<P
         " cannot be parsed. Until it is corrected no records are deleted by retention, and produce requests with acks=all need all replicas in "
         "sync, unless a topic has its own settings");
   std::vector<StoredSetting> settings;
+  const Properties& file = merged.in_force.sources.fixed;
+  ConfigProviders providers(file);
   for (const auto& [name, value] : stored ? *stored : guard_on("H65 c") ? cautious_settings() : Properties()) {
+    if (repeats_declaration(file, name, value)) continue;
     const auto password = unreadable.find(name);
-    StoredSetting setting{&level, name, value, password != unreadable.end() ? password->second : reason_to_ignore(level, name, value)};
+    StoredSetting setting{&level, name, value, password != unreadable.end() ? password->second : ""};
+    if (setting.reason.empty()) resolve_setting(setting, providers, merged);
+    if (setting.reason.empty()) setting.reason = reason_to_ignore(level, name, setting.value);
     if (is_unusable_restriction(setting, password != unreadable.end())) merged.lost_security = loss_of(setting);
     if (setting.reason.empty())
       settings.push_back(std::move(setting));
@@ -163,6 +181,7 @@ MergedSettings merge_stored(const Properties& fixed, BrokerId self, const Stored
   const std::vector<StoredSetting> left_out = add_what_fits(made.sources, settings_of(levels, stored, merged));
   if (!stored.broker) merged.lost_security = "Znode " + levels.broker.znode + " cannot be parsed, and it may hold security configs of listeners";
   if (!merged.lost_security.empty() && !has_secure_listener(made.sources) && !was_secure) merged.lost_security.clear();
+  if (!merged.unresolved_security.empty()) merged.lost_security = merged.unresolved_security;
   for (const StoredSetting& setting : left_out) {
     made.remarks.push_back(remark(setting));
     if (restricts_access(setting.name)) merged.lost_security = loss_of(setting);
@@ -219,10 +238,12 @@ RereadProperties reread_properties(const Properties& in_force, const Properties&
     if (before != nullptr && now != nullptr && *before == *now) return;
     const ConfigKey* key = find_broker_key(name);
     if (is_authorizer_key(name)) return reread.postponed.push_back(name);
-    if (key == nullptr && now != nullptr) reread.unknown.push_back(name);
-    if (key == nullptr) return;
-    const bool counts_at_once = key->effect.kind == KeyEffect::Kind::at_once || key->effect.kind == KeyEffect::Kind::topic_default ||
-                                key->effect.kind == KeyEffect::Kind::built_in_only;
+    if (key == nullptr && !is_provider_key(name)) {
+      if (now != nullptr) reread.unknown.push_back(name);
+      return;
+    }
+    const bool counts_at_once = key == nullptr || key->effect.kind == KeyEffect::Kind::at_once ||
+                                key->effect.kind == KeyEffect::Kind::topic_default || key->effect.kind == KeyEffect::Kind::built_in_only;
     (counts_at_once ? reread.changed : reread.postponed).push_back(name);
     if (!counts_at_once) return;
     if (now != nullptr)

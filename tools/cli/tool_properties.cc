@@ -9,6 +9,7 @@
 #include "protocol/base/text_encoding.h"
 #include "protocol/base/text_parts.h"
 #include "tools/cli/client_keys.h"
+#include "tools/cli/client_providers.h"
 
 namespace quokka {
 namespace {
@@ -47,6 +48,7 @@ Result<Properties> properties_of(const Options& options, const std::string& file
 Result<Properties> client_properties_of(const Options& options, const std::string& file_option, const std::string& words_option) {
   auto properties = properties_of(options, file_option, words_option);
   if (!properties.ok()) return properties;
+  if (const Status resolved = resolve_client_configs(*properties); !resolved) return resolved.error();
   for (auto& [key, value] : *properties) {
     value = std::string(trimmed(value));
     if (std::any_of(key.begin(), key.end(), [](char c) { return c >= 'A' && c <= 'Z'; }))
