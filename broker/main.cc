@@ -99,7 +99,7 @@ int run(const CommandLine& command_line, const sigset_t& signals) {
   LoadedConfig config = check.config.loaded();
   for (const std::string& warning : config.remarks.warnings) log_warn("{}", warning);
   if (!config.remarks.not_acted_upon.empty())
-    log_info("These configuration keys are set but not acted upon yet: {}", joined(config.remarks.not_acted_upon, ", "));
+    log_info("Ignoring config keys that make no difference to this broker: {}", joined(config.remarks.not_acted_upon, ", "));
   raise_descriptor_limit();
   const int status = serve(std::move(config), check.zookeeper, command_line, signals);
   log_info("Shut down completed: the broker has stopped");

@@ -11,7 +11,9 @@
 #include "broker/config/broker_keys.h"
 #include "broker/config/config_draft.h"
 #include "broker/config/config_rules.h"
+#include "broker/config/listener_keys.h"
 #include "broker/config/listener_security_config.h"
+#include "broker/config/lost_effects.h"
 #include "broker/config/protocol_version.h"
 #include "protocol/base/config_providers.h"
 #include "protocol/base/secret_text.h"
@@ -216,12 +218,25 @@ void set_security(ConfigDraft& draft) {
   for (std::string& message : set_authorizer_config(config, sources)) add_violation(draft, std::move(message));
 }
 
-// Prefixes of keys that belong to plugins, which have keys of their own.
-bool is_plugin_key(std::string_view name) {
-  for (std::string_view prefix : {"listener.name.", "rsm.config.", "rlmm.config.", "authorizer.zookeeper.", "kafka.metrics.",
-                                  "metrics.", "log4j."})
-    if (name.starts_with(prefix)) return true;
-  return false;
+// security_warnings knows the listeners, and reports the prefixes of these keys.
+bool is_listener_security_name(std::string_view name) {
+  return name.starts_with("listener.name.") && (name.find(".ssl.") != std::string_view::npos || name.find(".sasl.") != std::string_view::npos);
+}
+
+void remark_on_unknown_key(const std::string& name, ConfigRemarks& remarks) {
+  if (is_listener_security_name(name)) return;
+  if (name.starts_with("authorizer.zookeeper.")) return remarks.not_acted_upon.push_back(name);
+  const std::string_view nearest = nearest_broker_key(name);
+  const std::optional<std::string> lost = lost_effect_of(name);
+  // A typo of a known key may have the prefix of a plugin, but a key of Confluent Server is never one.
+  if (lost && (nearest.empty() || name.starts_with("confluent."))) return remarks.warnings.push_back(without_secret(name) + " has no effect: " + *lost);
+  remarks.warnings.push_back("unknown key " + without_secret(name) + " has no effect" +
+                             (nearest.empty() ? std::string() : "; did you mean " + std::string(nearest) + "?"));
+}
+
+void remark_on_lost_key(const ConfigKey& key, const std::string& name, const std::string& value, ConfigRemarks& remarks) {
+  if (canonical_value(key, value) == (key.default_value ? key.default_value : "")) return remarks.not_acted_upon.push_back(name);
+  remarks.warnings.push_back(name + " has no effect: " + lost_effect_of(name).value_or("its feature is not implemented"));
 }
 
 }  // namespace
@@ -311,19 +326,15 @@ ConfigRemarks remarks_on(const Properties& given) {
     const ConfigKey* key = find_broker_key(name);
     if (is_authorizer_key(name) || is_provider_key(name)) continue;
     if (!key) {
-      if (is_plugin_key(name)) {
-        remarks.not_acted_upon.push_back(name);
-        continue;
-      }
-      std::string_view nearest = nearest_broker_key(name);
-      remarks.warnings.push_back("unknown key " + without_secret(name) + " has no effect" +
-                                 (nearest.empty() ? std::string() : "; did you mean " + std::string(nearest) + "?"));
+      remark_on_unknown_key(name, remarks);
     } else if (key->update == UpdateMode::dynamic_only) {
       remarks.warnings.push_back(name + " has no effect in a properties file: it is set with kafka-configs.sh --alter");
     } else if (const KeyEffect::Kind effect = effect_of(*key).kind; effect == KeyEffect::Kind::kraft_only) {
       remarks.warnings.push_back(name + " has no effect in a cluster coordinated by ZooKeeper");
-    } else if (!is_name_of(*key, name) || effect == KeyEffect::Kind::none) {
-      remarks.not_acted_upon.push_back(name);
+    } else if (effect == KeyEffect::Kind::none) {
+      remark_on_lost_key(*key, name, value, remarks);
+    } else if (!is_name_of(*key, name) && !is_security_key(name)) {
+      remarks.warnings.push_back(name + " has no effect, because " + key->name + " cannot be set for one listener");
     }
   }
   return remarks;

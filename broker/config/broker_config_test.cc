@@ -219,7 +219,7 @@ TEST(BrokerConfigTest, RemarksNameWhatHasNoEffect) {
   ConfigRemarks remarks = remarks_on({{"num.partition", "1"},
                                       {"num.partitions", "1"},
                                       {"xyzzy", "1"},
-                                      {"metrics.num.samples", "11"},
+                                      {"metrics.num.samples", "2"},
                                       {"log.retention.bytes", "5"},
                                       {"leader.replication.throttled.rate", "5"},
                                       {"broker.session.timeout.ms", "5"},

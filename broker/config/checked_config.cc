@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/config/lost_effects.h"
 #include "broker/config/security_warnings.h"
 #include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
@@ -40,6 +41,9 @@ CheckedConfig::CheckedConfig(const std::string& path, const std::vector<std::str
   draft_ = draft_broker_config(std::move(sources), given_->provided().rejected);
   for (const ConfigProblem& problem : given_->provided().problems) add(problem);
   for (const ConfigProblem& error : draft_.errors) add(error);
+  for (const auto& [name, value] : draft_.sources.fixed)
+    if (const Status allowed = check_confluent_key(name, value); !allowed)
+      add(config_error(name, allowed.error().message));
   add_remarks();
 }
 

@@ -38,7 +38,7 @@ The column **status** shows what Quokka does with the value:
 | obeyed | The key works. A dynamic change applies immediately. |
 | obeyed at restart | The key works. A dynamic change applies at the next start. |
 | built-in only | The key selects a Java class, provider or format. The listed values work. Any other value fails startup if a listener would use it. |
-| no effect | The feature is not implemented. The broker logs that it ignores the key. |
+| no effect | The feature is not implemented. The broker warns of what is lost. |
 | no effect (not needed) | The key tunes a part of Kafka's implementation that Quokka does not have. |
 | no effect (KRaft) | Kafka ignores the key in ZooKeeper mode too. |
 | rejected | Only the default is accepted. Any other value fails startup or the config change. |
@@ -238,6 +238,7 @@ Kafka 3.0 removed these keys. Each gives a warning with its replacement.
 | `sasl.oauthbearer.header.urlencode` | `false` | obeyed | Whether the client id and secret are URL-encoded in token requests. It needs the prefix of the inter-broker listener. |
 | `config.providers`, `config.providers.*` | | obeyed | [Config providers](configuration.md#config-providers) for variables, files and directories. Other classes are rejected. |
 | `rsm.config.*`, `rlmm.config.*`, `kafka.metrics.*`, `metrics.*`, `log4j.*` | | no effect | Configs of Java plugins. |
+| `confluent.*` and other keys of Confluent Server | | no effect | [Some are rejected](configuration.md#configs-that-fail-startup), because they would protect data. |
 )";
 
 std::string jvm_option_table() {
