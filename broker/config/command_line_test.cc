@@ -27,6 +27,16 @@ TEST(CommandLineTest, MistakesAreSaidInOneLineWithTheUsage) {
   EXPECT_TRUE(parse_command_line({"--config-reference"})->config_reference);
 }
 
+TEST(CommandLineTest, CheckAndTheStatusOfAWrongConfig) {
+  const CommandLine line = parse_command_line({"--check", "a", "--json", "--config-error-status", "78"}).value();
+  EXPECT_TRUE(line.check && line.json);
+  EXPECT_EQ(line.config_error_status, 78);
+  EXPECT_FALSE(parse_command_line({"a", "--json"}));
+  for (const char* wrong : {"0", "256", "x"}) EXPECT_FALSE(parse_command_line({"a", "--config-error-status", wrong}));
+  EXPECT_EQ(config_error_status_in({"--wrong", "--config-error-status=78"}), 78);
+  EXPECT_EQ(config_error_status_in({"--config-error-status"}), 1);
+}
+
 TEST(CommandLineTest, HelpExplainsEveryOptionAndVariable) {
   for (const char* name : {"--override ", "--override-from-env ", "--config-reference", "--version",
                            "--help", "LOG_DIR", "QUOKKA_LOG_LEVEL", "QUOKKA_LOG_CONSOLE"})

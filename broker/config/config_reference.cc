@@ -238,7 +238,10 @@ Kafka 3.0 removed these keys. Each gives a warning with its replacement.
 | `sasl.oauthbearer.header.urlencode` | `false` | obeyed | Whether the client id and secret are URL-encoded in token requests. It needs the prefix of the inter-broker listener. |
 | `config.providers`, `config.providers.*` | | obeyed | [Config providers](configuration.md#config-providers) for variables, files and directories. Other classes are rejected. |
 | `rsm.config.*`, `rlmm.config.*`, `kafka.metrics.*`, `metrics.*`, `log4j.*` | | no effect | Configs of Java plugins. |
-| `confluent.*` and other keys of Confluent Server | | no effect | [Some are rejected](configuration.md#configs-that-fail-startup), because they would protect data. |
+| `enable.fips`, `confluent.tier.enable`, `confluent.tier.feature` | `false` | rejected | FIPS mode and tiered storage of Confluent Server. |
+| `confluent.authorizer.access.rule.providers` | `ZK_ACL` | rejected | RBAC and centralized ACLs of Confluent Server. |
+| `confluent.multitenant.listener.names`, `multitenant.metadata.class`, `broker.interceptor.class` | | rejected | Isolation of tenants in Confluent Server. |
+| `confluent.license`, other `confluent.*` keys, `ldap.*`, `kafka.rest.*` | | no effect | Other features of Confluent Server. |
 )";
 
 std::string jvm_option_table() {

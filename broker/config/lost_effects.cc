@@ -50,9 +50,7 @@ constexpr LostEffect kLostEffects[] = {
      "the broker always refreshes its token after 80% of the token's lifetime. Set the lifetime at "
      "the identity provider"},
     {"sasl.login.",
-     "the broker uses fixed timeouts and backoffs for its token requests. If the identity provider "
-     "is too slow for them, keep the token in a file and name it in "
-     "sasl.oauthbearer.token.endpoint.url"},
+     "the broker uses fixed timeouts and backoffs for its token requests. Remove the key"},
     {"sasl.oauthbearer.jwks.endpoint.retry.",
      "the broker repeats a failed JWKS request every 10 seconds. "
      "sasl.oauthbearer.jwks.endpoint.refresh.ms sets the regular interval"},
@@ -73,8 +71,7 @@ constexpr LostEffect kLostEffects[] = {
      "the broker does not validate schemas, so it accepts records without a valid schema id. "
      "Validate them in the producers"},
     {"confluent.security.event.",
-     "Confluent's audit events are not written to topics. Collect the lines of the logger "
-     "authorizer from the broker's log instead"},
+     "Confluent's audit events are not written to topics. Collect kafka-authorizer.log instead"},
     {"confluent.license", "Quokka needs no license. Remove the key"},
     {"confluent.support.", "no support metrics are sent to Confluent. Remove the key"},
     {"confluent.http.server.", kNoHttpApis},
@@ -87,7 +84,7 @@ constexpr LostEffect kLostEffects[] = {
      "sets is enforced. Check that nothing relies on it, and remove it"},
 };
 
-// "listener.name.internal.oauthbearer.sasl.login.class" -> "oauthbearer.sasl.login.class"
+// Removes the prefix listener.name.<listener>., but not that of a mechanism.
 std::string_view after_listener(std::string_view name) {
   constexpr std::string_view kPrefix = "listener.name.";
   return name.starts_with(kPrefix) ? name.substr(name.find('.', kPrefix.size()) + 1) : name;

@@ -118,9 +118,8 @@ Result<std::string> resolve_stored_value(ConfigProviders& providers, const std::
 }
 
 Status resolve_requested_values(const Properties& file, Properties& wanted) {
-  std::erase_if(wanted, [&](const auto& each) {
-    return repeats_declaration(file, each.first, each.second);
-  });
+  std::erase_if(
+      wanted, [&](const auto& each) { return repeats_declaration(file, each.first, each.second); });
   std::optional<ConfigProviders> providers;
   for (auto& [name, value] : wanted) {
     const ConfigKey* const key = find_broker_key(name);

@@ -47,6 +47,7 @@ class StartTest : public testing::Test {
     Child child;
     std::vector<std::string> command = {"scripts/kafka-server-start.sh", write_properties(keys)};
     command.insert(command.end(), more.begin(), more.end());
+    std::filesystem::remove(directory_ + "/out");
     child.start(command, directory_ + "/out", {{"QUOKKA_BIN", program_directory()}});
     int status = child.wait(30'000);
     return {status, child.output()};
@@ -66,6 +67,41 @@ TEST_F(StartTest, AnOverrideIsCheckedLikeTheFile) {
   auto [status, said] = refusal({{"zookeeper.connect", "127.0.0.1:1"}}, {"--override", "zookeeper.set.acl=true"});
   EXPECT_EQ(status, 1);
   EXPECT_NE(said.find("zookeeper.set.acl"), std::string::npos) << said;
+}
+
+TEST_F(StartTest, CheckWorksBesideARunningBrokerAndChangesNothing) {
+  LocalCluster cluster({.brokers = 1});
+  const auto check = [&](const std::string& name, const std::string& override) {
+    Child child;
+    child.start({"scripts/kafka-server-start.sh", "--check", cluster.directory() + "/broker-1/server.properties", "--override", override},
+                directory_ + "/" + name, {{"QUOKKA_BIN", program_directory()}, {"LOG_DIR", directory_ + "/logs"}});
+    const int status = child.wait(30'000);
+    return std::pair(status, child.output());
+  };
+  const auto [status, said] = check("same", "num.partition=3");
+  EXPECT_EQ(status, 0) << said;
+  EXPECT_NE(said.find("warning: --override: unknown key num.partition"), std::string::npos) << said;
+  EXPECT_EQ(check("other-id", "broker.id=2").first, 1);
+  EXPECT_EQ(check("new-disk", "log.dirs=" + directory_ + "/data").first, 0);
+  EXPECT_FALSE(std::filesystem::exists(directory_ + "/logs") || std::filesystem::exists(directory_ + "/data"));
+  EXPECT_TRUE(cluster.is_ready(1));
+}
+
+TEST_F(StartTest, OnlyAWrongConfigGivesTheConfigErrorStatus) {
+  LocalCluster cluster({.brokers = 1});
+  const auto status_with = [&](BrokerKeys keys) {
+    keys.insert({{"zookeeper.connect", cluster.zookeeper_connect()},
+                 {"broker.id", "2"},
+                 {"listeners", "PLAINTEXT://127.0.0.1:0"},
+                 {"log.dirs", directory_ + "/data"},
+                 {"quokka.admin.port", "-1"}});
+    return refusal(keys, {"--config-error-status", "78"}).first;
+  };
+  EXPECT_EQ(status_with({{"num.partitions", "0"}}), 78);
+  EXPECT_EQ(status_with({{"zookeeper.connect", "127.0.0.1:" + std::to_string(free_port())}, {"zookeeper.connection.timeout.ms", "100"}}), 1);
+  EXPECT_EQ(status_with({{"listeners", "PLAINTEXT://" + cluster.address(1)}}), 1) << "the port may become free";
+  EXPECT_EQ(status_with({{"broker.id", "3"}}), 78) << "meta.properties has broker.id 2";
+  EXPECT_EQ(status_with({{"zookeeper.connect", cluster.zookeeper_connect() + "/other"}}), 78) << "the chroot has another cluster id";
 }
 
 TEST_F(StartTest, ScriptRunsInTheForegroundAndSigtermStopsCleanly) {

@@ -14,6 +14,7 @@
 #include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
+#include "protocol/base/testing/config_files.h"
 #include "protocol/client/blocking_client.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/produce.h"
@@ -163,6 +164,19 @@ TEST(SettingsTest, SighupReadsThePropertiesFileAgain) {
   ASSERT_EQ(kill(cluster.broker(1).pid(), SIGHUP), 0);
   EXPECT_TRUE(eventually(60'000, [&] { return describe(cluster, 1, "log.retention.ms").value == "12345"; })) << cluster.broker(1).last_lines();
   EXPECT_TRUE(cluster.is_ready(1)) << "the signal does not end the broker";
+}
+
+TEST(SettingsTest, SighupResolvesTheValuesOfConfigProvidersAgain) {
+  const ConfigFiles files;
+  files.write("retention", "11111\n");
+  LocalCluster cluster({.brokers = 1,
+                        .keys = {{"config.providers", "dir"},
+                                 {"config.providers.dir.class", "org.apache.kafka.common.config.provider.DirectoryConfigProvider"},
+                                 {"log.retention.ms", files.expanded("${dir:@:retention}")}}});
+  EXPECT_EQ(describe(cluster, 1, "log.retention.ms").value, "11111");
+  files.write("retention", "22222\n");
+  ASSERT_EQ(kill(cluster.broker(1).pid(), SIGHUP), 0);
+  EXPECT_TRUE(eventually(60'000, [&] { return describe(cluster, 1, "log.retention.ms").value == "22222"; })) << cluster.broker(1).last_lines();
 }
 
 // Status and output of a script of the tree.

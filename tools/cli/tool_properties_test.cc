@@ -6,6 +6,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "protocol/base/testing/config_files.h"
+#include "protocol/security/jvm_security.h"
+
 namespace quokka {
 namespace {
 
@@ -52,6 +55,18 @@ TEST_F(ToolPropertiesTest, AMisspeltClientSettingCausesAWarning) {
   EXPECT_NE(warnings("linger.sm=5").find("the setting linger.sm has no effect"), std::string::npos);
   EXPECT_NE(warnings("Acks=1").find("the setting Acks has no effect: keys are written in small letters"), std::string::npos);
   EXPECT_EQ(warnings("acks=1\nvalue.serializer=x\nvalue.deserializer.encoding=UTF-8\nssl.truststore.type=PEM\nbootstrap.servers=h:1"), "");
+}
+
+TEST_F(ToolPropertiesTest, ConfigProvidersApplyToClientSettings) {
+  const auto load = [&](const std::string& line) { return client_properties_of(options_with_file(kThreeProviders + line), "command-config", ""); };
+  ::setenv("QUOKKA_TEST_SECRET", "hunter2", 1);
+  EXPECT_EQ(*load("ssl.key.password=${env:QUOKKA_TEST_SECRET}"), (Properties{{"ssl.key.password", "hunter2"}}));
+  EXPECT_FALSE(load("sasl.jaas.config=${env:QUOKKA_TEST_UNSET}"));
+  EXPECT_FALSE(load("config.providers.env.class=com.example.Vault"));
+  EXPECT_EQ(load("client.id=${env:QUOKKA_TEST_UNSET}")->at("client.id"), "${env:QUOKKA_TEST_UNSET}");
+  set_jvm_properties({{"org.apache.kafka.automatic.config.providers", "none"}});
+  EXPECT_FALSE(load(""));
+  set_jvm_properties({});
 }
 
 TEST_F(ToolPropertiesTest, AFileThatCannotBeReadIsNamedWithItsOption) {
