@@ -17,6 +17,7 @@ namespace quokka {
 namespace {
 
 constexpr size_t file_bytes_max = 16 << 20;
+constexpr size_t file_keys_max = 5000;
 
 Result<std::string> bytes_of(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -92,6 +93,8 @@ Result<GivenSettings> GivenSettings::read(const std::string& path, const std::ve
   if (!bytes) return bytes.error();
   Result<Properties> parsed = parse_properties(*bytes, &given.lines_);
   if (!parsed) return invalid_config(path + ", " + parsed.error().message);
+  if (parsed->size() > file_keys_max)
+    return invalid_config(path + " has more than " + std::to_string(file_keys_max) + " keys: it is no properties file of a broker");
   given.values_ = *std::move(parsed);
   for (const std::string& argument : overrides) {
     const size_t equals = argument.find('=');

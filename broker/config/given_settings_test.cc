@@ -131,6 +131,12 @@ TEST_F(GivenSettingsTest, AFileThatCannotBeReadIsNamed) {
             "the broker with config/server.properties");
 }
 
+TEST_F(GivenSettingsTest, AFileOfAnotherKindGivesOneError) {
+  std::string text;
+  for (int i = 0; i <= 5000; ++i) text += "line" + std::to_string(i) + "\n";
+  EXPECT_EQ(error_of(text), "server.properties has more than 5000 keys: it is no properties file of a broker");
+}
+
 TEST_F(GivenSettingsTest, OverridesBeatTheFile) {
   const Result<LoadedConfig> loaded = load("zookeeper.connect=z:2181\nbroker.rack=a\n", {"broker.rack=b", "broker.rack=c=d"});
   EXPECT_EQ(loaded->config.broker_rack, "c=d");

@@ -28,6 +28,8 @@ size_t edit_distance(std::string_view a, std::string_view b) {
 NearestName::NearestName(std::string_view typed) : typed_(typed), distance_(std::max<size_t>(2, typed.size() / 4) + 1) {}
 
 void NearestName::look_at(std::string_view known) {
+  // The distance is at least the difference of the lengths, and takes quadratic time to compute.
+  if (std::max(typed_.size(), known.size()) - std::min(typed_.size(), known.size()) >= distance_) return;
   const size_t distance = edit_distance(typed_, known);
   if (distance >= distance_) return;
   distance_ = distance;
