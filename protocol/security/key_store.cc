@@ -1,53 +1,19 @@
 #include "protocol/security/key_store.h"
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 #include <openssl/provider.h>
+#include <openssl/x509.h>
 
 #include <algorithm>
+#include <utility>
 
-#include "protocol/base/bytes.h"
-#include "protocol/base/owned.h"
+#include "protocol/security/certificate_path.h"
 #include "protocol/security/java_key_store.h"
+#include "protocol/security/pem_text.h"
+#include "protocol/security/pkcs12_store.h"
 
 namespace quokka {
 namespace {
-
-int give_password(char* into, int size, int /*writing*/, void* password) {
-  const auto& text = *static_cast<const std::string*>(password);
-  if (text.size() > static_cast<size_t>(size)) return -1;
-  std::copy(text.begin(), text.end(), into);
-  return static_cast<int>(text.size());
-}
-
-std::string reason() {
-  const unsigned long error = ERR_peek_last_error();
-  ERR_clear_error();
-  const char* text = ERR_reason_error_string(error);
-  return text == nullptr ? "unknown format" : text;
-}
-
-Result<KeyStore> read_pem(std::string_view content, const std::string& key_password) {
-  KeyStore store;
-  const auto bio = [&] {
-    return Owned<BIO, BIO_free>(BIO_new_mem_buf(content.data(), static_cast<int>(content.size())));
-  };
-  if (content.find("PRIVATE KEY-----") != std::string_view::npos) {
-    std::string password = key_password;
-    store.key.reset(PEM_read_bio_PrivateKey(bio().get(), nullptr, &give_password, &password));
-    if (!store.key)
-      return invalid_config("the private key cannot be read (" + reason() +
-                            "); is its password right?");
-  }
-  std::vector<Certificate> certificates;
-  const auto text = bio();
-  while (x509_st* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr))
-    certificates.emplace_back(certificate);
-  ERR_clear_error();  // the last read always fails with "no start line"
-  store.chain = std::move(certificates);
-  return store;
-}
 
 // Java 8 encrypted the certificates in PKCS12 files with 40-bit RC2, which OpenSSL 3 has only in
 // its legacy provider. Once a provider is loaded like this, OpenSSL no longer loads the default one
@@ -67,25 +33,33 @@ class Providers {
   OSSL_PROVIDER* const default_ = OSSL_PROVIDER_load(nullptr, "default");
 };
 
-Result<KeyStore> read_pkcs12(std::string_view content, const std::string& password) {
-  load_legacy_ciphers();
-  const auto* begin = reinterpret_cast<const unsigned char*>(content.data());
-  const Owned<PKCS12, PKCS12_free> parsed(
-      d2i_PKCS12(nullptr, &begin, static_cast<long>(content.size())));
-  if (!parsed) return invalid_config("it is neither PEM nor PKCS12 nor JKS");
-  evp_pkey_st* key = nullptr;
-  x509_st* certificate = nullptr;
-  STACK_OF(X509)* others = nullptr;
-  if (PKCS12_parse(parsed.get(), password.c_str(), &key, &certificate, &others) != 1)
-    return invalid_config("it cannot be opened (" + reason() + "); is the password right?");
-  KeyStore store;
-  store.key.reset(key);
-  if (certificate != nullptr) store.chain.emplace_back(certificate);
-  // The certificates come in the reverse order of the file.
-  for (int i = sk_X509_num(others) - 1; i >= 0; --i)
-    store.chain.emplace_back(sk_X509_value(others, i));
-  sk_X509_free(others);
-  return store;
+// The chains of the result still hold all certificates that the format offers for the key.
+Result<std::vector<KeyEntry>> stored_keys(std::string_view content, std::string_view password,
+                                          std::string_view key_password) {
+  if (is_java_key_store(content)) return read_java_key_store(content, password, key_password);
+  if (!is_pem(content))
+    return read_pkcs12_key_store(content, std::string(password), std::string(key_password));
+  Result<PrivateKey> key = private_key_in_pem(content, key_password);
+  if (!key) return key.error();
+  std::vector<KeyEntry> entries;
+  if (*key) entries.push_back({"", *std::move(key), certificates_in_pem(content)});
+  return entries;
+}
+
+Certificate share_certificate(const Certificate& certificate) {
+  X509_up_ref(certificate.get());
+  return Certificate(certificate.get());
+}
+
+// Empty if no certificate belongs to the key.
+std::vector<Certificate> chain_of_key(const KeyEntry& stored) {
+  const auto own = std::ranges::find_if(stored.chain, [&](const Certificate& each) {
+    return X509_check_private_key(each.get(), stored.key.get()) == 1;
+  });
+  std::vector<Certificate> chain;
+  if (own != stored.chain.end()) chain.push_back(share_certificate(*own));
+  append_issuers(chain, stored.chain);
+  return chain;
 }
 
 }  // namespace
@@ -95,14 +69,38 @@ void load_legacy_ciphers() { static const Providers loaded; }
 void KeyDeleter::operator()(evp_pkey_st* key) const { EVP_PKEY_free(key); }
 void CertificateDeleter::operator()(x509_st* certificate) const { X509_free(certificate); }
 
-Result<KeyStore> read_key_store(std::string_view content, std::string_view password,
-                                std::string_view key_password) {
+Error too_many_keys() {
+  return invalid_config("it has more than " + std::to_string(kStoreKeysMax) + " private keys");
+}
+
+Result<std::vector<KeyEntry>> read_key_store(std::string_view content, std::string_view password,
+                                             std::string_view key_password) {
   if (content.size() > kStoreBytesMax) return invalid_config("it has more than 64 MiB");
-  if (content.find("-----BEGIN ") != std::string_view::npos)
-    return read_pem(content, std::string(key_password.empty() ? password : key_password));
-  if (is_java_key_store(content))
-    return read_java_key_store(content, password, key_password.empty() ? password : key_password);
-  return read_pkcs12(content, std::string(password));
+  Result<std::vector<KeyEntry>> keys =
+      stored_keys(content, password, key_password.empty() ? password : key_password);
+  ERR_clear_error();
+  if (!keys || keys->empty()) return keys;
+  for (KeyEntry& each : *keys) each.chain = chain_of_key(each);
+  std::erase_if(*keys, [](const KeyEntry& each) { return each.chain.empty(); });
+  if (keys->empty()) return invalid_config("no certificate in it belongs to the private key");
+  return keys;
+}
+
+void append_issuers(std::vector<Certificate>& chain, const std::vector<Certificate>& candidates) {
+  for (size_t i = 0; i < chain.size(); ++i) {
+    X509* const issued = chain[i].get();
+    for (const Certificate& each : candidates) {
+      const auto is_same = [&each](const Certificate& listed) {
+        return X509_cmp(listed.get(), each.get()) == 0;
+      };
+      if (chain.size() < kIntermediatesMax + 2 &&
+          X509_NAME_cmp(X509_get_subject_name(each.get()), X509_get_issuer_name(issued)) == 0 &&
+          std::ranges::none_of(chain, is_same) &&
+          X509_verify(issued, X509_get0_pubkey(each.get())) == 1)
+        chain.push_back(share_certificate(each));
+    }
+  }
+  ERR_clear_error();
 }
 
 }  // namespace quokka

@@ -1,6 +1,6 @@
 // Reads private keys and certificates from keystores in PEM, PKCS12 (including the variant that
-// Java 8 wrote) and JKS. The format is detected from the content. ssl.keystore.type is ignored,
-// because it is often wrong.
+// Java 8 wrote), JKS and JCEKS. The format is detected from the content. ssl.keystore.type is
+// ignored, because it is often wrong.
 #pragma once
 
 #include <memory>
@@ -25,19 +25,28 @@ using PrivateKey = std::unique_ptr<evp_pkey_st, KeyDeleter>;
 using Certificate = std::unique_ptr<x509_st, CertificateDeleter>;
 
 inline constexpr size_t kStoreBytesMax = 64 << 20;
+inline constexpr size_t kStoreKeysMax = 256;
+Error too_many_keys();
 
 // Makes the ciphers of Java 8's PKCS12 files available for the rest of the process. Thread-safe.
 void load_legacy_ciphers();
 
-struct KeyStore {
-  PrivateKey key;                  // nullptr if there is none
-  std::vector<Certificate> chain;  // begins with the key's own certificate
+struct KeyEntry {
+  std::string alias;  // empty in PEM
+  PrivateKey key;
+  std::vector<Certificate> chain;  // the key's own certificate, followed by its issuers
 };
 
-// `password` is the key store's password, and `key_password` decrypts the private key. If
-// `key_password` is empty, `password` is used for both. An INVALID_CONFIG error describes the
+// Returns the private keys that have a certificate, in the order of the file. A chain omits the
+// certificates that have nothing to do with its key. `password` is the keystore's password, and
+// `key_password` decrypts the keys. If `key_password` is empty, `password` is used for both. A key
+// with another password is skipped, unless that leaves none. An INVALID_CONFIG error describes the
 // problem, and never shows a password.
-Result<KeyStore> read_key_store(std::string_view content, std::string_view password,
-                                std::string_view key_password);
+Result<std::vector<KeyEntry>> read_key_store(std::string_view content, std::string_view password,
+                                             std::string_view key_password);
+
+// Appends the candidates that have signed a certificate of the chain, directly or indirectly. A
+// cross-signed CA contributes all its certificates.
+void append_issuers(std::vector<Certificate>& chain, const std::vector<Certificate>& candidates);
 
 }  // namespace quokka

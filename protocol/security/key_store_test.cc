@@ -7,7 +7,9 @@
 #include <iterator>
 #include <random>
 
+#include "protocol/security/key_choice.h"
 #include "protocol/security/tls_context.h"
+#include "protocol/security/trust_store.h"
 
 namespace quokka {
 namespace {
@@ -20,22 +22,48 @@ std::string content(const std::string& name) {
 }
 
 TEST(KeyStore, EveryFormatIsKnownByItsContent) {
-  for (const char* name : {"broker.pem", "broker.p12", "java8.p12", "broker.jks"}) {
-    const Result<KeyStore> store = read_key_store(content(name), "secret1", "");
-    ASSERT_TRUE(store) << name << ": " << store.error().message;
-    EXPECT_TRUE(store->key) << name;
-    EXPECT_EQ(store->chain.size(), 2u) << name;
+  for (const char* name : {"broker.pem", "broker.p12", "java8.p12", "broker.jks", "broker.jceks"}) {
+    const auto keys = read_key_store(content(name), "secret1", "");
+    ASSERT_TRUE(keys) << name << ": " << keys.error().message;
+    ASSERT_EQ(keys->size(), 1u) << name;
+    EXPECT_EQ(keys->front().chain.size(), 2u) << name;
   }
   for (const char* name : {"authority.pem", "trust.p12", "trust.jks"}) {
-    const Result<KeyStore> store = read_key_store(content(name), "secret1", "");
-    ASSERT_TRUE(store) << name << ": " << store.error().message;
-    EXPECT_FALSE(store->key) << name;
+    const auto keys = read_key_store(content(name), "secret1", "");
+    ASSERT_TRUE(keys) << name << ": " << keys.error().message;
+    EXPECT_TRUE(keys->empty()) << name;
   }
 }
 
+TEST(KeyStore, PemNeedsNoLineBreaks) {
+  for (const char* separator : {"", " ", "\r\n", "\n    ", "\\n"}) {
+    std::string text = "\xEF\xBB\xBF";
+    for (const char c : content("broker.pem")) text += c == '\n' ? separator : std::string(1, c);
+    const auto keys = read_key_store(text, "", "");
+    ASSERT_TRUE(keys && keys->size() == 1) << "'" << separator << "'";
+    EXPECT_EQ(keys->front().chain.size(), 2u);
+    EXPECT_EQ(read_trust_store(text, "").value().size(), 2u);
+  }
+  EXPECT_FALSE(read_trust_store("# " + content("authority.pem"), "")) << "it is commented out";
+}
+
+// several.p12 has the keys "zulu", "alpha" and "mike" in this order, and an unrelated CA. Java 17
+// chooses "mike".
+TEST(KeyStore, AliasesDecideAmongEqualKeysAsInJava) {
+  auto keys = read_key_store(content("several.p12"), "secret1", "");
+  ASSERT_TRUE(keys && keys->size() == 3);
+  for (const KeyEntry& each : *keys) EXPECT_EQ(each.chain.size(), 1u) << each.alias;
+  EXPECT_EQ(preferred_keys(*std::move(keys), CertificateUse::server).front().alias, "mike");
+}
+
+TEST(KeyStore, APasswordMayHaveOtherCharactersThanAscii) {
+  const auto keys = read_key_store(content("umlaut.jks"), "gr\xC3\xBC\xC3\x9F-dich", "");
+  EXPECT_TRUE(keys && keys->size() == 1);
+}
+
 TEST(KeyStore, AWrongPasswordIsSaidAndNotShown) {
-  for (const char* name : {"broker.p12", "java8.p12", "broker.jks", "trust.jks"}) {
-    const Result<KeyStore> store = read_key_store(content(name), "hush", "");
+  for (const char* name : {"broker.p12", "java8.p12", "broker.jks", "broker.jceks", "trust.jks"}) {
+    const auto store = read_key_store(content(name), "hush", "");
     ASSERT_FALSE(store) << name;
     EXPECT_EQ(store.code(), ErrorCode::INVALID_CONFIG);
     EXPECT_NE(store.error().message.find("password"), std::string::npos) << store.error().message;
@@ -57,6 +85,11 @@ TEST(KeyStore, DamagedFilesAreErrors) {
       (void)read_key_store(damaged, "", "secret1");
     }
   }
+  // broker.jceks also has a secret key. Its private key is too slow to decrypt many times.
+  const std::string jceks = content("broker.jceks");
+  for (size_t length = 0; length < jceks.size(); ++length)
+    EXPECT_FALSE(read_trust_store(jceks.substr(0, length), ""));
+  EXPECT_FALSE(read_key_store(jceks, "secret1", "wrong"));
   EXPECT_FALSE(read_key_store("", "", ""));
   EXPECT_FALSE(
       read_key_store("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", "", ""));

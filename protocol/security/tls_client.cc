@@ -3,22 +3,47 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-namespace quokka {
+#include "protocol/security/certificate_path.h"
+#include "protocol/security/host_name_match.h"
 
-ssl_st* new_client_session(const TlsContext& context, const std::string& host) {
+namespace quokka {
+namespace {
+
+struct ExpectedServer {
+  bool checks_host_name = true;
+  std::string host, zookeeper_address;
+};
+
+int expected_server_index() {
+  static const int index = SSL_get_ex_new_index(
+      0, nullptr, nullptr, nullptr, [](void*, void* server, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<ExpectedServer*>(server);
+      });
+  return index;
+}
+
+const ExpectedServer* expected_server(const SSL* session) {
+  return static_cast<const ExpectedServer*>(SSL_get_ex_data(session, expected_server_index()));
+}
+
+}  // namespace
+
+ssl_st* new_client_session(const TlsContext& context, const std::string& host,
+                           const std::string& zookeeper_address) {
   SSL* session = context.new_session();
-  X509_VERIFY_PARAM* const checks = SSL_get0_param(session);
-  const bool is_address = X509_VERIFY_PARAM_set1_ip_asc(checks, host.c_str()) == 1;
-  if (!is_address) {
-    SSL_set_tlsext_host_name(session, host.c_str());
-    X509_VERIFY_PARAM_set_hostflags(checks, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    X509_VERIFY_PARAM_set1_host(checks, host.c_str(), host.size());
-  }
-  if (!context.checks_host_name()) {
-    X509_VERIFY_PARAM_set1_ip(checks, nullptr, 0);
-    X509_VERIFY_PARAM_set1_host(checks, nullptr, 0);
-  }
+  if (!is_ip_address(host)) SSL_set_tlsext_host_name(session, bare_host(host).c_str());
+  const int stored =
+      SSL_set_ex_data(session, expected_server_index(),
+                      new ExpectedServer{context.checks_host_name(), host, zookeeper_address});
+  QUOKKA_CHECK(stored == 1, "no memory for a TLS connection");
   return session;
+}
+
+bool is_expected_server(const ssl_st* session, x509_st* certificate) {
+  const ExpectedServer* const server = expected_server(session);
+  if (server == nullptr) return false;
+  return !server->checks_host_name ||
+         is_zookeeper_certificate_for(certificate, server->host, server->zookeeper_address);
 }
 
 Error explain_failed_handshake(const ssl_st* session, const std::string& error) {
@@ -26,11 +51,18 @@ Error explain_failed_handshake(const ssl_st* session, const std::string& error) 
   if (verified == X509_V_OK)
     return {ErrorCode::NETWORK_EXCEPTION,
             "the TLS handshake failed: " + error + ". Is this the port of a listener with SSL?"};
-  const std::string why = X509_verify_cert_error_string(verified);
-  if (verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH)
-    return {ErrorCode::SASL_AUTHENTICATION_FAILED,
-            "the server's certificate is for another name (" + why +
-                "); its subject alternative names must have the address by which it is connected"};
+  const std::string why = explain_certificate_error(verified);
+  if (verified == X509_V_ERR_HOSTNAME_MISMATCH) {
+    std::string text = "the server's certificate is for another name (" + why +
+                       "); its subject alternative names must have the address by which it is "
+                       "connected";
+    const ExpectedServer* const server = expected_server(session);
+    if (server != nullptr && !server->zookeeper_address.empty() && is_ip_address(server->host))
+      text +=
+          ". ZooKeeper's Java client also accepts a name from reverse DNS, which is insecure. "
+          "Write that name into zookeeper.connect";
+    return {ErrorCode::SASL_AUTHENTICATION_FAILED, text};
+  }
   return {ErrorCode::SASL_AUTHENTICATION_FAILED,
           "the server's certificate is not trusted (" + why + "); check ssl.truststore.location"};
 }

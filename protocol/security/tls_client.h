@@ -7,12 +7,19 @@
 #include "protocol/security/tls_context.h"
 
 struct ssl_st;
+struct x509_st;
 
 namespace quokka {
 
 // Returns a session that will verify that the server's certificate is valid for `host`, which is a
-// host name or an IP address. The caller owns the session.
-ssl_st* new_client_session(const TlsContext& context, const std::string& host);
+// host name or an IP address. The caller owns the session. For a ZooKeeper server,
+// `zookeeper_address` is the address that `host` has resolved to, which the certificate may name
+// instead.
+ssl_st* new_client_session(const TlsContext& context, const std::string& host,
+                           const std::string& zookeeper_address = "");
+// Returns whether the certificate is for the server that new_client_session was given. It is false
+// for a session that was created in another way.
+bool is_expected_server(const ssl_st* session, x509_st* certificate);
 
 // Explains a failed handshake, with advice. `error` is the transport's error message. The code is
 // SASL_AUTHENTICATION_FAILED if the server's certificate was rejected, because a retry would not

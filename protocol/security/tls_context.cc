@@ -12,17 +12,20 @@
 
 #include "protocol/base/owned.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/security/certificate_path.h"
 #include "protocol/security/distinguished_name.h"
 #include "protocol/security/jvm_security.h"
+#include "protocol/security/key_choice.h"
 #include "protocol/security/key_store.h"
+#include "protocol/security/tls_client.h"
 #include "protocol/security/tls_offer.h"
 #include "protocol/security/trust_store.h"
 
 namespace quokka {
 namespace {
 
-// Java accepts a chain of at most ten certificates (jdk.tls.maxCertificateChainLength).
-constexpr int kIntermediatesMax = 8;
+// A certificate request has room for 64 KiB of CA names.
+constexpr int kAuthorityNameBytesMax = 60'000;
 
 std::string last_reason() {
   const char* text = ERR_reason_error_string(ERR_peek_last_error());
@@ -45,14 +48,26 @@ auto read_store(const std::string& key, const std::string& path, Read read)
   return store;
 }
 
-// Java requires digitalSignature of a client certificate that limits its key usage. OpenSSL also
-// accepts keyAgreement.
-int verify_client_certificate(int is_valid, X509_STORE_CTX* check) {
-  if (is_valid != 1 || X509_STORE_CTX_get_error_depth(check) != 0) return is_valid;
-  if ((X509_get_key_usage(X509_STORE_CTX_get_current_cert(check)) & KU_DIGITAL_SIGNATURE) != 0)
-    return 1;
-  X509_STORE_CTX_set_error(check, X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE);
-  return 0;
+std::vector<X509*> certificates_in(const STACK_OF(X509) * stack) {
+  std::vector<X509*> certificates;
+  for (int i = 0; i < sk_X509_num(stack); ++i) certificates.push_back(sk_X509_value(stack, i));
+  return certificates;
+}
+
+// Replaces OpenSSL's verification of the peer's certificate.
+int verify_peer(X509_STORE_CTX* check, void* /*argument*/) {
+  const auto* const session = static_cast<const SSL*>(
+      X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const bool is_server = SSL_is_server(session) == 1;
+  X509* const leaf = X509_STORE_CTX_get0_cert(check);
+  int result = verify_certificate_path(
+      X509_STORE_CTX_get0_store(check), leaf, certificates_in(X509_STORE_CTX_get0_untrusted(check)),
+      {.use = is_server ? CertificateUse::client : CertificateUse::server,
+       .security_level = SSL_get_security_level(session)});
+  if (result == X509_V_OK && !is_server && !is_expected_server(session, leaf))
+    result = X509_V_ERR_HOSTNAME_MISMATCH;
+  X509_STORE_CTX_set_error(check, result);
+  return result == X509_V_OK ? 1 : 0;
 }
 
 // `bytes` has 4 bytes for IPv4, or 16 for IPv6.
@@ -104,14 +119,11 @@ ssl_st* TlsContext::new_session() const {
 bool TlsContext::trusts(const TlsContext& other) const {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(other.native_, &chain);
-  const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
-  if (X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(native_),
-                          SSL_CTX_get0_certificate(other.native_), chain) != 1)
-    return false;
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
-  const bool is_trusted = X509_verify_cert(check.get()) == 1;
-  ERR_clear_error();
-  return is_trusted;
+  return verify_certificate_path(
+             SSL_CTX_get_cert_store(native_), SSL_CTX_get0_certificate(other.native_),
+             certificates_in(chain),
+             {.checks_time = false, .security_level = SSL_CTX_get_security_level(native_)}) ==
+         X509_V_OK;
 }
 
 class TlsContextMaker {
@@ -133,9 +145,10 @@ class TlsContextMaker {
     // Level 0, which openssl.cnf may set, accepts keys and digests that Java rejects.
     SSL_CTX_set_security_level(native(), std::max(1, SSL_CTX_get_security_level(native())));
     SSL_CTX_set_verify_depth(native(), kIntermediatesMax);
+    SSL_CTX_set_cert_verify_callback(native(), &verify_peer, nullptr);
     for (Status (TlsContextMaker::*step)() :
-         {&TlsContextMaker::choose_offer, &TlsContextMaker::use_own_key,
-          &TlsContextMaker::use_trusted})
+         {&TlsContextMaker::choose_offer, &TlsContextMaker::read_own_keys,
+          &TlsContextMaker::use_trusted, &TlsContextMaker::use_own_keys})
       if (const Status done = (this->*step)(); !done) return done.error();
     if (is_server_) {
       using ClientAuth = TlsSettings::ClientAuth;
@@ -143,7 +156,7 @@ class TlsContextMaker {
                        : settings_.client_auth == ClientAuth::requested
                            ? SSL_VERIFY_PEER
                            : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
-      SSL_CTX_set_verify(native(), mode, &verify_client_certificate);
+      SSL_CTX_set_verify(native(), mode, nullptr);
       // Sessions with client certificates can be resumed only if a session id context is set.
       static constexpr unsigned char kName[] = "quokka";
       SSL_CTX_set_session_id_context(native(), kName, sizeof kName - 1);
@@ -155,6 +168,9 @@ class TlsContextMaker {
 
  private:
   SSL_CTX* native() const { return context_->native_; }
+  CertificateUse own_use() const {
+    return is_server_ ? CertificateUse::server : CertificateUse::client;
+  }
 
   Status choose_offer() {
     const auto& protocols = settings_.enabled_protocols.empty() ? defaults_.enabled_protocols
@@ -180,11 +196,14 @@ class TlsContextMaker {
     return {};
   }
 
-  Status use_own_key() {
-    Result<KeyStore> store = KeyStore();
-    std::string key = "ssl.keystore.location";
+  std::string keystore_key_name() const {
+    return settings_.keystore_key.empty() ? "ssl.keystore.location" : "ssl.keystore.key";
+  }
+
+  Status read_own_keys() {
+    Result<std::vector<KeyEntry>> store = std::vector<KeyEntry>();
+    const std::string key = keystore_key_name();
     if (!settings_.keystore_key.empty()) {
-      key = "ssl.keystore.key";
       store = read_key_store(settings_.keystore_key + "\n" + settings_.keystore_certificate_chain,
                              "", settings_.key_password);
       if (!store) return invalid_config(key + ": " + store.error().message);
@@ -200,26 +219,32 @@ class TlsContextMaker {
     } else {
       return {};
     }
-    if (!store->key || store->chain.empty())
+    if (store->empty())
       return invalid_config(key + ": there is no private key with its certificate in it");
-    std::vector<Certificate>& chain = store->chain;
-    // In PEM files the certificate of the key need not be the first.
-    const auto own = std::find_if(chain.begin(), chain.end(), [&](const Certificate& each) {
-      return X509_check_private_key(each.get(), store->key.get()) == 1;
-    });
-    ERR_clear_error();
-    if (own == chain.end())
-      return invalid_config(key + ": no certificate in it belongs to the private key");
-    std::rotate(chain.begin(), own, own + 1);
-    bool taken = SSL_CTX_use_certificate(native(), chain.front().get()) == 1 &&
-                 SSL_CTX_use_PrivateKey(native(), store->key.get()) == 1;
-    for (size_t i = 1; i < chain.size(); ++i)
-      taken = taken && SSL_CTX_add1_chain_cert(native(), chain[i].get()) == 1;
-    if (!taken) return invalid_config(key + ": the certificate cannot be used: " + last_reason());
+    keys_ = preferred_keys(*std::move(store), own_use());
+    if (keys_.empty())
+      return invalid_config(key +
+                            ": it has only a DSA key, the default of keytool before Java 14. DSA "
+                            "is insecure, and TLS 1.3 and most clients lack it. Create a key with "
+                            "keytool -genkeypair -keyalg RSA");
+    // The keys of a client include expired ones, which it shows only as a last resort.
+    for (const KeyEntry& entry : keys_)
+      if (is_server_ || &entry == &keys_.front())
+        for (const Certificate& each : entry.chain)
+          context_->expires_.ms = std::min(context_->expires_.ms, end_of(each.get()));
+    return {};
+  }
+
+  Status use_own_keys() {
+    if (keys_.empty()) return {};
+    // A peer that trusts only the root needs the intermediates, which may be in the truststore.
+    for (KeyEntry& each : keys_)
+      if (each.chain.size() == 1) append_issuers(each.chain, trusted_);
+    const std::vector<Certificate>& chain = keys_.front().chain;
     context_->subject_ = distinguished_name(X509_get_subject_name(chain.front().get())).java;
     context_->host_names_ = host_names_of(chain.front().get());
-    for (const Certificate& each : chain)
-      context_->expires_.ms = std::min(context_->expires_.ms, end_of(each.get()));
+    const Status used = use_keys(native(), std::move(keys_), own_use());
+    if (!used) return invalid_config(keystore_key_name() + ": " + used.error().message);
     return {};
   }
 
@@ -246,12 +271,17 @@ class TlsContextMaker {
     }
     if (!certificates) return certificates.error();
     X509_STORE* const trusted = SSL_CTX_get_cert_store(native());
-    for (const Certificate& each : *certificates) {
+    trusted_ = *std::move(certificates);
+    int name_bytes = 0;
+    for (const Certificate& each : trusted_) {
       X509_STORE_add_cert(trusted, each.get());
-      if (is_server_) SSL_CTX_add_client_CA(native(), each.get());
+      name_bytes += 2 + i2d_X509_NAME(X509_get_subject_name(each.get()), nullptr);
     }
+    // A request without names lets the client choose freely.
+    if (is_server_ && name_bytes <= kAuthorityNameBytesMax)
+      for (const Certificate& each : trusted_) SSL_CTX_add_client_CA(native(), each.get());
     ERR_clear_error();
-    // As in Java, a certificate in the truststore is trusted even if it is not a root CA.
+    // export_tls recognizes a configured truststore by this flag.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
     return {};
   }
@@ -272,6 +302,8 @@ class TlsContextMaker {
   const bool is_server_;
   const TlsSettings defaults_ = jvm_tls_defaults(*jvm_properties(), is_server_);
   std::unique_ptr<TlsContext> context_;
+  std::vector<KeyEntry> keys_;
+  std::vector<Certificate> trusted_;
 };
 
 Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsSettings& settings, Side side) {

@@ -10,6 +10,7 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/check.h"
+#include "protocol/security/certificate_path.h"
 
 namespace quokka {
 namespace {
@@ -25,7 +26,8 @@ std::string explain(unsigned long error) {
     case SSL_R_RECORD_LENGTH_MISMATCH:
       return "the client does not speak TLS; it needs security.protocol=SSL or SASL_SSL";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "the client showed no certificate, and ssl.client.auth is required";
+      return "the client showed no certificate, and ssl.client.auth is required. It has none, or "
+             "none from a CA in this listener's truststore";
     case SSL_R_UNSUPPORTED_PROTOCOL:
       return "the client offers no version of TLS in ssl.enabled.protocols";
     case SSL_R_NO_SHARED_CIPHER:
@@ -71,8 +73,7 @@ TlsSocket::Moved TlsSocket::judge(int result) {
                  ? (saved == 0 ? "the connection was closed" : strerror(saved))
                  : explain(ERR_peek_error());
   if (const long verified = SSL_get_verify_result(tls_); verified != X509_V_OK)
-    problem_ +=
-        std::string(" (the client's certificate: ") + X509_verify_cert_error_string(verified) + ")";
+    problem_ += " (the client's certificate: " + explain_certificate_error(verified) + ")";
   ERR_clear_error();
   return {Moved::Kind::failed, 0};
 }

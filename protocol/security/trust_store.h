@@ -2,6 +2,7 @@
 //
 //   PEM       every certificate
 //   JKS       trusted certificate entries, and the first certificate of each key entry
+//   JCEKS     the same
 //   PKCS12    certificates that carry Java's trust attribute, and the certificate of each key
 //
 // The issuers in the chain of a key entry are not trusted. Private keys are never decrypted.

@@ -16,22 +16,22 @@ std::string store_file(const std::string& name) {
 }
 
 TEST(TrustStore, AKeyEntryMakesOnlyItsOwnCertificateTrusted) {
-  const KeyStore own = read_key_store(store_file("broker.jks"), "secret1", "").value();
-  for (const char* name : {"broker.p12", "java8.p12", "broker.jks"}) {
+  const auto own = read_key_store(store_file("broker.jks"), "secret1", "").value();
+  for (const char* name : {"broker.p12", "java8.p12", "broker.jks", "broker.jceks"}) {
     const auto trusted = read_trust_store(store_file(name), "secret1");
     ASSERT_TRUE(trusted) << name << ": " << trusted.error().message;
     ASSERT_EQ(trusted->size(), 1u) << name;
-    EXPECT_EQ(X509_cmp(trusted->front().get(), own.chain.front().get()), 0) << name;
+    EXPECT_EQ(X509_cmp(trusted->front().get(), own.front().chain.front().get()), 0) << name;
   }
 }
 
 TEST(TrustStore, TrustedEntriesAreReadInEveryFormat) {
-  const KeyStore own = read_key_store(store_file("broker.jks"), "secret1", "").value();
+  const auto own = read_key_store(store_file("broker.jks"), "secret1", "").value();
   for (const char* name : {"authority.pem", "trust.p12", "trust.jks"}) {
     const auto trusted = read_trust_store(store_file(name), "secret1");
     ASSERT_TRUE(trusted) << name << ": " << trusted.error().message;
     ASSERT_EQ(trusted->size(), 1u) << name;
-    EXPECT_EQ(X509_cmp(trusted->front().get(), own.chain.back().get()), 0) << name;
+    EXPECT_EQ(X509_cmp(trusted->front().get(), own.front().chain.back().get()), 0) << name;
   }
 }
 
