@@ -3,6 +3,27 @@
 #include <utility>
 
 namespace quokka {
+namespace {
+
+// ZooKeeper checks the permission to create a znode before it checks whether the znode exists. On a
+// shared ensemble, an administrator creates the chroot below a parent that brokers may not write.
+void accept_if_present(ZookeeperSession& session, std::string path, Function<void(Status)> done) {
+  std::string copy = path;
+  session.exists(
+      std::move(copy), Watch::no,
+      [path = std::move(path), d = std::move(done)](ZkOutcome outcome, const ZnodeStat&) mutable {
+        // Newer servers deny exists on a znode that may not be read, but only if it is there.
+        if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_auth) return d(Status());
+        if (outcome != ZkOutcome::no_node) return d(zookeeper_error("read", path, outcome));
+        Error denied = zookeeper_error("create", path, ZkOutcome::no_auth);
+        denied.message +=
+            ". The ACL of its parent denies that. Create the znode as an administrator of "
+            "ZooKeeper, or check the section Client of the JAAS file";
+        d(std::move(denied));
+      });
+}
+
+}  // namespace
 
 Error zookeeper_error(std::string_view what, std::string_view path, ZkOutcome outcome) {
   return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "cannot " + std::string(what) + " znode " + std::string(path) + ": " + std::string(name(outcome))};
@@ -24,6 +45,7 @@ void ensure_path(ZookeeperSession& session, std::string path, Function<void(Stat
                          ensure_path(session, std::move(p), std::move(d2));
                        });
                      }
+                     case ZkOutcome::no_auth: return accept_if_present(session, std::move(path), std::move(d));
                      default: return d(zookeeper_error("create", path, outcome));
                    }
                  });
