@@ -12,6 +12,7 @@
 #include "coord/session/zookeeper_handle.h"
 #include "coord/session/zookeeper_tunnel.h"
 #include "protocol/base/log.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -292,7 +293,12 @@ void ZookeeperClient::Core::call(ZkRequest::Kind kind, std::vector<ZkOp> ops, st
   operation.request.watch = watch;
   operation.done = std::move(done);
   if (closed) return;
-  if (!has_valid_paths(operation.request) || bytes_of(operation.request, connect.chroot.size()) > settings.request_bytes_max) {
+  if (!has_valid_paths(operation.request)) return fail_later(std::move(operation), ZkOutcome::invalid_argument);
+  if (const size_t bytes = bytes_of(operation.request, connect.chroot.size()); bytes > settings.request_bytes_max) {
+    log_warn_every(Duration::seconds(10),
+                   "A ZooKeeper request of {} bytes is not sent, because the limit is {}. To raise it to at most 4 MiB, set "
+                   "-Djute.maxbuffer on the ZooKeeper servers and in the brokers' KAFKA_OPTS",
+                   bytes, settings.request_bytes_max);
     return fail_later(std::move(operation), ZkOutcome::invalid_argument);
   }
   if (expiring) return fail_later(std::move(operation), ZkOutcome::session_expired);
@@ -581,6 +587,8 @@ void ZookeeperClient::Core::close(Task done) {
     if (core->close_done) std::exchange(core->close_done, Task())();
   });
 }
+
+size_t request_bytes_max_of_process() { return zookeeper_request_bytes_max(*jvm_properties()); }
 
 SessionSecurity& SessionSecurity::of_process() {
   static SessionSecurity security;

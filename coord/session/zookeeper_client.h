@@ -32,12 +32,15 @@ struct SessionSecurity {
   static SessionSecurity& of_process();
 };
 
+// 1 MB, unless -Djute.maxbuffer raises it.
+size_t request_bytes_max_of_process();
+
 struct ZookeeperSettings {
   std::string servers;  // zookeeper.connect (connect_string.h)
   int32_t session_timeout_ms = 18000;
   size_t in_flight_max = 256;              // requests sent and not answered
   // Bytes as they are sent, the chroot included. A server closes the connection of a packet above its jute.maxbuffer (1 MiB).
-  size_t request_bytes_max = 1000000;
+  size_t request_bytes_max = request_bytes_max_of_process();
   size_t watch_bytes_max = 512 * 1024;     // of one session, then another is opened
   SessionFile session_file;
   Duration reopen_delay = Duration::seconds(1);  // after a failure to open a session

@@ -1,7 +1,9 @@
 #include "coord/session/zookeeper_security.h"
 
+#include <algorithm>
 #include <array>
 #include <boost/algorithm/string/predicate.hpp>
+#include <fstream>
 #include <utility>
 
 #include "protocol/base/text_parts.h"
@@ -81,6 +83,20 @@ Result<bool> verifies_host_names(const ZookeeperKeys& keys) {
                         ": it must be HTTPS, or empty to turn hostname verification off");
 }
 
+// The first line of the file that the JVM option names replaces the password.
+Status read_password_file(const ZookeeperKeys& keys, const std::string& option,
+                          std::string& password) {
+  const std::string path = keys.java_value(option, "");
+  if (path.empty()) return {};
+  std::ifstream file(path);
+  std::array<char, 4096> line{};
+  if (!file.getline(line.data(), line.size()))
+    return invalid_config("KAFKA_OPTS: -D" + option + "=" + path +
+                          ": the file cannot be read, or its first line is not a password");
+  password = trimmed(line.data());
+  return {};
+}
+
 Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   const Result<bool> is_enabled = keys.flag("zookeeper.ssl.client.enable");
   if (!is_enabled) return is_enabled.error();
@@ -90,6 +106,11 @@ Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   Result<TlsSettings> settings =
       read_tls_settings([&](const std::string& key) { return keys.find("zookeeper." + key); });
   if (!settings) return settings.error();
+  for (const Status& read : {read_password_file(keys, "zookeeper.ssl.keyStore.passwordPath",
+                                                settings->keystore_password),
+                             read_password_file(keys, "zookeeper.ssl.trustStore.passwordPath",
+                                                settings->truststore_password)})
+    if (!read) return read;
   if (settings->enabled_protocols.empty()) {
     Result<std::vector<std::string>> versions =
         versions_of_protocol(keys.find("zookeeper.ssl.protocol").value_or("TLSv1.2"));
@@ -114,27 +135,49 @@ Result<ZookeeperSecurity::Login> kerberos_login(const ZookeeperKeys& keys, const
                                                 const std::string& where) {
   Result<GssCredential::Source> identity = parse_kerberos_identity(entry, where);
   if (!identity) return identity.error();
-  if (!keys.java_value(kServerPrincipal, "").empty())
-    return invalid_config(std::string("KAFKA_OPTS: -D") + kServerPrincipal +
-                          " is not supported. The principal of a server is made of "
-                          "-Dzookeeper.sasl.client.username (zookeeper) and its host in "
-                          "zookeeper.connect");
+  std::string service = keys.java_value(kServerPrincipal, "");
+  if (service.empty())
+    service = keys.java_value("zookeeper.sasl.client.username", "zookeeper");
+  else if (service.find('/') == std::string::npos)
+    return invalid_config(std::string("KAFKA_OPTS: -D") + kServerPrincipal + "=" + service +
+                          " must have the form <service>/<host> or <service>/<host>@<REALM>");
   ZookeeperSecurity::Login login;
   login.user = identity->principal.empty() ? "the user of the ticket cache" : identity->principal;
-  login.kerberos = std::make_shared<const KerberosLogin>(KerberosLogin{
-      *std::move(identity), keys.java_value("zookeeper.sasl.client.username", "zookeeper")});
+  login.kerberos = std::make_shared<const KerberosLogin>(
+      KerberosLogin{*std::move(identity), std::move(service)});
+  login.server_realm = keys.java_value("zookeeper.server.realm", "");
   return login;
 }
 
+// ZooKeeper's client uses Kerberos if any module of the section does. `entries` is not empty.
+const JaasEntry& entry_for_zookeeper(const std::vector<JaasEntry>& entries) {
+  auto found = std::ranges::find_if(
+      entries, [](const JaasEntry& each) { return each.module.ends_with("Krb5LoginModule"); });
+  if (found == entries.end())
+    found = std::ranges::find_if(
+        entries, [](const JaasEntry& each) { return each.option("username").has_value(); });
+  return found == entries.end() ? entries.front() : *found;
+}
+
+// Blocks on the KDC.
+Result<std::unique_ptr<SaslClient>> begin_kerberos(const ZookeeperSecurity::Login& login,
+                                                   const std::string& host) {
+  KerberosLogin kerberos = *login.kerberos;
+  if (!login.server_realm.empty() && kerberos.service.find('@') == std::string::npos) {
+    if (kerberos.service.find('/') == std::string::npos) kerberos.service += "/" + host;
+    kerberos.service += "@" + login.server_realm;
+  }
+  return KerberosClient::begin(kerberos, host);
+}
+
 Status read_login(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
-  const std::string path = keys.java_value(kLoginConfig, "");
-  if (path.empty()) return {};
-  const std::string where = std::string("KAFKA_OPTS: -D") + kLoginConfig + "=" + path;
+  const std::string path = keys.java_value(kLoginConfig, "~/.java.login.config");
+  const std::string where = "The JAAS file " + path;
   const std::string section = keys.java_value("zookeeper.sasl.clientconfig", "Client");
   const Result<std::vector<JaasEntry>> entries = jaas_section(keys.java(), section);
   if (!entries) return entries.error();
   if (entries->empty()) return {};
-  const JaasEntry& entry = entries->front();
+  const JaasEntry& entry = entry_for_zookeeper(*entries);
   if (boolean_in(keys.java_value("zookeeper.sasl.client", "true")) != true)
     return invalid_config(
         where + " has a section " + section +
@@ -185,11 +228,12 @@ ZookeeperTunnel::Settings tunnel_settings(const ZookeeperSecurity& security,
   if (!security.login) return settings;
   settings.user = security.login->user;
   if (security.login->kerberos) {
-    settings.make_login = [kerberos = security.login->kerberos, &loop, tickets](
-                              const std::string& host, OnLogin done) {
-      tickets->run([kerberos, &loop, host, done = std::move(done)]() mutable {
-        loop.post([begun = KerberosClient::begin(*kerberos, host),
-                   done = std::move(done)]() mutable { done(std::move(begun)); });
+    settings.make_login = [login = *security.login, &loop, tickets](const std::string& host,
+                                                                    OnLogin done) {
+      tickets->run([login, &loop, host, done = std::move(done)]() mutable {
+        loop.post([begun = begin_kerberos(login, host), done = std::move(done)]() mutable {
+          done(std::move(begun));
+        });
       });
     };
   } else {

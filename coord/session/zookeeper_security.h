@@ -22,6 +22,7 @@ struct ZookeeperSecurity {
     std::string user;      // for Kerberos the principal, which is used only in messages
     std::string password;  // for DIGEST-MD5
     std::shared_ptr<const KerberosLogin> kerberos = nullptr;  // set for Kerberos
+    std::string server_realm = {};  // -Dzookeeper.server.realm; empty if krb5.conf decides
   };
 
   TlsSettings tls_settings;

@@ -81,7 +81,26 @@ TEST_F(ZookeeperSecurityTest, LoginMayBeWithTheTicketsOfKerberos) {
   java["zookeeper.sasl.client.username"] = "zk";
   EXPECT_EQ(read({}, java)->login->kerberos->service, "zk");
   java["zookeeper.server.principal"] = "zookeeper/one.example.com";
-  expect_refusal(read({}, java), "-Dzookeeper.server.principal is not supported");
+  java["zookeeper.server.realm"] = "OTHER.COM";
+  EXPECT_EQ(read({}, java)->login->kerberos->service, "zookeeper/one.example.com");
+  EXPECT_EQ(read({}, java)->login->server_realm, "OTHER.COM");
+  java["zookeeper.server.principal"] = "zookeeper";
+  expect_refusal(read({}, java), "must have the form <service>/<host>");
+}
+
+TEST_F(ZookeeperSecurityTest, TheModuleWithCredentialsNeedNotBeTheFirst) {
+  const Properties java =
+      with_jaas("Client { a.B optional; c.D required username=u password=p; };");
+  EXPECT_EQ(read({}, java)->login->user, "u");
+}
+
+TEST_F(ZookeeperSecurityTest, AStorePasswordMayBeInAFile) {
+  const std::string file = with_jaas("secret1\r\n").begin()->second;
+  const Properties keys = {
+      {"zookeeper.ssl.client.enable", "true"},
+      {"zookeeper.ssl.keystore.location", "protocol/security/testdata/broker.p12"}};
+  EXPECT_TRUE(read(keys, {{"zookeeper.ssl.keyStore.passwordPath", file}}));
+  expect_refusal(read(keys, {{"zookeeper.ssl.keyStore.passwordPath", file + "x"}}), "passwordPath");
 }
 
 TEST_F(ZookeeperSecurityTest, AclsNeedAnOwner) {

@@ -239,7 +239,9 @@ Result<std::string> GssContext::initiate(const std::string& service, std::string
   Name target;
   Filled output;
   OM_uint32 minor = 0;
-  OM_uint32 major = gssapi()->import_name(&minor, &name, service_name_type(), &target);
+  const bool is_principal = service.find('/') != std::string::npos;
+  OM_uint32 major = gssapi()->import_name(
+      &minor, &name, is_principal ? principal_name_type() : service_name_type(), &target);
   if (GSS_ERROR(major)) return refused(major, minor);
   major = gssapi()->init_sec_context(
       &minor, credential_->get(), &context_, target.get(), kerberos_mechanism(),

@@ -5,14 +5,17 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/predicate.hpp>
+#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 
 namespace quokka {
 namespace {
+
+constexpr size_t kJaasFileBytesMax = 16 << 20;
 
 // Returns the suffix of the class name of the mechanism's login module.
 std::string_view module_of(std::string_view mechanism) {
@@ -78,6 +81,43 @@ Status expand_properties(JaasSections& sections, const Properties& java_properti
   return {};
 }
 
+std::string percent_decoded(std::string_view text) {
+  std::string decoded;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char* const digits = text.data() + i + 1;
+    uint8_t byte = 0;
+    const bool is_escape = text[i] == '%' && i + 2 < text.size() &&
+                           std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+    decoded += is_escape ? static_cast<char>(byte) : text[i];
+    if (is_escape) i += 2;
+  }
+  return decoded;
+}
+
+bool is_existing_file(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
+
+Result<JaasSections> read_jaas_file(const std::string& path, const Properties& java_properties) {
+  std::ifstream file(path, std::ios::binary);
+  std::string text;
+  for (char c = 0; text.size() <= kJaasFileBytesMax && file.get(c);) text += c;
+  if (!file.is_open() || file.bad()) return invalid_config("the file cannot be read");
+  if (text.size() > kJaasFileBytesMax) return invalid_config("the file has more than 16 MiB");
+  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+  Result<JaasSections> sections = parse_jaas_file(text);
+  if (!sections) return sections;
+  if (const Status expanded = expand_properties(*sections, java_properties); !expanded)
+    return expanded.error();
+  return sections;
+}
+
+// PlainLoginModule and ScramLoginModule put their credentials into the same JAAS subject.
+bool has_password_credentials(const JaasEntry& entry) {
+  return entry.module.ends_with(module_of("PLAIN")) || entry.module.ends_with(module_of("SCRAM"));
+}
+
 }  // namespace
 
 Properties java_properties_in(const std::string& options) {
@@ -99,17 +139,38 @@ Properties java_properties_of_environment(
   return java_properties_in(options);
 }
 
+Result<std::string> path_in_java_option(std::string_view value, const Properties& java_properties) {
+  if (value.starts_with('=')) value.remove_prefix(1);
+  const std::optional<std::string> expanded = with_properties(value, java_properties);
+  if (!expanded) return invalid_config("the path refers to a system property that is not set");
+  std::string path = *expanded;
+  if (!boost::istarts_with(path, "file:")) {
+    const bool is_url = path.find("://") != std::string::npos || path.starts_with("jar:");
+    if (is_url && !is_existing_file(path))
+      return invalid_config(
+          "only a path or a file: URL is supported. Copy the file to this machine");
+    return path;
+  }
+  path.erase(0, std::string_view("file:").size());
+  if (path.starts_with("//")) path.erase(0, path.find('/', 2));  // Java ignores the host too.
+  const std::string decoded = percent_decoded(path);
+  return is_existing_file(decoded) ? decoded : path;
+}
+
 Result<JaasSections> jaas_file(const Properties& java_properties) {
-  const auto path = java_properties.find("java.security.auth.login.config");
-  if (path == java_properties.end() || path->second.empty()) return JaasSections();
-  const std::string where = "KAFKA_OPTS: -D" + path->first + "=" + path->second;
-  std::ifstream file(path->second, std::ios::binary);
-  if (!file) return invalid_config(where + ": the file cannot be read");
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  Result<JaasSections> sections = parse_jaas_file(text);
+  const auto option = java_properties.find("java.security.auth.login.config");
+  Result<std::string> path =
+      system_property(java_properties, "user.home").value_or("") + "/.java.login.config";
+  std::string where = *path;
+  if (option != java_properties.end() && !option->second.empty()) {
+    path = path_in_java_option(option->second, java_properties);
+    where = "KAFKA_OPTS: -D" + option->first + "=" + option->second;
+  } else if (option != java_properties.end() || !is_existing_file(*path)) {
+    return JaasSections();
+  }
+  if (!path) return invalid_config(where + ": " + path.error().message);
+  Result<JaasSections> sections = read_jaas_file(*path, java_properties);
   if (!sections) return invalid_config(where + ": " + sections.error().message);
-  if (const Status expanded = expand_properties(*sections, java_properties); !expanded)
-    return invalid_config(where + ": " + expanded.error().message);
   return sections;
 }
 
@@ -124,7 +185,19 @@ Result<std::vector<JaasEntry>> jaas_section(const Properties& java_properties,
 std::string login_for(std::string_view mechanism, const std::vector<JaasEntry>& entries) {
   const auto entry = std::ranges::find_if(
       entries, [&](const JaasEntry& each) { return each.module.ends_with(module_of(mechanism)); });
-  return entry == entries.end() ? std::string() : text_of(*entry);
+  if (entry == entries.end()) return {};
+  JaasEntry merged = *entry;
+  if (!has_password_credentials(merged)) return text_of(merged);
+  for (const JaasEntry& each : entries)
+    if (each.module == merged.module)
+      merged.options.insert(each.options.begin(), each.options.end());
+  for (const JaasEntry& each : entries) {
+    if (merged.option("username") || !has_password_credentials(each)) continue;
+    for (const char* name : {"username", "password"})
+      if (const std::optional<std::string> value = each.option(name))
+        merged.options.emplace(name, *value);
+  }
+  return text_of(merged);
 }
 
 void name_kerberos_configuration(const Properties& java_properties) {

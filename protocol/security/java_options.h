@@ -27,16 +27,22 @@ inline constexpr const char* kJvmOptionVariables[] = {
 Properties java_properties_of_environment(
     const std::function<const char*(const char* name)>& lookup);
 
-// Parses the JAAS file that -Djava.security.auth.login.config names. The result is empty without
-// that option. ${name} in a value is replaced by that system property, which must be set. An
-// INVALID_CONFIG error names the file.
+// Parses the JAAS file that -Djava.security.auth.login.config names, as a path or a file: URL.
+// Without that option, Java reads ~/.java.login.config if it exists, and the result is empty
+// otherwise. ${name} in the path or in a value is replaced by that system property, which must be
+// set. An INVALID_CONFIG error names the file.
 Result<JaasSections> jaas_file(const Properties& java_properties);
 // Returns the entries of one section of the JAAS file, or none if the section is missing.
 Result<std::vector<JaasEntry>> jaas_section(const Properties& java_properties,
                                             const std::string& section);
-// Returns the first entry whose login module belongs to this SASL mechanism, or "" if there is
-// none.
+// Returns the entry of this SASL mechanism, or "" if there is none. As in Kafka, several entries of
+// one login module add up, and the first value of an option applies. A PLAIN or SCRAM entry without
+// a user name takes the credentials of the other one.
 std::string login_for(std::string_view mechanism, const std::vector<JaasEntry>& entries);
+
+// Returns the path that the value of an option such as -Djava.security.properties names. It may
+// begin with a second =, contain ${name}, and be a file: URL. INVALID_CONFIG for any other URL.
+Result<std::string> path_in_java_option(std::string_view value, const Properties& java_properties);
 
 // Java takes the path of krb5.conf from -Djava.security.krb5.conf, but MIT's library takes it from
 // the environment variable KRB5_CONFIG. This sets the variable unless it is already set. Call it

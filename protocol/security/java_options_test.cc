@@ -33,6 +33,44 @@ TEST(JavaOptions, LoginIsThatOfTheMechanism) {
       std::string::npos);
 }
 
+TEST(JavaOptions, ModulesOfOneSectionAddUp) {
+  const std::vector<JaasEntry> entries = {
+      {"a.PlainLoginModule", {{"username", "admin"}, {"password", "p"}, {"user_alice", "first"}}},
+      {"a.DigestLoginModule", {{"user_mallory", "m"}}},
+      {"a.PlainLoginModule", {{"user_alice", "second"}, {"user_bob", "b"}}},
+      {"a.ScramLoginModule", {}}};
+  const JaasEntry plain = parse_jaas(login_for("PLAIN", entries)).value();
+  EXPECT_EQ(plain.option("user_alice"), "first");
+  EXPECT_EQ(plain.option("user_bob"), "b");
+  EXPECT_EQ(plain.option("user_mallory"), std::nullopt);
+  EXPECT_EQ(parse_jaas(login_for("SCRAM-SHA-512", entries)).value(),
+            (JaasEntry{"a.ScramLoginModule", {{"username", "admin"}, {"password", "p"}}}));
+}
+
+TEST(JavaOptions, TheJaasFileIsFoundInEveryFormOfPath) {
+  char name[] = "/tmp/quokka-jaas-XXXXXX";
+  const std::string directory = ::mkdtemp(name), path = directory + "/a b.conf";
+  for (const std::string& each : {path, directory + "/.java.login.config"})
+    std::ofstream(each) << "\xEF\xBB\xBF"
+                           "Client { m required; };\r\n";
+  const auto read = [&](const std::string& option) {
+    return jaas_file({{"java.security.auth.login.config", option}, {"dir", directory}});
+  };
+  for (const std::string& option :
+       {path, "=" + path, "file:" + path, "=file://" + path, "FILE://localhost" + path,
+        "file:" + directory + "/a%20b.conf", std::string("${dir}${/}a b.conf"),
+        "file:" + std::filesystem::relative(path).string()}) {
+    const Result<JaasSections> sections = read(option);
+    EXPECT_TRUE(sections && sections->contains("Client")) << option;
+  }
+  for (const std::string& option :
+       {directory, std::string("${unset}/a"), std::string("/dev/zero"),
+        std::string("https://example.invalid/a"), std::string("file://")})
+    EXPECT_FALSE(read(option)) << option;
+  EXPECT_TRUE(jaas_file({{"user.home", directory}})->contains("Client"));
+  std::filesystem::remove_all(directory);
+}
+
 TEST(JavaOptions, KerberosConfigurationIsNamedUnlessTheVariableIsSet) {
   const char* const before = std::getenv("KRB5_CONFIG");
   const std::string kept = before == nullptr ? "" : before;

@@ -38,6 +38,35 @@ TEST_F(JvmSecurityTest, TheSecurityPropertiesFileIsChecked) {
   EXPECT_FALSE(check_jvm_options(options, JvmFeature::tls));
 }
 
+TEST_F(JvmSecurityTest, JuteMaxbufferRaisesTheRequestLimit) {
+  const auto limit = [](const char* value) {
+    return zookeeper_request_bytes_max({{"jute.maxbuffer", value}});
+  };
+  EXPECT_EQ(zookeeper_request_bytes_max({}), 1'000'000u);
+  EXPECT_EQ(limit("2000000"), 2'000'000u);
+  EXPECT_EQ(limit("0x200000"), 2u << 20);
+  EXPECT_EQ(limit("50000000"), 4u << 20);
+  for (const char* value : {"4M", "", "-1", "1000"}) EXPECT_EQ(limit(value), 1'000'000u) << value;
+}
+
+TEST_F(JvmSecurityTest, OptionsWhoseEffectIsLostCauseOneWarningEach) {
+  const auto warnings = [](const std::string& options) {
+    return jvm_option_warnings(
+        [&](std::string_view name) { return name == "KAFKA_OPTS" ? options.c_str() : nullptr; });
+  };
+  EXPECT_TRUE(warnings("-Xmx1G -Djute.maxbuffer=4194304 -Djsse.enableSNIExtension=true").empty());
+  std::ofstream(path_) << "login.config.url.1=file:/hush\n";
+  for (const std::string& options : std::vector<std::string>{
+           "-javaagent:/exporter.jar=hush", "@/options", "-Djute.maxbuffer=4M",
+           "-Djute.maxbuffer=0x800000", "-Djdk.net.hosts.file=/hush",
+           "-Dcom.sun.management.jmxremote -Dcom.sun.management.jmxremote.port=9999",
+           "-Djava.security.properties=file://" + path_}) {
+    const std::vector<std::string> all = warnings(options);
+    ASSERT_EQ(all.size(), 1u) << options;
+    EXPECT_EQ(all[0].find("hush"), std::string::npos) << all[0];
+  }
+}
+
 TEST_F(JvmSecurityTest, LaterVariablesOverrideEarlierOnes) {
   const Properties variables = {{"JAVA_TOOL_OPTIONS", "-Da=1 -Db=1"}, {"KAFKA_OPTS", "-Db=2"}};
   const auto lookup = [&](const char* name) {

@@ -19,6 +19,7 @@ inline constexpr std::string_view kGssapi = "GSSAPI";
 struct KerberosLogin {
   GssCredential::Source identity;
   // The first component of the servers' principals. For brokers it is sasl.kerberos.service.name.
+  // With a slash, it is the whole principal of every server.
   std::string service;
 };
 
