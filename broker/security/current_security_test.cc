@@ -100,6 +100,22 @@ class SecurityChanges : public ::testing::Test {
   SecurityByListener opened;  // the security of the open listeners
 };
 
+TEST_F(SecurityChanges, EveryDistinctProblemIsListedOnce) {
+  const BrokerConfig config = make_broker_config(sources).value();
+  EXPECT_TRUE(security_problems(sources, config).empty());
+  sources.fixed["ssl.keystore.location"] = directory + "/no-keystore";
+  sources.fixed["ssl.truststore.location"] = directory + "/no-truststore";
+  sources.fixed[kClientsStore] = directory + "/no-own-keystore";
+  sources.fixed["sasl.enabled.mechanisms"] = "PLAIN,GSSAPI";
+  const std::vector<Error> problems = security_problems(sources, config);
+  const std::vector<std::string> expected = {"/no-keystore", "/no-truststore", "GSSAPI",
+                                             "/no-own-keystore"};
+  ASSERT_EQ(problems.size(), expected.size());
+  for (size_t i = 0; i < expected.size(); ++i)
+    EXPECT_NE(problems[i].message.find(expected[i]), std::string::npos) << problems[i].message;
+  EXPECT_EQ(check_security(sources, config).error().message, problems.front().message);
+}
+
 TEST_F(SecurityChanges, ANewKeyStoreCountsForItsListener) {
   const auto of_clients = shown_by("CLIENTS"), of_brokers = shown_by("SASL_SSL");
   const ConfigSources wanted = with(kClientsStore, directory + "/other.pem");

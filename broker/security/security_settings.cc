@@ -1,11 +1,15 @@
 #include "broker/security/security_settings.h"
 
+#include <set>
 #include <utility>
 
 #include "broker/security/kerberos_exchange.h"
 
 namespace quokka {
 namespace {
+
+constexpr const char* kPeersOwner = "connections to other brokers";
+constexpr const char* kAdminOwner = "quokka.admin.tls=true";
 
 Status read_plain_users(const MechanismConfig& mechanism, SaslSettings& settings) {
   if (!mechanism.jaas)
@@ -61,15 +65,19 @@ Status read_kerberos_settings(const MechanismConfig& mechanism, const SaslConfig
   return {};
 }
 
+Status read_mechanism(const MechanismConfig& mechanism, const SaslConfig& sasl,
+                      SaslSettings& settings) {
+  if (mechanism.name == "PLAIN") return read_plain_users(mechanism, settings);
+  if (mechanism.name == kOauthBearer) return read_token_settings(mechanism, sasl.jwt, settings);
+  if (mechanism.name == kGssapi) return read_kerberos_settings(mechanism, sasl, settings);
+  return {};
+}
+
 Result<std::shared_ptr<SaslServer>> sasl_of(const SaslConfig& sasl,
                                             const Credentials& credentials) {
   SaslSettings settings;
   for (const MechanismConfig& mechanism : sasl.mechanisms) {
-    Status read;
-    if (mechanism.name == "PLAIN") read = read_plain_users(mechanism, settings);
-    if (mechanism.name == kOauthBearer) read = read_token_settings(mechanism, sasl.jwt, settings);
-    if (mechanism.name == kGssapi) read = read_kerberos_settings(mechanism, sasl, settings);
-    if (!read) return read.error();
+    if (const Status read = read_mechanism(mechanism, sasl, settings); !read) return read.error();
     settings.mechanisms.push_back(mechanism.name);
     settings.sessions_max[mechanism.name] = mechanism.session_max;
   }
@@ -112,6 +120,59 @@ Result<std::shared_ptr<CurrentTls>> tls_of(const std::string& owner, const TlsSe
   return std::make_shared<CurrentTls>(*std::move(context));
 }
 
+// Collects errors, and drops those whose cause has been reported for another owner.
+class SecurityProblems {
+ public:
+  // `prefix` names the owner in the message.
+  template <class Outcome>
+  void note(const Outcome& outcome, const std::string& prefix = "") {
+    if (!outcome && causes_.insert(outcome.error().message).second)
+      errors_.push_back({outcome.error().code, prefix + outcome.error().message});
+  }
+
+  void check_tls(const std::string& owner, const TlsSettings& settings, TlsContext::Side side) {
+    const auto context = TlsContext::make(settings, side);
+    note(context, owner + ": ");
+    if (context) return;
+    // The first error hides the later ones, so the other stores are opened on their own.
+    TlsSettings keys = settings, trust = settings;
+    keys.enabled_protocols = keys.cipher_suites = trust.enabled_protocols =
+        trust.cipher_suites = {};
+    keys.truststore_location = keys.truststore_certificates = "";
+    trust.keystore_location = trust.keystore_key = "";
+    note(TlsContext::make(keys, side), owner + ": ");
+    if (!trust.truststore_location.empty() || !trust.truststore_certificates.empty())
+      note(TlsContext::make(trust, TlsContext::Side::client), owner + ": ");
+  }
+
+  void check_listener(const ConfigSources& sources, const ListenerEndpoint& listener) {
+    const Result<ListenerSecurityConfig> config = listener_security_config(sources, listener);
+    if (!config) return note(config);
+    if (config->tls) {
+      check_tls("listener " + listener.listener, *config->tls, TlsContext::Side::server);
+      note(PrincipalMapping::parse(config->principal_mapping_rules));
+    }
+    if (!config->sasl) return;
+    SaslSettings discarded;
+    for (const MechanismConfig& mechanism : config->sasl->mechanisms)
+      note(read_mechanism(mechanism, *config->sasl, discarded));
+  }
+
+  void check_peers(const ConfigSources& sources, const Listeners& listeners) {
+    const Result<PeerSecurityConfig> config = peer_security_config(sources, listeners);
+    if (!config) return note(config);
+    if (config->tls) check_tls(kPeersOwner, *config->tls, TlsContext::Side::client);
+    PeerSecurity discarded;
+    if (config->sasl) note(read_peer_login(*config->sasl, discarded));
+  }
+
+  std::vector<Error> take() { return std::move(errors_); }
+
+ private:
+  std::set<std::string> causes_;
+  std::vector<Error> errors_;
+};
+
 }  // namespace
 
 Result<ListenerSecurity> security_of(const ConfigSources& sources, const ListenerEndpoint& listener,
@@ -147,8 +208,7 @@ Result<PeerSecurity> security_of_peers(const ConfigSources& sources, const Liste
   PeerSecurity security;
   security.config = *std::move(config);
   if (security.config.tls) {
-    auto tls =
-        tls_of("connections to other brokers", *security.config.tls, TlsContext::Side::client);
+    auto tls = tls_of(kPeersOwner, *security.config.tls, TlsContext::Side::client);
     if (!tls) return tls.error();
     security.tls = *std::move(tls);
   }
@@ -169,7 +229,7 @@ std::string login_of_brokers(const ConfigSources& sources, const Listeners& list
 Result<AdminSecurity> security_of_admin(const ConfigSources& sources) {
   Result<TlsSettings> settings = broker_wide_tls_settings(sources);
   if (!settings) return settings.error();
-  auto tls = tls_of("quokka.admin.tls=true", *settings, TlsContext::Side::server);
+  auto tls = tls_of(kAdminOwner, *settings, TlsContext::Side::server);
   if (!tls) return tls.error();
   return AdminSecurity{*std::move(settings), *std::move(tls)};
 }
@@ -178,15 +238,22 @@ Authorizer::Settings authorizer_settings(const BrokerConfig& config) {
   return {config.has_authorizer, config.super_users, config.allow_everyone_if_no_acl_found};
 }
 
-Status check_security(const ConfigSources& sources, const BrokerConfig& config) {
-  const Credentials none;
+std::vector<Error> security_problems(const ConfigSources& sources, const BrokerConfig& config) {
+  SecurityProblems problems;
   for (const ListenerEndpoint& each : config.listeners.bound)
-    if (const auto security = security_of(sources, each, none); !security) return security.error();
-  if (const auto security = security_of_peers(sources, config.listeners); !security)
-    return security.error();
-  if (config.quokka_admin_tls)
-    if (const auto security = security_of_admin(sources); !security) return security.error();
-  return {};
+    problems.check_listener(sources, each);
+  problems.check_peers(sources, config.listeners);
+  if (config.quokka_admin_tls) {
+    const Result<TlsSettings> settings = broker_wide_tls_settings(sources);
+    problems.note(settings);
+    if (settings) problems.check_tls(kAdminOwner, *settings, TlsContext::Side::server);
+  }
+  return problems.take();
+}
+
+Status check_security(const ConfigSources& sources, const BrokerConfig& config) {
+  const std::vector<Error> problems = security_problems(sources, config);
+  return problems.empty() ? Status() : Status(problems.front());
 }
 
 }  // namespace quokka

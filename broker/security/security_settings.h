@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/config/broker_config.h"
 #include "broker/config/listener_security_config.h"
@@ -47,7 +48,10 @@ Result<ListenerSecurity> security_of(const ConfigSources& sources, const Listene
 Result<PeerSecurity> security_of_peers(const ConfigSources& sources, const Listeners& listeners);
 Result<AdminSecurity> security_of_admin(const ConfigSources& sources);
 // Validates the security configs: it builds the TLS and SASL settings that `config` needs, and
-// discards them.
+// discards them. Returns one error for each distinct problem: a store that several listeners share
+// is reported once. A listener's TLS and each of its SASL mechanisms are checked independently.
+std::vector<Error> security_problems(const ConfigSources& sources, const BrokerConfig& config);
+// Returns the first of the security_problems.
 Status check_security(const ConfigSources& sources, const BrokerConfig& config);
 
 // Returns the principal that the other brokers see for this one, or "" if it depends on their
