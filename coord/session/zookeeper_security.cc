@@ -1,11 +1,15 @@
 #include "coord/session/zookeeper_security.h"
 
+#include <netdb.h>
+
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <fstream>
 #include <utility>
 
+#include "protocol/base/owned.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/security/digest_md5.h"
 #include "protocol/security/java_options.h"
@@ -120,6 +124,8 @@ Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   const Result<bool> verifies = verifies_host_names(keys);
   if (!verifies) return verifies.error();
   settings->checks_host_name = *verifies;
+  security.certificate_may_name_address =
+      boolean_in(keys.java_value("zookeeper.fips-mode", "false")) != true;
   security.tls_settings = *std::move(settings);
   Result<std::shared_ptr<const TlsContext>> context =
       TlsContext::make(security.tls_settings, TlsContext::Side::client);
@@ -146,6 +152,8 @@ Result<ZookeeperSecurity::Login> kerberos_login(const ZookeeperKeys& keys, const
   login.kerberos = std::make_shared<const KerberosLogin>(
       KerberosLogin{*std::move(identity), std::move(service)});
   login.server_realm = keys.java_value("zookeeper.server.realm", "");
+  login.canonicalizes_host =
+      boolean_in(keys.java_value("zookeeper.sasl.client.canonicalize.hostname", "true")) != false;
   return login;
 }
 
@@ -168,6 +176,41 @@ Result<std::unique_ptr<SaslClient>> begin_kerberos(const ZookeeperSecurity::Logi
     kerberos.service += "@" + login.server_realm;
   }
   return KerberosClient::begin(kerberos, host);
+}
+
+// Blocks on DNS. Empty if the address has no name.
+std::string canonical_name_of(const std::string& address) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(address.c_str(), nullptr, &hints, &found) != 0) return {};
+  const Owned<addrinfo, ::freeaddrinfo> parsed(found);
+  std::array<char, NI_MAXHOST> name{};
+  if (::getnameinfo(found->ai_addr, found->ai_addrlen, name.data(), name.size(), nullptr, 0,
+                    NI_NAMEREQD) != 0)
+    return {};
+  // A slash or an @ would turn the name into another principal.
+  const std::string text = boost::to_lower_copy(std::string(name.data()));
+  return text.find_first_of("/@") == std::string::npos ? text : "";
+}
+
+// ZooKeeper's Java client builds the principal from the canonical name of the connected address, so
+// the servers behind one name usually have principals of their own. The name in zookeeper.connect
+// takes precedence if it stands for a single address.
+Result<std::unique_ptr<SaslClient>> begin_kerberos_with(
+    const ZookeeperSecurity::Login& login, const ZookeeperTunnel::ConnectedServer& server) {
+  const auto by_canonical_name = [&]() -> std::unique_ptr<SaslClient> {
+    const std::string name = login.canonicalizes_host ? canonical_name_of(server.address) : "";
+    if (name.empty() || name == server.host) return nullptr;
+    Result<std::unique_ptr<SaslClient>> begun = begin_kerberos(login, name);
+    return begun ? *std::move(begun) : nullptr;
+  };
+  if (server.has_other_addresses)
+    if (std::unique_ptr<SaslClient> begun = by_canonical_name()) return begun;
+  Result<std::unique_ptr<SaslClient>> as_written = begin_kerberos(login, server.host);
+  if (!as_written && !server.has_other_addresses)
+    if (std::unique_ptr<SaslClient> begun = by_canonical_name()) return begun;
+  return as_written;
 }
 
 Status read_login(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
@@ -223,21 +266,23 @@ Result<ZookeeperSecurity> security_of_zookeeper(const Given& given,
 ZookeeperTunnel::Settings tunnel_settings(const ZookeeperSecurity& security,
                                           const ConnectString& connect, Loop& loop, Pool* tickets) {
   using OnLogin = ZookeeperTunnel::OnLogin;
+  using Server = ZookeeperTunnel::ConnectedServer;
   ZookeeperTunnel::Settings settings;
+  settings.certificate_may_name_address = security.certificate_may_name_address;
   settings.servers = connect.servers;
   if (!security.login) return settings;
   settings.user = security.login->user;
   if (security.login->kerberos) {
-    settings.make_login = [login = *security.login, &loop, tickets](const std::string& host,
+    settings.make_login = [login = *security.login, &loop, tickets](const Server& server,
                                                                     OnLogin done) {
-      tickets->run([login, &loop, host, done = std::move(done)]() mutable {
-        loop.post([begun = begin_kerberos(login, host), done = std::move(done)]() mutable {
+      tickets->run([login, &loop, server, done = std::move(done)]() mutable {
+        loop.post([begun = begin_kerberos_with(login, server), done = std::move(done)]() mutable {
           done(std::move(begun));
         });
       });
     };
   } else {
-    settings.make_login = [login = *security.login](const std::string&, OnLogin done) {
+    settings.make_login = [login = *security.login](const Server&, OnLogin done) {
       done(std::unique_ptr<SaslClient>(
           std::make_unique<DigestMd5Client>(login.user, login.password, kServiceName)));
     };

@@ -22,11 +22,13 @@ struct ZookeeperSecurity {
     std::string user;      // for Kerberos the principal, which is used only in messages
     std::string password;  // for DIGEST-MD5
     std::shared_ptr<const KerberosLogin> kerberos = nullptr;  // set for Kerberos
-    std::string server_realm = {};  // -Dzookeeper.server.realm; empty if krb5.conf decides
+    std::string server_realm = {};   // -Dzookeeper.server.realm; empty if krb5.conf decides
+    bool canonicalizes_host = true;  // -Dzookeeper.sasl.client.canonicalize.hostname
   };
 
   TlsSettings tls_settings;
-  std::shared_ptr<CurrentTls> tls;  // nullptr: plain TCP
+  std::shared_ptr<CurrentTls> tls;           // nullptr: plain TCP
+  bool certificate_may_name_address = true;  // false with -Dzookeeper.fips-mode=true
   std::optional<Login> login;
   bool set_acl = false;  // create znodes with an ACL that lets only this user change them
 

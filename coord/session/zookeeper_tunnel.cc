@@ -1,6 +1,8 @@
 #include "coord/session/zookeeper_tunnel.h"
 
+#include <algorithm>
 #include <array>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -9,6 +11,8 @@
 #include "protocol/base/log.h"
 #include "protocol/base/mutex.h"
 #include "protocol/client/loopback_listener.h"
+#include "protocol/client/tcp_streams.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {
@@ -63,7 +67,7 @@ bool confirms_session(Bytes frame) {
 }  // namespace
 
 struct ZookeeperTunnel::Core {
-  Core(Loop& l, Streams& s, Settings given) : loop(l), streams(s), settings(std::move(given)) {}
+  Core(Loop& l, TcpStreams& s, Settings given) : loop(l), streams(s), settings(std::move(given)) {}
 
   void set_problem(std::string text) {
     MutexLock lock(mutex);
@@ -71,8 +75,11 @@ struct ZookeeperTunnel::Core {
   }
 
   Loop& loop;
-  Streams& streams;
+  TcpStreams& streams;
   const Settings settings;
+  NameResolver names{loop, *settings.names};
+  std::map<std::string, size_t> turns;  // the number of connections so far, by host and port
+  const size_t first_turn = random_bytes(1).front();  // spreads the brokers over the servers
   std::vector<HostPort> entrances;
   std::set<std::shared_ptr<Passage>> passages;
   std::vector<std::unique_ptr<LoopbackListener>> listeners;
@@ -97,16 +104,50 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
 
   void begin() {
     read_from_client();
-    core.streams.connect(server.host, server.port, core.settings.connect_timeout,
-                         guarded([](Passage& self, Result<std::unique_ptr<Stream>> connected) {
-                           if (!connected) return self.fail(connected.error().message);
-                           self.remote = *std::move(connected);
-                           self.set_deadline();
-                           self.send_to_server();
-                           self.read_frame([](Passage& to, std::vector<uint8_t> frame) {
-                             to.on_confirmation(std::move(frame));
-                           });
-                         }));
+    set_deadline();
+    core.names.resolve(server.host, guarded([](Passage& self, Result<Addresses> found) {
+                         if (!found)
+                           return self.fail("the name does not resolve: " + found.error().message);
+                         self.on_resolved(*std::move(found));
+                       }));
+  }
+
+  void on_resolved(Addresses found) {
+    core.loop.cancel(std::exchange(timer, 0));
+    addresses = std::move(found);
+    std::ranges::sort(addresses);  // The rotation of a DNS server could cancel out this one.
+    const size_t turn = core.first_turn + core.turns[server.str()]++;
+    std::rotate(addresses.begin(),
+                addresses.begin() + static_cast<ptrdiff_t>(turn % addresses.size()),
+                addresses.end());
+    connect_by = core.loop.now() + core.settings.connect_timeout;
+    connect();
+  }
+
+  // Each address gets its share of the remaining time, so that a silent one does not use it all.
+  void connect() {
+    const Duration share{(connect_by - core.loop.now()).us /
+                         static_cast<int64_t>(addresses.size() - place)};
+    core.streams.connect_to_address(
+        {server.host, addresses[place], server.port, core.settings.certificate_may_name_address},
+        share, guarded([](Passage& self, Result<std::unique_ptr<Stream>> connected) {
+          self.on_connected(std::move(connected));
+        }));
+  }
+
+  void on_connected(Result<std::unique_ptr<Stream>> connected) {
+    if (!connected) {
+      if (place + 1 == addresses.size()) return fail(connected.error().message);
+      // A refused address is normal for a name such as localhost, but a wrong certificate is not.
+      if (connected.code() != ErrorCode::NETWORK_EXCEPTION) report(connected.error().message);
+      ++place;
+      return connect();
+    }
+    remote = *std::move(connected);
+    set_deadline();
+    send_to_server();
+    read_frame(
+        [](Passage& to, std::vector<uint8_t> frame) { to.on_confirmation(std::move(frame)); });
   }
 
   // Forwards data from the C client to the server. The client sends its session request, and then
@@ -159,7 +200,8 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
       return open();
     is_logging_in = true;
     core.settings.make_login(
-        server.host, guarded([](Passage& self, Result<std::unique_ptr<SaslClient>> made) {
+        {server.host, addresses[place], addresses.size() > 1},
+        guarded([](Passage& self, Result<std::unique_ptr<SaslClient>> made) {
           if (!made)
             return self.refuse(self.core.settings.user + " cannot log in: " + made.error().message);
           self.login = *std::move(made);
@@ -230,7 +272,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
       if (!self) return;
       self->timer = 0;
       if (self->has_ended) return;
-      if (self->is_logging_in && self->login == nullptr)
+      if (self->addresses.empty())
+        self->fail("the name was not resolved within the time allowed");
+      else if (self->is_logging_in && self->login == nullptr)
         self->fail("no ticket for " + self->core.settings.user +
                    " came from the KDC within the time allowed");
       else
@@ -241,7 +285,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   }
 
   void report(const std::string& why) {
-    const std::string name = server.str(), text = why.starts_with(name) ? why : name + ": " + why;
+    const std::string name = server.str();
+    std::string text = why.starts_with(name) ? why : name + ": " + why;
+    if (addresses.size() > 1) text += " (address " + addresses[place] + ")";
     log_warn_every_for(name, Duration::seconds(10), "Cannot connect to ZooKeeper server {}", text);
     core.set_problem(text);
   }
@@ -274,6 +320,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   Core& core;
   const HostPort server;
   const std::unique_ptr<Stream> client;
+  Addresses addresses;  // of the server's name, in the order of this connection's attempts
+  size_t place = 0;     // of the address in use
+  MonoTime connect_by;
   std::unique_ptr<Stream> remote;
   std::unique_ptr<SaslClient> login;
   bool is_logging_in = false;
@@ -286,7 +335,7 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   bool has_ended = false;
 };
 
-ZookeeperTunnel::ZookeeperTunnel(boost::asio::io_context& io, Loop& loop, Streams& streams,
+ZookeeperTunnel::ZookeeperTunnel(boost::asio::io_context& io, Loop& loop, TcpStreams& streams,
                                  Settings settings)
     : core_(std::make_shared<Core>(loop, streams, std::move(settings))) {
   for (const HostPort& server : core_->settings.servers) {

@@ -7,11 +7,13 @@
 #include <unistd.h>
 
 #include <array>
+#include <boost/asio/ip/tcp.hpp>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
 #include "broker/net/event_loop.h"
+#include "coord/session/ensure_path.h"
 #include "coord/session/zookeeper_client.h"
 #include "integration-tests/cluster/child.h"
 #include "integration-tests/cluster/kerberos_realm.h"
@@ -97,9 +99,10 @@ class ZookeeperTunnelTest : public ::testing::Test {
         std::make_unique<TcpStreams>(loop_.io_context(), loop_, NameLookups::shared(), -1, tls));
     ZookeeperTunnel::Settings settings;
     settings.servers = *parse_servers(address);
+    settings.names = &names_;
     settings.user = user;
     if (!user.empty()) {
-      settings.make_login = [user, password](const std::string&, ZookeeperTunnel::OnLogin done) {
+      settings.make_login = [user, password](const auto&, ZookeeperTunnel::OnLogin done) {
         done(std::unique_ptr<SaslClient>(
             std::make_unique<DigestMd5Client>(user, password, "zookeeper/zk-sasl-md5")));
       };
@@ -147,6 +150,8 @@ class ZookeeperTunnelTest : public ::testing::Test {
   }
 
   WaitingLoop loop_;
+  // Every host name stands for these addresses. The server's certificate has only the first.
+  NameLookups names_{[](const std::string&) { return Addresses{"127.0.0.1", "127.0.0.21"}; }};
 
  private:
   template <class Call>
@@ -185,6 +190,42 @@ TEST_F(ZookeeperTunnelTest, ZnodesBelongToWhoLoggedIn) {
   }
   EXPECT_EQ(get(kafka, "/config/users/alice"), ZkOutcome::ok);
   EXPECT_EQ(set(kafka, "/config/users/alice"), ZkOutcome::ok);
+}
+
+TEST_F(ZookeeperTunnelTest, AnExistingPathNeedsNoPermissionOnItsParent) {
+  ZookeeperClient& admin = connect(&tunnel_to(server().address(), "other", "of other"), true);
+  for (const char* path : {"/shared", "/shared/kafka"})
+    ASSERT_EQ(create(admin, path), ZkOutcome::ok) << path;
+  ZookeeperClient& kafka = connect(nullptr);
+  const auto ensure = [&](const char* path) {
+    std::optional<Status> done;
+    ensure_path(kafka, path, [&done](Status status) { done = std::move(status); });
+    EXPECT_TRUE(run_until([&] { return done.has_value(); }));
+    return !done ? "no result" : *done ? "" : done->error().message;
+  };
+  EXPECT_EQ(ensure("/shared/kafka"), "");
+  EXPECT_NE(ensure("/shared/missing").find("The ACL of its parent"), std::string::npos);
+}
+
+TEST_F(ZookeeperTunnelTest, OneNameMayStandForSeveralServers) {
+  using boost::asio::ip::tcp;
+  const uint16_t port = parse_servers(server().tls_address())->front().port;
+  // Like a server outside the quorum, the second address closes every connection.
+  tcp::acceptor outside(loop_.io_context(), {boost::asio::ip::make_address("127.0.0.21"), port});
+  int closed = 0;
+  std::function<void()> close_next = [&] {
+    outside.async_accept([&](const boost::system::error_code& error, tcp::socket) {
+      if (error) return;
+      ++closed;
+      close_next();
+    });
+  };
+  close_next();
+  const ZookeeperTunnel& tunnel =
+      tunnel_to("ensemble.test:" + std::to_string(port), "kafka", "of kafka");
+  for (const char* path : {"/by-name-1", "/by-name-2"})
+    EXPECT_EQ(create(connect(&tunnel, true), path), ZkOutcome::ok);
+  EXPECT_GT(closed, 0) << "two connections begin with different addresses";
 }
 
 TEST_F(ZookeeperTunnelTest, LogsInAgainOnEachConnection) {
@@ -301,6 +342,30 @@ TEST_F(ZookeeperTunnelTest, ToolsProtectTheirZnodesToo) {
 }
 
 // Each broker has its own principal, and ZooKeeper is configured to map them all to one user.
+TEST_F(ZookeeperTunnelTest, TheServersPrincipalMayDifferFromItsNameInTheConnectString) {
+  KerberosRealm realm;
+  const std::string krb5 = "-Djava.security.krb5.conf=" + realm.path("krb5.conf");
+  const auto section = [&](const std::string& name, const std::string& principal) {
+    realm.add(principal);
+    return name + " { " + kerberos_login_module(principal, realm.key_tab(principal, name)) + " };";
+  };
+  ZookeeperServer kerberized({section("Server", "zookeeper/localhost"), "", "", {krb5}});
+  std::ofstream(realm.path("jaas")) << section("Client", "kafka");
+  LocalCluster cluster({.brokers = 1, .start_brokers = false});
+  // Without an option, the principal comes from the canonical name of 127.0.0.1.
+  for (const char* options :
+       {"",
+        " -Dzookeeper.sasl.client.canonicalize.hostname=false "
+        "-Dzookeeper.server.principal=zookeeper/localhost -Dzookeeper.server.realm=QUOKKA.TEST"}) {
+    cluster.start_broker(1, {{"zookeeper.connect", kerberized.address()}},
+                         {{"KRB5_CONFIG", ""},
+                          {"KAFKA_OPTS", krb5 + " -Djava.security.auth.login.config=" +
+                                             realm.path("jaas") + options}});
+    cluster.wait_until_ready(1);
+    EXPECT_EQ(cluster.stop_broker(1), 0);
+  }
+}
+
 TEST_F(ZookeeperTunnelTest, BrokersLogInWithTicketsOfKerberos) {
   KerberosRealm realm;
   const std::string krb5 = "-Djava.security.krb5.conf=" + realm.path("krb5.conf");

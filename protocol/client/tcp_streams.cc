@@ -32,7 +32,7 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
       self->finish(network_error(
           self->name, self->addresses.empty() ? "the name was not resolved within the time allowed" : "no connection within the time allowed"));
     });
-    names.resolve(to.host, [self = shared_from_this()](Result<Addresses> found) {
+    names.resolve(only_address.empty() ? to.host : only_address, [self = shared_from_this()](Result<Addresses> found) {
       if (!self->done) return;
       if (!found.ok()) return self->finish(network_error(self->name, "the name does not resolve: " + found.error().message));
       self->addresses = std::move(*found);
@@ -74,7 +74,7 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
   }
 
   void shake_hands() {
-    ssl_st* const session = new_client_session(*tls, host);
+    ssl_st* const session = new_client_session(*tls, host, certificate_may_name_address ? only_address : "");
     secured = std::make_shared<TlsSocketStream>(std::move(socket), session);
     secured->async_handshake(TlsSocketStream::client, [self = shared_from_this()](const boost::system::error_code& error) {
       if (!self->done) return;
@@ -114,6 +114,8 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
   std::shared_ptr<const TlsContext> tls;
   std::shared_ptr<TlsSocketStream> secured;  // takes the socket over when it is connected
   std::string name, host;
+  std::string only_address;  // empty: all addresses of the host
+  bool certificate_may_name_address = false;
   uint16_t port = 0;
   int32_t receive_buffer_bytes = -1;
   Addresses addresses;
@@ -138,11 +140,17 @@ TcpStreams::TcpStreams(boost::asio::io_context& io, Loop& loop, NameLookups& loo
 TcpStreams::~TcpStreams() { *alive_ = false; }
 
 void TcpStreams::connect(const std::string& host, uint16_t port, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) {
+  connect_to_address({host, "", port}, timeout, std::move(done));
+}
+
+void TcpStreams::connect_to_address(const ResolvedServer& server, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) {
   auto attempt = std::make_shared<Attempt>(io_, loop_, alive_);
+  attempt->only_address = server.address;
+  attempt->certificate_may_name_address = server.certificate_may_name_address;
   attempt->done = std::move(done);
   attempt->receive_buffer_bytes = receive_buffer_bytes_;
   if (tls_) attempt->tls = tls_->get();
-  attempt->begin(names_, {host, port}, timeout);
+  attempt->begin(names_, {server.host, server.port}, timeout);
 }
 
 }  // namespace quokka

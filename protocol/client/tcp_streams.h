@@ -23,6 +23,15 @@ class TcpStreams final : public Streams {
 
   void connect(const std::string& host, uint16_t port, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) override;
 
+  // One of the addresses of a ZooKeeper host name.
+  struct ResolvedServer {
+    std::string host, address;
+    uint16_t port = 0;
+    bool certificate_may_name_address = false;  // instead of the host
+  };
+  // Like connect, but it tries only this address.
+  void connect_to_address(const ResolvedServer& server, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done);
+
  private:
   boost::asio::io_context& io_;
   Loop& loop_;
