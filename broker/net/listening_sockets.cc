@@ -12,6 +12,8 @@
 #include <memory>
 
 #include "broker/disk/shortage.h"
+#include "protocol/base/text_parts.h"
+#include "protocol/security/jvm_security.h"
 
 namespace quokka {
 namespace {
@@ -38,6 +40,13 @@ Address any_address(int family, bool dual_stack) {
   any.length = family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
   any.text = family == AF_INET6 ? "::" : "0.0.0.0";
   return any;
+}
+
+// A firewall in front of a Kafka with this option may have no rules for IPv6.
+bool prefers_ipv4_stack() {
+  const std::shared_ptr<const Properties> options = jvm_properties();
+  const auto found = options->find("java.net.preferIPv4Stack");
+  return found != options->end() && boolean_in(found->second) == true;
 }
 
 std::string explain_lookup(const std::string& host, int failed) {
@@ -164,7 +173,9 @@ Result<ListeningSockets> open_listening_sockets(const std::string& host, uint16_
   ListeningSockets opened;
   Failure failure;
   std::vector<Address> addresses;
-  if ((plain.empty() || plain == "0.0.0.0" || plain == "::") && !options.one_family) {
+  if ((plain.empty() || plain == "0.0.0.0") && prefers_ipv4_stack()) {
+    addresses = {any_address(AF_INET, false)};
+  } else if ((plain.empty() || plain == "0.0.0.0" || plain == "::") && !options.one_family) {
     failure = listen_on_all({any_address(AF_INET6, true)}, port, options, opened);
     if (failure.error == 0) return opened;
     addresses = {any_address(AF_INET, false)};

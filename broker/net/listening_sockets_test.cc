@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <set>
 
+#include "protocol/security/jvm_security.h"
+
 namespace quokka {
 namespace {
 
@@ -38,6 +40,15 @@ TEST(ListeningSockets, AllInterfacesMeansBothFamilies) {
       EXPECT_EQ(connect_to("::1", opened->port), 0) << host;
     }
   }
+}
+
+TEST(ListeningSockets, PreferIpv4StackKeepsAllInterfacesToIpv4) {
+  set_jvm_properties({{"java.net.preferIPv4Stack", "true"}});
+  const auto opened = open_listening_sockets("", 0, {});
+  set_jvm_properties({});
+  ASSERT_TRUE(opened.ok()) << opened.error().message;
+  ASSERT_EQ(opened->sockets.size(), 1u);
+  EXPECT_FALSE(opened->sockets.front().is_v6);
 }
 
 TEST(ListeningSockets, ANameIsServedOnAllItsAddressesWithOnePort) {
