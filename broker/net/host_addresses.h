@@ -21,7 +21,7 @@ class HostAddresses {
  public:
   using Limits = std::map<std::string, int32_t>;
 
-  // Resolves the hosts that are not known yet, and blocks meanwhile. INVALID_CONFIG names a host
+  // Resolves the hosts that are not known yet, and blocks meanwhile. The error names a host
   // that has no address.
   Status resolve(const Limits& by_host) EXCLUDES(mutex_);
   // Forgets every host that `by_host` does not name.

@@ -76,12 +76,18 @@ std::string explain_bind(const Failure& failure, const std::string& host, uint16
   }
 }
 
+// A port that is in use, or an address that the machine does not have yet, may be available at the next start.
+ErrorCode code_of_bind(const Failure& failure) {
+  const bool is_lasting = failure.error == EACCES || failure.error == EPERM || failure.error == EINVAL || failure.error == EAFNOSUPPORT;
+  return is_lasting ? ErrorCode::INVALID_CONFIG : ErrorCode::NETWORK_EXCEPTION;
+}
+
 // The address itself, or those of a name, each once.
 Result<std::vector<Address>> look_up(const std::string& host) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_socktype = SOCK_STREAM;
   const int failed = getaddrinfo(host.c_str(), nullptr, &hints, &found);
-  if (failed != 0) return Error{ErrorCode::INVALID_CONFIG, explain_lookup(host, failed)};
+  if (failed != 0) return Error{ErrorCode::NETWORK_EXCEPTION, explain_lookup(host, failed)};
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> holder(found, freeaddrinfo);
   std::vector<Address> addresses;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
@@ -179,7 +185,7 @@ Result<ListeningSockets> open_listening_sockets(const std::string& host, uint16_
     failure = listen_on_all({any_address(AF_INET6, true)}, port, options, opened);
     if (failure.error == 0) return opened;
     addresses = {any_address(AF_INET, false)};
-    if (!is_absent(failure.error)) return Error{ErrorCode::INVALID_CONFIG, explain_bind(failure, plain, port)};
+    if (!is_absent(failure.error)) return Error{code_of_bind(failure), explain_bind(failure, plain, port)};
   } else {
     Result<std::vector<Address>> found = look_up(plain);
     if (!found) return found.error();
@@ -194,7 +200,7 @@ Result<ListeningSockets> open_listening_sockets(const std::string& host, uint16_
     // The port that the kernel picked for the first address is taken on another one.
     if (port != 0 || failure.error != EADDRINUSE) break;
   }
-  return Error{ErrorCode::INVALID_CONFIG, explain_bind(failure, plain, opened.port)};
+  return Error{code_of_bind(failure), explain_bind(failure, plain, opened.port)};
 }
 
 // accept(2) reports errors of the network that are already pending on the new connection.
