@@ -65,11 +65,6 @@ std::string listener_of_error(const std::string& message, const Listeners& liste
   return message.starts_with("connections to other brokers") ? listeners.inter_broker : "";
 }
 
-std::vector<Error> security_errors(const ConfigSources& sources, const BrokerConfig& config) {
-  const Status status = check_security(sources, config);
-  return status ? std::vector<Error>() : std::vector{status.error()};
-}
-
 void check_listener_security(CheckedConfig& checked, bool has_jaas_file) {
   const ConfigDraft& draft = checked.draft();
   if (!draft.has_listeners) {
@@ -79,7 +74,7 @@ void check_listener_security(CheckedConfig& checked, bool has_jaas_file) {
           "", "The TLS and SASL configs were not checked, because the listeners have an error"));
     return;
   }
-  for (const Error& error : security_errors(draft.sources, checkable_part(draft, has_jaas_file)))
+  for (const Error& error : security_problems(draft.sources, checkable_part(draft, has_jaas_file)))
     checked.add(config_error("", error.message),
                 listener_of_error(error.message, draft.config.listeners));
 }
@@ -136,6 +131,8 @@ StartCheck check_start(const CommandLine& command_line) {
   else
     report(environment.error());
   report(check_jvm_options(java_properties, JvmFeature::process));
+  for (std::string& warning : jvm_option_warnings(environment_variable))
+    checked.add_external(config_warning("", std::move(warning)));
   if (!checked.was_read()) return check;
 
   const bool has_jaas_file = report(complete_sources(checked.draft().sources));

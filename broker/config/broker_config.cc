@@ -11,6 +11,7 @@
 #include "broker/config/broker_keys.h"
 #include "broker/config/config_draft.h"
 #include "broker/config/config_rules.h"
+#include "broker/config/kafka2_keys.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/listener_security_config.h"
 #include "broker/config/lost_effects.h"
@@ -321,10 +322,10 @@ std::vector<std::string> names_without_effect(const Properties& stored) {
 }
 
 ConfigRemarks remarks_on(const Properties& given) {
-  ConfigRemarks remarks{kafka2_key_warnings(given), {}};
+  ConfigRemarks remarks;
   for (const auto& [name, value] : given) {
     const ConfigKey* key = find_broker_key(name);
-    if (is_authorizer_key(name) || is_provider_key(name)) continue;
+    if (is_authorizer_key(name) || is_provider_key(name) || is_kafka2_key(name)) continue;
     if (!key) {
       remark_on_unknown_key(name, remarks);
     } else if (key->update == UpdateMode::dynamic_only) {

@@ -201,7 +201,7 @@ struct BrokerConfig {
 // What the start tells a person about the keys that were given, one sentence each.
 struct ConfigRemarks {
   std::vector<std::string> warnings;  // unknown keys with the nearest known one, keys without effect
-  std::vector<std::string> not_acted_upon;  // names of known keys that were given and have no effect yet
+  std::vector<std::string> not_acted_upon;  // names of given keys that have no effect, where nothing is lost by that
 };
 
 struct LoadedConfig {
@@ -217,7 +217,7 @@ ConfigRemarks remarks_on(const Properties& given);
 // Of settings that are stored in ZooKeeper: those that are unknown or not acted upon yet.
 std::vector<std::string> names_without_effect(const Properties& stored);
 
-// server.properties with `--override key=value` arguments applied, checked whole.
+// server.properties with `--override key=value` arguments applied. The error lists all errors of CheckedConfig.
 Result<LoadedConfig> load_broker_config(const std::string& path, const std::vector<std::string>& overrides);
 
 }  // namespace quokka

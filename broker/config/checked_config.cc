@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/config/kafka2_keys.h"
 #include "broker/config/lost_effects.h"
 #include "broker/config/security_warnings.h"
 #include "protocol/base/secret_text.h"
@@ -63,6 +64,8 @@ void CheckedConfig::add_remarks() {
     add_external(config_warning("", "The remaining keys were not checked for warnings"));
     return;
   }
+  for (std::string& text : kafka2_key_warnings(draft_.sources.fixed))
+    add_remark("", std::move(text));
   for (ConfigProblem& remark : given_->remarks()) add(std::move(remark));
   if (!draft_.has_listeners) return;
   for (std::string& text : security_warnings(draft_.sources.fixed, draft_.config.listeners))

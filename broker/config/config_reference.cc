@@ -248,9 +248,10 @@ std::string jvm_option_table() {
   std::string text = R"(
 ## JVM options
 
-These `-D` options affect Kafka's security, so Quokka reads them from the same
+These `-D` options change what Kafka does, so Quokka reads them from the same
 [environment variables](configuration.md#environment-variables). The first matching row applies.
-A rejected option fails startup if the broker uses the feature that the option restricts.
+A rejected option fails startup if the broker uses the feature that the option restricts. A lost option
+causes a warning.
 
 | option | status | meaning |
 |---|---|---|
@@ -258,13 +259,12 @@ A rejected option fails startup if the broker uses the feature that the option r
   for (const JvmOption& option : jvm_options()) {
     std::string effect = option.effect == JvmOption::Effect::obeyed     ? "obeyed"
                          : option.effect == JvmOption::Effect::rejected ? "rejected"
+                         : option.effect == JvmOption::Effect::lost     ? "lost"
                                                                         : "no effect (not needed)";
     if (!option.harmless_value.empty()) effect += ", unless `" + std::string(option.harmless_value) + "`";
     text += "| `" + std::string(option.name) + "` | " + effect + " | " + std::string(option.meaning) + " |\n";
   }
-  // coord/session/zookeeper_security.cc checks this option itself.
-  return text + "| `zookeeper.server.principal` | rejected | The Kerberos principal is built from "
-                "zookeeper.sasl.client.username and the server's host name. |\n";
+  return text;
 }
 
 }  // namespace
