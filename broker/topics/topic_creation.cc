@@ -56,6 +56,17 @@ void TopicCreator::create_reserved(std::string_view name, Function<void(Result<T
   WantedTopic wanted = automatic_topic(name, settings->config);
   const int replication_factor = wanted.replication_factor;
   const ClusterViewPtr view = ports_.view.get();
+  const Status adapted = replication_.adapt(wanted, *settings, view->brokers().size(), ports_.coordination.now());
+  if (!adapted) {
+    log_warn_every_for(name, Duration::seconds(10), "Delaying the creation of {}: {} of {} brokers are alive, and {}", name,
+                       view->brokers().size(), replication_factor, adapted.error().message);
+    return finished(adapted.error());
+  }
+  if (wanted.replication_factor < replication_factor)
+    log_warn_every_for(std::string(name) + " adapted", Duration::seconds(10),
+                       "Creating {} with replication factor {} instead of {}, because no more brokers are alive. If you add "
+                       "brokers, add replicas with kafka-reassign-partitions.sh",
+                       name, wanted.replication_factor, replication_factor);
   Result<TopicPlan> plan = plan_topic(std::move(wanted), *view, *settings, ports_.random);
   if (!plan) {
     if (is_internal_topic(name) && plan.code() == ErrorCode::INVALID_REPLICATION_FACTOR)

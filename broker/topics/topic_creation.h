@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "broker/topics/adaptive_replication.h"
 #include "broker/topics/names_in_flight.h"
 #include "broker/topics/topic_plans.h"
 #include "protocol/base/function.h"
@@ -24,7 +25,7 @@ class TopicCreator {
     const ViewHolder& view;
     Random& random;
   };
-  explicit TopicCreator(Ports ports) : ports_(ports) {}
+  explicit TopicCreator(Ports ports) : ports_(ports), replication_(ports.coordination.now()) {}
 
   // On the loop of coordination, where `done` runs too. Gives the new topic's id; with `check_only` nothing is written and the id is zero. Errors:
   // TOPIC_ALREADY_EXISTS (also one that is being deleted), INVALID_TOPIC_EXCEPTION (collides), and what ZooKeeper is unable to do.
@@ -43,6 +44,7 @@ class TopicCreator {
  private:
   const Ports ports_;
   NamesInFlight automatic_;  // that are being created because somebody asked for them
+  AdaptiveReplication replication_;
 };
 
 }  // namespace quokka

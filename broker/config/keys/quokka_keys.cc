@@ -38,8 +38,10 @@ constexpr ConfigKey kQuokkaRows[] = {
      "of a container platform. -1 disables it."},
     {"quokka.internal.replication.factor.adaptive", boolean, "false", read_only, any_value,
      at_start(FIELD(BrokerConfig, quokka_internal_replication_factor_adaptive)),
-     "Whether a cluster with fewer brokers than offsets.topic.replication.factor or "
-     "transaction.state.log.replication.factor creates these topics with one replica per broker."},
+     "Whether a cluster of one or two brokers creates an internal topic with one replica per "
+     "broker, once no broker has joined for 10 seconds. It changes only the defaults of "
+     "offsets.topic.replication.factor, transaction.state.log.replication.factor and "
+     "transaction.state.log.min.isr."},
     {"quokka.requests.in.flight.max", int32, "256", read_only, at_least(1), at_start(FIELD(BrokerConfig, quokka_requests_in_flight_max)),
      "Maximum number of in-flight requests per connection. At the limit, the broker stops "
      "reading from that connection."},
