@@ -12,14 +12,23 @@ ARG COMMIT=unknown
 RUN make -s -j"$(nproc)" tar COMMIT="$COMMIT" ${VERSION:+VERSION="$VERSION"} && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
 
 FROM $DEBIAN-slim
-# The broker loads libcurl when the URL of an identity provider is configured.
-RUN apt-get update -q && apt-get install -q -y --no-install-recommends libcurl4 && \
+# The broker loads libcurl for the URL of an identity provider, and libgssapi for Kerberos. Health
+# checks and *_COMMAND variables in existing Compose files use curl, nc, route and pgrep.
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends \
+      ca-certificates libcurl4 libgssapi-krb5-2 curl netcat-openbsd net-tools procps && \
     rm -rf /var/lib/apt/lists/*
-RUN useradd --system --home-dir /var/lib/quokka --create-home quokka
+# 999 owns the volumes of earlier releases.
+RUN groupadd --system --gid 999 quokka && \
+    useradd --system --uid 999 --gid 999 --home-dir /var/lib/quokka quokka
 COPY --from=build /opt/quokka /opt/quokka
-COPY scripts/package/container-start.sh /usr/local/bin/
-ENV PATH=/opt/quokka/bin:$PATH KAFKA_LOG_DIRS=/var/lib/quokka
-USER quokka
-VOLUME /var/lib/quokka
-EXPOSE 9092
+COPY scripts/package/container-start.sh /opt/quokka/share/quokka/scripts/package/
+COPY scripts/package/container /opt/quokka/share/quokka/scripts/package/container
+RUN /opt/quokka/share/quokka/scripts/package/container/lay-out-image.sh
+ENV PATH=/opt/quokka/bin:$PATH KAFKA_HOME=/opt/kafka
+# Kubernetes can verify runAsNonRoot only for a numeric user.
+USER 999:999
+# Compose hands the anonymous volume of the previous container only to an image that declares it.
+VOLUME /var/lib/quokka /var/lib/kafka/data /kafka
+EXPOSE 9092 9645
+HEALTHCHECK --interval=10s --timeout=5s --start-period=10m CMD ["health-check.sh"]
 ENTRYPOINT ["container-start.sh"]

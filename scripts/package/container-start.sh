@@ -1,32 +1,72 @@
 #!/usr/bin/env bash
 # usage: container-start.sh [OPTION]... | COMMAND [ARGUMENT]...
 #
-# The entry point of the container. It runs the broker, or a command such as kafka-topics.sh.
-# Environment variables set configs as in other Kafka images: KAFKA_ZOOKEEPER_CONNECT=zk:2181 sets
-# zookeeper.connect. In their names "_" stands for ".", "__" for "_" and "___" for "-".
+# The entry point of the container. It runs the broker with the options, or a command such as
+# kafka-topics.sh. It derives the broker's configs from the variables, files and volumes that the
+# images of Confluent, Bitnami, wurstmeister and Apache use. docs/containers.md lists them.
+#
+# QUOKKA_CONTAINER_ROOT is put before the image's own paths, so that tests need no container.
 set -euo pipefail
 case ${1:-} in
+  --help | --version | --config-reference) exec quokka-broker "$@" ;;
   "" | -*) ;;
   *) exec "$@" ;;
 esac
 
-overrides=()
-while IFS= read -r name; do
-  case $name in
-    # These variables are for Java or for scripts, and are not broker configs.
-    *_OPTS | KAFKA_HOME | KAFKA_VERSION | KAFKA_DEBUG | KAFKA_LOG4J_* | KAFKA_JMX_*) continue ;;
-  esac
-  key=${name#KAFKA_}
-  key=${key,,}
-  key=${key//___/-}
-  key=${key//__/$'\n'}
-  key=${key//_/.}
-  key=${key//$'\n'/_}
-  # Every user of the machine can read the arguments, so they name the variables instead of their
-  # values. The broker id is the exception, because kafka-server-stop.sh looks for it there.
-  case $key in
-    broker.id | node.id) overrides+=(--override "$key=${!name}") ;;
-    *) overrides+=(--override-from-env "$key=$name") ;;
-  esac
-done < <(compgen -e KAFKA_ | sort)
-exec quokka-broker /opt/quokka/config/server.properties "${overrides[@]}" "$@"
+root=${QUOKKA_CONTAINER_ROOT:-}
+parts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/container
+# shellcheck source=scripts/locate.sh
+. "$parts/../../locate.sh"
+# shellcheck source=scripts/package/container/settings.sh
+. "$parts/settings.sh"
+# shellcheck source=scripts/package/container/variables.sh
+. "$parts/variables.sh"
+# shellcheck source=scripts/package/container/commands.sh
+. "$parts/commands.sh"
+# shellcheck source=scripts/package/container/log-directories.sh
+. "$parts/log-directories.sh"
+# shellcheck source=scripts/package/container/listeners.sh
+. "$parts/listeners.sh"
+# shellcheck source=scripts/package/container/keystores.sh
+. "$parts/keystores.sh"
+# shellcheck source=scripts/package/container/bitnami-users.sh
+. "$parts/bitnami-users.sh"
+# shellcheck source=scripts/package/container/topics.sh
+. "$parts/topics.sh"
+# shellcheck source=scripts/package/container/health-port.sh
+. "$parts/health-port.sh"
+
+# Process 1 ignores the signals that it has no handler for.
+trap 'exit 143' TERM
+trap 'exit 130' INT
+read -r -a extra_flags <<< "${KAFKA_EXTRA_FLAGS:-}"
+set -- "${extra_flags[@]}" "$@"
+only_check=0
+if [[ " $* " == *" --check "* ]]; then only_check=1; fi
+
+link_bitnami_files
+if [ "$only_check" = 0 ]; then run_init_scripts; fi
+read_properties_file
+read_command_line "$@"
+read_variables
+run_value_commands
+apply_variables
+reject_kraft
+choose_log_directories
+derive_listeners
+apply_confluent_keystores
+if [ "$is_bitnami" = 1 ]; then
+  apply_bitnami_listener_rules
+  apply_bitnami_keystores
+  apply_bitnami_users
+fi
+parse_topics
+stop_if_problems
+
+if [ "$only_check" = 0 ]; then
+  mark_new_volume
+  create_scram_users
+  create_topics_in_background
+  choose_health_port
+fi
+start_broker "$@"
