@@ -318,6 +318,7 @@ bench: $(BENCH_PROGRAMS) all
 
 # Scripts that work only in the source tree are not installed.
 USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh,$(wildcard scripts/*.sh))
+KAFKA_SCRIPTS = $(filter scripts/kafka-% scripts/zookeeper-% scripts/connect-% scripts/trogdor.sh,$(USER_SCRIPTS))
 BIN := $(DESTDIR)$(PREFIX)/bin
 SHARED := $(DESTDIR)$(PREFIX)/share/quokka
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
@@ -330,7 +331,7 @@ install: all
 	for file in config/*; do [ -e "$(SHARED)/$$file" ] || install -m 644 "$$file" "$(SHARED)/config" || exit 1; done
 	ln -sfn scripts "$(SHARED)/bin"
 	@# As in Kafka, the scripts are in bin/ with config/ beside it, except below /usr.
-	for script in $(filter scripts/kafka-% scripts/zookeeper-% scripts/connect-% scripts/trogdor.sh,$(USER_SCRIPTS)); do ln -sf "../share/quokka/$$script" "$(BIN)" || exit 1; done
+	for script in $(KAFKA_SCRIPTS); do ln -sf "../share/quokka/$$script" "$(BIN)" || exit 1; done
 	ln -sf quokka-tools "$(BIN)/quokka"
 	@# The tools generate their man pages and completions. bash looks for a completion file with
 	@# the name of the command.
@@ -339,7 +340,15 @@ install: all
 	$(OUT)/quokka-tools --completion zsh > "$(DESTDIR)$(PREFIX)/share/zsh/site-functions/_quokka"
 	for tool in $$($(OUT)/quokka-tools --names); do \
 	  $(OUT)/quokka-tools --man $$tool > "$(MAN)/$$tool.1" && ln -sf quokka-tools "$(COMPLETIONS)/$$tool.sh" || exit 1; done
-	[ "$(PREFIX)" = /usr ] || [ -e "$(DESTDIR)$(PREFIX)/config" ] || ln -sfn share/quokka/config "$(DESTDIR)$(PREFIX)/config"
+ifneq ($(PREFIX),/usr)
+	[ -e "$(DESTDIR)$(PREFIX)/config" ] || ln -sfn share/quokka/config "$(DESTDIR)$(PREFIX)/config"
+	@# The scripts log to share/quokka/logs. If an earlier release created that directory, it stays.
+	[ -e "$(SHARED)/logs" ] || { mkdir -p "$(DESTDIR)$(PREFIX)/logs" && ln -sfn ../../logs "$(SHARED)/logs"; }
+	[ -e "$(DESTDIR)$(PREFIX)/logs" ] || ln -sfn share/quokka/logs "$(DESTDIR)$(PREFIX)/logs"
+	@# Confluent's names have no .sh. In /usr/bin they would conflict with the files of its packages.
+	for name in $(basename $(notdir $(KAFKA_SCRIPTS))); do ln -sf "$$name.sh" "$(BIN)/$$name" || exit 1; done
+	for tool in $$($(OUT)/quokka-tools --names); do ln -sf quokka-tools "$(COMPLETIONS)/$$tool" || exit 1; done
+endif
 
 # The Debian package runs on the release that built it. The archive runs on any Linux whose C
 # library is at least as new.

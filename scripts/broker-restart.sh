@@ -45,7 +45,9 @@ find_http_port() {  # process id
   mapfile -d '' -t words < "/proc/$1/cmdline"
   port=$({ properties_in "${words[1]}"; printf '%s\n' "${words[@]:2}" | sed 's/^--override=//'; } |
     sed -n 's/^quokka\.admin\.port=//p' | tail -n 1)
-  sockets=$(listening_sockets "$1")
+  # The health port lacks /health/safe-to-stop.
+  sockets=$(listening_sockets "$1" |
+    grep -v " $(property "${words[1]}" quokka.health.port)$" || true)
   while read -r host port; do
     for scheme in http https; do
       address=$host/$port

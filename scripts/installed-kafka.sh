@@ -25,7 +25,7 @@ fi
 run_if_there() {  # directory, argument...
   local candidate directory=$1
   shift
-  for candidate in "$directory/$PROGRAM" "$directory/${PROGRAM%.sh}"; do
+  for candidate in "$directory/${PROGRAM%.sh}"{.sh,}; do
     if [ -x "$candidate" ] &&
       [ ! -e "$(dirname "$(readlink -f "$candidate")")/installed-kafka.sh" ]; then
       exec "$candidate" "$@"

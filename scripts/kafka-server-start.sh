@@ -4,7 +4,7 @@
 # Starts a broker. It logs to the console, and also to LOG_DIR/server.log if LOG_DIR is set. SIGTERM
 # or Ctrl-C starts a controlled shutdown, and SIGHUP reloads server.properties.
 #
-#   -daemon              Run in the background and log to LOG_DIR (default: logs/ next to scripts/).
+#   -daemon              Run in the background and log to LOG_DIR (default: logs/ beside bin/).
 #   --override           Set a config key for this start.
 #   --override-from-env  Set a config key from an environment variable, which ps does not show.
 set -euo pipefail
@@ -25,6 +25,7 @@ fi
 broker=$(program quokka-broker)
 if [ "$daemon" = 0 ]; then exec "$broker" "$@"; fi
 
-export LOG_DIR=${LOG_DIR:-$base/logs} QUOKKA_LOG_CONSOLE=no
+LOG_DIR=${LOG_DIR:-$(realpath -m "$base/logs")}
+export LOG_DIR QUOKKA_LOG_CONSOLE=no
 start_daemon "$LOG_DIR/kafkaServer.out" "$broker" "$@"
 fail_if_ended_at_once "$LOG_DIR"

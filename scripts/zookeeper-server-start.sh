@@ -3,7 +3,7 @@
 #
 # Starts a ZooKeeper server from Debian's zookeeper package, or from ZOOKEEPER_JAR. It logs to the
 # console. With -daemon it runs in the background and logs to zookeeper.out in LOG_DIR (default:
-# logs/ next to scripts/).
+# logs/ beside bin/).
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"
@@ -28,6 +28,6 @@ hide_secret_java_options
 command=("$(java_program)" "${options[@]}" -Dzookeeper.jmx.log4j.disable=true -cp "$(zookeeper_class_path)"
   org.apache.zookeeper.server.quorum.QuorumPeerMain "$@")
 if [ "$daemon" = 0 ]; then exec "${command[@]}"; fi
-logs=${LOG_DIR:-$base/logs}
+logs=${LOG_DIR:-$(realpath -m "$base/logs")}
 start_daemon "$logs/zookeeper.out" "${command[@]}"
 fail_if_ended_at_once "$logs"

@@ -27,8 +27,9 @@ fail() {
 git clone -q "file://$PWD" "$work/clone"
 ln -s "$PWD/build" "$work/clone/build"
 make_in_clone() {
-  MAKEFLAGS="" make -s -C "$work/clone" -o all -o build/release/portable/quokka-broker \
-    -o build/release/portable/quokka-tools "$@"
+  local portable=build/${VARIANT:-release}/portable
+  MAKEFLAGS="" make -s -C "$work/clone" -o all -o "$portable/quokka-broker" \
+    -o "$portable/quokka-tools" "$@"
 }
 cd /
 
@@ -52,11 +53,24 @@ first_use() {  # installation directory, expected partition count of a new topic
   "$1/share/quokka/bin/cluster-stop.sh" --dir "$work/cluster"
 }
 
+check_layout() {  # installation directory
+  "$1/bin/kafka-topics" --version > /dev/null 2>&1 || fail "$1 has no kafka-topics without .sh"
+  # The broker ends at once, but not before its output has a file.
+  "$1/bin/kafka-server-start" -daemon "$work/missing.properties" 2> /dev/null || true
+  [ -e "$1/logs/kafkaServer.out" ] || fail "-daemon does not log to $1/logs"
+}
+
 install_again() { make_in_clone install DESTDIR="$work" PREFIX=/opt/quokka; }
 install_again
 echo "num.partitions=2" >> "$installed/config/server.properties"
 install_again
 first_use "$installed" 2
+check_layout "$installed"
+# An earlier release logged to share/quokka/logs, which may belong to the broker's user.
+rm "$installed/share/quokka/logs"
+mv "$installed/logs" "$installed/share/quokka/logs"
+install_again
+check_layout "$installed"
 [ -s "$installed/share/man/man1/kafka-topics.1" ] || fail "kafka-topics has no man page"
 bash -c '. "$0" && complete -p kafka-topics.sh' \
   "$installed/share/bash-completion/completions/kafka-topics.sh" > /dev/null ||
@@ -87,6 +101,16 @@ rm "$work/clone"/build/quokka_0.install-test_*.deb
 first_use "$work/debian/usr" 1
 grep -qx "log.dirs=/var/lib/quokka" "$work/debian/etc/quokka/server.properties" ||
   fail "the package's broker has no lasting log directory"
+# The command of the units exits with the status at which systemd gives up.
+for unit in "$work"/debian/usr/lib/systemd/system/quokka{,@}.service; do
+  read -r program _ options <<< "$(sed -n 's/^ExecStart=//p' "$unit")"
+  status=0
+  # shellcheck disable=SC2086
+  "$work/debian$program" "$work/debian/etc/quokka/server.properties" $options \
+    --override num.partitions=many 2> /dev/null || status=$?
+  grep -qx "RestartPreventExitStatus=$status" "$unit" ||
+    fail "systemd would restart a broker that a wrong setting ends with status $status"
+done
 if command -v systemd-analyze > /dev/null; then
   # The root has the package's files only, so everything else is missing there.
   complaints=$(systemd-analyze verify --root="$work/debian" --man=no \
@@ -105,13 +129,21 @@ of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+
   fail "the archive needs other libraries of this machine than the C library: $of_machine"
 first_use "$unpacked" 1
 
-# Run the container's entry point with a stand-in for the broker that prints its arguments.
-mkdir "$work/stand-in"
-printf '#!/bin/sh\nprintf "%%s " "$@"\n' > "$work/stand-in/quokka-broker"
-chmod +x "$work/stand-in/quokka-broker"
-arguments=$(env -i PATH="$work/stand-in:$PATH" KAFKA_HEAP_OPTS=-Xmx1G \
-  KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_A__B___C="d e" \
-  "$work/clone/scripts/package/container-start.sh" --override broker.id=3)
-expected="/opt/quokka/config/server.properties --override-from-env a_b-c=KAFKA_A__B___C "
-expected+="--override-from-env zookeeper.connect=KAFKA_ZOOKEEPER_CONNECT --override broker.id=3 "
-[ "$arguments" = "$expected" ] || fail "the container starts the broker with: $arguments"
+check_layout "$unpacked"
+
+# Lay the archive out as the Dockerfile does, and try the paths of the other images.
+image=$work/image
+mkdir -p "$image/opt"
+mv "$unpacked" "$image/opt/quokka"
+package=$image/opt/quokka/share/quokka/scripts/package
+mkdir "$package"
+cp -r "$work/clone"/scripts/package/{container,container-start.sh} "$package"
+"$package/container/lay-out-image.sh" "$image"
+for tool in usr/bin/kafka-topics opt/kafka/bin/kafka-topics.sh opt/bitnami/kafka/bin/kafka-topics.sh
+do
+  "$image/$tool" --version > /dev/null 2>&1 || fail "/$tool does not work in the image"
+done
+refusal=$(env -i PATH="$image/opt/quokka/bin:$PATH" QUOKKA_CONTAINER_ROOT="$image" \
+  KAFKA_QUOKKA_HEALTH_PORT=-1 KAFKA_ZOOKEEPER_CONNECT=127.0.0.1:$((port + 1000)) \
+  KAFKA_NUM_PARTITIONS=many "$image/etc/confluent/docker/run" 2>&1 || true)
+[[ $refusal == *"value many "* ]] || fail "the image's broker did not get its variables: $refusal"
