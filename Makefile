@@ -206,6 +206,8 @@ $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call arc
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
 $(PORTABLE_PROGRAMS): LDFLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
+# mold runs out of memory on this link.
+$(PORTABLE_PROGRAMS): QUICK_LINKER :=
 $(PORTABLE_PROGRAMS): LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
 $(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(ARCHIVES)
 	$(LINK) $(LIBS) -lgtest_main -lgmock -lgtest

@@ -11,7 +11,7 @@ cd "$1"
 "$make_certificates" --dir . --client bob
 "$make_certificates" --dir stranger --client alice
 
-password=store-secret
+password="store-secret"
 openssl pkey -in broker.pem -out broker.key
 sed -n '/BEGIN CERTIFICATE/,$p' broker.pem > broker.chain
 openssl pkcs12 -export -in broker.pem -name broker -passout pass:$password -out keystore.p12
