@@ -11,7 +11,7 @@ link() {  # target, paths in the image...
   local path target=$1
   shift
   for path in "$@"; do
-    mkdir -p "$root${path%/*}"
+    mkdir -p "$root${path%/*}/"
     ln -sfn "$target" "$root$path"
   done
 }
