@@ -118,7 +118,7 @@ TEST_F(InstallationsTest, BitnamiWithSaslSslAndUserLists) {
 }
 
 TEST_F(InstallationsTest, BitnamiWithPemFilesRequiresClientCertificatesByDefault) {
-  machine.copy("@STORES@/broker.chain", "/bitnami/kafka/config/certs/kafka.keystore.pem");
+  machine.copy("@STORES@/broker.crt", "/bitnami/kafka/config/certs/kafka.keystore.pem");
   machine.copy("@STORES@/broker.key", "/bitnami/kafka/config/certs/kafka.keystore.key");
   machine.copy("@STORES@/authority.pem", "/bitnami/kafka/config/certs/kafka.truststore.pem");
   run_container(R"(

@@ -53,7 +53,7 @@ TEST_F(InstallationsTest, AmbariFile) {
 
 TEST_F(InstallationsTest, BitnamiChartFile) {
   // The chart's init container writes each line of a PEM file with a backslash at its end.
-  for (const char* name : {"broker.key", "broker.chain", "authority.pem"}) {
+  for (const char* name : {"broker.key", "broker.crt", "authority.pem"}) {
     const std::string pem = boost::trim_copy(text_of_file_at(machine.expand("@STORES@/") + name));
     machine.define(name, boost::replace_all_copy(pem, "\n", " \\\n"));
   }

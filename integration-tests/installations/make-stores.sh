@@ -13,7 +13,7 @@ cd "$1"
 
 password="store-secret"
 openssl pkey -in broker.pem -out broker.key
-sed -n '/BEGIN CERTIFICATE/,$p' broker.pem > broker.chain
+openssl x509 -in broker.pem -out broker.crt
 openssl pkcs12 -export -in broker.pem -name broker -passout pass:$password -out keystore.p12
 run_keytool() { keytool -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -noprompt "$@"; }
 for type in jks jceks; do
