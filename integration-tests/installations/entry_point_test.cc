@@ -63,8 +63,9 @@ TEST_F(EntryPointTest, ListenersAreDerivedExceptForBitnamiAndTheVolumeOfAnEarlie
   EXPECT_THAT(configs("KAFKA_" + advertised), has("listeners=PLAINTEXT://0.0.0.0:19092"));
   std::filesystem::remove(container.expand("@ROOT@/var/lib/quokka/.derives-listeners"));
   EXPECT_THAT(configs("KAFKA_" + advertised), Not(HasSubstr("\nlisteners=")));
-  EXPECT_THAT(configs("KAFKA_ADVERTISED_LISTENERS=A://[::1]:1,B://b:2"),
-              has("listeners=A://:1,B://0.0.0.0:2"));
+  EXPECT_THAT(
+      configs("ALLOW_PLAINTEXT_LISTENER=yes\nKAFKA_ADVERTISED_LISTENERS=A://[::1]:1,B://b:2"),
+      has("listeners=A://:1,B://0.0.0.0:2"));
   EXPECT_THAT(configs("HOSTNAME_COMMAND=echo host\nKAFKA_ADVERTISED_PORT=32768"),
               AllOf(has("listeners=PLAINTEXT://:9092"),
                     has("advertised.listeners=PLAINTEXT://host:32768")));

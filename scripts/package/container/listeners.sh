@@ -65,14 +65,14 @@ apply_host_and_port() {
     "PLAINTEXT://${advertised_host:-$host}:${advertised_port:-${port:-9092}}"
 }
 
+# Files for other images often have a stray variable of Bitnami's. So only the cases that work in
+# Bitnami's image follow its rule: listen at PLAINTEXT://:9092, whatever is advertised.
 derive_listeners() {
-  # Bitnami's image listens at PLAINTEXT://:9092 whatever it advertises.
-  if [ "$is_bitnami" = 0 ]; then
-    if ! is_set listeners && [ -n "${overridden[advertised.listeners]:-}" ]; then
-      listen_at_advertised_ports
-    fi
-    apply_host_and_port
+  if ! is_set listeners && [ -n "${overridden[advertised.listeners]:-}" ] &&
+    [[ $is_bitnami = 0 || ! ${config[advertised.listeners]} =~ ^PLAINTEXT://[^,]*$ ]]; then
+    listen_at_advertised_ports
   fi
+  if [[ " ${!variable[*]}" != *" KAFKA_CFG_"* ]]; then apply_host_and_port; fi
   read_listeners
 }
 
