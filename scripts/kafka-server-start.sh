@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]* [--override-from-env property=VARIABLE]*
+# USAGE: kafka-server-start.sh [-daemon | --check] server.properties [--override property=value]* [--override-from-env property=VARIABLE]*
 #
 # Starts a broker. It logs to the console, and also to LOG_DIR/server.log if LOG_DIR is set. SIGTERM
 # or Ctrl-C starts a controlled shutdown, and SIGHUP reloads server.properties.
 #
 #   -daemon              Run in the background and log to LOG_DIR (default: logs/ beside bin/).
+#   --check              List all problems of the configs and exit. It changes nothing.
 #   --override           Set a config key for this start.
 #   --override-from-env  Set a config key from an environment variable, which ps does not show.
 set -euo pipefail
@@ -21,6 +22,11 @@ if [ $# -lt 1 ]; then
   sed -n '2s/^# //p' "$0" >&2
   exit 1
 fi
+
+# A check must print its result and must not create LOG_DIR, also if -daemon is still on the line.
+for argument in "$@"; do
+  if [ "$argument" = --check ]; then daemon=0; fi
+done
 
 broker=$(program quokka-broker)
 if [ "$daemon" = 0 ]; then exec "$broker" "$@"; fi
