@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/config/topic_configs.h"
 #include "broker/config/topic_settings.h"
 
 namespace quokka {
@@ -31,6 +32,16 @@ TEST(Kafka2Keys, WarningsPrintWhatToWrite) {
   EXPECT_THAT(kafka2_key_warnings(file),
               testing::ElementsAre(HasSubstr("write listeners=PLAINTEXT://127.0.0.1:9093"),
                                    HasSubstr("--add-config producer_byte_rate=1000")));
+}
+
+TEST(Kafka2Keys, OldRecordFormatsAreFound) {
+  TopicConfigs configs({});
+  configs.set("new", {{"message.format.version", "0.11.0"}});
+  EXPECT_EQ(configs.user_of_old_record_format(), "");
+  configs.set("old", {{"message.format.version", "0.10.2"}});
+  EXPECT_EQ(configs.user_of_old_record_format(), "message.format.version of topic old");
+  configs.set_broker({{{"log.message.format.version", "0.9.0.1"}}, {}, {}});
+  EXPECT_EQ(configs.user_of_old_record_format(), "log.message.format.version");
 }
 
 TEST(Kafka2Keys, TopicsGetNoConfigThatKafka2DoesNotKnow) {

@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "broker/config/protocol_version.h"
 #include "broker/config/topic_settings.h"
+#include "protocol/base/text_parts.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -78,6 +80,19 @@ LogConfigPtr TopicConfigs::settings_of(const std::string& topic) const {
     log_warn_every_for(topic + " " + setting, Duration::seconds(600), "Ignoring a setting that is stored in znode /config/topics/{}: {}", topic,
                        setting);
   return settings;
+}
+
+std::string TopicConfigs::user_of_old_record_format() const {
+  const auto is_old = [](const std::string& format) {
+    const std::optional<std::string_view> version = full_protocol_version(trimmed(format));
+    return version && !is_protocol_version_at_least(*version, "0.11.0-IV0");
+  };
+  MutexLock lock(mutex_);
+  if (is_old(broker_->effective("log.message.format.version").value_or(""))) return "log.message.format.version";
+  for (const auto& [topic, overrides] : overrides_)
+    if (const auto format = overrides.find("message.format.version"); format != overrides.end() && is_old(format->second))
+      return "message.format.version of topic " + topic;
+  return {};
 }
 
 }  // namespace quokka

@@ -33,6 +33,8 @@ class TopicConfigs {
   LogConfigPtr settings_of(const std::string& topic) const;
   // Do leader.replication.throttled.replicas, or those of followers, name this replica?
   bool is_throttled(ReplicaSide side, const std::string& topic, PartitionIndex partition, BrokerId broker) const;
+  // Names the broker key, or else a topic, whose message.format.version is below 0.11. Empty if there is none.
+  std::string user_of_old_record_format() const;
 
  private:
   struct Throttled {

@@ -36,6 +36,7 @@ void ProtocolVersionSubsystem::read_evidence() {
     VersionFacts facts{std::nullopt, evidence->stored, evidence->traces, {}};
     if (context_.configuration().get()->sources.fixed.contains("inter.broker.protocol.version"))
       facts.given = context_.config().inter_broker_protocol_version;
+    facts.user_of_old_record_format = context_.topic_configs().user_of_old_record_format();
     probe_->ask(evidence->kafka_brokers,
                 [this, facts = std::move(facts)](std::vector<KafkaPeer> peers) mutable {
                   facts.peers = std::move(peers);

@@ -144,6 +144,14 @@ Result<VersionChoice> choose_protocol_version(const VersionFacts& facts) {
   if (lowest == nullptr && !facts.peers.empty() &&
       !is_protocol_version_at_least(choice->in_force, kOldestLiveProtocolVersion))
     return unknown_version_error(facts.peers.front());
+  // A Kafka leader keeps no leader epochs for such a topic, so our followers could not truncate.
+  // From protocol version 3.0 on, Kafka ignores the config.
+  if (lowest != nullptr && !facts.user_of_old_record_format.empty() &&
+      !is_protocol_version_at_least(version_of_peer(*lowest), "3.0-IV1"))
+    return invalid_config(fmt::format(
+        "{} is below 0.11, and Quokka cannot follow a Kafka leader that writes this record format. "
+        "Either raise it to 2.8 with kafka-configs.sh, or {}",
+        facts.user_of_old_record_format, kStopAllAdvice));
   choice->to_store.protocol_version =
       lowest == nullptr ? choice->in_force
                         : lower_version(choice->in_force, version_of_peer(*lowest));

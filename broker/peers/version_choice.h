@@ -25,6 +25,7 @@ struct VersionFacts {
   std::optional<znodes::ClusterVersion> stored;
   ControllerTraces traces = ControllerTraces::none;
   std::vector<KafkaPeer> peers;
+  std::string user_of_old_record_format{};  // the config that asks for format 0 or 1, if any
 };
 
 struct VersionChoice {

@@ -93,6 +93,16 @@ TEST(VersionChoice, TheRefusalOfAnOldLiveClusterNamesTheOfflineWay) {
   }
 }
 
+TEST(VersionChoice, AnOldRecordFormatPreventsOnlyALiveJoinAt28) {
+  VersionFacts facts;
+  facts.user_of_old_record_format = "message.format.version of topic t";
+  EXPECT_TRUE(choose_protocol_version(facts).ok());
+  facts.peers = {kafka_peer(1, "3.0", "3.0-IV1")};
+  EXPECT_TRUE(choose_protocol_version(facts).ok());
+  facts.peers = {kafka_peer(1, "2.8", "2.8-IV1")};
+  EXPECT_THAT(choose_protocol_version(facts).error().message, HasSubstr("of topic t is below"));
+}
+
 TEST(VersionChoice, SilentBrokersMatterOnlyIfTheVersionIsUnknownOrOld) {
   VersionFacts facts = facts_with({silent_peer(2)});
   EXPECT_EQ(choose_protocol_version(facts).code(), ErrorCode::BROKER_NOT_AVAILABLE);
