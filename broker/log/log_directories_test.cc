@@ -434,9 +434,25 @@ TEST(LogDirectories, H28AnEmptyDirectoryIsNotUsedInPlaceOfAMissingDisk) {
   EXPECT_TRUE(life.directories.expect_logs({missing}).ok());
 }
 
-TEST(LogDirectories, ANewPartitionGoesWhereMostSpaceIsFree) {
+TEST(LogDirectories, NewPartitionsAreSpreadByCount) {
   MemoryDisk disk;
-  disk.set_free_bytes("/a", 100);
+  disk.set_free_bytes("/a", 300);
+  disk.set_free_bytes("/b", 301);
+  disk.set_free_bytes("/c", 200);
+  Life life(disk, {"/a", "/b", "/c"});
+  life.start();
+  for (int32_t i = 0; i < 4; ++i) life.create("single", i);
+  std::vector<NewLog> batch;
+  for (int32_t i = 0; i < 8; ++i) batch.push_back({{"batch", PartitionIndex(i)}, {TopicId{1, 1}}});
+  LogTable& logs = life.directories.logs();
+  logs.prepare(batch);
+  for (const NewLog& each : batch) ASSERT_TRUE(logs.create(each.partition, each.topic, life.config_).ok());
+  for (const auto& directory : life.directories.describe()) EXPECT_EQ(directory.partitions.size(), 4u) << directory.path;
+}
+
+TEST(LogDirectories, ANewPartitionAvoidsMuchFullerDisks) {
+  MemoryDisk disk;
+  disk.set_free_bytes("/a", 90);
   disk.set_free_bytes("/b", 300);
   disk.set_free_bytes("/c", 200);
   Life life(disk, {"/a", "/b", "/c"});

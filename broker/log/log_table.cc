@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "broker/log/log_placement.h"
 #include "broker/log/record_copy.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -53,6 +54,50 @@ bool run_flushes(Disk& disk, const LogDirectory& directory,
   }
   return all_good;
 }
+
+// Assigns new logs to the online directories, or to the `wanted` one only.
+class Placement {
+ public:
+  Placement(Disk& disk, std::deque<LogDirectory>& directories,
+            const std::optional<std::string>& wanted) {
+    for (LogDirectory& directory : directories) {
+      if (directory.offline() || (wanted && directory.path() != *wanted)) continue;
+      const Result<int64_t> free = disk.free_bytes(directory.path());
+      const Result<int64_t> total = free ? disk.total_bytes(directory.path()) : free;
+      if (!total) {
+        directory.health()->fail(total.error().message);
+        continue;
+      }
+      candidates_.push_back(&directory);
+      loads_.push_back({0, *free, *total});
+    }
+  }
+
+  bool has_choice() const { return candidates_.size() > 1; }
+  void count(const std::map<TopicPartition, PartitionLogPtr>& logs,
+             const std::map<TopicPartition, FutureLogPtr>& futures,
+             const std::map<TopicPartition, LogDirectory*>& prepared) {
+    for (const auto& [partition, log] : logs) count_in(log->health());
+    for (const auto& [partition, future] : futures) count_in(future->health);
+    for (const auto& [partition, directory] : prepared) count_in(directory->health());
+  }
+  // Returns the directory for one more log, or nullptr if none is online.
+  LogDirectory* next() {
+    if (candidates_.empty()) return nullptr;
+    const size_t chosen = least_loaded_directory(loads_);
+    ++loads_[chosen].partitions;
+    return candidates_[chosen];
+  }
+
+ private:
+  void count_in(const DirectoryHealthPtr& health) {
+    for (size_t i = 0; i < candidates_.size(); ++i)
+      if (candidates_[i]->health() == health) ++loads_[i].partitions;
+  }
+
+  std::vector<LogDirectory*> candidates_;
+  std::vector<DirectoryLoad> loads_;  // in the order of candidates_
+};
 
 }  // namespace
 
@@ -156,14 +201,19 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
 }
 
 void LogTable::prepare(const std::vector<NewLog>& logs) {
+  Placement placement(disk_, directories_, std::nullopt);
+  if (placement.has_choice()) {
+    MutexLock lock(mutex_);
+    placement.count(logs_, future_logs_, prepared_);
+  }
   std::map<LogDirectory*, std::vector<const NewLog*>> by_directory;
   for (const NewLog& each : logs) {
     if (!is_valid_topic_name(each.partition.topic) || find(each.partition) ||
         find_future(each.partition) || is_offline(each.partition))
       continue;
-    const auto directory = choose(std::nullopt);
-    if (!directory) return;
-    by_directory[*directory].push_back(&each);
+    LogDirectory* directory = placement.next();
+    if (directory == nullptr) return;
+    by_directory[directory].push_back(&each);
   }
   for (const auto& [directory, news] : by_directory) {
     const std::vector<const NewLog*> made = make_durable_directories(directory->path(), news);
@@ -241,23 +291,13 @@ Status LogTable::refuse_offline(const TopicPartition& partition,
                offline->second.reason};
 }
 
-// Picks the directory with the most free space. In a tie, the first one in log.dirs wins.
 Result<LogDirectory*> LogTable::choose(const std::optional<std::string>& wanted) const {
-  LogDirectory* best = nullptr;
-  int64_t most = -1;
-  for (LogDirectory& directory : directories_) {
-    if (wanted && directory.path() != *wanted) continue;
-    if (directory.offline()) continue;
-    const auto free = disk_.free_bytes(directory.path());
-    if (!free) {
-      directory.health()->fail(free.error().message);
-      continue;
-    }
-    if (*free <= most) continue;
-    most = *free;
-    best = &directory;
+  Placement placement(disk_, directories_, wanted);
+  if (placement.has_choice()) {
+    MutexLock lock(mutex_);
+    placement.count(logs_, future_logs_, prepared_);
   }
-  if (best != nullptr) return best;
+  if (LogDirectory* chosen = placement.next()) return chosen;
   const auto is_wanted = [&](const LogDirectory& directory) { return directory.path() == *wanted; };
   if (wanted && std::none_of(directories_.begin(), directories_.end(), is_wanted))
     return Error{ErrorCode::LOG_DIR_NOT_FOUND, *wanted + " is not one of log.dirs"};

@@ -92,7 +92,7 @@ class LogTable {
   void remove_later(std::vector<std::string> paths, Duration delay);
 
   // --- Pool. These functions block on disk I/O and take the partition lock themselves.
-  // Creates the log in `directory`, or by default in the online directory with the most free space.
+  // Creates the log in `directory`, or by default in the least loaded one (log_placement.h).
   // Returns an existing log unchanged. If only a future log exists, it becomes the current log,
   // because it holds a prefix of the records that were lost with the original. Errors:
   // KAFKA_STORAGE_ERROR (also for an OfflineLog), LOG_DIR_NOT_FOUND, INVALID_TOPIC_EXCEPTION,
