@@ -90,6 +90,19 @@ TEST_F(ControlRequestsTest, H31RequestsOfAnEarlierControllerAreRefused) {
   EXPECT_FALSE(has_replica());
 }
 
+TEST_F(ControlRequestsTest, OnlyAControllerThatAsksLearnsTheNewestEpoch) {
+  ASSERT_EQ(lead(5, 50, 3).partition, ErrorCode::NONE);
+  std::vector<UpdateMetadataRequest::UpdateMetadataBroker> brokers(1);
+  UpdateMetadataRequest request;
+  request.controller_epoch = ControllerEpoch(4);
+  request.live_brokers = brokers;
+  const auto of_kafka = broker_->ask<UpdateMetadataResponse>(handle_update_metadata, request, 8);
+  EXPECT_EQ((*of_kafka)->error_code, ErrorCode::STALE_CONTROLLER_EPOCH);
+  EXPECT_EQ(of_kafka->bytes.size(), 3u) << "an error code and no tagged field";
+  brokers[0].registration = BrokerEpoch(50);
+  EXPECT_EQ((*broker_->ask<UpdateMetadataResponse>(handle_update_metadata, request, 8))->newest_controller_epoch, ControllerEpoch(5));
+}
+
 TEST_F(ControlRequestsTest, H31AnEarlierControllerIsRefusedWhileZookeeperCannotTell) {
   EXPECT_EQ(lead(5, 50, 3).partition, ErrorCode::NONE);
   cluster_.zookeeper.erase(std::string(znodes::kControllerEpoch));

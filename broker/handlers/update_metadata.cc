@@ -2,6 +2,7 @@
 //
 // Becomes this broker's ClusterView, whole. Fenced by controller epoch and broker epoch, in order with the other control requests. Version 1 brought
 // several endpoints a broker, 2 racks, 3 listener names, 5 grouping by topic, 7 topic ids.
+#include <algorithm>
 #include <set>
 #include <vector>
 
@@ -113,10 +114,16 @@ void forget_old_topics(const Parts& parts, const ClusterView& before, const Clus
   if (is_any_replaced) parts.groups.on_topics_replaced();
 }
 
+// Quokka's controllers ask for the tagged field of the response by tagging the live brokers with their registrations. Every release that reads the
+// field does that.
+bool asks_for_newest_epoch(const UpdateMetadataRequest& request) {
+  return std::ranges::any_of(request.live_brokers, [](const Broker& broker) { return broker.registration.value >= 0; });
+}
+
 void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request, ErrorCode fence) {
   UpdateMetadataResponse response;
   response.error_code = fence;
-  if (fence == ErrorCode::STALE_CONTROLLER_EPOCH) response.newest_controller_epoch = parts.control.newest_epoch();
+  if (fence == ErrorCode::STALE_CONTROLLER_EPOCH && asks_for_newest_epoch(request)) response.newest_controller_epoch = parts.control.newest_epoch();
   if (response.error_code == ErrorCode::NONE) {
     const ClusterViewPtr before = parts.view.get();
     ClusterUpdate update = update_of(request, call->version());

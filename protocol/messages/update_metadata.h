@@ -3,9 +3,9 @@
 // 1: several endpoints a broker, in place of host and port. 2: rack. 3: listener names. 4: offline replicas. 5: grouped by topic, broker epoch. 7:
 // topic ids. 8: full or incremental, KRaft controllers.
 //
-// Not in Kafka: tag 31 of an answer with STALE_CONTROLLER_EPOCH tells the newest controller epoch that the broker knows. Tag 31 of a broker tells the
-// registration that the controller has dealt with, that of a partition whether its leader is recovering: with these the next controller need not read
-// every state in ZooKeeper. Tag 31 of the request marks one that lists all topics. (Kafka accepts its own `type` FULL from KRaft controllers only.)
+// Not in Kafka: tag 31 of a broker is the registration that the controller has dealt with, that of a partition whether its leader is recovering: with
+// these the next controller need not read every state. Tag 31 of the request marks one that lists all topics. (Kafka accepts `type` FULL only from KRaft.)
+// If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
 #pragma once
 
 #include "protocol/messages/api_table.h"
