@@ -150,6 +150,7 @@ Effects ControllerCore::on(const ControlledShutdownRequested& event) {
 Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   const LiveBroker* known = picture_.broker(event.broker);
   if (known == nullptr || known->epoch != event.broker_epoch) return next();
+  outbox_.on_leader_responded(event.broker);
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
     if (inquiries_.on_log(event.broker, tp, answer.log)) mark(tp);

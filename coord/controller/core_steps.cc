@@ -261,6 +261,8 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (is_election && state.recovering && partition->state &&
       !contains(partition->state->isr, state.leader))
     ++unclean_leader_elections_;
+  std::optional<LeaderAndIsr> leaderless;
+  if (is_election && leader_before.value < 0) leaderless = partition->state;
   picture_.put_state(proposal.tp, std::move(state));
   if (guard_on("H39")) outbox_.metadata(proposal.tp);
   if (picture_.is_deleting(proposal.tp.topic))
@@ -271,6 +273,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
+  if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));
   if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))
     reassignments_.resume_after_inquiry(proposal.tp);
   reassignments_.resume_if_complete(proposal.tp);

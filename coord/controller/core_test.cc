@@ -273,6 +273,34 @@ TEST(ControllerCore, LiveBrokersAreToldBeforeLeaders_H37) {
   EXPECT_LT(cluster.line_of("metadata to 2@102"), cluster.line_of("leader-and-isr to 2@102"));
 }
 
+TEST(ControllerCore, ClientsHearOfARestartedLeaderOnlyAfterItHasItsRole) {
+  Cluster cluster;
+  cluster.add_topic("u", 2, {ids({3})});
+  cluster.read_topics();
+  cluster.registered.erase(BrokerId(3));
+  cluster.brokers();
+  const auto announced_leader = [&] {
+    BrokerId leader = kNoLeader;
+    for (const Send& send : cluster.sent)
+      if (const auto* metadata = std::get_if<MetadataSend>(&send))
+        for (const TopicView& topic : metadata->update->topics)
+          if (topic.name == "u") leader = std::max(leader, topic.partitions.at(0).leader);
+    return leader;
+  };
+  cluster.clear();
+  cluster.answers_where_logs_end = false;
+  cluster.registered[BrokerId(3)] = BrokerEpoch(300);
+  cluster.brokers();
+  ASSERT_EQ(cluster.states.at({"u", PartitionIndex(0)}).leader, BrokerId(3));
+  cluster.registered[BrokerId(4)] = BrokerEpoch(400);
+  cluster.brokers();
+  cluster.handle(LeaderAndIsrAnswered{BrokerId(2), BrokerEpoch(102), {}});
+  cluster.handle(LeaderAndIsrAnswered{BrokerId(3), BrokerEpoch(103), {}});
+  EXPECT_EQ(announced_leader(), kNoLeader);
+  cluster.handle(LeaderAndIsrAnswered{BrokerId(3), BrokerEpoch(300), {}});
+  EXPECT_EQ(announced_leader(), BrokerId(3));
+}
+
 TEST(ControllerCore, WritesAreProposedAtTheVersionRead) {
   Cluster cluster;
   cluster.states[{"t", PartitionIndex(0)}].partition_epoch = PartitionEpoch(7);

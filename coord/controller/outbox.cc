@@ -69,25 +69,43 @@ LeaderAndIsrSend leader_and_isr_send(const Picture& picture, const LiveBroker& t
   return send;
 }
 
+}  // namespace
+
 // Returns a partition as it appears in the metadata for clients.
-PartitionView partition_view(const Picture& picture, const TopicPartition& tp,
-                             const PartitionPicture& partition) {
-  const bool deleting = picture.is_deleting(tp.topic);
+PartitionView Outbox::partition_view(const TopicPartition& tp,
+                                     const PartitionPicture& partition) const {
+  const LeaderAndIsr* state = &*partition.state;
+  if (const auto of_leader = awaited_leaders_.find(state->leader);
+      of_leader != awaited_leaders_.end()) {
+    const auto awaited = of_leader->second.find(tp);
+    if (awaited != of_leader->second.end() && awaited->second.elected == state->partition_epoch)
+      state = &awaited->second.before;
+  }
+  const bool deleting = picture_.is_deleting(tp.topic);
   PartitionView view;
   view.index = tp.partition;
-  view.controller_epoch = partition.state->controller_epoch;
-  view.leader = deleting ? kLeaderDuringDelete : partition.state->leader;
-  view.leader_epoch = deleting ? LeaderEpoch(0) : partition.state->leader_epoch;
-  view.partition_epoch = deleting ? PartitionEpoch(0) : partition.state->partition_epoch;
-  view.isr = partition.state->isr;
-  view.recovering = partition.state->recovering;
+  view.controller_epoch = state->controller_epoch;
+  view.leader = deleting ? kLeaderDuringDelete : state->leader;
+  view.leader_epoch = deleting ? LeaderEpoch(0) : state->leader_epoch;
+  view.partition_epoch = deleting ? PartitionEpoch(0) : state->partition_epoch;
+  view.isr = state->isr;
+  view.recovering = state->recovering;
   view.replicas = partition.assignment.replicas;
   for (BrokerId id : view.replicas)
-    if (!picture.is_online(id, tp)) view.offline_replicas.push_back(id);
+    if (!picture_.is_online(id, tp)) view.offline_replicas.push_back(id);
   return view;
 }
 
-}  // namespace
+void Outbox::await_leader(const TopicPartition& tp, LeaderAndIsr before) {
+  const LeaderAndIsr& state = *picture_.partition(tp)->state;
+  awaited_leaders_[state.leader][tp] = {std::move(before), state.partition_epoch};
+}
+
+void Outbox::on_leader_responded(BrokerId leader) {
+  const auto awaited = awaited_leaders_.extract(leader);
+  if (awaited.empty()) return;
+  for (const auto& [tp, unused] : awaited.mapped()) metadata(tp);
+}
 
 void Outbox::tell_replicas(const TopicPartition& tp, const Replicas& fresh,
                            BrokerId leader_before) {
@@ -141,7 +159,7 @@ std::vector<Send> Outbox::take_first(ControllerEpoch epoch) {
       if (picture_.is_deleting(name)) continue;
       for (const auto& [index, partition] : topic.partitions)
         if (partition.state)
-          add(update.topics, name, topic.id, partition_view(picture_, {name, index}, partition));
+          add(update.topics, name, topic.id, partition_view({name, index}, partition));
     }
     add_metadata(sends, picture_, everything_to_, std::move(update), true);
   }
@@ -151,6 +169,8 @@ std::vector<Send> Outbox::take_first(ControllerEpoch epoch) {
 }
 
 std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
+  std::erase_if(awaited_leaders_,
+                [&](const auto& each) { return picture_.broker(each.first) == nullptr; });
   std::vector<Send> sends;
   if (!forgotten_.empty()) {
     ClusterUpdate update = live_brokers(picture_, controller_, epoch);
@@ -173,8 +193,7 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
   for (const TopicPartition& tp : metadata_) {
     const PartitionPicture* partition = picture_.partition(tp);
     if (partition == nullptr || !partition->state) continue;
-    add(update.topics, tp.topic, picture_.topic(tp.topic)->id,
-        partition_view(picture_, tp, *partition));
+    add(update.topics, tp.topic, picture_.topic(tp.topic)->id, partition_view(tp, *partition));
   }
   if (live_brokers_changed_ || !update.topics.empty())
     add_metadata(sends, picture_, all_brokers(picture_), std::move(update));

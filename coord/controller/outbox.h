@@ -38,6 +38,13 @@ class Outbox {
   void leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new);
   // Queues the partition's state for the metadata caches of all brokers.
   void metadata(const TopicPartition& tp) { metadata_.insert(tp); }
+  // Keeps the partition leaderless in the metadata until its new leader has responded to
+  // LeaderAndIsr, or its state changes again. `before` is the leaderless state. That leader has
+  // usually just started, and needs a while for its first request. If it rejects an idempotent
+  // producer's first batch and accepts the second, librdkafka reports a fatal sequence error.
+  void await_leader(const TopicPartition& tp, LeaderAndIsr before);
+  // Queues the metadata of the partitions that wait for this broker.
+  void on_leader_responded(BrokerId leader);
   // Queues the list of live brokers for all of them, together with any queued partitions.
   void live_brokers_changed() { live_brokers_changed_ = true; }
   // Handles a topic whose znode is gone: removes it from the brokers' metadata and stops its
@@ -54,12 +61,20 @@ class Outbox {
   std::vector<Send> take_last(ControllerEpoch epoch);
 
  private:
+  struct AwaitedLeader {
+    LeaderAndIsr before;
+    PartitionEpoch elected;  // of the state that has the leader
+  };
+
+  PartitionView partition_view(const TopicPartition& tp, const PartitionPicture& partition) const;
+
   const Picture& picture_;
   const BrokerId controller_;
   std::set<BrokerId> live_brokers_to_;
   std::set<BrokerId> everything_to_;
   std::map<BrokerId, std::map<TopicPartition, bool>> leader_and_isr_;  // the value is is_new
   std::set<TopicPartition> metadata_;
+  std::map<BrokerId, std::map<TopicPartition, AwaitedLeader>> awaited_leaders_;
   bool live_brokers_changed_ = false;
   std::vector<TopicView> forgotten_;
   std::map<BrokerId, std::vector<StopReplicaSend::Partition>> forgotten_replicas_;

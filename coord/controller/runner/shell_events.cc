@@ -371,14 +371,16 @@ void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, i
     // A StopReplica that failed as a whole names its partitions all the same.
     for (auto& [tp, partition] : answer.partitions) partition.error = answer.error;
   }
+  if (api_key == kLeaderAndIsrKey) {
+    // The core learns of every response, because metadata may be waiting for it.
+    if (answer.error != ErrorCode::NONE) answer.partitions.clear();
+    return post(LeaderAndIsrAnswered{from, from_epoch, std::move(answer.partitions)});
+  }
   if (answer.partitions.empty()) {
     if (api_key == kUpdateMetadataKey && from == config_.controller.id) waits_.look();
     return;
   }
-  if (api_key == kLeaderAndIsrKey && answer.error == ErrorCode::NONE)
-    post(LeaderAndIsrAnswered{from, from_epoch, std::move(answer.partitions)});
-  else if (api_key == kStopReplicaKey)
-    post(StopReplicaAnswered{from, from_epoch, std::move(answer.partitions)});
+  if (api_key == kStopReplicaKey) post(StopReplicaAnswered{from, from_epoch, std::move(answer.partitions)});
 }
 
 void ControllerRunner::Shell::end_inquiries_later() {

@@ -138,7 +138,7 @@ class CoreHarness {
       for (const auto& partition : topic.partitions)
         if (partition.state.leader.value < 0)
           answers[{topic.name, partition.index}] = {ErrorCode::NONE, logs[{send.to, {topic.name, partition.index}}]};
-    if (!answers.empty()) handle(LeaderAndIsrAnswered{send.to, send.to_epoch, answers});
+    handle(LeaderAndIsrAnswered{send.to, send.to_epoch, answers});
   }
 
   // True when the step is not taken any more.
