@@ -9,8 +9,10 @@
 #include <vector>
 
 #include "broker/admin/admin_endpoint.h"
+#include "broker/admin/health_port.h"
 #include "broker/admin/metrics_page.h"
 #include "broker/config/config_key.h"
+#include "broker/config/control_plane.h"
 #include "broker/connection_limit_updater.h"
 #include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/insight_pages.h"
@@ -19,6 +21,7 @@
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
 #include "broker/metrics/traffic.h"
+#include "broker/net/listening_sockets.h"
 #include "broker/net/server.h"
 #include "broker/node/node.h"
 #include "broker/security/current_security.h"
@@ -36,11 +39,14 @@ namespace {
 // Of connections that have still to send answers.
 constexpr Duration kStopDeadline = Duration::seconds(10), kStopExpected = Duration::seconds(1);
 
-// Without any security, the brokers' own listener is all that keeps clients from sending the requests of brokers. With an authorizer, the operation
-// ClusterAction decides. While a cluster moves to a listener with TLS or SASL, broker by broker, both listeners are in use.
+bool is_for_brokers(const ListenerEndpoint& bound, const Listeners& listeners) {
+  return bound.listener == listeners.inter_broker || bound.listener == listeners.control_plane;
+}
+
+// With an authorizer, the operation ClusterAction decides. Without one, a plain listener for clients accepts inter-broker requests only from the
+// registered brokers that use it (InterBrokerGate).
 bool takes_brokers(const ListenerEndpoint& bound, const Listeners& listeners, bool has_authorizer) {
-  return bound.listener == listeners.inter_broker || has_authorizer || bound.protocol != SecurityProtocol::PLAINTEXT ||
-         listeners.inter_broker_protocol != SecurityProtocol::PLAINTEXT;
+  return is_for_brokers(bound, listeners) || has_authorizer || bound.protocol != SecurityProtocol::PLAINTEXT;
 }
 
 std::vector<ListenerSettings> listener_settings(const Listeners& listeners, const SecurityByListener& security, bool has_authorizer) {
@@ -53,7 +59,7 @@ std::vector<ListenerSettings> listener_settings(const Listeners& listeners, cons
     settings.security_protocol = name(bound.protocol);
     settings.one_family = bound.port != 0 && std::count_if(listeners.bound.begin(), listeners.bound.end(),
                                                            [&](const ListenerEndpoint& each) { return each.port == bound.port; }) > 1;
-    settings.inter_broker = bound.listener == listeners.inter_broker;
+    settings.inter_broker = is_for_brokers(bound, listeners);
     settings.takes_brokers = takes_brokers(bound, listeners, has_authorizer);
     const ListenerSecurity& secured = security.at(bound.listener);
     settings.tls = secured.tls;
@@ -81,6 +87,15 @@ ServerSettings server_settings(const BrokerConfig& config, ConnectionSettings li
   if (config.quokka_requests_in_flight_max > 0) settings.requests_in_flight_max = static_cast<size_t>(config.quokka_requests_in_flight_max);
   if (config.quokka_connection_bytes_max > 0) settings.connection_bytes_max = static_cast<size_t>(config.quokka_connection_bytes_max);
   return settings;
+}
+
+// The TLS and SASL state of connections to the control plane listeners of brokers. nullptr if there is no such listener.
+Result<std::unique_ptr<CurrentSecurity>> control_plane_security(const LoadedConfig& loaded) {
+  const std::optional<Listeners> listeners = control_plane_of(loaded.config.listeners);
+  if (!listeners) return std::unique_ptr<CurrentSecurity>();
+  if (const auto usable = security_of_peers(loaded.sources, *listeners); !usable)
+    return invalid_config("control.plane.listener.name=" + listeners->inter_broker + ": " + usable.error().message);
+  return std::make_unique<CurrentSecurity>(loaded.sources, *listeners);
 }
 
 }  // namespace
@@ -115,14 +130,18 @@ struct Broker::Parts final : public CallSource {
   void stop(Task done) override;
   NodePorts node_ports();
   // The streams with the login of brokers, if they need one.
-  Streams& with_login(Streams& plain, Loop& loop);
+  Streams& with_login(Streams& plain, Loop& loop, const PeerSecurity& peers);
+  // Calls `action` with the security of the inter-broker connections and listeners, and with that of the control plane connections.
+  void for_each_security(const std::function<void(CurrentSecurity&)>& action);
   void look_at_certificates();
   void sample_history();
+  Status start_health();
   Status start_admin();
 
   // What the ports are made by.
   const BrokerConfig config;
   CurrentSecurity security;
+  const Result<std::unique_ptr<CurrentSecurity>> control_plane;  // an error fails the start
   bool started = false, stopped = false;
   MonoTime exec_at;
 
@@ -136,6 +155,7 @@ struct Broker::Parts final : public CallSource {
   EventLoop coordination{"zookeeper"};
   std::vector<std::unique_ptr<TcpStreams>> loop_streams;
   TcpStreams coordination_streams{coordination.io_context(), coordination, NameLookups::shared(), -1, security.peers().tls};
+  std::unique_ptr<TcpStreams> control_plane_streams;
   std::vector<std::unique_ptr<SaslStreams>> sasl_streams;
   Node node;
 
@@ -147,11 +167,13 @@ struct Broker::Parts final : public CallSource {
   uint16_t admin_port = 0;
   bool admin_uses_tls = false;
   std::atomic<bool> ready{false};
+  std::unique_ptr<AdminEndpoint> health;
 };
 
 Broker::Parts::Parts(LoadedConfig loaded)
     : config(loaded.config),
       security(loaded.sources, config.listeners),
+      control_plane(control_plane_security(loaded)),
       pool(std::max(2, config.background_threads)),
       read_threads(std::max(2, config.background_threads), ColdReadPool::kPendingMax, "read"),
       loops(config.num_network_threads + config.num_io_threads),
@@ -159,10 +181,15 @@ Broker::Parts::Parts(LoadedConfig loaded)
   exec_at = coordination.now();
 }
 
+void Broker::Parts::for_each_security(const std::function<void(CurrentSecurity&)>& action) {
+  action(security);
+  if (control_plane && *control_plane) action(**control_plane);
+}
+
 void Broker::Parts::look_at_certificates() {
   coordination.call_after(CertificateRenewal::kInterval, [this] {
     pool.run([this] {
-      security.certificates().look(coordination.wall_now());
+      for_each_security([this](CurrentSecurity& each) { each.certificates().look(coordination.wall_now()); });
       // Only now, as an identity provider that does not answer makes a look take longer than the interval.
       coordination.post([this] { look_at_certificates(); });
     });
@@ -188,7 +215,7 @@ NodePorts Broker::Parts::node_ports() {
     // Replica fetchers connect by them.
     loop_streams.push_back(std::make_unique<TcpStreams>(loops.at(i).io_context(), loops.at(i), NameLookups::shared(),
                                                         config.replica_socket_receive_buffer_bytes.value_or(-1), security.peers().tls));
-    with_streams.push_back({loops.at(i), with_login(*loop_streams.back(), loops.at(i))});
+    with_streams.push_back({loops.at(i), with_login(*loop_streams.back(), loops.at(i), security.peers())});
   }
   const auto open_session = [this](const std::string& connect, const SessionFile& session_file) {
     ZookeeperSettings settings;
@@ -198,11 +225,18 @@ NodePorts Broker::Parts::node_ports() {
     settings.session_file = session_file;
     return std::make_unique<ZookeeperClient>(coordination, pool, settings);
   };
-  return {std::move(with_streams), {coordination, with_login(coordination_streams, coordination)}, pool, cold_reads, disk, random, open_session, *this};
+  Streams& inter_broker = with_login(coordination_streams, coordination, security.peers());
+  NodePorts made{std::move(with_streams), {coordination, inter_broker}, pool, cold_reads, disk, random, open_session, *this};
+  if (control_plane && *control_plane) {
+    const PeerSecurity& peers = (*control_plane)->peers();
+    control_plane_streams = std::make_unique<TcpStreams>(coordination.io_context(), coordination, NameLookups::shared(), -1, peers.tls);
+    made.control_plane = &with_login(*control_plane_streams, coordination, peers);
+  }
+  return made;
 }
 
-Streams& Broker::Parts::with_login(Streams& plain, Loop& loop) {
-  const std::shared_ptr<const Current<LoginSource>> login = security.peers().login;
+Streams& Broker::Parts::with_login(Streams& plain, Loop& loop, const PeerSecurity& peers) {
+  const std::shared_ptr<const Current<LoginSource>> login = peers.login;
   if (!login) return plain;
   LoginSource current = [login] { return (*login->get())(); };
   sasl_streams.push_back(std::make_unique<SaslStreams>(plain, loop, std::move(current), "broker-" + std::to_string(config.broker_id.value), &pool));
@@ -210,6 +244,8 @@ Streams& Broker::Parts::with_login(Streams& plain, Loop& loop) {
 }
 
 void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::string)> failed) {
+  if (!control_plane) return on_started(control_plane.error());
+  if (Status serving = start_health(); !serving) return on_started(std::move(serving));
   started = true;
   look_at_certificates();  // Sets a timer. Once the loop runs, only its own thread may do that.
   loops.start();
@@ -233,7 +269,7 @@ Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& lis
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
   // Logins to other brokers were made before the settings in ZooKeeper were read, and may need a first token of the identity provider.
   follow_security();
-  security.certificates().look(coordination.wall_now());
+  for_each_security([this](CurrentSecurity& each) { each.certificates().look(coordination.wall_now()); });
   Result<std::vector<ListenerEndpoint>> told = set_listeners(listeners);
   if (!told) return told;
   metrics.collect([this](MetricSink& sink) { security.certificates().collect(sink, coordination.wall_now()); });
@@ -272,13 +308,28 @@ void Broker::Parts::reconfigure(const BrokerConfig& now) {
 // These two run on the pool after or before each change of the configs, so they also resolve the hosts that connection limits name.
 void Broker::Parts::follow_security() {
   const ConfigSnapshotPtr now = node.current_config();
-  security.follow(now->sources, coordination.wall_now());
+  for_each_security([&](CurrentSecurity& each) { each.follow(now->sources, coordination.wall_now()); });
   connection_limits.apply(now->config, *server);
 }
 
 Status Broker::Parts::try_security(const ConfigSnapshot& wanted) {
   if (Status resolved = connection_limits.resolve_hosts(wanted.config); !resolved) return resolved;
-  return security.try_out(wanted.sources, coordination.wall_now());
+  Status usable;
+  for_each_security([&](CurrentSecurity& each) {
+    if (usable) usable = each.try_out(wanted.sources, coordination.wall_now());
+  });
+  return usable;
+}
+
+// This is the first step of the start, so that a liveness probe does not kill the broker during a long log recovery.
+Status Broker::Parts::start_health() {
+  if (config.quokka_health_port < 0) return {};
+  health = make_health_port(config.quokka_health_host, static_cast<uint16_t>(config.quokka_health_port),
+                            [this] { return ready.load() && node.broker_epoch() >= 0; });
+  const Result<uint16_t> port = health->start();
+  if (!port) return port.error();
+  log_info("Serving /health/live and /health/ready on {}", host_and_port(config.quokka_health_host, *port));
+  return {};
 }
 
 Status Broker::Parts::start_admin() {
@@ -355,6 +406,7 @@ void Broker::Parts::stop() {
   pool.stop();
   read_threads.stop();
   if (admin) admin->stop();
+  if (health) health->stop();
 }
 
 Broker::Broker(LoadedConfig config) : parts_(std::make_unique<Parts>(std::move(config))) {}

@@ -29,6 +29,7 @@ void log_start_summary(const StartSummary& summary) {
       if (advertised.listener == bound.listener) line += ", advertised as " + advertised_host(advertised) + ":" + std::to_string(advertised.port);
     }
     if (bound.listener == config.listeners.inter_broker && config.listeners.bound.size() > 1) line += ", used between brokers";
+    if (bound.listener == config.listeners.control_plane) line += ", used by the controller";
     lines.push_back(std::move(line));
   }
   if (summary.admin_port != 0)

@@ -37,6 +37,7 @@ struct Served {
   const std::map<std::string, AdminEndpoint::Page> pages;
   const std::string authorization;  // what the header of that name must say; "" if everybody may read everything
   AllowedHosts& hosts;
+  const bool is_health_port;
 };
 
 // One request and its answer, then the end: probes and scrapes come seldom. `S`: beast::tcp_stream or TlsStream.
@@ -106,7 +107,8 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
     auto page = served_.pages.find(path);
     // Clients that do not accept HTML, such as curl, get the list of pages for /.
     if (path == "/" && request[http::field::accept].find("text/html") == std::string_view::npos) page = served_.pages.end();
-    is_foreign_ = has_foreign_host();
+    if (served_.is_health_port && page == served_.pages.end()) return send({404, "text/plain; charset=utf-8", "not found\n"});
+    is_foreign_ = !served_.is_health_port && has_foreign_host();
     if (is_foreign_ && (!path.starts_with("/health/") || page == served_.pages.end())) return send(reject_host());
     if (!is_allowed(path)) {
       made = {401, "text/plain; charset=utf-8", "a user name and a password are needed\n"};
@@ -188,7 +190,8 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
 struct AdminEndpoint::Core {
   Core(AdminSettings given, std::map<std::string, Page> pages)
       : settings(std::move(given)),
-        served{std::move(pages), settings.password.empty() ? "" : "Basic " + to_base64(bytes_of(settings.user + ":" + settings.password)), *settings.hosts} {}
+        served{std::move(pages), settings.password.empty() ? "" : "Basic " + to_base64(bytes_of(settings.user + ":" + settings.password)), *settings.hosts,
+               settings.is_health_port} {}
 
   void serve(tcp::socket socket) {
     beast::tcp_stream plain(std::move(socket));
@@ -233,9 +236,12 @@ AdminEndpoint::AdminEndpoint(AdminSettings settings, std::map<std::string, Page>
 AdminEndpoint::~AdminEndpoint() { stop(); }
 
 Result<uint16_t> AdminEndpoint::start() {
-  const std::string failed = "the admin endpoint cannot listen on " + host_and_port(core_->settings.host, core_->settings.port) + ": ";
+  const bool is_health = core_->settings.is_health_port;
+  const std::string failed = std::string(is_health ? "the health port" : "the admin endpoint") + " cannot listen on " +
+                             host_and_port(core_->settings.host, core_->settings.port) + ": ";
+  const char* keys = is_health ? " (quokka.health.host, quokka.health.port)" : " (quokka.admin.host, quokka.admin.port)";
   Result<ListeningSockets> opened = open_listening_sockets(core_->settings.host, core_->settings.port, {.backlog = 64});
-  if (!opened) return Error{opened.code(), failed + opened.error().message + " (quokka.admin.host, quokka.admin.port)"};
+  if (!opened) return Error{opened.code(), failed + opened.error().message + keys};
   for (ListeningSocket& each : opened->sockets) {
     auto acceptor = std::make_unique<tcp::acceptor>(core_->io);
     boost::system::error_code error;

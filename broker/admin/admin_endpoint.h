@@ -27,6 +27,7 @@ struct AdminSettings {
   std::string user, password;                        // without a password everybody may read everything
   std::shared_ptr<const CurrentTls> tls;             // nullptr: plain HTTP
   std::shared_ptr<AllowedHosts> hosts = std::make_shared<AllowedHosts>();  // checked only if there is no password
+  bool is_health_port = false;  // accepts every Host header and lists no pages (health_port.h)
 };
 
 class LateAnswer;

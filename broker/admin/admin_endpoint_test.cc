@@ -6,8 +6,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <thread>
 
+#include "broker/admin/health_port.h"
 #include "protocol/client/http_client.h"
 
 namespace quokka {
@@ -64,6 +66,26 @@ TEST(AdminEndpoint, AsksForThePasswordButNotOfProbes) {
   EXPECT_EQ(status("/metrics", "Authorization: Basic cHJvbWV0aGV1czpvcGVu\r\n"), "401");
   EXPECT_EQ(status("/metrics", "Authorization: Basic cHJvbWV0aGV1czpvcGVuOiBzZXNhbWU=\r\n"), "200");
   EXPECT_EQ(status("/health/ready", ""), "503") << "the page itself says so";
+}
+
+TEST(HealthPort, ServesTwoPagesUnderAnyHostAndNamesNothing) {
+  std::atomic<bool> is_ready{false};
+  const auto health = make_health_port("127.0.0.1", 0, [&] { return is_ready.load(); });
+  const uint16_t port = health->start().value();
+  const auto get = [&](const std::string& path) {
+    const std::string response = ask(port, "GET " + path + " HTTP/1.1\r\nHost: pod.example\r\n\r\n");
+    return response.substr(9, 4) + response.substr(response.find("\r\n\r\n") + 4);
+  };
+  EXPECT_EQ(get("/health/live"), "200 live\n");
+  EXPECT_EQ(get("/health/ready"), "503 not ready\n");
+  is_ready = true;
+  EXPECT_EQ(get("/health/ready?verbose"), "200 ready\n");
+  for (const char* path : {"/", "/pages", "/metrics", "/explain", "/health", "/health/", "/health/live/"})
+    EXPECT_EQ(get(path), "404 not found\n") << path;
+
+  const Result<uint16_t> second = make_health_port("127.0.0.1", port, [] { return true; })->start();
+  ASSERT_FALSE(second.ok());
+  EXPECT_NE(second.error().message.find("quokka.health.port"), std::string::npos) << second.error().message;
 }
 
 TEST(AdminEndpoint, ServesHttps) {

@@ -19,7 +19,7 @@ std::optional<std::string> refusal(const HandledApi* api, Call& call) {
   if (!is_known && api->key != ApiKey::API_VERSIONS)
     return "it asked for " + std::string(name(api->key)) + " v" + std::to_string(call.version()) + ", which is not served";
   if (api->callers == Callers::brokers && !call.peer().may_be_broker)
-    return "it asked for " + std::string(name(api->key)) + ", which only brokers may, on another listener than theirs";
+    return "it asked for " + std::string(name(api->key)) + ", which only brokers may send, and is not a registered broker that uses this listener";
   return std::nullopt;
 }
 

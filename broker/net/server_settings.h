@@ -22,8 +22,8 @@ struct ListenerSettings {
   uint16_t port = 9092;            // 0: the kernel picks one
   std::string security_protocol = "PLAINTEXT";
   bool one_family = false;         // another listener has this port of the other address family
-  bool inter_broker = false;       // inter.broker.listener.name
-  bool takes_brokers = false;      // other brokers may send their requests here
+  bool inter_broker = false;       // inter.broker.listener.name or control.plane.listener.name
+  bool takes_brokers = false;      // everyone may send inter-broker requests here
   std::string advertised_host;     // what clients are told; "" if nothing is
   uint16_t advertised_port = 0;
   // Of the protocol; null where it has none.

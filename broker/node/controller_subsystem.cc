@@ -15,7 +15,7 @@ ControllerPeers::Settings controller_peer_settings(const NodeContext& context) {
           Duration::millis(100),
           link.connect_timeout,
           link.connect_timeout_max,
-          link.user};
+          context.on_control_plane(link).value_or(link).user};
 }
 
 RunnerConfig runner_config(const BrokerConfig& config) {
@@ -27,6 +27,7 @@ RunnerConfig runner_config(const BrokerConfig& config) {
       Duration::seconds(config.leader_imbalance_check_interval_seconds);
   runner.controller.delete_topics = config.delete_topic_enable;
   runner.inter_broker_listener = config.listeners.inter_broker;
+  runner.control_plane_listener = config.listeners.control_plane;
   runner.versions = inter_broker_versions(config.inter_broker_protocol_version);
   const std::string& version = config.inter_broker_protocol_version;
   runner.feature.version = is_protocol_version_at_least(version, "3.3-IV0") ? 2 : 1;
@@ -51,7 +52,8 @@ RunnerDefaults runner_defaults(const Configuration& configuration, ReplicaTable&
 
 ControllerSubsystem::ControllerSubsystem(NodeContext& context)
     : metrics_(context.metrics()),
-      peers_(context.loop(), context.streams(), controller_peer_settings(context)),
+      peers_(context.loop(), context.streams(), context.control_plane_streams(),
+             controller_peer_settings(context)),
       runner_(runner_config(context.config()),
               runner_defaults(context.configuration(), context.services().get<ReplicaTable>()),
               {context.loop(), context.services().get<ZookeeperSession>(), peers_,

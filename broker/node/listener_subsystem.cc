@@ -13,16 +13,29 @@ constexpr Duration kViewCheckInterval = Duration::millis(5);
 constexpr Duration kTopicsWait = Duration::seconds(3);
 constexpr Duration kSilenceWarningInterval = Duration::seconds(10);
 
+BrokerRecognition::Settings recognition_settings(const NodeContext& context) {
+  // A cluster that moves its brokers to or from TLS or SASL must be able to do so behind NAT, where
+  // source addresses are unknown. Its plain listener is then still the inter-broker listener of
+  // another broker, which accepts these requests from everyone.
+  const bool checks_address =
+      context.config().listeners.inter_broker_protocol == SecurityProtocol::PLAINTEXT;
+  return {context.self(), context.link_settings("recognition", BrokerRecognition::kSurveyTimeout),
+          checks_address};
+}
+
 }  // namespace
 
 ListenerSubsystem::ListenerSubsystem(NodeContext& context, CoordinationSubsystem& coordination)
     : context_(context), coordination_(coordination), calls_(context.ports().calls) {}
 
 void ListenerSubsystem::listen(CallHandler& handler, StepDone done) {
+  recognition_ = std::make_unique<BrokerRecognition>(
+      recognition_settings(context_),
+      BrokerRecognition::Ports{context_.loop(), context_.streams(),
+                               context_.services().get<ZookeeperSession>(), NameLookups::shared()});
+  gate_ = std::make_unique<InterBrokerGate>(handler, *recognition_, context_.loop());
   context_.on_pool(
-      [this, &handler] {
-        return calls_.listen(context_.config().listeners, handler, context_.metrics());
-      },
+      [this] { return calls_.listen(context_.config().listeners, *gate_, context_.metrics()); },
       [this, done = std::move(done)](Result<std::vector<ListenerEndpoint>> advertised) mutable {
         has_listened_ = true;
         if (!advertised)
@@ -94,14 +107,14 @@ bool ListenerSubsystem::knows_cluster() {
 
 void ListenerSubsystem::warn_of_silent_controller() const {
   const Listeners& listeners = context_.config().listeners;
-  const auto own =
-      std::ranges::find(listeners.advertised, listeners.inter_broker, &ListenerEndpoint::listener);
+  const std::string listener = listeners.control_plane.value_or(listeners.inter_broker);
+  const auto own = std::ranges::find(listeners.advertised, listener, &ListenerEndpoint::listener);
   log_warn_every(kSilenceWarningInterval,
                  "Clients have to wait: no controller has told this broker about the cluster yet "
                  "(UpdateMetadata). Znode "
                  "/controller names the controller, which may be this broker. Check that the "
                  "controller can connect to {}",
-                 own == listeners.advertised.end() ? listeners.inter_broker : own->str());
+                 own == listeners.advertised.end() ? listener : own->str());
 }
 
 void ListenerSubsystem::follow(const Listeners& wanted) {
@@ -111,6 +124,7 @@ void ListenerSubsystem::follow(const Listeners& wanted) {
 void ListenerSubsystem::reconfigure(const BrokerConfig& config) { calls_.reconfigure(config); }
 
 void ListenerSubsystem::close(Task done) {
+  if (recognition_) recognition_->close();
   calls_.stop([this, done = std::move(done)]() mutable { context_.loop().post(std::move(done)); });
 }
 

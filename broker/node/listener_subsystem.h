@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "broker/node/inter_broker_gate.h"
 #include "broker/node/listener_changes.h"
 #include "broker/subsystem/node_context.h"
 
@@ -44,6 +45,8 @@ class ListenerSubsystem final : public Subsystem {
   NodeContext& context_;
   CoordinationSubsystem& coordination_;
   CallSource& calls_;
+  std::unique_ptr<BrokerRecognition> recognition_;
+  std::unique_ptr<InterBrokerGate> gate_;
   std::unique_ptr<ListenerChanges> changes_;
   bool has_listened_ = false;
   MonoTime brokers_admitted_at_;

@@ -30,6 +30,10 @@ ReplicaFetchers::Settings fetcher_settings(const NodeContext& context) {
   return settings;
 }
 
+LinkSettings controller_link(const NodeContext& context) {
+  return context.link_settings("controller", Duration::millis(context.config().request_timeout_ms));
+}
+
 std::vector<ReplicaFetchers::Lane> fetcher_lanes(const NodePorts& ports) {
   std::vector<ReplicaFetchers::Lane> lanes;
   for (const LoopWithStreams& each : ports.loops) lanes.push_back({each.loop, each.streams});
@@ -58,8 +62,7 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
                          context.services().get<ZookeeperSession>(), context.broker_epoch()}),
       throttles_(context.configuration().get()->config, context.self(), context.topic_configs()),
       controller_channel_(context.loop(), context.streams(), context.view(),
-                          context.link_settings(
-                              "controller", Duration::millis(context.config().request_timeout_ms))),
+                          controller_link(context)),
       isr_proposer_(
           context.self(), context.broker_epoch(), context.loop(), controller_channel_,
           context.services().get<ZookeeperSession>(),
@@ -73,6 +76,8 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
            context.metrics()},
           [this](const std::string& topic) { return context_.topic_configs().settings_of(topic); }),
       lag_check_(Duration::millis(context.config().replica_lag_time_max_ms / 2)) {
+  if (const auto link = context.on_control_plane(controller_link(context)))
+    controller_channel_.use_control_plane(context.control_plane_streams(), *link);
   context.services().provide(replicas_, throttles_.leader(), control_requests_,
                              controller_channel_);
   context.metrics().collect([this](MetricSink& sink) {

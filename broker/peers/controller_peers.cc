@@ -15,10 +15,11 @@ struct ControllerPeers::Queue {
   std::deque<Entry> entries;
   std::unique_ptr<ClientConnection> connection;
   bool in_flight = false;
+  bool falls_back = false;  // the first entry has just failed on the control plane
 };
 
-ControllerPeers::ControllerPeers(Loop& loop, Streams& streams, Settings settings)
-    : loop_(loop), streams_(streams), settings_(std::move(settings)) {}
+ControllerPeers::ControllerPeers(Loop& loop, Streams& streams, Streams& control_plane, Settings settings)
+    : loop_(loop), streams_(streams), control_plane_(control_plane), settings_(std::move(settings)) {}
 
 ControllerPeers::~ControllerPeers() = default;
 
@@ -43,14 +44,23 @@ void ControllerPeers::send(BrokerId to, ControlRequest request, Answered answere
   if (found == queues_.end()) return;
   found->second->entries.push_back({std::move(request), std::move(answered)});
   // Nothing is called inline, and a failing connection must not be asked within its own call.
-  loop_.post([this, queue = std::weak_ptr(found->second)] {
-    if (const QueuePtr alive = queue.lock()) advance(alive);
+  advance_soon(found->second);
+}
+
+void ControllerPeers::advance_soon(const QueuePtr& queue) {
+  loop_.post([this, weak = std::weak_ptr(queue)] {
+    if (const QueuePtr alive = weak.lock()) advance(alive);
   });
 }
 
 void ControllerPeers::advance(const QueuePtr& queue) {
   if (queue->in_flight || queue->entries.empty()) return;
-  const PeerAddress& address = queue->address;
+  PeerAddress address = queue->address;
+  if (queue->falls_back && address.fallback) {
+    address.host = address.fallback->host;
+    address.port = address.fallback->port;
+    address.is_control_plane = false;
+  }
   if (queue->connection && (queue->connection->settings().host != address.host || queue->connection->settings().port != address.port))
     queue->connection.reset();
   if (!queue->connection) {
@@ -61,7 +71,10 @@ void ControllerPeers::advance(const QueuePtr& queue) {
     settings.connect_timeout = settings_.connect_timeout;
     settings.connect_timeout_max = settings_.connect_timeout_max;
     settings.request_timeout = settings_.request_timeout;
-    queue->connection = std::make_unique<ClientConnection>(loop_, streams_, std::move(settings));
+    // A Kafka broker registers some time before it listens, and then gives clients empty metadata until the first request arrives. So the pause
+    // between attempts must not grow.
+    settings.reconnect_backoff_min = settings.reconnect_backoff_max = settings_.retry_pause;
+    queue->connection = std::make_unique<ClientConnection>(loop_, address.is_control_plane ? control_plane_ : streams_, std::move(settings));
   }
   const ControlRequest& request = queue->entries.front().request;
   ClientRequest out;
@@ -75,6 +88,8 @@ void ControllerPeers::advance(const QueuePtr& queue) {
     const QueuePtr alive = weak.lock();
     if (!alive) return;
     alive->in_flight = false;
+    alive->falls_back = !in && !alive->falls_back && alive->address.fallback;
+    if (alive->falls_back) return advance_soon(alive);
     if (!in) {
       const std::string& host = alive->address.host;
       log_warn_every(Duration::seconds(5), "The controller failed to send {} to broker {} ({}:{}). Retrying. Cause: {}",
@@ -93,7 +108,8 @@ void ControllerPeers::advance(const QueuePtr& queue) {
       report_refusal(static_cast<ErrorCode>(load_be<int16_t>(body.data())), alive->address.id, static_cast<ApiKey>(done.request.api_key),
                      settings_.user);
     done.answered(body);
-    advance(alive);
+    // The next request may replace the connection, which must not be destroyed inside its own callback.
+    advance_soon(alive);
   });
 }
 

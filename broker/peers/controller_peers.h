@@ -22,8 +22,8 @@ class ControllerPeers final : public Peers {
     std::string user{};                                    // as in LinkSettings
   };
 
-  // `loop` is the controller's; it and `streams` outlive this.
-  ControllerPeers(Loop& loop, Streams& streams, Settings settings);
+  // `loop` is the controller's; it and the streams outlive this. `control_plane` is for addresses on the control plane listener.
+  ControllerPeers(Loop& loop, Streams& streams, Streams& control_plane, Settings settings);
   ~ControllerPeers() override;
 
   void set_brokers(const std::vector<PeerAddress>& brokers) override;
@@ -33,9 +33,11 @@ class ControllerPeers final : public Peers {
   struct Queue;
   using QueuePtr = std::shared_ptr<Queue>;
   void advance(const QueuePtr& queue);
+  void advance_soon(const QueuePtr& queue);
 
   Loop& loop_;
   Streams& streams_;
+  Streams& control_plane_;
   const Settings settings_;
   std::map<BrokerId, QueuePtr> queues_;
 };

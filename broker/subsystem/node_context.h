@@ -5,11 +5,13 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/config/configuration.h"
+#include "broker/config/control_plane.h"
 #include "broker/config/protocol_version.h"
 #include "broker/config/topic_configs.h"
 #include "broker/metrics/registry.h"
@@ -43,6 +45,9 @@ class NodeContext {
   // The coordination loop and its streams.
   Loop& loop() const { return ports_.coordination.loop; }
   Streams& streams() const { return ports_.coordination.streams; }
+  Streams& control_plane_streams() const {
+    return ports_.control_plane != nullptr ? *ports_.control_plane : streams();
+  }
   Pool& pool() const { return ports_.pool; }
 
   // The configs as of the start, for parts that read them once. Later changes are only in
@@ -72,6 +77,15 @@ class NodeContext {
             capped(config_.socket_connection_setup_timeout_max_ms),
             login_of_brokers(configuration_.get()->sources, config_.listeners),
             !is_protocol_version_at_least(config_.inter_broker_protocol_version, "3.0-IV0")};
+  }
+
+  // Adapts `link` to the control plane listener. Returns nullopt if there is none.
+  std::optional<LinkSettings> on_control_plane(LinkSettings link) const {
+    const std::optional<Listeners> listeners = control_plane_of(config_.listeners);
+    if (!listeners) return std::nullopt;
+    link.listener = listeners->inter_broker;
+    link.user = login_of_brokers(configuration_.get()->sources, *listeners);
+    return link;
   }
 
   // Runs the steps one after another, and calls `done` after the last one or the first error. Once

@@ -73,6 +73,8 @@ struct NodePorts {
   // On the coordination loop. `connect` is a connect string.
   std::function<std::unique_ptr<ZookeeperSession>(const std::string& connect, const SessionFile& file)> open_session;
   CallSource& calls;
+  // On the coordination loop, with the TLS and SASL configs of the control plane listener. nullptr: those of `coordination` serve.
+  Streams* control_plane = nullptr;
 };
 
 }  // namespace quokka

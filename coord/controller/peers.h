@@ -4,22 +4,26 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "coord/view/cluster_view.h"
 #include "protocol/base/bytes.h"
 #include "protocol/base/function.h"
 #include "protocol/base/ids.h"
 
 namespace quokka {
 
-// Where a live broker is reached: its endpoint on the listener that brokers use among themselves.
+// Where a live broker is reached: its endpoint on the control plane listener or the inter-broker listener.
 struct PeerAddress {
   BrokerId id;
   BrokerEpoch epoch;
   std::string host;
   int32_t port = -1;
   int16_t security_protocol = 0;
+  bool is_control_plane = false;
+  std::optional<Endpoint> fallback{};  // on the inter-broker listener; a request that fails on the control plane is sent there
 
   bool operator==(const PeerAddress&) const = default;
 };

@@ -31,6 +31,7 @@ struct RunnerConfig {
   std::string inter_broker_listener;  // name of the listener on which brokers are reached
   InterBrokerVersions versions{};
   znodes::Feature feature{};  // what /feature must hold at this protocol version
+  std::optional<std::string> control_plane_listener{};  // is preferred for the brokers that advertise it
 };
 
 // What the controller asks its own broker. Called on the controller's loop.

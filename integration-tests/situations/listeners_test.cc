@@ -127,6 +127,30 @@ TEST(Listeners, ClientsOfABrokerWithoutAControllerWaitForTheNextOne) {
   cluster.wait_until_ready(2);
 }
 
+TEST(Listeners, TheHealthPortRespondsFromTheBeginningOfTheStart) {
+  const int port = free_port();
+  const auto status_of = [port](const std::string& path) {
+    const std::string response = ask("127.0.0.1", port, "GET " + path + " HTTP/1.1\r\nHost: pod.example\r\n\r\n", 1 << 16);
+    return response.size() < 12 ? std::string() : response.substr(9, 3);
+  };
+  LocalCluster cluster({.brokers = 2,
+                        .keys = {{"quokka.health.host", "127.0.0.1"},
+                                 {"quokka.health.port", std::to_string(port)},
+                                 {"zookeeper.connection.timeout.ms", "120000"}},
+                        .start_brokers = false});
+  cluster.zookeeper(1).pause();
+  cluster.start_broker(1);
+  ASSERT_TRUE(eventually(60'000, [&] { return status_of("/health/live") == "200"; })) << cluster.broker(1).last_lines();
+  EXPECT_EQ(status_of("/health/ready"), "503");
+  cluster.zookeeper(1).resume();
+  EXPECT_TRUE(eventually(60'000, [&] { return status_of("/health/ready") == "200"; })) << cluster.broker(1).last_lines();
+  EXPECT_EQ(status_of("/metrics"), "404");
+
+  cluster.start_broker(2);
+  EXPECT_GT(cluster.broker(2).wait(60'000), 0) << "the port is in use";
+  EXPECT_NE(cluster.broker(2).output().find("the health port cannot listen"), std::string::npos) << cluster.broker(2).last_lines();
+}
+
 TEST(Listeners, LocalhostIsServedOnBothFamilies) {
   if (!has_ipv6()) GTEST_SKIP() << "this machine has no IPv6";
   ClusterOptions options{.brokers = 1};

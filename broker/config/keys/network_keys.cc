@@ -18,8 +18,9 @@ constexpr ConfigKey kNetworkRows[] = {
      "2, and as many again for reads that miss the page cache."},
     {"connections.max.idle.ms", int64, "600000", read_only, any_value, at_start(FIELD(BrokerConfig, connections_max_idle_ms)),
      "Idle time after which a connection is closed. A negative value disables the timeout."},
-    {"control.plane.listener.name", text, nullptr, read_only, any_value, no_effect,
-     "Listener for the controller's requests. Quokka always uses the inter-broker listener."},
+    {"control.plane.listener.name", text, nullptr, read_only, any_value, at_start(COMPUTED(BrokerConfig, listeners)),
+     "Name of the listener for requests between the controller and the brokers, in both directions. "
+     "Defaults to the inter-broker listener."},
     {"delete.records.purgatory.purge.interval.requests", int32, "1", read_only, any_value, not_needed,
      "Purge interval of Kafka's DeleteRecords purgatory."},
     {"fetch.max.bytes", int32, "57671680", read_only, at_least(1024), at_start(FIELD(BrokerConfig, fetch_max_bytes)),

@@ -6,6 +6,7 @@
 
 #include "coord/controller/runner/control_requests.h"
 #include "coord/controller/runner/shell.h"
+#include "coord/view/control_plane_fallback.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -344,9 +345,22 @@ bool ControllerRunner::Shell::on_writes_end(WritesEnd how) {
 
 void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) {
   std::vector<PeerAddress> peers;
-  for (const LiveBroker& broker : brokers)
-    if (const Endpoint* endpoint = broker.view.endpoint(config_.inter_broker_listener))
-      peers.push_back({broker.view.id, broker.epoch, endpoint->host, endpoint->port, endpoint->security_protocol});
+  for (const LiveBroker& broker : brokers) {
+    // During a rolling restart that adds or removes the control plane listener, some brokers lack it.
+    const Endpoint* control_plane = config_.control_plane_listener ? broker.view.endpoint(*config_.control_plane_listener) : nullptr;
+    const Endpoint* inter_broker = broker.view.endpoint(config_.inter_broker_listener);
+    const Endpoint* endpoint = control_plane != nullptr ? control_plane : inter_broker;
+    if (endpoint == nullptr) {
+      log_error("The controller cannot reach broker {}, which does not advertise listener {}. Add a listener to all brokers before any of them uses it",
+                broker.view.id, config_.inter_broker_listener);
+      continue;
+    }
+    if (config_.control_plane_listener && control_plane == nullptr)
+      log_warn("The controller uses listener {} for broker {}, which does not advertise the control plane listener {}", endpoint->listener,
+               broker.view.id, *config_.control_plane_listener);
+    peers.push_back({broker.view.id, broker.epoch, endpoint->host, endpoint->port, endpoint->security_protocol, control_plane != nullptr});
+    if (may_fall_back(control_plane, inter_broker)) peers.back().fallback = *inter_broker;
+  }
   ports_.peers.set_brokers(peers);
 }
 

@@ -1,0 +1,19 @@
+// The HTTP port for the probes of containers (quokka.health.port).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "broker/admin/admin_endpoint.h"
+
+namespace quokka {
+
+// Returns an endpoint that serves only /health/live and /health/ready, over plain HTTP and to
+// everyone, so its responses reveal nothing else. The caller starts it. `is_ready` runs on the
+// endpoint's thread and must not block.
+std::unique_ptr<AdminEndpoint> make_health_port(const std::string& host, uint16_t port,
+                                                std::function<bool()> is_ready);
+
+}  // namespace quokka
