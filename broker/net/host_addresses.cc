@@ -24,9 +24,10 @@ Status HostAddresses::resolve(const Limits& by_host) {
     if (MutexLock lock(mutex_); addresses_.contains(host)) continue;
     Result<std::string> address = address_of_host(host);
     if (!address) {
-      status = Error{ErrorCode::NETWORK_EXCEPTION,
-                     "max.connections.per.ip.overrides: the host " + host + " cannot be resolved (" +
-                         address.error().message + "). Correct or remove its entry"};
+      status =
+          Error{ErrorCode::NETWORK_EXCEPTION,
+                "max.connections.per.ip.overrides: the host " + host + " cannot be resolved (" +
+                    address.error().message + "). Correct or remove its entry"};
       continue;
     }
     MutexLock lock(mutex_);

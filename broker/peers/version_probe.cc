@@ -13,7 +13,7 @@ namespace quokka {
 namespace {
 
 constexpr int16_t kProbeApiVersions = 0, kProbeDescribeConfigs = 1;
-constexpr int8_t kBrokerResourceType = 4;
+constexpr int8_t kProbedResourceType = 4;  // BROKER
 constexpr int32_t kRegistrationVersionOf27 = 5;
 constexpr std::string_view kProtocolVersionKey = "inter.broker.protocol.version";
 
@@ -63,7 +63,7 @@ void VersionProbe::describe(KafkaPeer& peer, ClientConnection& connection) {
   const std::string id = std::to_string(peer.id.value);
   const std::vector<std::string_view> keys{kProtocolVersionKey};
   std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources(1);
-  resources[0].resource_type = kBrokerResourceType;
+  resources[0].resource_type = kProbedResourceType;
   resources[0].resource_name = id;
   resources[0].configuration_keys = keys;
   DescribeConfigsRequest request;

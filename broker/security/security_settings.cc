@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/config/control_plane.h"
 #include "broker/security/kerberos_exchange.h"
 
 namespace quokka {
@@ -243,6 +244,8 @@ std::vector<Error> security_problems(const ConfigSources& sources, const BrokerC
   for (const ListenerEndpoint& each : config.listeners.bound)
     problems.check_listener(sources, each);
   problems.check_peers(sources, config.listeners);
+  if (const std::optional<Listeners> control_plane = control_plane_of(config.listeners))
+    problems.check_peers(sources, *control_plane);
   if (config.quokka_admin_tls) {
     const Result<TlsSettings> settings = broker_wide_tls_settings(sources);
     problems.note(settings);
