@@ -10,6 +10,7 @@
   TOOL("bench", bench)                                                       \
   TOOL("doctor", doctor)                                                     \
   TOOL("explain", explain)                                                   \
+  TOOL("preflight", preflight)                                               \
   TOOL("kafka-acls", kafka_acls)                                             \
   TOOL("kafka-configs", kafka_configs)                                       \
   TOOL("kafka-broker-api-versions", kafka_broker_api_versions)               \

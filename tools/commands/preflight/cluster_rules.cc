@@ -1,0 +1,191 @@
+#include "tools/commands/preflight/cluster_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "coord/causes/stop_safety.h"
+#include "protocol/base/text_parts.h"
+#include "tools/commands/preflight/config_rules.h"
+#include "tools/commands/preflight/findings.h"
+
+namespace quokka::preflight_tool {
+namespace {
+
+// The topic configs that Kafka added after 2.1.
+constexpr std::pair<std::string_view, KafkaRelease> kNewerTopicKeys[] = {
+    {"max.compaction.lag.ms", {2, 3}},
+    {"local.retention.bytes", {3, 0}},
+    {"local.retention.ms", {3, 0}},
+    {"remote.storage.enable", {3, 0}},
+    {"message.timestamp.after.max.ms", {3, 6}},
+    {"message.timestamp.before.max.ms", {3, 6}},
+    {"compression.gzip.level", {3, 8}},
+    {"compression.lz4.level", {3, 8}},
+    {"compression.zstd.level", {3, 8}},
+    {"remote.log.copy.disable", {3, 9}},
+    {"remote.log.delete.on.disable", {3, 9}},
+};
+
+constexpr KafkaRelease kRecordFormat2Since{0, 11};
+// From this protocol version on, Kafka ignores message.format.version (KIP-724).
+constexpr KafkaRelease kFormatIgnoredSince{3, 0};
+// From this release on, a coordinator skips records of unknown types (KIP-915).
+constexpr KafkaRelease kSkipsUnknownRecordsSince{3, 5};
+
+std::string subject_of_partition(const TopicPartition& name) {
+  return fmt::format("{}-{}", name.topic, name.partition.value);
+}
+
+// Bad health rules out a take-over. It does not rule out the way back, which may be the remedy.
+void check_health(const ClusterFacts& cluster, const Intent& intent, const Route& route,
+                  Problems& problems) {
+  const auto fault = intent.is_back || route.way == Way::none ? warning : error;
+  const std::string repair = "Repair the cluster first. `quokka doctor` looks for the cause.";
+  const ClusterView& view = *cluster.view;
+  if (!view.is_live(view.controller()))
+    problems.push_back(fault("no-controller", "cluster", "The cluster has no controller.", repair));
+  for (const BrokerId id : route.down)
+    problems.push_back(
+        fault("broker-down", subject_of(id), "The broker has replicas, but it is not running.",
+              intent.is_back ? "" : "Start it, or reassign its partitions to other brokers."));
+  for (const BrokerFacts& broker : cluster.brokers)
+    for (const std::string& path : broker.offline_directories)
+      problems.push_back(fault("log-directory-offline", subject_of(broker.id),
+                               "The log directory " + path + " is offline.", repair));
+  view.for_each_topic([&](const TopicView& topic) {
+    for (const PartitionView& each : topic.partitions) {
+      if (!view.is_live(each.leader))
+        problems.push_back(fault("offline", subject_of_partition({topic.name, each.index}),
+                                 "The partition has no leader.", repair));
+      else if (each.isr.size() < each.replicas.size())
+        problems.push_back(
+            warning("under-replicated", subject_of_partition({topic.name, each.index}),
+                    "Not all replicas are in sync.",
+                    "If they do not catch up, `quokka doctor` looks for the cause."));
+    }
+  });
+  for (const TopicPartition& name : cluster.reassignments)
+    problems.push_back(warning("reassignment", subject_of_partition(name),
+                               "A reassignment is in progress.",
+                               "Let it finish before you stop a broker."));
+}
+
+void check_stops(const ClusterFacts& cluster, const Route& route, Problems& problems) {
+  const auto min_insync_replicas = [&](const std::string& topic) {
+    const auto found = cluster.topics.find(topic);
+    return found == cluster.topics.end() ? 1 : found->second.min_insync_replicas;
+  };
+  for (const BrokerId id : route.order) {
+    for (const auto& each : endangered_by_stop(*cluster.view, id, min_insync_replicas)) {
+      const std::string subject = subject_of_partition(each.name);
+      const char* const advice = each.is_always
+                                     ? "Add replicas with kafka-reassign-partitions.sh, or accept "
+                                       "the interruption."
+                                     : "Wait until all replicas are in sync.";
+      if (each.in_sync_left == 0)
+        problems.push_back(warning(
+            "offline-during-stop", subject,
+            fmt::format("The partition is offline while {} is stopped.", subject_of(id)), advice));
+      else
+        problems.push_back(warning("under-min-isr-during-stop", subject,
+                                   "While one of its brokers is stopped, the partition is below "
+                                   "min.insync.replicas and rejects producers with acks=all.",
+                                   advice));
+    }
+  }
+}
+
+void check_record_format(const std::string& subject, const TopicFacts& topic, const Intent& intent,
+                         const Route& route, Problems& problems) {
+  if (!topic.message_format || *topic.message_format >= kRecordFormat2Since) return;
+  if (route.protocol && *route.protocol >= kFormatIgnoredSince) return;
+  if (route.way == Way::live)
+    problems.push_back(
+        error("record-format", subject,
+              "message.format.version is below 0.11. Kafka keeps no leader epochs for such a "
+              "topic, so Quokka's followers cannot replicate it from a Kafka leader.",
+              "Run kafka-configs.sh --alter --topic NAME --add-config message.format.version=2.8. "
+              "The existing records stay readable. If log.message.format.version of the brokers is "
+              "as old, raise it too."));
+  else if (intent.is_back)
+    problems.push_back(warning(
+        "record-format", subject,
+        "message.format.version is below 0.11, but Quokka has stored new records in format 2. "
+        "Kafka reads them, but does not convert them for consumers older than 0.11.",
+        "If there are such consumers, raise message.format.version of the topic."));
+  else
+    problems.push_back(warning(
+        "record-format", subject,
+        "message.format.version is below 0.11. Quokka reads and compacts the existing records, "
+        "but stores new ones in format 2, and converts them for consumers older than 0.11.",
+        "Raise message.format.version, and log.message.format.version of the brokers, first."));
+}
+
+void check_topic_for_kafka(const std::string& subject, const TopicFacts& topic, KafkaRelease target,
+                           Problems& problems) {
+  for (const auto& [key, since] : kNewerTopicKeys)
+    if (target < since && topic.own_configs.contains(std::string(key)))
+      problems.push_back(error(
+          "topic-config", subject,
+          fmt::format("Kafka {} does not know the topic config {}.", target.str(), key),
+          fmt::format("Delete it with kafka-configs.sh --alter --topic NAME --delete-config {}, "
+                      "or go back to Kafka {} or later.",
+                      key, since.str())));
+}
+
+void check_topics(const ClusterFacts& cluster, const Intent& intent, const Route& route,
+                  Problems& problems) {
+  for (const auto& [name, topic] : cluster.topics) {
+    const std::string subject = "topic " + name;
+    check_record_format(subject, topic, intent, route, problems);
+    if (route.target) check_topic_for_kafka(subject, topic, *route.target, problems);
+    const auto remote = topic.own_configs.find("remote.storage.enable");
+    if (!intent.is_back && remote != topic.own_configs.end() && boolean_in(remote->second) == true)
+      problems.push_back(error("tiered-storage", subject,
+                               "The topic uses tiered storage, which Quokka cannot read.",
+                               "Disable tiered storage for the topic, or delete the topic."));
+  }
+}
+
+void check_groups_for_kafka(const ClusterFacts& cluster, KafkaRelease target, Problems& problems) {
+  for (const ConsumerProtocolGroup& group : cluster.consumer_protocol_groups) {
+    const std::string subject = "group " + group.id;
+    if (target < kSkipsUnknownRecordsSince)
+      problems.push_back(error(
+          "consumer-protocol", subject,
+          fmt::format("The group has used the consumer protocol. Kafka {} cannot load a partition "
+                      "of __consumer_offsets that contains its records.",
+                      target.str()),
+          fmt::format("Go back to Kafka {} or later.", kSkipsUnknownRecordsSince.str())));
+    else if (group.has_members)
+      problems.push_back(error(
+          "consumer-protocol", subject,
+          "The group uses the consumer protocol, which Kafka does not serve in ZooKeeper mode.",
+          "Restart its consumers with group.protocol=classic. They keep their offsets."));
+    else
+      problems.push_back(warning("consumer-protocol", subject,
+                                 "The group last used the consumer protocol, which Kafka does not "
+                                 "serve in ZooKeeper mode.",
+                                 "Set group.protocol=classic before its consumers start again."));
+  }
+}
+
+}  // namespace
+
+void check_cluster(const ClusterFacts& cluster, const Intent& intent, const Route& route,
+                   Problems& problems) {
+  check_health(cluster, intent, route, problems);
+  if (route.way == Way::live) check_stops(cluster, route, problems);
+  check_topics(cluster, intent, route, problems);
+  if (route.target) check_groups_for_kafka(cluster, *route.target, problems);
+  for (const BrokerFacts& broker : cluster.brokers) {
+    if (!intent.is_back && broker.kind == BrokerKind::kafka)
+      check_configs_for_quokka(broker, problems);
+    if (!route.target || broker.kind != BrokerKind::quokka) continue;
+    for (const Properties* configs : {&broker.static_configs, &broker.dynamic_configs})
+      check_configs_for_kafka(*configs, *route.target, subject_of(broker.id), problems);
+  }
+}
+
+}  // namespace quokka::preflight_tool
