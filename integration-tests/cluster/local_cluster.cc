@@ -84,6 +84,10 @@ std::string java_class_path() {
 
 }  // namespace
 
+std::string built_programs_directory() {
+  return std::filesystem::path(broker_program()).parent_path().string();
+}
+
 bool eventually(int timeout_ms, const std::function<bool()>& condition) {
   auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
   while (!condition()) {
@@ -195,12 +199,12 @@ void LocalCluster::write_broker_properties(int id) {
   const BrokerKeys own = options_.keys_of ? options_.keys_of(id, broker.port) : BrokerKeys();
   for (const BrokerKeys* more : {static_cast<const BrokerKeys*>(&options_.keys), &own, static_cast<const BrokerKeys*>(&broker.keys)})
     for (const auto& [key, value] : *more) keys[key] = value;
-  std::ofstream file(broker_directory(id) + "/server.properties");
+  std::ofstream file(properties_file(id));
   for (const auto& [key, value] : keys) file << key << '=' << value << '\n';
 }
 
 std::vector<std::string> LocalCluster::broker_command(int id) const {
-  const std::string properties = broker_directory(id) + "/server.properties";
+  const std::string properties = properties_file(id);
   if (!runs_kafka(id)) return joined(brokers_.at(id).place.enter, {broker_program(), properties});
   return joined(brokers_.at(id).place.enter,
                 {"/usr/bin/java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
@@ -213,6 +217,18 @@ void LocalCluster::start_broker(int id, const BrokerKeys& keys, const Child::Var
   std::filesystem::create_directories(broker_directory(id));
   write_broker_properties(id);
   broker.child.start(broker_command(id), broker_directory(id) + "/log", variables);
+}
+
+void LocalCluster::start_in_place(int id, bool as_kafka) {
+  Broker& broker = brokers_.at(id);
+  if (as_kafka) options_.kafka_brokers.insert(id);
+  else options_.kafka_brokers.erase(id);
+  std::vector<std::string> command = broker_command(id);
+  // A file of Kafka names no HTTP port, and the brokers of one machine cannot share the default.
+  if (!as_kafka)
+    command = joined(command, {"--override", "quokka.admin.host=" + broker.place.host, "--override",
+                               "quokka.admin.port=" + std::to_string(broker.admin_port)});
+  broker.child.start(command, broker_directory(id) + "/log");
 }
 
 std::string LocalCluster::page(int id, const std::string& path) const {

@@ -25,6 +25,9 @@ bool eventually(int timeout_ms, const std::function<bool()>& condition);
 // A port of the loopback address that nobody listens on, below those the kernel gives to clients. Not given twice by one process.
 int free_port();
 
+// The directory with the quokka-broker and quokka-tools that were built with this test.
+std::string built_programs_directory();
+
 using BrokerKeys = std::map<std::string, std::string>;
 
 // Where a server runs, if not simply on this host.
@@ -71,6 +74,10 @@ class LocalCluster {
 
   // Starts a broker, the first time with further keys of its own, and returns at once. `variables` are of this start only.
   void start_broker(int id, const BrokerKeys& keys = {}, const Child::Variables& variables = {});
+  // Starts Apache Kafka or Quokka in place of a stopped broker, and returns at once. The broker's
+  // file is not written again, so edits of it count.
+  void start_in_place(int id, bool as_kafka);
+  std::string properties_file(int id) const { return broker_directory(id) + "/server.properties"; }
   // It has registered and its logs are loaded: /health/ready says so, of Apache Kafka that it answers.
   void wait_until_ready(int id, int timeout_ms = ready_timeout_ms);
   bool is_ready(int id) const;

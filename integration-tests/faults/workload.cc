@@ -15,8 +15,13 @@ namespace {
 constexpr const char* socket_timeout_ms = "5000";
 constexpr int final_read_timeout_ms = 60'000;
 
+ClientKeys secured(ClientKeys keys, const WorkloadOptions& options) {
+  keys.insert(options.security_keys.begin(), options.security_keys.end());
+  return keys;
+}
+
 ClientKeys keys_of(const WorkloadOptions& options) {
-  ClientKeys keys = durable_producer_keys();
+  ClientKeys keys = secured(durable_producer_keys(), options);
   if (options.durability == Durability::all) return keys;
   keys["acks"] = "1";
   keys["enable.idempotence"] = "false";
@@ -123,7 +128,8 @@ class Workload::Consumer {
  private:
   void run() try {
     const WorkloadOptions& options = owner_.options_;
-    follow_topic(options.bootstrap, options.topic, options.partitions, with_debug({{"socket.timeout.ms", socket_timeout_ms}, {"check.crcs", "true"}}), owner_.enough_,
+    const ClientKeys keys = with_debug({{"socket.timeout.ms", socket_timeout_ms}, {"check.crcs", "true"}});
+    follow_topic(options.bootstrap, options.topic, options.partitions, secured(keys, options), owner_.enough_,
                  [this](RdKafka::Message& message) { polls_.push_back(polled_of(message)); });
   } catch (const std::exception& problem) {
     failure_ = problem.what();
@@ -168,7 +174,7 @@ History Workload::stop() {
   }
   history.consumers.push_back(consumer_->take_log());
   read_topic(options_.bootstrap, options_.topic, options_.partitions, RdKafka::Topic::OFFSET_BEGINNING,
-             [&](RdKafka::Message& message) { history.final_read.push_back(polled_of(message)); }, {{"check.crcs", "true"}}, final_read_timeout_ms);
+             [&](RdKafka::Message& message) { history.final_read.push_back(polled_of(message)); }, secured({{"check.crcs", "true"}}, options_), final_read_timeout_ms);
   return history;
 }
 

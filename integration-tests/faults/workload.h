@@ -27,6 +27,7 @@ struct WorkloadOptions {
   int records_per_s = 250;  // of each producer
   size_t record_bytes = 100;
   uint32_t run = 1;
+  ClientKeys security_keys;  // for TLS and SASL, of all clients
 };
 
 // When acknowledgements of a partition came. Any thread.

@@ -1,21 +1,24 @@
 <project>
-  <!-- The broker of Apache Kafka, the last version that knows ZooKeeper, its tool that compares replicas (of its tools' dependencies that one needs
+  <!-- The broker of Apache Kafka, by default the last version that knows ZooKeeper, its tool that compares replicas (of its tools' dependencies that one needs
        none but the broker's), and what writes its log lines. lay-out-kafka.sh copies the jars. -->
   <modelVersion>4.0.0</modelVersion>
   <groupId>quokka</groupId>
   <artifactId>mixed-test</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <properties>
+    <kafka.version>3.9.1</kafka.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
-      <version>3.9.1</version>
+      <version>${kafka.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
-      <version>3.9.1</version>
+      <version>${kafka.version}</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
