@@ -252,15 +252,18 @@ integration-test: integration-programs
 	@scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 mixed-program: all $(MIXED_TEST)
 RUN_MIXED_TEST = QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
+# The take-over tests also need these older releases.
+LAY_OUT_KAFKA := integration-tests/mixed/lay-out-kafka.sh build/kafka-tree 2.8.2 2.5.1
 mixed-test: mixed-program
-	@if why=$$(integration-tests/mixed/lay-out-kafka.sh build/kafka-tree); \
+	@if why=$$($(LAY_OUT_KAFKA)); \
 	then $(RUN_MIXED_TEST) --timeout 3600; \
 	else echo "mixed-test skipped: $$why"; fi
 # The form that CI runs. It fails if Kafka's jars cannot be fetched.
-SHORT_MIXED_TESTS := MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction
+SHORT_MIXED_TESTS := TakeOverTest. \
+  $(addprefix TwoQuokkaOneKafka/,MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction)
 short-mixed-test: mixed-program
-	@integration-tests/mixed/lay-out-kafka.sh build/kafka-tree
-	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=TwoQuokkaOneKafka/%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
+	@$(LAY_OUT_KAFKA)
+	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
 
 # `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
 # events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.
