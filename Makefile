@@ -365,5 +365,7 @@ tar: all $(PORTABLE_PROGRAMS)
 clean:
 	rm -rf build
 
+# A dependency file from ccache may name the headers of another clone, which may be gone by now.
+/%.h: ;
 -include $(PRECOMPILED:.gch=.d) $(TEST_PRECOMPILED:.gch=.d)
 -include $(patsubst %.o,%.d,$(foreach batch,$(BATCHES),$(call object_of,$(batch))) $(patsubst %.cc,$(OUT)/%.o,$(MAINS) $(FUZZERS) $(BENCHES)))
