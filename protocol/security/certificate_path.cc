@@ -1,10 +1,13 @@
 #include "protocol/security/certificate_path.h"
 
+#include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/predicate.hpp>
 
 #include "protocol/base/owned.h"
 #include "protocol/security/host_name_match.h"
@@ -24,6 +27,50 @@ bool has_extension_flag(X509* certificate, uint32_t flags) {
   return (X509_get_extension_flags(certificate) & flags) != 0;
 }
 
+// Explicit curve parameters, policy constraints and the resource extensions of RFC 3779.
+bool has_unusual_feature(const X509* certificate) {
+  int is_explicit = 0;
+  EVP_PKEY_get_int_param(X509_get0_pubkey(certificate),
+                         OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS, &is_explicit);
+  constexpr std::array kExtensions = {NID_policy_constraints, NID_sbgp_ipAddrBlock,
+                                      NID_sbgp_autonomousSysNum};
+  return is_explicit == 1 || std::ranges::any_of(kExtensions, [certificate](int extension) {
+           return X509_get_ext_by_NID(certificate, extension, -1) >= 0;
+         });
+}
+
+// Java takes a common name of one label, such as `admin`, for a DNS name. OpenSSL needs a dot.
+bool permits_single_label(const NAME_CONSTRAINTS& names, const std::string& label) {
+  if (label.empty() || !boost::all(label, boost::is_alnum() || boost::is_any_of("-"))) return true;
+  bool is_constrained = false;
+  for (int i = 0; i < sk_GENERAL_SUBTREE_num(names.permittedSubtrees); ++i) {
+    const GENERAL_NAME* const base = sk_GENERAL_SUBTREE_value(names.permittedSubtrees, i)->base;
+    if (base->type != GEN_DNS) continue;
+    const std::string_view permitted(
+        reinterpret_cast<const char*>(ASN1_STRING_get0_data(base->d.dNSName)),
+        static_cast<size_t>(ASN1_STRING_length(base->d.dNSName)));
+    if (permitted.empty() || boost::iequals(permitted, label)) return true;
+    is_constrained = true;
+  }
+  return !is_constrained;
+}
+
+bool is_valid_for_openssl(X509_STORE* trusted, X509* leaf, const std::vector<X509*>& others,
+                          const PathRules& rules) {
+  const Owned<STACK_OF(X509), free_certificate_stack> untrusted(sk_X509_new_null());
+  for (X509* const each : others) X509_add_cert(untrusted.get(), each, X509_ADD_FLAG_UP_REF);
+  const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
+  if (!check || X509_STORE_CTX_init(check.get(), trusted, leaf, untrusted.get()) != 1) return false;
+  if (rules.use != CertificateUse::any)
+    X509_STORE_CTX_set_default(check.get(),
+                               rules.use == CertificateUse::client ? "ssl_client" : "ssl_server");
+  X509_VERIFY_PARAM* const parameters = X509_STORE_CTX_get0_param(check.get());
+  X509_VERIFY_PARAM_set_auth_level(parameters, rules.security_level);
+  X509_VERIFY_PARAM_set_depth(parameters, kIntermediatesMax);
+  if (!rules.checks_time) X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_NO_CHECK_TIME);
+  return X509_verify_cert(check.get()) == 1 && permits_use(leaf, rules.use);
+}
+
 // A depth-first search from the leaf to a trust anchor. It links certificates by name, and
 // validates each complete path from the anchor downwards (RFC 5280, section 6.1).
 class PathSearch {
@@ -40,6 +87,9 @@ class PathSearch {
     if (!reaches_anchor()) return error_;
     return permits_use(leaf, rules_.use) ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
   }
+
+  // Whether verify() has rejected a path only for a feature that it leaves to OpenSSL.
+  bool needs_openssl() const { return needs_openssl_; }
 
  private:
   template <class Accepts>
@@ -98,10 +148,12 @@ class PathSearch {
     EVP_PKEY* const key = X509_get0_pubkey(issuer);
     if (--steps_left_ < 0 || key == nullptr || X509_verify(issued, key) != 1)
       return X509_V_ERR_CERT_SIGNATURE_FAILURE;
-    // 1 stands for basicConstraints. Other positive values are older marks, such as a self-signed
-    // certificate of version 1, which only an anchor may rely on.
+    // 1 stands for basicConstraints, and 3 for a self-signed certificate of version 1. Other
+    // positive values are older marks that Java rejects. Only an anchor may lack basicConstraints.
     const int ca_mark = X509_check_ca(issuer);
     if (ca_mark == 0 || (ca_mark != 1 && place + 1 != path_.size())) return X509_V_ERR_INVALID_CA;
+    if (ca_mark != 1 && ca_mark != 3) return leave_to_openssl(X509_V_ERR_INVALID_CA);
+    if (has_unusual_feature(issued)) return leave_to_openssl(X509_V_ERR_CERT_REJECTED);
     if (has_weak_key(issuer)) return X509_V_ERR_CA_KEY_TOO_SMALL;
     int digest_bits = 0;
     if (X509_get_signature_info(issued, nullptr, nullptr, &digest_bits, nullptr) != 1 ||
@@ -114,6 +166,11 @@ class PathSearch {
       return X509_cmp_current_time(X509_get0_notBefore(issued)) > 0 ? X509_V_ERR_CERT_NOT_YET_VALID
                                                                     : X509_V_ERR_CERT_HAS_EXPIRED;
     return check_constraints(place);
+  }
+
+  int leave_to_openssl(int error) {
+    needs_openssl_ = true;
+    return error;
   }
 
   // Applies the path length and name constraints of path_[place] to the certificates below it.
@@ -134,8 +191,11 @@ class PathSearch {
       if (const int error = NAME_CONSTRAINTS_check(each, names.get()); error != X509_V_OK)
         return error;
     }
-    return has_dns_names(path_.front()) ? X509_V_OK
-                                        : NAME_CONSTRAINTS_check_CN(path_.front(), names.get());
+    if (has_dns_names(path_.front())) return X509_V_OK;
+    const bool is_anchor = place + 1 == path_.size();
+    if (!is_anchor && !permits_single_label(*names, last_common_name(path_.front())))
+      return X509_V_ERR_PERMITTED_VIOLATION;
+    return NAME_CONSTRAINTS_check_CN(path_.front(), names.get());
   }
 
   int security_bits_min() const {
@@ -154,6 +214,7 @@ class PathSearch {
   int steps_left_ = kPathStepsMax;
   int error_ = X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
   bool has_specific_error_ = false;
+  bool needs_openssl_ = false;
 };
 
 }  // namespace
@@ -165,7 +226,11 @@ int verify_certificate_path(X509_STORE* trusted, X509* leaf, const std::vector<X
       X509_STORE_CTX_init(lookups.get(), trusted, leaf, nullptr) != 1)
     return X509_V_ERR_UNSPECIFIED;
   ERR_set_mark();
-  const int result = PathSearch(lookups.get(), others, rules).verify(leaf);
+  PathSearch search(lookups.get(), others, rules);
+  int result = search.verify(leaf);
+  if (result != X509_V_OK && search.needs_openssl() &&
+      is_valid_for_openssl(trusted, leaf, others, rules))
+    result = X509_V_OK;
   ERR_pop_to_mark();
   return result;
 }

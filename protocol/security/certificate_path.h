@@ -7,7 +7,9 @@
 //   - anyExtendedKeyUsage permits every use, and the extended key usage of a CA is ignored.
 //
 // Unlike Java, it rejects weak keys and digests, issuers that are not marked as CAs, and paths that
-// violate the constraints of their trust anchor. Revocation and policies are not checked.
+// violate the constraints of their trust anchor. Revocation and policies are not checked. A path
+// with a feature that Java rejects or that needs policies gets none of this leniency: OpenSSL
+// decides.
 #pragma once
 
 #include <string>

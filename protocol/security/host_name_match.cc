@@ -28,22 +28,6 @@ std::vector<std::string> dns_names_of(const X509* certificate) {
   return names;
 }
 
-// Java uses the last common name, which is the most specific one. Empty if there is none.
-std::string last_common_name(const X509* certificate) {
-  const X509_NAME* const subject = X509_get_subject_name(certificate);
-  int last = -1;
-  for (int next = -1; (next = X509_NAME_get_index_by_NID(subject, NID_commonName, next)) >= 0;)
-    last = next;
-  if (last < 0) return {};
-  unsigned char* utf8 = nullptr;
-  const int length =
-      ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, last)));
-  if (length < 0) return {};
-  std::string name(reinterpret_cast<const char*>(utf8), static_cast<size_t>(length));
-  OPENSSL_free(utf8);
-  return name;
-}
-
 // Returns the name in lower case with slashes for dots, because the * of fnmatch matches no slash.
 // Returns "" if the name has a character that host names and wildcards do not have.
 std::string labels_as_path(std::string name) {
@@ -67,6 +51,21 @@ bool matches_java_wildcard(const std::string& pattern, const std::string& host) 
 }
 
 }  // namespace
+
+std::string last_common_name(const X509* certificate) {
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  int last = -1;
+  for (int next = -1; (next = X509_NAME_get_index_by_NID(subject, NID_commonName, next)) >= 0;)
+    last = next;
+  if (last < 0) return {};
+  unsigned char* utf8 = nullptr;
+  const int length =
+      ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, last)));
+  if (length < 0) return {};
+  std::string name(reinterpret_cast<const char*>(utf8), static_cast<size_t>(length));
+  OPENSSL_free(utf8);
+  return name;
+}
 
 bool is_certificate_for(X509* certificate, std::string_view host) {
   const std::string bare = bare_host(host);

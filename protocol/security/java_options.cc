@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <array>
 #include <boost/algorithm/string/predicate.hpp>
+#include <cctype>
 #include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 namespace quokka {
 namespace {
@@ -118,25 +118,43 @@ bool has_password_credentials(const JaasEntry& entry) {
   return entry.module.ends_with(module_of("PLAIN")) || entry.module.ends_with(module_of("SCRAM"));
 }
 
+void add_java_properties(std::string_view options, bool has_quotes, Properties& properties) {
+  std::string word;
+  const auto end_word = [&] {
+    const size_t equals = std::min(word.find('='), word.size());
+    if (word.starts_with("-D"))
+      properties[word.substr(2, equals - 2)] = word.substr(std::min(equals + 1, word.size()));
+    word.clear();
+  };
+  char quote = 0;
+  for (const char c : options) {
+    if (has_quotes && (quote == 0 ? c == '"' || c == '\'' : c == quote)) {
+      quote = quote == 0 ? c : '\0';
+    } else if (quote == 0 && std::isspace(static_cast<unsigned char>(c)) != 0) {
+      end_word();
+    } else {
+      word += c;
+    }
+  }
+  end_word();
+}
+
 }  // namespace
 
 Properties java_properties_in(const std::string& options) {
   Properties properties;
-  std::istringstream words(options);
-  for (std::string word; words >> word;) {
-    if (!word.starts_with("-D")) continue;
-    const size_t equals = std::min(word.find('='), word.size());
-    properties[word.substr(2, equals - 2)] = word.substr(std::min(equals + 1, word.size()));
-  }
+  add_java_properties(options, false, properties);
   return properties;
 }
 
 Properties java_properties_of_environment(
     const std::function<const char*(const char* name)>& lookup) {
-  std::string options;
+  Properties properties;
+  // Java itself reads the variables that end in _OPTIONS, and removes their quotation marks.
   for (const char* name : kJvmOptionVariables)
-    if (const char* const value = lookup(name)) options += std::string(value) + " ";
-  return java_properties_in(options);
+    if (const char* const value = lookup(name))
+      add_java_properties(value, std::string_view(name).ends_with("_OPTIONS"), properties);
+  return properties;
 }
 
 Result<std::string> path_in_java_option(std::string_view value, const Properties& java_properties) {

@@ -75,6 +75,16 @@ TEST_F(JvmSecurityTest, LaterVariablesOverrideEarlierOnes) {
   EXPECT_EQ(java_properties_of_environment(lookup), (Properties{{"a", "1"}, {"b", "2"}}));
 }
 
+TEST_F(JvmSecurityTest, OnlyJavasOwnVariablesHaveQuotationMarks) {
+  const Properties variables = {{"JAVA_TOOL_OPTIONS", R"(-Da="x y" '-Db=it"s')"},
+                                {"KAFKA_OPTS", R"(-Dc="z")"}};
+  const auto lookup = [&](const char* name) {
+    return variables.contains(name) ? variables.at(name).c_str() : nullptr;
+  };
+  EXPECT_EQ(java_properties_of_environment(lookup),
+            (Properties{{"a", "x y"}, {"b", "it\"s"}, {"c", "\"z\""}}));
+}
+
 TEST_F(JvmSecurityTest, AJaasFileTakesValuesFromSystemProperties) {
   std::ofstream(path_) << R"(A { m required a="<${x}${/}${x}>" b="${{x}}" c="${x"; };)";
   Properties options = {{"java.security.auth.login.config", path_}};

@@ -44,13 +44,15 @@ std::string friendly_name(PKCS12_SAFEBAG* bag) {
   return text;
 }
 
+constexpr const char* kUnopenedPkcs12 = "it cannot be opened; is the password right?";
+
 Result<Pkcs12Bags> bags_of_pkcs12(std::string_view content, const std::string& password) {
   load_legacy_ciphers();
   const auto* begin = reinterpret_cast<const unsigned char*>(content.data());
   const Owned<PKCS12, PKCS12_free> store(
       d2i_PKCS12(nullptr, &begin, static_cast<long>(content.size())));
   if (!store) return invalid_config("it is not a PEM, PKCS12, JKS or JCEKS file");
-  const Error unopened = invalid_config("it cannot be opened; is the password right?");
+  const Error unopened = invalid_config(kUnopenedPkcs12);
   // PKCS12 has two encodings of an empty password.
   const char* secret = password.c_str();
   if (PKCS12_mac_present(store.get()) == 1 && PKCS12_verify_mac(store.get(), secret, -1) != 1) {
@@ -122,8 +124,12 @@ Result<std::vector<KeyEntry>> read_pkcs12_key_store(std::string_view content,
 }
 
 Result<std::vector<Certificate>> read_pkcs12_trust_store(std::string_view content,
-                                                         const std::string& password) {
+                                                         const std::string& password,
+                                                         bool may_be_empty) {
   const Result<Pkcs12Bags> bags = bags_of_pkcs12(content, password);
+  // Without a password, Java skips the encrypted certificates.
+  if (!bags && may_be_empty && password.empty() && bags.error().message == kUnopenedPkcs12)
+    return std::vector<Certificate>();
   if (!bags) return bags.error();
   std::set<std::string> key_ids;
   for (const PKCS12_SAFEBAG* bag : bags->keys) key_ids.insert(local_key_id(bag));
@@ -132,7 +138,7 @@ Result<std::vector<Certificate>> read_pkcs12_trust_store(std::string_view conten
   for (const PKCS12_SAFEBAG* bag : bags->certificates)
     if (is_marked_trusted(bag) || key_ids.contains(local_key_id(bag)))
       if (Certificate each{PKCS12_SAFEBAG_get1_cert(bag)}) trusted.push_back(std::move(each));
-  if (trusted.empty() && !bags->certificates.empty())
+  if (trusted.empty() && !bags->certificates.empty() && !may_be_empty)
     return invalid_config(
         "no certificate in this PKCS12 file is marked as trusted, so Kafka would trust none of "
         "them. Import the CA with keytool -importcert, or use its PEM file as the truststore");

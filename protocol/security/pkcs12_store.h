@@ -17,6 +17,7 @@ Result<std::vector<KeyEntry>> read_pkcs12_key_store(std::string_view content,
                                                     const std::string& key_password);
 // Returns the certificates that carry Java's trust attribute, and the certificate of each key.
 Result<std::vector<Certificate>> read_pkcs12_trust_store(std::string_view content,
-                                                         const std::string& password);
+                                                         const std::string& password,
+                                                         bool may_be_empty);
 
 }  // namespace quokka

@@ -249,9 +249,10 @@ class TlsContextMaker {
   }
 
   Status use_trusted() {
-    const auto read_file = [](const std::string& key, const TlsSettings& from) {
-      return read_store(key, from.truststore_location, [&from](const std::string& content) {
-        return read_trust_store(content, from.truststore_password);
+    const bool is_unused = is_server_ && settings_.client_auth == TlsSettings::ClientAuth::none;
+    const auto read_file = [is_unused](const std::string& key, const TlsSettings& from) {
+      return read_store(key, from.truststore_location, [&](const std::string& content) {
+        return read_trust_store(content, from.truststore_password, is_unused);
       });
     };
     Result<std::vector<Certificate>> certificates = std::vector<Certificate>();
@@ -261,7 +262,7 @@ class TlsContextMaker {
         return invalid_config("ssl.truststore.certificates: " + certificates.error().message);
     } else if (!settings_.truststore_location.empty()) {
       certificates = read_file("ssl.truststore.location", settings_);
-    } else if (is_server_ && settings_.client_auth == TlsSettings::ClientAuth::none) {
+    } else if (is_unused) {
       return {};
     } else if (!defaults_.truststore_location.empty()) {
       certificates = read_file("-Djavax.net.ssl.trustStore", defaults_);

@@ -252,6 +252,44 @@ TEST_F(TlsHandshake, InvalidPathsAreRejected) {
   EXPECT_EQ(rejection({"bob", "upper"}, {"root"}), "");
 }
 
+TEST_F(TlsHandshake, APathThatJavaRejectsMustSatisfyOpenSsl) {
+  const std::pair<std::string, std::string> signs_certificates = {"keyUsage", "keyCertSign"};
+  const std::pair<CertificateSpec, bool> anchors[] = {
+      {{.extensions = {signs_certificates}}, true},
+      {{.extensions = {signs_certificates}, .days = -1}, false},
+      {{.extensions = {{"nsCertType", "emailCA"}}}, false}};
+  for (const auto& [anchor, is_accepted] : anchors) {
+    issue("anchor", anchor);
+    issue("alice", {"anchor"});
+    EXPECT_EQ(rejection({"alice"}, {"anchor"}).empty(), is_accepted);
+  }
+  const std::pair<std::string, std::string> needs_policy = {"policyConstraints",
+                                                            "critical,requireExplicitPolicy:0"};
+  for (const std::string usage : {"clientAuth", "codeSigning"}) {
+    issue("middle", {"root", {kIsCa, needs_policy, {"extendedKeyUsage", usage}}});
+    issue("alice", {"middle"});
+    EXPECT_EQ(rejection({"alice", "middle"}, {"root"}).empty(), usage == "clientAuth");
+  }
+}
+
+TEST_F(TlsHandshake, TheNameConstraintsOfAnIntermediateCoverAPlainCommonName) {
+  issue("team", {"root", {kIsCa, {"nameConstraints", "permitted;DNS:team.test"}}});
+  issue("admin", {"team"});
+  issue("app.team.test", {"team"});
+  EXPECT_HAS(rejection({"admin", "team"}, {"root"}), "subtree");
+  EXPECT_EQ(rejection({"app.team.test", "team"}, {"root"}), "");
+  EXPECT_EQ(rejection({"admin"}, {"team"}), "") << "Java ignores the constraints of an anchor";
+}
+
+TEST_F(TlsHandshake, OnlyAnUnusedTruststoreMayHaveNothingToTrust) {
+  TlsSettings of_server = settings({"server"}, {});
+  // Java trusts no certificate of this store, because none is marked or paired with a key.
+  of_server.truststore_location = settings_with_keys({"root"}).keystore_location;
+  EXPECT_HAS(connect(of_server, settings({}, {"root"})), "marked as trusted");
+  of_server.client_auth = TlsSettings::ClientAuth::none;
+  EXPECT_EQ(connect(of_server, settings({}, {"root"})), "server -");
+}
+
 TEST_F(TlsHandshake, ManyCertificatesOfOneNameDoNotStallTheSearch) {
   Names chain;
   for (int i = 0; i < 40; ++i)

@@ -11,7 +11,7 @@
 namespace quokka {
 
 Result<std::vector<Certificate>> read_trust_store(std::string_view content,
-                                                  std::string_view password) {
+                                                  std::string_view password, bool may_be_empty) {
   if (content.size() > kStoreBytesMax) return invalid_config("it has more than 64 MiB");
   Result<std::vector<Certificate>> trusted = std::vector<Certificate>();
   if (is_java_key_store(content))
@@ -19,9 +19,10 @@ Result<std::vector<Certificate>> read_trust_store(std::string_view content,
   else if (is_pem(content))
     trusted = certificates_in_pem(content);
   else
-    trusted = read_pkcs12_trust_store(content, std::string(password));
+    trusted = read_pkcs12_trust_store(content, std::string(password), may_be_empty);
   ERR_clear_error();
-  if (trusted && trusted->empty()) return invalid_config("there is no certificate in it");
+  if (trusted && trusted->empty() && !may_be_empty)
+    return invalid_config("there is no certificate in it");
   return trusted;
 }
 

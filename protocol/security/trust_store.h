@@ -18,7 +18,9 @@ namespace quokka {
 
 // The result is never empty. An INVALID_CONFIG error describes the problem, and never shows the
 // password.
+// A store in which Java finds no certificate is an error, unless `may_be_empty` is set.
 Result<std::vector<Certificate>> read_trust_store(std::string_view content,
-                                                  std::string_view password);
+                                                  std::string_view password,
+                                                  bool may_be_empty = false);
 
 }  // namespace quokka
