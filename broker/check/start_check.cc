@@ -101,16 +101,26 @@ void check_zookeeper_security(StartCheck& check, bool has_jaas_file) {
   if (lacks_value(draft, "zookeeper.ssl.", "")) return;
   Properties java_properties = *jvm_properties();
   if (!has_jaas_file) java_properties.erase("java.security.auth.login.config");
-  const auto given = [&](const std::string& key) -> std::optional<std::string> {
-    // The user that this key needs may be in the JAAS file that cannot be read.
-    if (key == "zookeeper.set.acl" && !has_jaas_file) return std::nullopt;
-    return draft.sources.fixed.contains(key) ? draft.sources.effective(key) : std::nullopt;
+  const auto read_without = [&](std::string_view hidden) {
+    const auto given = [&](const std::string& key) -> std::optional<std::string> {
+      // The user that this key needs may be in a JAAS file that cannot be read, or in the keystore.
+      const bool may_lack_user =
+          !has_jaas_file ||
+          (!hidden.empty() && draft.sources.fixed.contains("zookeeper.ssl.keystore.location"));
+      if (key == "zookeeper.set.acl" && may_lack_user) return std::nullopt;
+      if (!hidden.empty() && key.starts_with(hidden)) return std::nullopt;
+      return draft.sources.fixed.contains(key) ? draft.sources.effective(key) : std::nullopt;
+    };
+    return security_of_zookeeper(given, java_properties);
   };
-  Result<ZookeeperSecurity> security = security_of_zookeeper(given, java_properties);
-  if (security)
+  if (Result<ZookeeperSecurity> security = read_without(""); security) {
     check.zookeeper = *std::move(security);
-  else
-    check.config.add(config_error("", security.error().message));
+    return;
+  }
+  // The reading stops at its first error, so it is repeated without the parts that come first.
+  for (const char* hidden : {"", "zookeeper.ssl.keystore.", "zookeeper.ssl."})
+    if (const Result<ZookeeperSecurity> security = read_without(hidden); !security)
+      check.config.add(config_error("", security.error().message));
 }
 
 }  // namespace

@@ -129,8 +129,12 @@ Status read_tls(const ZookeeperKeys& keys, ZookeeperSecurity& security) {
   security.tls_settings = *std::move(settings);
   Result<std::shared_ptr<const TlsContext>> context =
       TlsContext::make(security.tls_settings, TlsContext::Side::client);
-  if (!context)
-    return invalid_config("zookeeper.ssl.client.enable=true: " + context.error().message);
+  if (!context) {
+    const std::string& message = context.error().message;
+    return invalid_config(
+        (message.starts_with("ssl.") ? "zookeeper." : "zookeeper.ssl.client.enable=true: ") +
+        message);
+  }
   security.tls = std::make_shared<CurrentTls>(*std::move(context));
   return {};
 }
