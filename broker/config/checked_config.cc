@@ -28,6 +28,18 @@ std::string_view without_owner(std::string_view message) {
                                                                 : message;
 }
 
+// Returns what is wrong with the listeners if the keys of Kafka 2 apply, or "".
+std::string kafka2_listener_error(const ConfigDraft& draft) {
+  Properties derived = listeners_of_kafka2(draft.sources.fixed);
+  if (derived.empty() || !draft.has_listeners) return {};
+  for (const char* key : {"listeners", "advertised.listeners", "listener.security.protocol.map",
+                          "inter.broker.listener.name", "security.inter.broker.protocol",
+                          "control.plane.listener.name"})
+    if (const auto value = draft.sources.effective(key)) derived.try_emplace(key, *value);
+  const Result<Listeners> listeners = resolve_listeners(derived, draft.sources.fixed);
+  return listeners ? "" : listeners.error().message;
+}
+
 }  // namespace
 
 CheckedConfig::CheckedConfig(const std::string& path, const std::vector<std::string>& overrides) {
@@ -64,7 +76,7 @@ void CheckedConfig::add_remarks() {
     add_external(config_warning("", "The remaining keys were not checked for warnings"));
     return;
   }
-  for (std::string& text : kafka2_key_warnings(draft_.sources.fixed))
+  for (std::string& text : kafka2_key_warnings(draft_.sources.fixed, kafka2_listener_error(draft_)))
     add_remark("", std::move(text));
   for (ConfigProblem& remark : given_->remarks()) add(std::move(remark));
   if (!draft_.has_listeners) return;

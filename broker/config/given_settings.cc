@@ -169,12 +169,12 @@ std::vector<ConfigProblem> GivenSettings::remarks() const {
     if (!may_be_shown(name) || provided_.rejected.contains(name)) continue;
     const std::string setting = name + "=" + value;
     if (is_quoted(value)) remarks.push_back(config_warning(name, "the quotes in " + setting + " are taken as part of the value"));
-    if (has_trailing_comment(value))
+    const bool is_path = is_of_directories(name) || name == "zookeeper.connect";
+    if (has_trailing_comment(value) || (is_path && value.find('#') != std::string::npos))
       remarks.push_back(config_warning(
           name, "the comment in " + setting + " is taken as part of the value, as in Kafka. A comment needs a line of its own" +
-                    (is_of_directories(name) || name == "zookeeper.connect"
-                         ? ". If a broker has run with this value, its data is under that whole name: move the data before you change the value"
-                         : "")));
+                    (is_path ? ". If a broker has run with this value, its data is under that whole name: move the data before you change the value"
+                             : "")));
     const bool has_home = is_of_directories(name) && (trimmed(value).starts_with('~') || value.find(",~") != std::string::npos);
     const bool has_variable = value.find("${") != std::string::npos || (is_of_directories(name) && value.find('$') != std::string::npos);
     if (has_home || (has_variable && !provided_.written.contains(name)))

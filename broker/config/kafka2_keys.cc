@@ -61,7 +61,7 @@ Properties listeners_of_kafka2(const Properties& file) {
   return derived;
 }
 
-std::vector<std::string> kafka2_key_warnings(const Properties& file) {
+std::vector<std::string> kafka2_key_warnings(const Properties& file, std::string_view error) {
   std::vector<std::string> warnings;
   const Properties derived = listeners_of_kafka2(file);
   for (const std::string replacement : {"listeners", "advertised.listeners"}) {
@@ -71,12 +71,22 @@ std::vector<std::string> kafka2_key_warnings(const Properties& file) {
         names += (names.empty() ? "" : " and ") + std::string(key.old_name);
     if (names.empty()) continue;
     const auto line = derived.find(replacement);
-    warnings.push_back(
-        line == derived.end()
-            ? fmt::format("Kafka 3 removed {}, and {} takes precedence", names, replacement)
-            : fmt::format("Kafka 3 removed {}. Quokka obeys such keys only in a cluster that it "
-                          "took over from Kafka 2. To use this address in any cluster, write {}={}",
-                          names, replacement, line->second));
+    std::string text = "Kafka 3 removed " + names;
+    if (line == derived.end()) {
+      text += ", and " + replacement + " takes precedence";
+    } else if (!error.empty()) {
+      text += fmt::format(
+          ". In a cluster that Quokka took over from Kafka 2, these values would prevent the start "
+          "({}). Correct or delete them",
+          error);
+    } else {
+      text += fmt::format(
+          ". Quokka obeys such keys only in a cluster that it took over from Kafka 2. If the "
+          "broker "
+          "is meant to use this address, write {}={}. Otherwise delete them",
+          replacement, line->second);
+    }
+    warnings.push_back(std::move(text));
   }
   for (const ReplacedKey& key : kKafka2QuotaKeys)
     if (const auto value = kafka2_value(file, key.old_name))

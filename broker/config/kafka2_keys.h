@@ -16,7 +16,8 @@ bool is_kafka2_key(std::string_view name);
 // keys in `file`. A key that the file sets itself is left out, because it takes precedence.
 Properties listeners_of_kafka2(const Properties& file);
 
-// Returns warnings that say what to write instead of the old keys in `file`.
-std::vector<std::string> kafka2_key_warnings(const Properties& file);
+// Returns warnings that say what to write instead of the old keys in `file`. `error` is what is
+// wrong with the listeners that they stand for, or empty.
+std::vector<std::string> kafka2_key_warnings(const Properties& file, std::string_view error);
 
 }  // namespace quokka

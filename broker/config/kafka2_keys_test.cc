@@ -29,9 +29,11 @@ TEST(Kafka2Keys, WarningsPrintWhatToWrite) {
   using testing::HasSubstr;
   const Properties file = {
       {"host.name", "127.0.0.1"}, {"port", "9093"}, {"quota.producer.default", "1000"}};
-  EXPECT_THAT(kafka2_key_warnings(file),
+  EXPECT_THAT(kafka2_key_warnings(file, ""),
               testing::ElementsAre(HasSubstr("write listeners=PLAINTEXT://127.0.0.1:9093"),
                                    HasSubstr("--add-config producer_byte_rate=1000")));
+  EXPECT_THAT(kafka2_key_warnings({{"port", "abc"}}, "no port"),
+              testing::ElementsAre(HasSubstr("would prevent the start (no port)")));
 }
 
 TEST(Kafka2Keys, OldRecordFormatsAreFound) {
@@ -55,6 +57,23 @@ TEST(Kafka2Keys, TopicsGetNoConfigThatKafka2DoesNotKnow) {
   EXPECT_TRUE(check_new_topic_keys(of_2_3, {}, broker).ok());
   broker.fixed["inter.broker.protocol.version"] = "2.2";
   EXPECT_FALSE(check_new_topic_keys(of_2_3, {}, broker).ok());
+  broker.fixed["inter.broker.protocol.version"] = "3.7";
+  EXPECT_FALSE(check_new_topic_keys(newer, {}, broker).ok());
+}
+
+TEST(Kafka2Keys, TheRecordFormatOfATopicStaysOneThatKafkaAccepts) {
+  ConfigSources broker;
+  broker.fixed["inter.broker.protocol.version"] = "2.8";
+  const auto accepts = [&](const std::string& format, const Properties& before) {
+    return check_new_topic_keys({{"message.format.version", format}}, before, broker).ok();
+  };
+  EXPECT_FALSE(accepts("3.0", {}));
+  EXPECT_FALSE(accepts("0.10.2", {}));
+  EXPECT_TRUE(accepts("0.10.2", {{"message.format.version", "0.10.2"}}));
+  // A tool may write back what it has read.
+  const std::string described = effective_topic_settings({}, broker).at("message.format.version");
+  EXPECT_EQ(described, "2.8-IV1");
+  EXPECT_TRUE(accepts(described, {}));
 }
 
 }  // namespace

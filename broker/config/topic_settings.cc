@@ -4,12 +4,17 @@
 #include "broker/config/protocol_version.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/guard.h"
+#include "protocol/client/kafka_release.h"
 
 namespace quokka {
 namespace {
 
 constexpr std::string_view kBeforeMax = "message.timestamp.before.max.ms", kAfterMax = "message.timestamp.after.max.ms",
-                           kDifferenceMax = "message.timestamp.difference.max.ms";
+                           kDifferenceMax = "message.timestamp.difference.max.ms", kFormat = "message.format.version";
+
+std::string protocol_version_of(const ConfigSources& broker) {
+  return std::string(*full_protocol_version(*broker.effective("inter.broker.protocol.version")));
+}
 
 bool is_default(const Properties& settings, std::string_view name) {
   return settings.at(std::string(name)) == find_topic_key(name)->default_value;
@@ -30,7 +35,11 @@ Properties broker_defaults(const ConfigSources& broker) {
     settings[key.name] = value ? canonical_value(key, *value) : key.default_value;
   }
   // Records are of format 2 since protocol version 3.0, whatever the broker's key says.
-  settings["message.format.version"] = find_topic_key("message.format.version")->default_value;
+  std::string& format = settings[std::string(kFormat)];
+  if (const std::string version = protocol_version_of(broker); is_protocol_version_at_least(version, "3.0-IV1"))
+    format = find_topic_key(kFormat)->default_value;
+  else if (!is_protocol_version_at_least(version, *full_protocol_version(format)))
+    format = version;
   apply_timestamp_difference(settings);
   return settings;
 }
@@ -69,15 +78,20 @@ Status check_topic_overrides(const Properties& overrides, const ConfigSources& b
 }
 
 Status check_new_topic_keys(const Properties& overrides, const Properties& before, const ConfigSources& broker) {
-  const std::string version(*full_protocol_version(*broker.effective("inter.broker.protocol.version")));
-  if (is_protocol_version_at_least(version, "3.0-IV0")) return {};
+  const std::string version = protocol_version_of(broker);
+  if (version == kNewestProtocolVersion) return {};
+  const std::string at_version = " at inter.broker.protocol.version=" + version + ".";
   for (const auto& [name, value] : overrides) {
-    const bool is_of_kafka3 = name == kBeforeMax || name == kAfterMax || name.ends_with(".level") || name.starts_with("local.retention.") ||
-                              name.starts_with("remote.");
-    const bool is_too_new = is_of_kafka3 || (name == "max.compaction.lag.ms" && !is_protocol_version_at_least(version, "2.3-IV0"));
-    if (is_too_new && !before.contains(name))
-      return invalid_config("The topic config " + name + " is unknown to Kafka at inter.broker.protocol.version=" + version +
-                            ". Raise that version on all brokers to use it.");
+    const auto old = before.find(name);
+    const std::string_view release = release_of_topic_config(name);
+    if (old == before.end() && !release.empty() && !is_protocol_version_at_least(version, *full_protocol_version(release)))
+      return invalid_config("The topic config " + name + " is unknown to Kafka" + at_version + " Raise that version on all brokers to use it.");
+    if (name != kFormat || (old != before.end() && old->second == value)) continue;
+    const std::string_view format = *full_protocol_version(trimmed(value));
+    if (!is_protocol_version_at_least(version, format)) return invalid_config(name + "=" + value + " is too high" + at_version);
+    // Quokka's followers cannot replicate such a topic from a Kafka leader.
+    if (!is_protocol_version_at_least(format, "0.11.0-IV0") && !is_protocol_version_at_least(version, "3.0-IV1"))
+      return invalid_config(name + " must be 0.11.0 or higher" + at_version);
   }
   return {};
 }

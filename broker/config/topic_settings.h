@@ -14,8 +14,8 @@ namespace quokka {
 // INVALID_CONFIG with Kafka's sentence unless every name is known, every value valid, and they fit together and with the broker's settings.
 Status check_topic_overrides(const Properties& overrides, const ConfigSources& broker);
 
-// Rejects a key that is not among the overrides `before` and that Kafka 2 does not know, while the protocol version is that of Kafka 2. After
-// a roll back, Kafka would reject every later change of that topic's configs.
+// Rejects a change from the overrides `before` that Kafka at the cluster's protocol version could not handle after a roll back. It would reject
+// every later change of a topic with an unknown key, and would not start with an unknown message.format.version. The overrides are valid.
 Status check_new_topic_keys(const Properties& overrides, const Properties& before, const ConfigSources& broker);
 
 // The value of every topic key that is in force on this broker.

@@ -107,12 +107,13 @@ Result<BrokerConfig> ConfigSubsystem::config_from(const ConfigSources& sources) 
   return config;
 }
 
-Status ConfigSubsystem::complete_file(const std::string& protocol_version, bool is_from_kafka2) {
+Status ConfigSubsystem::complete_file(const std::string& protocol_version,
+                                      const znodes::ClusterVersion& cluster) {
   protocol_version_ = protocol_version;
-  is_from_kafka2_ = is_from_kafka2;
+  cluster_version_ = cluster;
   const Properties file = context_.configuration().get()->sources.fixed;
   for (const auto& [name, value] : listeners_of_kafka2(file)) {
-    if (is_from_kafka2) {
+    if (cluster.is_from_kafka2) {
       log_info("Using {}={}, because this cluster was taken over from Kafka 2", name, value);
     } else {
       log_warn("Not using {}={}, because this cluster was not taken over from Kafka 2", name,
@@ -125,7 +126,9 @@ Status ConfigSubsystem::complete_file(const std::string& protocol_version, bool 
 Properties ConfigSubsystem::completed(Properties file) const {
   if (protocol_version_ != kNewestProtocolVersion)
     file.try_emplace("inter.broker.protocol.version", protocol_version_);
-  if (is_from_kafka2_) file.merge(listeners_of_kafka2(file));
+  if (!cluster_version_.highest_version.empty())
+    file["quokka.protocol.version.highest"] = cluster_version_.highest_version;
+  if (cluster_version_.is_from_kafka2) file.merge(listeners_of_kafka2(file));
   return file;
 }
 

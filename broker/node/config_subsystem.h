@@ -9,6 +9,7 @@
 #include "broker/config/stored_settings.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/configs/config_store.h"
+#include "coord/znodes/cluster_version.h"
 
 namespace quokka {
 
@@ -28,7 +29,7 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   void load(StepDone done);
   // Adds what server.properties leaves to the cluster: the protocol version and, in a cluster that
   // was taken over from Kafka 2, the listeners that keys such as host.name stand for.
-  Status complete_file(const std::string& protocol_version, bool is_from_kafka2);
+  Status complete_file(const std::string& protocol_version, const znodes::ClusterVersion& cluster);
   // Reads the configs of all entities, reports each one, and follows changes from then on.
   void watch(StepDone done);
 
@@ -55,7 +56,7 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   std::unique_ptr<ConfigStore> store_;
   StoredSettings stored_;
   std::string protocol_version_;
-  bool is_from_kafka2_ = false;
+  znodes::ClusterVersion cluster_version_;
   bool is_watching_ = false;
   std::optional<Properties> postponed_file_;
   std::vector<std::string> logged_remarks_;

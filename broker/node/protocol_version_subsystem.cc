@@ -14,7 +14,8 @@ constexpr Duration kProbeBackoff = Duration::seconds(1);
 
 }  // namespace
 
-void ProtocolVersionSubsystem::settle(StepDone done) {
+void ProtocolVersionSubsystem::settle(const LogDirectories::Identity& on_disk, StepDone done) {
+  has_kafka3_log_directory_ = on_disk.has_directory_id;
   on_settled_ = std::move(done);
   // The registration of a Kafka broker that was killed disappears within a session timeout.
   give_up_at_ = context_.loop().now() + kProbeTimeout +
@@ -36,6 +37,7 @@ void ProtocolVersionSubsystem::read_evidence() {
     VersionFacts facts{std::nullopt, evidence->stored, evidence->traces, {}};
     if (context_.configuration().get()->sources.fixed.contains("inter.broker.protocol.version"))
       facts.given = context_.config().inter_broker_protocol_version;
+    facts.has_kafka3_log_directory = has_kafka3_log_directory_;
     facts.user_of_old_record_format = context_.topic_configs().user_of_old_record_format();
     probe_->ask(evidence->kafka_brokers,
                 [this, facts = std::move(facts)](std::vector<KafkaPeer> peers) mutable {
@@ -62,11 +64,17 @@ void ProtocolVersionSubsystem::adopt(const VersionChoice& choice, bool is_stored
     log_warn(
         "No Kafka broker is running, so the protocol version is only an estimate. Write the "
         "version that Kafka used into server.properties as inter.broker.protocol.version");
+  if (const std::string& highest = choice.to_store.highest_version;
+      !highest.empty() && highest != choice.in_force)
+    log_warn(
+        "A broker of this cluster has run with inter.broker.protocol.version={}. A lower version "
+        "does not undo what it has written, so an older Kafka may be unable to read the data",
+        highest);
   if (context_.config().consumer_protocol && !may_store_consumer_groups(choice.in_force))
     log_info(
         "The consumer group protocol (KIP-848) needs inter.broker.protocol.version=3.5 or later, "
         "because older Kafka brokers cannot load its records");
-  if (Status status = configs_.complete_file(choice.in_force, choice.to_store.is_from_kafka2);
+  if (Status status = configs_.complete_file(choice.in_force, choice.to_store);
       !status || is_stored)
     return on_settled_(std::move(status));
   store_cluster_version(context_.services().get<ZookeeperSession>(), choice.to_store,

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "broker/log/log_directories.h"
 #include "broker/peers/version_probe.h"
 #include "broker/subsystem/node_context.h"
 
@@ -21,7 +22,7 @@ class ProtocolVersionSubsystem final : public Subsystem {
 
   // A step of the start. It needs the dynamic configs, which may hold the credentials for other
   // brokers, and precedes everything that writes records or znodes in a versioned format.
-  void settle(StepDone done);
+  void settle(const LogDirectories::Identity& on_disk, StepDone done);
   void tick() override;
 
  private:
@@ -35,6 +36,7 @@ class ProtocolVersionSubsystem final : public Subsystem {
   std::unique_ptr<VersionProbe> probe_;
   StepDone on_settled_;
   MonoTime give_up_at_;
+  bool has_kafka3_log_directory_ = false;
   bool has_logged_wait_ = false;
   std::vector<BrokerId> checked_brokers_;
   bool is_checking_ = false;

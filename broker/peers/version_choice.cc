@@ -90,7 +90,15 @@ bool is_from_kafka2(const VersionFacts& facts, const std::string& in_force) {
   if (std::ranges::any_of(facts.peers, has_responded))
     return std::ranges::any_of(facts.peers, is_kafka2);
   if (facts.stored) return facts.stored->is_from_kafka2;
-  return !is_protocol_version_at_least(in_force, "3.0-IV0");
+  return !facts.has_kafka3_log_directory && !is_protocol_version_at_least(in_force, "3.0-IV0");
+}
+
+std::string highest_version(const VersionFacts& facts, const std::string& in_force) {
+  if (!facts.stored) return in_force;
+  std::string highest = in_force;
+  for (const std::string& each : {facts.stored->protocol_version, facts.stored->highest_version})
+    if (!each.empty() && is_protocol_version_at_least(each, highest)) highest = each;
+  return highest;
 }
 
 }  // namespace
@@ -155,6 +163,9 @@ Result<VersionChoice> choose_protocol_version(const VersionFacts& facts) {
   choice->to_store.protocol_version =
       lowest == nullptr ? choice->in_force
                         : lower_version(choice->in_force, version_of_peer(*lowest));
+  if (std::string highest = highest_version(facts, choice->in_force);
+      highest != choice->to_store.protocol_version)
+    choice->to_store.highest_version = std::move(highest);
   choice->to_store.is_from_kafka2 = is_from_kafka2(facts, choice->in_force);
   return choice;
 }

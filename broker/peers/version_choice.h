@@ -26,6 +26,7 @@ struct VersionFacts {
   ControllerTraces traces = ControllerTraces::none;
   std::vector<KafkaPeer> peers;
   std::string user_of_old_record_format{};  // the config that asks for format 0 or 1, if any
+  bool has_kafka3_log_directory = false;
 };
 
 struct VersionChoice {

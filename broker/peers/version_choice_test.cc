@@ -59,6 +59,24 @@ TEST(VersionChoice, OnlyTheFileRaisesTheStoredVersion) {
   EXPECT_EQ(choose_protocol_version(facts)->to_store, (znodes::ClusterVersion{"3.9-IV0", true}));
 }
 
+TEST(VersionChoice, ALoweredVersionRemembersTheHighestOne) {
+  VersionFacts facts;
+  facts.stored = {"3.9-IV0", false};
+  facts.given = "2.8-IV1";
+  facts.stored = choose_protocol_version(facts)->to_store;
+  EXPECT_EQ(facts.stored, (znodes::ClusterVersion{"2.8-IV1", false, "3.9-IV0"}));
+  facts.given = "3.0-IV1";
+  EXPECT_EQ(choose_protocol_version(facts)->to_store.highest_version, "3.9-IV0");
+}
+
+TEST(VersionChoice, TheLogDirectoryShowsThatAStoppedClusterRanKafka3) {
+  VersionFacts facts;
+  facts.given = "2.8-IV1";
+  EXPECT_TRUE(choose_protocol_version(facts)->to_store.is_from_kafka2);
+  facts.has_kafka3_log_directory = true;
+  EXPECT_FALSE(choose_protocol_version(facts)->to_store.is_from_kafka2);
+}
+
 TEST(VersionChoice, AnOlderKafkaBrokerLowersTheStoredVersion) {
   VersionFacts facts = facts_with({kafka_peer(1, "3.1", "3.1-IV0")});
   facts.stored = {"3.9-IV0", false};

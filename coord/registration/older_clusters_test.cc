@@ -57,7 +57,8 @@ TEST_F(OlderCluster, OnlyUnmarkedRegistrationsCountAsKafka) {
 TEST_F(OlderCluster, TheVersionIsStoredAlsoIfAResponseIsLost) {
   server_.put("/cluster", "");
   for (const znodes::ClusterVersion& version :
-       {znodes::ClusterVersion{"2.8-IV1", true}, znodes::ClusterVersion{"3.9-IV0", false}}) {
+       {znodes::ClusterVersion{"2.8-IV1", true},
+        znodes::ClusterVersion{"3.0-IV1", false, "3.9-IV0"}}) {
     bool is_stored = false;
     session_.lose_writes(1, true);
     store_cluster_version(session_, version, [&](const Status& done) { is_stored = done.ok(); });

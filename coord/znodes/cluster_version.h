@@ -16,6 +16,9 @@ struct ClusterVersion {
   // The cluster was taken over from Kafka 2. This stays set when the version is raised, so that
   // host.name and port go on working.
   bool is_from_kafka2 = false;
+  // The highest version that a broker has ever run with, if it is above `protocol_version`. The
+  // data may have its formats.
+  std::string highest_version{};
 
   bool operator==(const ClusterVersion&) const = default;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace quokka {
 namespace {
@@ -34,7 +35,27 @@ constexpr std::array<ReleaseMark, 18> kReleaseMarks = {{
     {"2.1", ApiKey::FETCH, 10},
 }};
 
+constexpr std::array<std::pair<std::string_view, std::string_view>, 11> kNewerTopicConfigs = {{
+    {"max.compaction.lag.ms", "2.3"},
+    {"local.retention.bytes", "3.0"},
+    {"local.retention.ms", "3.0"},
+    {"remote.storage.enable", "3.0"},
+    {"message.timestamp.after.max.ms", "3.6"},
+    {"message.timestamp.before.max.ms", "3.6"},
+    {"compression.gzip.level", "3.8"},
+    {"compression.lz4.level", "3.8"},
+    {"compression.zstd.level", "3.8"},
+    {"remote.log.copy.disable", "3.9"},
+    {"remote.log.delete.on.disable", "3.9"},
+}};
+
 }  // namespace
+
+std::string_view release_of_topic_config(std::string_view key) {
+  for (const auto& [name, release] : kNewerTopicConfigs)
+    if (name == key) return release;
+  return {};
+}
 
 std::string_view kafka_release(std::span<const ApiVersionsResponse::ApiVersion> apis) {
   for (const ReleaseMark& mark : kReleaseMarks) {

@@ -1,4 +1,4 @@
-// Tells the release of a Kafka broker from the API versions that it lists.
+// Tells the releases of Kafka apart, by their API versions and their topic configs.
 #pragma once
 
 #include <span>
@@ -11,5 +11,8 @@ namespace quokka {
 // Returns the newest release whose additions the broker has, such as "2.8", or "" if the broker is
 // older than Kafka 2.1.
 std::string_view kafka_release(std::span<const ApiVersionsResponse::ApiVersion> apis);
+
+// Returns the release that added a topic config, or "" if Kafka 2.1 has it or no release does.
+std::string_view release_of_topic_config(std::string_view key);
 
 }  // namespace quokka

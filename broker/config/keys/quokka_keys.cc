@@ -42,6 +42,9 @@ constexpr ConfigKey kQuokkaRows[] = {
      "broker, once no broker has joined for 10 seconds. It changes only the defaults of "
      "offsets.topic.replication.factor, transaction.state.log.replication.factor and "
      "transaction.state.log.min.isr."},
+    {"quokka.protocol.version.highest", text, nullptr, read_only, any_value, not_needed,
+     "The broker sets this key itself if inter.broker.protocol.version has been lowered. It tells "
+     "`quokka preflight` the highest version that the cluster has run with."},
     {"quokka.requests.in.flight.max", int32, "256", read_only, at_least(1), at_start(FIELD(BrokerConfig, quokka_requests_in_flight_max)),
      "Maximum number of in-flight requests per connection. At the limit, the broker stops "
      "reading from that connection."},

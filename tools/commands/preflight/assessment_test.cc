@@ -334,5 +334,29 @@ TEST_F(PreflightTest, RecoveryNeedsEveryBrokerAndReplica) {
   EXPECT_THAT(reason({1, 2, 3}), HasSubstr("no controller"));
 }
 
+TEST_F(PreflightTest, ARecordFormatAboveTheReleaseBlocksTheWayBack) {
+  go_back({2, 8}, std::nullopt);
+  topic().own_configs = {{"message.format.version", "2.8-IV1"}};
+  EXPECT_THAT(findings(), IsEmpty());
+  topic().own_configs = {{"message.format.version", "3.0"}};
+  EXPECT_THAT(findings(), ElementsAre("error topic-config: topic orders"));
+}
+
+TEST_F(PreflightTest, ALoweredProtocolVersionDoesNotReopenTheWayBack) {
+  go_back({2, 8}, std::nullopt);
+  broker(3).static_configs = {{"quokka.protocol.version.highest", "3.9-IV0"}};
+  EXPECT_THAT(findings(), ElementsAre("error protocol-version: cluster"));
+  intent_.target = {3, 5};
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(PreflightTest, LeftoverKeysOfKafka2MustGoIfKafka3HasItsProtocolVersion) {
+  add_file().configs = {{"listeners", "PLAINTEXT://:9092"}, {"advertised.host.name", "old"}};
+  run_all(BrokerKind::kafka, {2, 8}, {2, 8});
+  EXPECT_THAT(findings(), IsEmpty());
+  run_all(BrokerKind::kafka, {3, 4}, {2, 8});
+  EXPECT_THAT(findings(), ElementsAre("error config: /etc/server.properties"));
+}
+
 }  // namespace
 }  // namespace quokka::preflight_tool

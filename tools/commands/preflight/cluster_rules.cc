@@ -6,26 +6,12 @@
 
 #include "coord/causes/stop_safety.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/client/kafka_release.h"
 #include "tools/commands/preflight/config_rules.h"
 #include "tools/commands/preflight/findings.h"
 
 namespace quokka::preflight_tool {
 namespace {
-
-// The topic configs that Kafka added after 2.1.
-constexpr std::pair<std::string_view, KafkaRelease> kNewerTopicKeys[] = {
-    {"max.compaction.lag.ms", {2, 3}},
-    {"local.retention.bytes", {3, 0}},
-    {"local.retention.ms", {3, 0}},
-    {"remote.storage.enable", {3, 0}},
-    {"message.timestamp.after.max.ms", {3, 6}},
-    {"message.timestamp.before.max.ms", {3, 6}},
-    {"compression.gzip.level", {3, 8}},
-    {"compression.lz4.level", {3, 8}},
-    {"compression.zstd.level", {3, 8}},
-    {"remote.log.copy.disable", {3, 9}},
-    {"remote.log.delete.on.disable", {3, 9}},
-};
 
 constexpr KafkaRelease kRecordFormat2Since{0, 11};
 // From this protocol version on, Kafka ignores message.format.version (KIP-724).
@@ -124,14 +110,20 @@ void check_record_format(const std::string& subject, const TopicFacts& topic, co
 
 void check_topic_for_kafka(const std::string& subject, const TopicFacts& topic, KafkaRelease target,
                            Problems& problems) {
-  for (const auto& [key, since] : kNewerTopicKeys)
-    if (target < since && topic.own_configs.contains(std::string(key)))
-      problems.push_back(error(
-          "topic-config", subject,
-          fmt::format("Kafka {} does not know the topic config {}.", target.str(), key),
-          fmt::format("Delete it with kafka-configs.sh --alter --topic NAME --delete-config {}, "
-                      "or go back to Kafka {} or later.",
-                      key, since.str())));
+  for (const auto& [key, value] : topic.own_configs) {
+    const std::string remedy =
+        "Delete it with kafka-configs.sh --alter --topic NAME --delete-config " + key;
+    if (const auto since = parse_release(release_of_topic_config(key)); since && target < *since)
+      problems.push_back(
+          error("topic-config", subject,
+                fmt::format("Kafka {} does not know the topic config {}.", target.str(), key),
+                fmt::format("{}, or go back to Kafka {} or later.", remedy, since->str())));
+    if (key == "message.format.version" && parse_release(value) > target)
+      problems.push_back(
+          error("topic-config", subject,
+                fmt::format("Kafka {} does not start with {}={}.", target.str(), key, value),
+                remedy + "."));
+  }
 }
 
 void check_topics(const ClusterFacts& cluster, const Intent& intent, const Route& route,
@@ -171,6 +163,25 @@ void check_groups_for_kafka(const ClusterFacts& cluster, KafkaRelease target, Pr
   }
 }
 
+// Even a deleted group of the consumer protocol leaves records that an older Kafka cannot load.
+void check_lowered_version(const ClusterFacts& cluster, KafkaRelease target, Problems& problems) {
+  if (target >= kSkipsUnknownRecordsSince) return;
+  for (const BrokerFacts& broker : cluster.brokers) {
+    const auto found = broker.static_configs.find("quokka.protocol.version.highest");
+    if (found == broker.static_configs.end() || parse_release(found->second) <= target) continue;
+    problems.push_back(error(
+        "protocol-version", "cluster",
+        fmt::format("The cluster has run with the protocol version {}. If clients used its "
+                    "features, such as the consumer protocol, Kafka {} cannot load the offsets of "
+                    "any group in the same partition of __consumer_offsets.",
+                    found->second, target.str()),
+        "Go back to Kafka 3.5 or later. If you are sure that no client used them, remove "
+        "highest_version from the znode /cluster/quokka_protocol_version and restart the "
+        "brokers."));
+    return;
+  }
+}
+
 }  // namespace
 
 void check_cluster(const ClusterFacts& cluster, const Intent& intent, const Route& route,
@@ -178,7 +189,10 @@ void check_cluster(const ClusterFacts& cluster, const Intent& intent, const Rout
   check_health(cluster, intent, route, problems);
   if (route.way == Way::live) check_stops(cluster, route, problems);
   check_topics(cluster, intent, route, problems);
-  if (route.target) check_groups_for_kafka(cluster, *route.target, problems);
+  if (route.target) {
+    check_groups_for_kafka(cluster, *route.target, problems);
+    check_lowered_version(cluster, *route.target, problems);
+  }
   for (const BrokerFacts& broker : cluster.brokers) {
     if (!intent.is_back && broker.kind == BrokerKind::kafka)
       check_configs_for_quokka(broker, problems);

@@ -16,7 +16,7 @@ namespace quokka::preflight_tool {
 struct Account {
   std::string name;
   uid_t uid = 0;
-  std::vector<gid_t> groups;
+  std::vector<gid_t> groups;  // the first is the primary group
 };
 
 // Accepts a name or a number. A number needs no entry in /etc/passwd, as is common in containers.

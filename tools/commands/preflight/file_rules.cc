@@ -89,6 +89,27 @@ void check_file_in_cluster(const FileFacts& file, const ClusterFacts& cluster, c
             "version into the file, or finish the upgrade first."));
 }
 
+// With no Kafka broker left to ask, a protocol version of Kafka 2 makes Quokka obey these keys.
+void check_keys_of_kafka2(const FileFacts& file, const ClusterFacts& cluster, const Route& route,
+                          Problems& problems) {
+  constexpr KafkaRelease kKafka3{3, 0};
+  const auto is_kafka3 = [&](const BrokerFacts& broker) {
+    return broker.kind == BrokerKind::kafka && broker.release >= kKafka3;
+  };
+  if (!route.protocol || *route.protocol >= kKafka3 ||
+      std::ranges::none_of(cluster.brokers, is_kafka3))
+    return;
+  for (const std::string key : {"host.name", "port", "advertised.host.name", "advertised.port"}) {
+    const char* const newer = key.starts_with("advertised.") ? "advertised.listeners" : "listeners";
+    if (file.configs.contains(key) && !file.configs.contains(newer))
+      problems.push_back(error("config", file.path,
+                               "Kafka 3 ignores " + key +
+                                   ", but Quokka may obey it at this protocol version, and would "
+                                   "then use another address.",
+                               "Delete the key."));
+  }
+}
+
 }  // namespace
 
 bool needs_new_owner(const DirectoryFacts& directory, const Intent& intent) {
@@ -118,7 +139,9 @@ void check_file(const Facts& facts, const Intent& intent, const Route& route, Pr
     check_permissions(directory, intent, problems);
     check_identity(directory, facts, problems);
   }
-  if (facts.cluster) check_file_in_cluster(file, *facts.cluster, route, problems);
+  if (!facts.cluster) return;
+  check_file_in_cluster(file, *facts.cluster, route, problems);
+  if (!intent.is_back) check_keys_of_kafka2(file, *facts.cluster, route, problems);
 }
 
 }  // namespace quokka::preflight_tool

@@ -1,12 +1,15 @@
 #include "tools/commands/preflight/file_survey.h"
 
 #include <fcntl.h>
+#include <grp.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/split.hpp>
 #include <boost/json.hpp>
 #include <cerrno>
 #include <cstdlib>
@@ -23,16 +26,23 @@ namespace {
 constexpr size_t kCheckOutputBytesMax = 16 << 20;
 constexpr int kCheckSilenceMsMax = 120'000;
 
-// Without a directory in the result, the program is searched in PATH.
+// Searches QUOKKA_BIN, the directory of this program and PATH. Returns "" if there is none.
 std::string broker_program() {
-  const std::string name = "quokka-broker";
-  const char* const given = std::getenv("QUOKKA_BIN");
+  const auto variable = [](const char* name) {
+    const char* const value = std::getenv(name);
+    return std::string(value != nullptr ? value : "");
+  };
   std::error_code ignored;
-  const std::string own = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();
-  for (const std::string& directory : {std::string(given != nullptr ? given : ""), own})
-    if (!directory.empty() && ::access((directory + "/" + name).c_str(), X_OK) == 0)
-      return directory + "/" + name;
-  return name;
+  std::vector<std::string> directories;
+  boost::split(directories, variable("PATH"), boost::is_any_of(":"));
+  directories.insert(directories.begin(),
+                     {variable("QUOKKA_BIN"),
+                      std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path()});
+  for (const std::string& directory : directories) {
+    std::string path = directory + "/quokka-broker";
+    if (!directory.empty() && ::access(path.c_str(), X_OK) == 0) return path;
+  }
+  return {};
 }
 
 Result<std::string> read_to_end(int descriptor) {
@@ -51,26 +61,63 @@ Result<std::string> read_to_end(int descriptor) {
   return invalid_config("its output is too long");
 }
 
-// Returns the standard output of the check. Its standard error is ours.
-Result<std::string> run_check(std::string path) {
+bool become(const Account& user) {
+  return ::setgroups(user.groups.size(), user.groups.data()) == 0 &&
+         ::setgid(user.groups.empty() ? user.uid : user.groups.front()) == 0 &&
+         ::setuid(user.uid) == 0;
+}
+
+// Returns the standard output of the check, which runs as `user` unless that is null. Its standard
+// error is ours.
+Result<std::string> run_check(std::vector<std::string> words, const Account* user) {
+  words.insert(words.begin(), {broker_program(), "--check", "--json"});
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  // The program is opened first, because the other user may be unable to enter its directory.
+  const int program = ::open(arguments[0], O_RDONLY | O_CLOEXEC);
+  if (program < 0) return invalid_config(std::strerror(errno));
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return invalid_config(std::strerror(errno));
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-  std::string program = broker_program(), check = "--check", json = "--json";
-  char* const words[] = {program.data(), check.data(), json.data(), path.data(), nullptr};
-  pid_t child = 0;
-  const int failure = ::posix_spawnp(&child, program.c_str(), &actions, nullptr, words, environ);
-  ::posix_spawn_file_actions_destroy(&actions);
+  const pid_t child = ::pipe2(ends, O_CLOEXEC) == 0 ? ::fork() : -1;
+  if (child == 0) {
+    if (::dup2(ends[1], STDOUT_FILENO) >= 0 && (user == nullptr || become(*user)))
+      ::fexecve(program, arguments.data(), environ);
+    ::_exit(1);
+  }
+  const int failure = errno;
+  ::close(program);
+  if (child < 0) return invalid_config(std::strerror(failure));
   ::close(ends[1]);
-  Result<std::string> output =
-      failure == 0 ? read_to_end(ends[0]) : invalid_config(std::strerror(failure));
+  Result<std::string> output = read_to_end(ends[0]);
   ::close(ends[0]);
-  if (failure != 0) return output;
   if (!output) ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);
   return output;
+}
+
+// Adds the errors that only the broker's user gets, such as a keystore that it cannot read. Those
+// of the log directories are left to their own survey, because the steps may change their owner.
+void check_as_user(const std::vector<std::string>& words, const Account& user, Facts& facts) {
+  if (user.uid == ::geteuid()) return;
+  FileFacts& file = *facts.file;
+  FileFacts of_user;
+  const Result<std::string> output =
+      ::geteuid() == 0 ? run_check(words, &user) : invalid_config("only root can change the user");
+  if (!output || !take_check_output(*output, of_user)) {
+    facts.gaps.push_back({file.path,
+                          "Whether the user " + user.name +
+                              " can read this file, its keystores and its JAAS file is not known.",
+                          "Run `quokka-broker --check` as that user."});
+    return;
+  }
+  for (FileProblem& each : of_user.problems) {
+    const bool is_known = std::ranges::any_of(
+        file.problems, [&](const FileProblem& known) { return known.message == each.message; });
+    if (is_known || each.severity != Severity::error || each.key.starts_with("log.dir")) continue;
+    each.message = "For the user " + user.name + ": " + each.message;
+    file.problems.push_back(std::move(each));
+  }
 }
 
 bool begins_with_byte_order_mark(const std::string& path) {
@@ -117,7 +164,8 @@ Result<std::optional<std::vector<std::string>>> take_check_output(std::string_vi
   return directories;
 }
 
-Status survey_file(const std::string& path, const std::optional<Account>& user, Facts& facts) {
+Status survey_file(const std::string& path, const std::vector<std::string>& overrides,
+                   const std::optional<Account>& user, Facts& facts) {
   const Result<std::string> text = text_of_file("config", path);
   if (!text) return text.error();
   FileFacts& file = facts.file.emplace();
@@ -127,7 +175,13 @@ Status survey_file(const std::string& path, const std::optional<Account>& user, 
   // The check reports a file that cannot be parsed.
   if (const Result<Properties> configs = parse_properties(*text)) file.configs = *configs;
 
-  const Result<std::string> output = run_check(file.path);
+  std::vector<std::string> words{file.path};
+  for (const std::string& each : overrides) {
+    words.insert(words.end(), {"--override", each});
+    if (const size_t equals = each.find('='); equals != std::string::npos)
+      file.configs[each.substr(0, equals)] = each.substr(equals + 1);
+  }
+  const Result<std::string> output = run_check(words, nullptr);
   const auto directories = output ? take_check_output(*output, file) : output.error();
   if (!directories) {
     facts.gaps.push_back(
@@ -157,6 +211,9 @@ Status survey_file(const std::string& path, const std::optional<Account>& user, 
         file.broker_id = BrokerId(*number);
     file.directories.push_back(*std::move(directory));
   }
+  const std::optional<Account> broker_user =
+      user || file.directories.empty() ? user : find_account(file.directories.front().user);
+  if (broker_user) check_as_user(words, *broker_user, facts);
   return {};
 }
 

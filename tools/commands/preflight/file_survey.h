@@ -12,8 +12,9 @@
 namespace quokka::preflight_tool {
 
 // Sets `facts.file`, and adds a gap for each part that could not be examined. Fails if the file
-// cannot be read. survey_directory describes `user`.
-Status survey_file(const std::string& path, const std::optional<Account>& user, Facts& facts);
+// cannot be read. `overrides` have the form key=value. survey_directory describes `user`.
+Status survey_file(const std::string& path, const std::vector<std::string>& overrides,
+                   const std::optional<Account>& user, Facts& facts);
 
 // Copies the output of `quokka-broker --check --json` to `file`, and returns the log directories.
 // They are nullopt if errors in the file hide them. Pure.

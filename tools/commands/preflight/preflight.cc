@@ -29,6 +29,8 @@ ToolUsage usage() {
         "Properties file with client configs, such as those for TLS and SASL."},
        {"config", Argument::TEXT,
         "The server.properties of a broker on this machine. Its log directories are checked too."},
+       {"override", Argument::TEXTS,
+        "With --config: a key=value that the broker is started with. It can be repeated."},
        {"user", Argument::TEXT,
         "With --config: the user who will run the broker. The default is the current user, or for "
         "root the owner of each log directory."},
@@ -59,6 +61,7 @@ std::optional<std::string> mistake_in(const Options& options) {
       {"command-config", "bootstrap-server"},
       {"wait-for-brokers", "bootstrap-server"},
       {"timeout-ms", "wait-for-brokers"},
+      {"override", "config"},
       {"user", "config"}};
   for (const auto& [option, needed] : kNeeds)
     if (options.has(option) && !options.has(needed))
@@ -115,7 +118,8 @@ int start(const std::vector<std::string>& arguments) {
   Facts facts;
   if (const auto path = options.text("config")) {
     const auto user = intent.user.empty() ? std::nullopt : find_account(intent.user);
-    if (const Status read = survey_file(*path, user, facts); !read) return refuse(read.error());
+    const Status read = survey_file(*path, options.texts("override"), user, facts);
+    if (!read) return refuse(read.error());
   }
   if (client) survey_cluster(*client, intent, facts);
   const Assessment assessment = assess(facts, intent);
