@@ -89,8 +89,10 @@ TEST_F(EntryPointTest, IncompleteSecurityAndKraftAreRejected) {
               AllOf(HasSubstr("kafka.keystore.jks"), HasSubstr("KAFKA_INTER_BROKER_PASSWORD")));
   EXPECT_THAT(rejection("KAFKA_CFG_LISTENERS=PLAINTEXT://:1,SASL_PLAINTEXT://:2"),
               HasSubstr("no default password"));
-  EXPECT_THAT(rejection("KAFKA_LISTENERS=SSL://:1\nKAFKA_SSL_KEY_CREDENTIALS=missing"),
-              HasSubstr("/etc/kafka/secrets/missing"));
+  EXPECT_THAT(rejection("KAFKA_LISTENERS=SSL://:1\nKAFKA_SSL_KEY_CREDENTIALS=hush"),
+              AllOf(HasSubstr("KAFKA_SSL_KEY_CREDENTIALS names in /etc/kafka/secrets"),
+                    Not(HasSubstr("hush"))));
+  EXPECT_THAT(rejection("KAFKA_CLIENT_PASSWORDS_FILE=hush"), Not(HasSubstr("hush")));
   EXPECT_THAT(rejection("ALLOW_PLAINTEXT_LISTENER=no"), HasSubstr("no listener uses TLS or SASL"));
   EXPECT_THAT(rejection("KAFKA_ZOOKEEPER_PROTOCOL=TLS"), HasSubstr("SASL_SSL"));
   EXPECT_THAT(rejection("BROKER_ID_COMMAND=false"), HasSubstr("BROKER_ID_COMMAND"));
@@ -104,6 +106,111 @@ TEST_F(EntryPointTest, BitnamisMountedFileReplacesTheVariables) {
   EXPECT_THAT(configs("KAFKA_CFG_NUM_PARTITIONS=3"),
               HasSubstr("Ignoring KAFKA_CFG_NUM_PARTITIONS"));
   EXPECT_THAT(rejection("KAFKA_CFG_SSL_CLIENT_AUTH=required"), HasSubstr("differs from"));
+}
+
+TEST_F(EntryPointTest, BitnamisFilesAreFoundWhereItsImageFindsThem) {
+  container.write("/bitnami/kafka/conf/server.properties", "num.partitions=4");
+  EXPECT_THAT(rejection(""), HasSubstr("conf/server.properties would be ignored"));
+  container.write("/opt/bitnami/kafka/conf/server.properties", "num.partitions=2");
+  container.write("/opt/bitnami/kafka/conf/kafka_jaas.conf", "");
+  EXPECT_THAT(configs("KAFKA_CFG_NUM_PARTITIONS=3"),
+              AllOf(HasSubstr("/opt/bitnami/kafka/conf/server.properties --"),
+                    HasSubstr("/conf/kafka_jaas.conf\n"), Not(has("num.partitions=3"))));
+  container.write("/mine/server.properties", "num.partitions=5");
+  EXPECT_THAT(configs("KAFKA_MOUNTED_CONF_DIR=@ROOT@/mine/"),
+              HasSubstr("/mine/server.properties --"));
+  for (const std::string name : {"KAFKA_MOUNTED_CONF_DIR", "KAFKA_CONF_FILE", "KAFKA_DATADIR"})
+    EXPECT_THAT(rejection(name + "=@ROOT@/missing"), HasSubstr(name));
+  configs("KAFKA_CERTS_DIR=@ROOT@/opt/bitnami/kafka/config/certs");
+  container.write("/options", "-Da=b\n");
+  EXPECT_THAT(configs("KAFKA_OPTS_FILE=@ROOT@/options\nJAVA_TOOL_OPTIONS_FILE=@ROOT@/options"),
+              HasSubstr("options: -Da=b|-Da=b"));
+}
+
+TEST_F(EntryPointTest, ClientCertificatesAreNotGuessedWhereBitnamisReleasesDiffer) {
+  container.write("/opt/bitnami/kafka/config/certs/kafka.keystore.jks", "");
+  container.write("/opt/bitnami/kafka/config/certs/kafka.truststore.jks", "");
+  container.write("/other.jks", "other");
+  const std::string named =
+      "KAFKA_CFG_LISTENERS=CLIENT://:1\nKAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SSL\n";
+  const std::string other = "KAFKA_CFG_LISTENERS=SSL://:1\n";
+  for (const std::string& variables :
+       {named + "KAFKA_SSL_CLIENT_AUTH=none", named + "KAFKA_CFG_SSL_CLIENT_AUTH=requested", other,
+        other + "KAFKA_SSL_CLIENT_AUTH=none",
+        other + "KAFKA_CFG_SSL_CLIENT_AUTH=required\nKAFKA_TLS_CLIENT_AUTH=none"})
+    EXPECT_THAT(rejection(variables), HasSubstr("KAFKA_TLS_CLIENT_AUTH")) << variables;
+  EXPECT_THAT(configs(named), has("ssl.client.auth=required"));
+  EXPECT_THAT(configs(named + "KAFKA_TLS_CLIENT_AUTH=none"), has("ssl.client.auth=none"));
+  EXPECT_THAT(configs(other + "KAFKA_CFG_SSL_CLIENT_AUTH=none"), has("ssl.client.auth=none"));
+  EXPECT_THAT(rejection(named + "KAFKA_CFG_SSL_TRUSTSTORE_LOCATION=@ROOT@/other.jks"),
+              HasSubstr("KAFKA_TLS_TRUSTSTORE_FILE"));
+}
+
+TEST_F(EntryPointTest, AClientWithTheNameOfTheBrokersUserIsReported) {
+  const std::string client = R"(
+      KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1
+      KAFKA_CFG_SASL_ENABLED_MECHANISMS=PLAIN
+      KAFKA_CLIENT_USER=user
+      KAFKA_CLIENT_PASSWORD=hush,1
+  )";
+  for (const char* more :
+       {"", "KAFKA_INTER_BROKER_PASSWORD=other",
+        "KAFKA_INTER_BROKER_PASSWORD=other\nKAFKA_CFG_SASL_ENABLED_MECHANISMS=SCRAM-SHA-256"})
+    EXPECT_THAT(rejection(client + more),
+                AllOf(HasSubstr("KAFKA_INTER_BROKER_USER"), Not(HasSubstr("hush"))));
+  for (const char* more : {"KAFKA_INTER_BROKER_PASSWORD=hush,1",
+                           "KAFKA_INTER_BROKER_PASSWORD=other\nKAFKA_INTER_BROKER_USER=broker"})
+    EXPECT_THAT(configs(client + more), HasSubstr(R"("user_user"="hush,1")"));
+}
+
+TEST_F(EntryPointTest, AStrayVariableOfBitnamiDoesNotSilentlyChangeTheListeners) {
+  const std::string host = "KAFKA_ADVERTISED_HOST_NAME=host\nKAFKA_ADVERTISED_PORT=1\n";
+  EXPECT_THAT(configs(host + "KAFKA_CFG_NUM_PARTITIONS=2"),
+              has("advertised.listeners=PLAINTEXT://host:1"));
+  EXPECT_THAT(configs(host + "KAFKA_CFG_ZOOKEEPER_CONNECT=zookeeper"),
+              HasSubstr("Ignoring KAFKA_ADVERTISED_HOST_NAME"));
+  const std::string stray = "ALLOW_PLAINTEXT_LISTENER=yes\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://";
+  EXPECT_THAT(configs(stray + "localhost:29092"), has("listeners=PLAINTEXT://0.0.0.0:29092"));
+  EXPECT_THAT(configs(stray + "host:29092"), HasSubstr("set KAFKA_LISTENERS=PLAINTEXT://:29092"));
+}
+
+TEST_F(EntryPointTest, AnEmptyAnonymousVolumeInsideAMountedOneNeedsADecision) {
+  const std::string parent = "8 1 8:1 /volumes/named/_data /var/lib/kafka rw\n";
+  const std::string anonymous =
+      "9 8 8:1 /volumes/" + std::string(64, 'a') + "/_data /var/lib/kafka/data rw\n";
+  container.write("/proc/self/mountinfo", "1 0 0:9 / / rw\n" + parent + anonymous);
+  const auto uses_it = has("log.dirs=@ROOT@/var/lib/kafka/data");
+  for (const char* variables : {"", "KAFKA_LOG_DIRS=@ROOT@/tmp/a,@ROOT@/var/lib/kafka/data/"})
+    EXPECT_THAT(rejection(variables), AllOf(HasSubstr("KAFKA_LOG_DIRS=/mnt/kafka/data."),
+                                            HasSubstr("QUOKKA_NEW_BROKER=yes")));
+  EXPECT_THAT(configs("QUOKKA_NEW_BROKER=yes"), uses_it);
+  EXPECT_THAT(rejection("QUOKKA_NEW_BROKER=yes"), HasSubstr("an earlier container kept its data"));
+  leave_data("/var/lib/kafka/data", 1);
+  EXPECT_THAT(configs(""), uses_it);
+  std::filesystem::remove(container.expand("@ROOT@/var/lib/kafka/data/meta.properties"));
+  container.write("/proc/self/mountinfo", anonymous);
+  EXPECT_THAT(configs("KAFKA_LOG_DIRS=@ROOT@/var/lib/kafka/data"), uses_it);
+}
+
+TEST_F(EntryPointTest, NamesAndValuesDecideWhatLooksLikeSecurity) {
+  configs(R"(KAFKA_ALLOW_AUTO_CREATE_TOPICS=true
+             KAFKA_CONFLUENT_SECURITY_EVENT_LOGGER_EXPORTER_KAFKA_TOPIC_REPLICAS=1
+             KAFKA_INTER_BROKER_PROTOCOL=PLAINTEXT
+             KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.ssl=false
+             KAFKA_OTHER_OPTS=-Xmx1G)");
+  for (const std::string variable :
+       {"KAFKA_INTER_BROKER_PROTOCOL=SSL", "KAFKA_JAAS_OPTS=-Da=b", "KAFKA_KRB5_CONF=/a",
+        "KAFKA_JAVA_OPTS=-Djava.security.auth.login.config=/a", "KAFKA_STORE=/a.jks"})
+    EXPECT_THAT(rejection(variable), HasSubstr(variable.substr(0, variable.find('='))));
+}
+
+TEST_F(EntryPointTest, InitScriptsMayExitAndCommandsGiveTheNodeId) {
+  container.write("/docker-entrypoint-initdb.d/a.sh", "export KAFKA_NUM_PARTITIONS=2\nexit 0\n");
+  container.write("/docker-entrypoint-initdb.d/b.sh", "unset KAFKA_BROKER_RACK\n");
+  EXPECT_THAT(configs("KAFKA_BROKER_RACK=a\nKAFKA_NODE_ID_COMMAND=echo 7\nCUSTOM_INIT_SCRIPT=exit"),
+              AllOf(has("num.partitions=2"), has("node.id=7"), Not(HasSubstr("broker.rack"))));
+  EXPECT_THAT(rejection("CUSTOM_INIT_SCRIPT=exit 3"), HasSubstr("failed with status 3"));
+  EXPECT_THAT(rejection("CUSTOM_INIT_SCRIPT=exec true"), HasSubstr("ended with exec"));
 }
 
 TEST_F(EntryPointTest, BitnamisZookeeperVariablesBecomeALoginAndTls) {

@@ -141,7 +141,7 @@ TEST_F(InstallationsTest, WurstmeisterWithAHostNameAndTopicsKeepsItsDataAndId) {
       KAFKA_ZOOKEEPER_CONNECT=@ZOOKEEPER@
       KAFKA_ADVERTISED_HOST_NAME=127.0.0.2
       KAFKA_PORT=@PORT1@
-      KAFKA_CREATE_TOPICS=orders:3:1,users:1:1:compact
+      KAFKA_CREATE_TOPICS=orders:3:1,users:1:1:compact --config=segment.ms=9000 --config flush.ms=7
   )";
   machine.write("/proc/self/mountinfo", "9 1 8:1 /srv/kafka /kafka rw\n");
   run_container(variables + "HOSTNAME=first", {"@ROOT@/usr/bin/start-kafka.sh"});
@@ -151,6 +151,12 @@ TEST_F(InstallationsTest, WurstmeisterWithAHostNameAndTopicsKeepsItsDataAndId) {
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
     return std::filesystem::exists(machine.expand("@ROOT@/kafka/kafka-logs-first/users-0"));
   })) << machine.process().last_lines();
+  ASSERT_EQ(machine.run("", {"scripts/kafka-topics.sh", "--bootstrap-server", "127.0.0.1:@PORT1@",
+                             "--describe", "--topic", "users"}),
+            0);
+  const std::string description = text_of_file_at(machine.expand("@ROOT@/command.log"));
+  for (const char* config : {"cleanup.policy=compact", "segment.ms=9000", "flush.ms=7"})
+    EXPECT_NE(description.find(config), std::string::npos) << description;
   KafkaProducer producer(machine.expand("127.0.0.1:@PORT1@"));
   producer.send("orders", 2, "kept");
   producer.flush_all_delivered();

@@ -28,6 +28,7 @@ ENV PATH=/opt/quokka/bin:$PATH KAFKA_HOME=/opt/kafka
 # Kubernetes can verify runAsNonRoot only for a numeric user.
 USER 999:999
 # Compose hands the anonymous volume of the previous container only to an image that declares it.
+# container/volumes.sh refuses to start where such a volume may hide data.
 VOLUME /var/lib/quokka /var/lib/kafka/data /kafka
 EXPOSE 9092 9645
 HEALTHCHECK --interval=10s --timeout=5s --start-period=10m CMD ["health-check.sh"]

@@ -21,12 +21,18 @@ parts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/container
 . "$parts/settings.sh"
 # shellcheck source=scripts/package/container/variables.sh
 . "$parts/variables.sh"
+# shellcheck source=scripts/package/container/bitnami-files.sh
+. "$parts/bitnami-files.sh"
 # shellcheck source=scripts/package/container/commands.sh
 . "$parts/commands.sh"
+# shellcheck source=scripts/package/container/volumes.sh
+. "$parts/volumes.sh"
 # shellcheck source=scripts/package/container/log-directories.sh
 . "$parts/log-directories.sh"
 # shellcheck source=scripts/package/container/listeners.sh
 . "$parts/listeners.sh"
+# shellcheck source=scripts/package/container/client-auth.sh
+. "$parts/client-auth.sh"
 # shellcheck source=scripts/package/container/keystores.sh
 . "$parts/keystores.sh"
 # shellcheck source=scripts/package/container/bitnami-users.sh
@@ -44,11 +50,12 @@ set -- "${extra_flags[@]}" "$@"
 only_check=0
 if [[ " $* " == *" --check "* ]]; then only_check=1; fi
 
-link_bitnami_files
 if [ "$only_check" = 0 ]; then run_init_scripts; fi
+read_variables
+find_bitnami_directories
+link_bitnami_files "${bitnami_directories[@]:0:2}"
 read_properties_file
 read_command_line "$@"
-read_variables
 run_value_commands
 apply_variables
 reject_kraft
@@ -65,6 +72,7 @@ stop_if_problems
 
 if [ "$only_check" = 0 ]; then
   mark_new_volume
+  mark_anonymous_volumes
   create_scram_users
   create_topics_in_background
   choose_health_port

@@ -25,11 +25,10 @@ jaas_option() {  # name, value
 
 apply_bitnami_users() {
   local file jaas_text
-  for file in "$root"{/opt,}/bitnami/kafka/config/kafka_jaas.conf; do
-    if [[ -e $file && ${KAFKA_OPTS:-} != *java.security.auth.login.config* ]]; then
-      use_jaas_file "$file"
-    fi
-  done
+  if [[ ${KAFKA_OPTS:-} != *java.security.auth.login.config* ]] && find_bitnami_file kafka_jaas.conf
+  then
+    use_jaas_file "$file"
+  fi
   read_jaas_file
   add_zookeeper_login
   if has_listener SASL && ! file_replaces_variables; then add_listener_logins; fi
@@ -55,15 +54,34 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required
   fi
 }
 
+# Sets `entries` to the client users or their passwords. The singular variable has one entry.
+read_client_list() {  # USER or PASSWORD
+  local list=${variable[KAFKA_BROKER_$1]:-${variable[KAFKA_CLIENT_$1S]:-}}
+  local single=${variable[KAFKA_CLIENT_$1]:-}
+  read -r -a entries <<< "${list//[,;$'\r\n']/ }"
+  if [ -z "$list" ] && [ -n "$single" ]; then
+    entries=("$single")
+  elif [[ -n $single && " ${entries[*]} " != *" $single "* ]]; then
+    problem "KAFKA_CLIENT_$1 is not in KAFKA_CLIENT_$1S. Add it to that list, or remove it."
+  fi
+}
+
+# Whether the client with this index has the name of the brokers' user, but not its password.
+clashes_with_brokers() {  # index in `users`
+  [[ ${users[$1]} = "$broker_user" && ${passwords[$1]} != "$broker_password" ]]
+}
+
 # Bitnami's default password is public, so it is not a default here.
 add_listener_logins() {
-  local users passwords listener mechanism mechanisms inter_broker entry
+  local users passwords listener mechanism mechanisms inter_broker entry entries
   local broker_user=${variable[KAFKA_INTER_BROKER_USER]:-user}
   local broker_password=${variable[KAFKA_INTER_BROKER_PASSWORD]:-}
-  entry=${variable[KAFKA_BROKER_USER]:-${variable[KAFKA_CLIENT_USERS]:-}}
-  read -r -a users <<< "${entry//[,;$'\r\n']/ }"
-  entry=${variable[KAFKA_BROKER_PASSWORD]:-${variable[KAFKA_CLIENT_PASSWORDS]:-}}
-  read -r -a passwords <<< "${entry//[,;$'\r\n']/ }"
+  local clash="The client user '$broker_user' is also the brokers' user, with another password."
+  clash+=" Set KAFKA_INTER_BROKER_USER to another name."
+  read_client_list USER
+  users=("${entries[@]}")
+  read_client_list PASSWORD
+  passwords=("${entries[@]}")
   if [ "${#users[@]}" -eq 0 ] && [ "${#passwords[@]}" -gt 0 ]; then users=(user); fi
   if [ "${#users[@]}" -ne "${#passwords[@]}" ]; then
     problem "KAFKA_CLIENT_PASSWORDS needs one password for each user in KAFKA_CLIENT_USERS."
@@ -84,6 +102,14 @@ add_listener_logins() {
   done
 }
 
+has_sasl_listener_for_clients() {
+  local each
+  for each in "${listeners[@]}"; do
+    if [[ $each != "$inter_broker" && ${protocol_of[$each]:-} == SASL* ]]; then return 0; fi
+  done
+  return 1
+}
+
 # Configures `mechanism` of `listener`, with the users that add_listener_logins has read.
 add_login() {
   local key=listener.name.${listener,,}.${mechanism,,}.sasl.jaas.config options="" i
@@ -94,6 +120,9 @@ add_login() {
     for i in "${!users[@]}"; do scram_password[${users[i]}]=${passwords[i]}; done
     if [[ -n $broker_password && ${config[sasl.mechanism.inter.broker.protocol]:-} == SCRAM-* ]]
     then
+      for i in "${!users[@]}"; do
+        if clashes_with_brokers "$i"; then problem "$clash"; fi
+      done
       scram_password[$broker_user]=$broker_password
     fi
   fi
@@ -104,6 +133,12 @@ add_login() {
   if [ "$mechanism" = PLAIN ]; then
     for i in "${!users[@]}"; do
       if [[ $is_for_brokers = 1 && -n $broker_password && ${users[i]} = "$broker_user" ]]; then
+        if ! clashes_with_brokers "$i"; then continue; fi
+        if has_sasl_listener_for_clients; then
+          note "$clash Until then, the listener $listener does not admit that client."
+        else
+          problem "$clash"
+        fi
         continue
       fi
       options+=$(jaas_option "\"user_${users[i]}\"" "${passwords[i]}")
@@ -121,7 +156,8 @@ add_login() {
   elif [[ $is_for_brokers = 1 && $mechanism = "${config[sasl.mechanism.inter.broker.protocol]}" ]]
   then
     problem "The inter-broker listener $listener uses SASL. Set KAFKA_INTER_BROKER_PASSWORD:" \
-      "this image has no default password."
+      "this image has no default password. It is for the user '$broker_user'. If a client has" \
+      "that name and another password, also set KAFKA_INTER_BROKER_USER."
   fi
   set_config "$key" "org.apache.kafka.common.security.${module}LoginModule required$options;"
 }

@@ -19,7 +19,7 @@ apply_confluent_keystores() {
       need_file "$file" "$name"
       set_config "$key" "$file"
     else
-      read_secret "$file" "$name"
+      read_secret "$file" "What $name names in /etc/kafka/secrets"
       set_config "$key" "$content"
     fi
   done
@@ -31,16 +31,6 @@ need_file() {  # file, name of the variable that asks for it
   fi
 }
 
-# Sets `file` to a file of Bitnami's certificate directories, and fails if it does not exist.
-find_bitnami_certificate() {  # file name
-  local directory
-  for directory in /opt/bitnami/kafka/config /opt/bitnami/kafka/conf /bitnami/kafka/config; do
-    file=$root$directory/certs/$1
-    if [ -e "$file" ]; then return 0; fi
-  done
-  return 1
-}
-
 # Sets `type` to jks or pem.
 read_store_type() {  # name of the variable, its value
   type=${2:-JKS}
@@ -49,41 +39,32 @@ read_store_type() {  # name of the variable, its value
 }
 
 apply_bitnami_keystores() {
-  local listener name type file
+  local type file
   if [[ ${variable[KAFKA_ZOOKEEPER_PROTOCOL]:-} == *SSL ]]; then apply_bitnami_zookeeper_tls; fi
-  for name in "${!variable[@]}"; do
-    [[ $name =~ ^KAFKA_TLS_(.+)_CLIENT_AUTH$ && -n ${variable[$name]} ]] || continue
-    listener=${BASH_REMATCH[1]}
-    [ -n "${protocol_of[$listener]:-}" ] ||
-      problem "$name is for the listener $listener, which does not exist. Correct or remove it."
-    set_from_variable "$name" "listener.name.${listener,,}.ssl.client.auth" "${variable[$name]}"
-  done
-  has_listener SSL || return 0
-  local client_auth=${variable[KAFKA_TLS_CLIENT_AUTH]:-${variable[KAFKA_CFG_TLS_CLIENT_AUTH]:-}}
-  [ -z "$client_auth" ] || set_from_variable KAFKA_TLS_CLIENT_AUTH ssl.client.auth "$client_auth"
-  if file_replaces_variables; then return; fi
+  apply_client_auth_variables
+  if ! has_listener SSL || file_replaces_variables; then return; fi
 
   read_store_type KAFKA_TLS_TYPE "${variable[KAFKA_TLS_TYPE]:-${variable[KAFKA_CFG_TLS_TYPE]:-}}"
-  if find_bitnami_certificate "kafka.keystore.$type"; then
+  if find_bitnami_file "certs/kafka.keystore.$type"; then
     set_bitnami_stores "$type" "$file"
   elif [[ ! " ${!config[*]} " =~ ssl\.keystore\.(location|key)\  ]]; then
     problem "A TLS listener needs a keystore. Mount kafka.keystore.$type and" \
       "kafka.truststore.$type in /opt/bitnami/kafka/config/certs."
   elif [ -n "${variable[KAFKA_TLS_TRUSTSTORE_FILE]:-}" ]; then
-    set_config ssl.truststore.location "${variable[KAFKA_TLS_TRUSTSTORE_FILE]}"
+    set_truststore "${variable[KAFKA_TLS_TRUSTSTORE_FILE]}"
   fi
 }
 
 set_bitnami_stores() {  # jks or pem, keystore
   local file content password=${variable[KAFKA_CERTIFICATE_PASSWORD]:-}
-  set_default ssl.client.auth required
+  apply_default_client_auth
   set_config ssl.keystore.type "${1^^}"
   set_config ssl.truststore.type "${1^^}"
   if [ -n "$password" ]; then set_config ssl.key.password "$password"; fi
   if [ "$1" = pem ]; then
-    read_secret "$2" KAFKA_TLS_TYPE=PEM
+    read_secret "$2" "$2"
     set_config ssl.keystore.certificate.chain "$content"
-    read_secret "${2%.pem}.key" KAFKA_TLS_TYPE=PEM
+    read_secret "${2%.pem}.key" "${2%.pem}.key"
     set_config ssl.keystore.key "$content"
   else
     set_config ssl.keystore.location "$2"
@@ -93,11 +74,21 @@ set_bitnami_stores() {  # jks or pem, keystore
     fi
   fi
   file=${variable[KAFKA_TLS_TRUSTSTORE_FILE]:-}
-  if [ -n "$file" ] || find_bitnami_certificate "kafka.truststore.$1" ||
+  if [ -n "$file" ] || find_bitnami_file "certs/kafka.truststore.$1" ||
     ! is_set ssl.truststore.location; then
     need_file "$file" "A TLS listener"
-    set_config ssl.truststore.location "$file"
+    set_truststore "$file"
   fi
+}
+
+# Bitnami's releases do not agree on whether their truststore or the variable wins.
+set_truststore() {  # file
+  local name=${variable_of[ssl.truststore.location]:-} other=${config[ssl.truststore.location]:-}
+  if [[ -n $name && -e $other ]] && ! cmp -s "$1" "$other"; then
+    problem "$name names another truststore than $1. Remove $name, and name the truststore that" \
+      "you want in KAFKA_TLS_TRUSTSTORE_FILE."
+  fi
+  set_config ssl.truststore.location "$1"
 }
 
 apply_bitnami_zookeeper_tls() {
@@ -108,10 +99,10 @@ apply_bitnami_zookeeper_tls() {
     set_config zookeeper.ssl.endpoint.identification.algorithm ""
   fi
   file=${variable[KAFKA_ZOOKEEPER_TLS_TRUSTSTORE_FILE]:-}
-  [ -n "$file" ] || find_bitnami_certificate "zookeeper.truststore.$type" || true
+  [ -n "$file" ] || find_bitnami_file "certs/zookeeper.truststore.$type" || true
   need_file "$file" KAFKA_ZOOKEEPER_PROTOCOL
   set_config zookeeper.ssl.truststore.location "$file"
-  if find_bitnami_certificate "zookeeper.keystore.$type"; then
+  if find_bitnami_file "certs/zookeeper.keystore.$type"; then
     if [ "$type" = pem ]; then
       need_file "$file" KAFKA_ZOOKEEPER_TLS_TYPE=PEM
       need_file "${file%.pem}.key" KAFKA_ZOOKEEPER_TLS_TYPE=PEM

@@ -65,14 +65,62 @@ apply_host_and_port() {
     "PLAINTEXT://${advertised_host:-$host}:${advertised_port:-${port:-9092}}"
 }
 
-# Files for other images often have a stray variable of Bitnami's. So only the cases that work in
-# Bitnami's image follow its rule: listen at PLAINTEXT://:9092, whatever is advertised.
-derive_listeners() {
-  if ! is_set listeners && [ -n "${overridden[advertised.listeners]:-}" ] &&
-    [[ $is_bitnami = 0 || ! ${config[advertised.listeners]} =~ ^PLAINTEXT://[^,]*$ ]]; then
+# Files for other images often have a stray variable of Bitnami's. These signs are more reliable.
+is_written_for_bitnami() {
+  [[ " ${!variable[*]} " =~ \ KAFKA_CFG_(ZOOKEEPER_CONNECT|(ADVERTISED_)?LISTENERS)\  ]] ||
+    [[ ${config[log.dirs]:-} == "$root"/bitnami/* ]] || file_replaces_variables
+}
+
+# Bitnami's image listens at PLAINTEXT://:9092, whatever is advertised. That cannot work if the
+# broker advertises another port of its own container, because it must reach itself there.
+follow_advertised_listeners() {
+  local advertised=${config[advertised.listeners]//[[:space:]]/}
+  if [[ $is_bitnami = 0 || ! $advertised =~ ^PLAINTEXT://([^,]*)$ ]]; then
     listen_at_advertised_ports
+  elif [[ $advertised == *:9092 ]]; then
+    return
+  elif [[ ${BASH_REMATCH[1]%:*} =~ ^(localhost|127\.[0-9.]+|\[::1\]|"$HOSTNAME"|)$ ]]; then
+    listen_at_advertised_ports
+    if is_set listeners; then
+      note "Listening at the advertised port ${advertised##*:}, not at 9092 as in Bitnami's" \
+        "image. Publish that port, or set KAFKA_LISTENERS."
+    fi
+  else
+    note "Listening at port 9092 as in Bitnami's image, because one of its variables is set. The" \
+      "broker becomes ready only if $advertised leads there. To listen at the advertised port," \
+      "set KAFKA_LISTENERS=PLAINTEXT://:${advertised##*:}."
   fi
-  if [[ " ${!variable[*]}" != *" KAFKA_CFG_"* ]]; then apply_host_and_port; fi
+}
+
+note_ignored() {  # reason and advice, names of variables...
+  local name reason=$1
+  shift
+  for name in "$@"; do
+    if [[ -n ${variable[$name]:-} && -v $name ]]; then note "Ignoring $name: $reason"; fi
+  done
+}
+
+derive_listeners() {
+  if ! is_set listeners && [ -n "${overridden[advertised.listeners]:-}" ]; then
+    follow_advertised_listeners
+  fi
+  if is_written_for_bitnami; then
+    note_ignored "Bitnami's image does not read it. Set KAFKA_CFG_LISTENERS and \
+KAFKA_CFG_ADVERTISED_LISTENERS." KAFKA_{ADVERTISED_,}{HOST_NAME,PORT}
+  else
+    # The advertised host and port default to these two.
+    if is_set listeners && { is_set advertised.listeners ||
+      [ -z "${variable[KAFKA_ADVERTISED_HOST_NAME]:-}${variable[KAFKA_ADVERTISED_PORT]:-}" ]; }
+    then
+      note_ignored "the listeners are set. Write it into KAFKA_LISTENERS." KAFKA_{HOST_NAME,PORT}
+    fi
+    if is_set advertised.listeners; then
+      note_ignored "the advertised listeners are set. Write it into KAFKA_ADVERTISED_LISTENERS." \
+        KAFKA_ADVERTISED_{HOST_NAME,PORT}
+    fi
+    apply_host_and_port
+  fi
+  note_ignored "write the port into KAFKA_CFG_LISTENERS." KAFKA_PORT_NUMBER
   read_listeners
 }
 

@@ -14,18 +14,6 @@ find_existing() {  # directory
   fi
 }
 
-# Whether the user has mounted a volume for the directory. The anonymous volumes that the image
-# declares do not count. Their source ends in 64 hexadecimal digits.
-is_on_volume() {  # directory
-  local source point nearest="" nearest_source=""
-  [ -r "$root/proc/self/mountinfo" ] || return 1
-  while read -r _ _ _ source point _; do
-    if [[ $point =~ ^/(tmp|var|var/lib)?$ || ${1#"$root"}/ != "$point"/* ]]; then continue; fi
-    if [ "${#point}" -ge "${#nearest}" ]; then nearest=$point nearest_source=$source; fi
-  done < "$root/proc/self/mountinfo"
-  [[ -n $nearest && ! $nearest_source =~ /[0-9a-f]{64}(/_data)?$ ]]
-}
-
 # Sets `candidates` to the places for the data in order of preference, and `found` to those that
 # have data.
 find_data() {
@@ -54,12 +42,16 @@ find_data() {
   done
 }
 
+file_has_log_directories() {
+  file_replaces_variables || [[ $properties_file =~ /(bitnami/kafka|mnt/shared)/config/ ]]
+}
+
 choose_log_directories() {
-  local candidates found directory existing
+  local candidates found directory existing mark
   find_data
   # The images of Quokka and wurstmeister have always overridden the log.dirs of a mounted file.
   if [ -n "${overridden[log.dirs]:-}${on_command_line[log.dirs]:-}" ] ||
-    [[ -n ${config[log.dirs]:-} && $properties_file =~ /(bitnami/kafka|mnt/shared)/config/ ]]; then
+    { [ -n "${config[log.dirs]:-}" ] && file_has_log_directories; }; then
     if [ "${#found[@]}" -gt 0 ] && ! has_data "${config[log.dirs]%%,*}"; then
       note "log.dirs=${config[log.dirs]} has no data yet. The data in ${found[*]} is not used."
     fi
@@ -75,6 +67,12 @@ choose_log_directories() {
     for directory in "${candidates[@]}"; do
       if is_on_volume "${directory%%,*}"; then set_config log.dirs "$directory" && break; fi
     done
+    # A directory that may hide data is chosen, so that the check below reports it.
+    for directory in "${candidates[@]}"; do
+      if ! is_on_volume "$own_directory" && covers_another_volume "${directory%%,*}"; then
+        set_config log.dirs "$directory"
+      fi
+    done
   fi
   check_log_directories
 }
@@ -84,6 +82,7 @@ check_log_directories() {
   local directory directories path obstacle owner messages=()
   IFS=', ' read -r -a directories <<< "${config[log.dirs]}"
   for directory in "${directories[@]}"; do
+    check_for_hidden_data "$directory"
     find_existing "$directory"
     obstacle=""
     for path in "$existing" "$directory/.lock" "$directory"/*-[0-9]*/; do

@@ -10,7 +10,13 @@ problems=()
 note() { echo "container-start.sh: $*" >&2; }
 
 # A message may name variables and files, but never the value of a secret.
-problem() { problems+=("$*"); }
+problem() {
+  local each
+  for each in "${problems[@]}"; do
+    if [ "$each" = "$*" ]; then return; fi
+  done
+  problems+=("$*")
+}
 
 stop_if_problems() {
   local each
@@ -30,34 +36,36 @@ set_config() {  # key, value
 
 set_default() { is_set "$1" || set_config "$1" "$2"; }
 
-# Bitnami's image copies the mounted files to the directory that its users' configs refer to.
-link_bitnami_files() {
-  local file link
-  for file in "$root"/bitnami/kafka/config/*; do
-    link=$root/opt/bitnami/kafka/config/${file##*/}
-    # On a read-only file system, the broker reports the files that it misses.
-    if [ -e "$file" ] && [ ! -e "$link" ]; then ln -s "$file" "$link" 2> /dev/null || true; fi
-  done
-}
-
 # Sets `properties_file` to the first file that differs from the image's defaults, and reads it.
 read_properties_file() {
-  local directory file key value
-  properties_file=$parts/server.properties
-  for directory in /opt/quokka/config /bitnami/kafka/config /opt/bitnami/kafka/config \
-    /mnt/shared/config /opt/kafka/config; do
-    file=$root$directory/server.properties
-    if [ -d "$root$directory" ] && [ ! -x "$root$directory" ]; then
-      problem "User $EUID cannot look into $directory. Change its owner or its permissions."
-    elif [ -e "$file" ] && ! cmp -s "$file" "$parts/server.properties"; then
+  local directory file key value defaults=$parts/server.properties
+  properties_file=$defaults
+  for directory in "$root/opt/quokka/config" "${bitnami_directories[@]}" \
+    "$root"/{mnt/shared,opt/kafka}/config; do
+    file=$directory/server.properties
+    if [ -d "$directory" ] && [ ! -x "$directory" ]; then
+      [ "$properties_file" != "$defaults" ] ||
+        problem "User $EUID cannot look into $directory. Change its owner or its permissions."
+    elif [[ ! -e $file && ! -L $file ]] || cmp -s "$file" "$defaults"; then
+      continue
+    elif [ "$properties_file" = "$defaults" ]; then
       properties_file=$file
-      break
+    elif ! cmp -s "$file" "$properties_file"; then
+      note "Ignoring $file: $properties_file takes precedence."
     fi
   done
+  for file in "$root"/bitnami/kafka/{conf,config}/server.properties; do
+    if [[ $properties_file = "$defaults" && -e $file ]] && ! cmp -s "$file" "$defaults"; then
+      problem "$file would be ignored. Remove it, or name its directory in KAFKA_MOUNTED_CONF_DIR."
+    fi
+  done
+  if file_replaces_variables || [[ $properties_file == "$root"/opt/bitnami/* ]]; then
+    is_bitnami=1
+  fi
   if [ ! -f "$properties_file" ] || [ ! -r "$properties_file" ]; then
     problem "$properties_file is not a file that user $EUID can read. Check its mount."
+    stop_if_problems
   fi
-  stop_if_problems
   while IFS='=' read -r key value; do
     value=${value//\\:/:}
     if [ -n "$key" ]; then config[$key]=${value//\\=/=}; fi

@@ -2,18 +2,24 @@
 # shellcheck shell=bash disable=SC2154
 
 # topic := name ":" partitions ":" replication_factor [":" cleanup_policy]
+#          {" --config" ("=" | " ") key "=" value}
 parse_topics() {
-  local topic entries list=${variable[KAFKA_CREATE_TOPICS]:-}
+  local entry topic options entries list=${variable[KAFKA_CREATE_TOPICS]:-}
   local separator=${variable[KAFKA_CREATE_TOPICS_SEPARATOR]:-,}
   # Compose files write a line break as $'\n'.
   if [[ $separator == *'\n'* ]]; then separator=$'\n'; fi
   IFS=$separator read -r -d '' -a entries <<< "$list" || true
   topics=()
-  for topic in "${entries[@]//[[:space:]]/}"; do
-    if [[ $topic =~ ^[A-Za-z0-9._-]+:[0-9]+:[0-9]+(:[a-z,]*)?$ ]]; then
-      topics+=("$topic")
-    elif [ -n "$topic" ]; then
-      note "Ignoring '$topic' in KAFKA_CREATE_TOPICS. Write name:partitions:replicas[:compact]."
+  for entry in "${entries[@]//[\\[:space:]]/ }"; do
+    topic=${entry%% --*}
+    options=${entry#"$topic"}
+    topic=${topic// /}
+    if [[ $topic =~ ^[A-Za-z0-9._-]+:[0-9]+:[0-9]+(:[a-z,]*)?$ ]] &&
+      [[ $options =~ ^(\ +--config(=|\ +)[a-z][^\ =]*=[^\ ]*)*\ *$ ]]; then
+      topics+=("$topic$options")
+    elif [ -n "$topic$options" ]; then
+      note "Ignoring '$topic$options' in KAFKA_CREATE_TOPICS. Write" \
+        "name:partitions:replicas[:compact][ --config=key=value]."
     fi
   done
 }
@@ -43,7 +49,7 @@ print_inter_broker_client() {
 
 # Repeats each creation, because the broker and those for the other replicas are still starting.
 create_topics() {
-  local inter_broker address topic name partitions replicas policy output timeout=600
+  local inter_broker address topic name partitions replicas policy options output timeout=600
   if [[ ${START_TIMEOUT:-} =~ ^[1-9][0-9]{0,5}$ ]]; then timeout=$START_TIMEOUT; fi
   find_inter_broker_listener
   address=,${config[advertised.listeners]:-${config[listeners]:-PLAINTEXT://:9092}}
@@ -57,10 +63,12 @@ create_topics() {
     kill -0 $$ 2> /dev/null || return 0
     topic=${topics[0]}
     topics=("${topics[@]:1}")
-    IFS=: read -r name partitions replicas policy <<< "$topic"
+    read -r -a options <<< "$topic"
+    IFS=: read -r name partitions replicas policy <<< "${options[0]}"
     if output=$(quokka-tools kafka-topics --bootstrap-server "$address" --create --if-not-exists \
       --command-config <(print_inter_broker_client) --topic "$name" --partitions "$partitions" \
-      --replication-factor "$replicas" ${policy:+--config "cleanup.policy=$policy"} 2>&1); then
+      --replication-factor "$replicas" ${policy:+--config "cleanup.policy=$policy"} \
+      "${options[@]:1}" 2>&1); then
       note "The topic $name of KAFKA_CREATE_TOPICS exists now."
     elif [ "$SECONDS" -lt "$timeout" ]; then
       topics+=("$topic")

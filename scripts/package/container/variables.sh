@@ -6,21 +6,30 @@ declare -A variable=() known_key=()
 is_bitnami=0
 
 # The variables of Bitnami's image that are not config keys.
-bitnami_variables='^KAFKA_((CLIENT_(USERS|PASSWORDS|LISTENER|LISTENER_NAME|SASL_MECHANISM))'
+bitnami_variables='^KAFKA_((CLIENT_(USERS?|PASSWORDS?|LISTENER|LISTENER_NAME|SASL_MECHANISM))'
 bitnami_variables+='|(INTER_BROKER|BROKER|CONTROLLER|ZOOKEEPER)_(USER|PASSWORD)'
 bitnami_variables+='|CERTIFICATE_PASSWORD|(CFG_)?TLS_(TYPE|CLIENT_AUTH)|TLS_.+_CLIENT_AUTH'
 bitnami_variables+='|TLS_TRUSTSTORE_FILE|ZOOKEEPER_PROTOCOL|ENABLE_KRAFT|PORT_NUMBER'
+bitnami_variables+='|MOUNTED_CONF_DIR'
 bitnami_variables+='|ZOOKEEPER_TLS_(TYPE|VERIFY_HOSTNAME|TRUSTSTORE_FILE|(KEY|TRUST)STORE_PASSWORD)'
 bitnami_variables+='|CFG_MAX_(REQUEST_SIZE|PARTITION_FETCH_BYTES))$'
 
 # The other variables that are for Java, for scripts or for other parts of the entry point.
-script_variables='_OPTS$|^KAFKA_(LOG4J|TOOLS_LOG4J|JMX|CUB|KRAFT|CREATE_TOPICS)(_|$)'
+script_variables='^KAFKA_(LOG4J|TOOLS_LOG4J|JMX|CUB|KRAFT|CREATE_TOPICS)(_|$)'
+script_variables+='|^KAFKA_((HEAP|JVM_PERFORMANCE|GC_LOG)_)?OPTS$'
 script_variables+='|^KAFKA_(HOME|VERSION|DEBUG|EXTRA_FLAGS|(BROKER|NODE)_ID_COMMAND'
 script_variables+='|SKIP_KRAFT_STORAGE_INIT|ZOOKEEPER_SASL_ENABLED|(ADVERTISED_)?(PORT|HOST_NAME)'
 script_variables+='|SSL_(KEY|TRUST)STORE_(FILENAME|CREDENTIALS)|SSL_KEY_CREDENTIALS)$'
 
 security_words='ssl|tls|sasl|jaas|scram|kerberos|auth|acl|security|principal|super|user|listener'
 security_words+='|passw|secret|credential|keystore|truststore|keytab|cert|encrypt|token|allow'
+security_words+='|krb5|gssapi|jwt|jwks|cipher|login|pwd|\.keys?$|\.pass$'
+# These keys have such a word, but only describe topics.
+topic_words='auto\.create\.topics(\.enable)?$|\.(replicas|replication\.factor|partitions|min\.isr)$'
+security_values='(^|[^A-Za-z])(M?TLS|SSL|SASL|SCRAM|PLAIN|GSSAPI|OAUTHBEARER)([^A-Za-z]|$)'
+security_values+='|^(m?tls|ssl|sasl_[a-z]+|scram-.*)$|LoginModule|Authorizer|jaas|krb5|-----BEGIN'
+security_values+='|java\.security\.(auth|prop)|javax\.(net\.ssl|security)|jdk\.tls'
+security_values+='|zookeeper\.(ssl|sasl|client\.secure)|\.(jks|jceks|p12|pfx|pem|crt|keytab)$'
 
 # Kubernetes adds variables for every service of the namespace, and Docker for every link. Those of
 # a service named kafka or kafka-ssl look like configs.
@@ -29,13 +38,14 @@ is_injected() {  # name, value
     [[ $1 == *_PORT && $2 =~ ^(tcp|udp|sctp):// ]]
 }
 
-# Sets `content` to the text of a file without its last line end.
-read_secret() {  # file, name of the variable that names it
+# Sets `content` to the text of a file without its last line end. The messages do not have the path,
+# because people write the secret itself where its file belongs.
+read_secret() {  # file, description of the file
   content=""
   if [ ! -f "$1" ] || [ ! -r "$1" ]; then
-    problem "$2 names $1, which is not a file that user $EUID can read. Check its mount."
+    problem "$2 is not a file that user $EUID can read. Check its name and its mount."
   elif [ "$(stat -L -c %s "$1")" -gt 65536 ]; then
-    problem "$2 names $1, which has more than 65536 bytes. Name the file with the secret."
+    problem "$2 has more than 65536 bytes. Name the file with the secret."
   else
     content=$(< "$1")
     content=${content%$'\r'}
@@ -53,18 +63,22 @@ read_variables() {
   done < <(env -0)
   for name in "${!variable[@]}"; do
     if [[ $name == *_FILE && -n ${variable[$name]} ]] &&
-      [[ $name == KAFKA_CFG_* || ${name%_FILE} =~ $bitnami_variables ]]; then
-      read_secret "${variable[$name]}" "$name"
+      [[ $name == KAFKA_CFG_* || $name == *_OPTS_FILE || ${name%_FILE} =~ $bitnami_variables ]]
+    then
+      read_secret "${variable[$name]}" "What $name names"
       variable[${name%_FILE}]=$content
+      if [[ $name =~ ^[A-Z0-9_]+_OPTS_FILE$ ]]; then export "${name%_FILE}=$content"; fi
       unset 'variable[$name]'
       is_bitnami=1
     elif [[ $name == KAFKA_CFG_* || $name =~ $bitnami_variables ]]; then
       is_bitnami=1
     fi
   done
-  if [[ -n ${ALLOW_PLAINTEXT_LISTENER:-} || $properties_file == "$root"*/bitnami/kafka/* ]]; then
-    is_bitnami=1
+  if [ -n "${JAVA_TOOL_OPTIONS_FILE:-}" ]; then
+    read_secret "$JAVA_TOOL_OPTIONS_FILE" "What JAVA_TOOL_OPTIONS_FILE names"
+    export JAVA_TOOL_OPTIONS=$content
   fi
+  if [ -n "${ALLOW_PLAINTEXT_LISTENER:-}" ]; then is_bitnami=1; fi
   # shellcheck disable=SC2016
   while IFS= read -r name; do known_key[$name]=1; done < <(quokka-broker --config-reference |
     sed -nE 's/^\| `([a-z][a-zA-Z0-9.]*)`.*/\1/p')
@@ -126,15 +140,22 @@ is_understood() {  # name of the variable; reads and may correct `key`
   [[ -n ${known_key[$key]:-} || "${variable[*]} ${config[*]}" == *":$1}"* ]]
 }
 
+looks_like_security() {  # key, value
+  [[ $1 =~ $security_words && ! $1 =~ $topic_words ]] || [[ $2 =~ $security_values ]]
+}
+
 apply_variable() {  # name
   local key value=${variable[$1]}
   key_of_variable "$1"
   if [ -z "$key" ]; then return; fi
-  if ! is_understood "$1" && [[ $key =~ $security_words ]]; then
+  if ! is_understood "$1" && looks_like_security "$key" "$value"; then
+    local advice="Correct or remove it"
+    if [[ $1 == *_OPTS ]]; then advice="Move its options to KAFKA_OPTS"; fi
     [ -z "$value" ] || problem "$1 looks like a security setting, but the broker has no config" \
-      "or listener for $key. Correct or remove it, or name it in QUOKKA_IGNORED_VARIABLES."
+      "or listener for $key. $advice, or name it in QUOKKA_IGNORED_VARIABLES."
     return
   fi
+  if [[ $1 == *_OPTS ]]; then return; fi
   # The other images write values into a properties file, where backslashes are escapes.
   case $key in
     *sasl.jaas.config) value=${value//\\[$'\n' ]/ } ;;
@@ -148,11 +169,6 @@ apply_variable() {  # name
     *) [[ $value != *\\* ]] || note "The backslashes in $1 are part of its value, not escapes." ;;
   esac
   set_from_variable "$1" "$key" "$value"
-}
-
-# Bitnami's image takes no configs from variables if this file is mounted.
-file_replaces_variables() {
-  [ "$properties_file" = "$root/bitnami/kafka/config/server.properties" ]
 }
 
 set_from_variable() {  # name, key, value
