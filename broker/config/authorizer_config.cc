@@ -27,10 +27,9 @@ void check_shares_zookeeper(const ConfigSources& sources, std::vector<std::strin
     const std::string own_name = is_url ? "zookeeper.connect" : name.substr(kPrefix.size());
     const ConfigKey* const key = find_broker_key(own_name);
     if (key == nullptr || canonical_value(*key, value) == sources.effective(own_name)) continue;
-    errors.push_back(
-        name + " differs from " + own_name +
-        ", but ACLs are read over the broker's own ZooKeeper connection. Copy the "
-        "ACLs to that ZooKeeper if they are elsewhere, then remove the key");
+    errors.push_back(name + " differs from " + own_name +
+                     ", but ACLs are read over the broker's own ZooKeeper connection. Copy the "
+                     "ACLs to that ZooKeeper if they are elsewhere, then remove the key");
   }
 }
 

@@ -78,9 +78,9 @@ TEST(Exposure, ScriptsPassNoSecretsAsArguments) {
   }
   std::ofstream(tls) << "zookeeper.ssl.keyStore.password=hunter2 \"a\"\n";
   const auto run_with = [&](const std::string& variable, std::vector<std::string> command) {
-    command.insert(command.begin(), {"/usr/bin/env", "JAVA_HOME=" + home,
-                                     "QUOKKA_CONTAINER_ROOT=" + home,
-                                     "PATH=" + bin + ":/usr/bin:/bin", variable});
+    command.insert(command.begin(),
+                   {"/usr/bin/env", "JAVA_HOME=" + home, "QUOKKA_CONTAINER_ROOT=" + home,
+                    "PATH=" + bin + ":/usr/bin:/bin", variable});
     const std::string output = output_of(command);
     EXPECT_GT(output.find("hunter2"), output.find('\n')) << output;
     return output;
