@@ -52,7 +52,6 @@ Result<LogDirectories::Identity> LogDirectories::open() {
     if (meta.cluster_id) identity.cluster_id = meta.cluster_id;
     if (meta.broker_id) identity.broker_id = meta.broker_id;
     identity.has_unowned_logs |= directory.has_unowned_logs();
-    identity.has_directory_id |= meta.directory_id.has_value();
     identity.has_empty_directory |= directory.is_empty();
     if (&directory == &directories_.front()) identity.first_place = directory.lock_place();
   }

@@ -57,8 +57,6 @@ class LogDirectories {
     // Some directory has neither meta.properties nor partitions. It is either new or the mount
     // point of a missing disk.
     bool has_empty_directory = false;
-    // Some meta.properties has a directory.id, which only Kafka 3.7 and later creates.
-    bool has_directory_id = false;
   };
   // For DescribeLogDirs.
   struct DirectoryView {

@@ -59,7 +59,7 @@ void Node::run_start(StepDone started) {
           [this](StepDone done) { storage_.detect_missing_disks(std::move(done)); },
           [this](StepDone done) { storage_.bind_identity(cluster_id(), std::move(done)); },
           [this](StepDone done) { configs_.load(std::move(done)); },
-          [this](StepDone done) { protocol_version_.settle(storage_.identity(), std::move(done)); },
+          [this](StepDone done) { protocol_version_.settle(std::move(done)); },
           [this](StepDone done) { security_.load(std::move(done)); },
           [this](StepDone done) { storage_.load(std::move(done)); },
           [this](StepDone done) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/config/protocol_version.h"
+#include "broker/log/checkpoints.h"
 #include "broker/node/config_subsystem.h"
 #include "protocol/base/log.h"
 
@@ -12,10 +13,17 @@ namespace {
 constexpr Duration kProbeTimeout = Duration::seconds(10);
 constexpr Duration kProbeBackoff = Duration::seconds(1);
 
+// Before Kafka 3.7, the marker of a clean shutdown is an empty file.
+bool has_kafka3_log_directory(Disk& disk, const std::vector<std::string>& log_dirs) {
+  return std::ranges::any_of(log_dirs, [&disk](const std::string& directory) {
+    const auto marker = disk.read_file(directory + "/" + kCleanShutdownMark);
+    return marker && !marker->value_or("").empty();
+  });
+}
+
 }  // namespace
 
-void ProtocolVersionSubsystem::settle(const LogDirectories::Identity& on_disk, StepDone done) {
-  has_kafka3_log_directory_ = on_disk.has_directory_id;
+void ProtocolVersionSubsystem::settle(StepDone done) {
   on_settled_ = std::move(done);
   // The registration of a Kafka broker that was killed disappears within a session timeout.
   give_up_at_ = context_.loop().now() + kProbeTimeout +
@@ -25,9 +33,12 @@ void ProtocolVersionSubsystem::settle(const LogDirectories::Identity& on_disk, S
   context_.on_pool(
       [this] {
         context_.ports().calls.prepare_inter_broker_security();
-        return true;
+        return has_kafka3_log_directory(context_.ports().disk, context_.config().log_dirs);
       },
-      [this](bool) { read_evidence(); });
+      [this](bool has_kafka3_directory) {
+        has_kafka3_log_directory_ = has_kafka3_directory;
+        read_evidence();
+      });
 }
 
 void ProtocolVersionSubsystem::read_evidence() {

@@ -4,7 +4,6 @@
 #include <memory>
 #include <vector>
 
-#include "broker/log/log_directories.h"
 #include "broker/peers/version_probe.h"
 #include "broker/subsystem/node_context.h"
 
@@ -22,7 +21,7 @@ class ProtocolVersionSubsystem final : public Subsystem {
 
   // A step of the start. It needs the dynamic configs, which may hold the credentials for other
   // brokers, and precedes everything that writes records or znodes in a versioned format.
-  void settle(const LogDirectories::Identity& on_disk, StepDone done);
+  void settle(StepDone done);
   void tick() override;
 
  private:

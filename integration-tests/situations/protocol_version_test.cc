@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
+
 #include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
@@ -47,6 +50,14 @@ TEST_F(ProtocolVersionTest, TheVersionOfKafka2StaysUntilTheFileRaisesIt) {
   EXPECT_THAT(stored(), HasSubstr(R"("protocol_version":"3.9-IV0","from_kafka2":1)"));
   EXPECT_THAT(text("/feature"), HasSubstr(R"("version":2,"status":1)"));
   EXPECT_THAT(text("/brokers/ids/1"), HasSubstr("consumer_protocol"));
+}
+
+TEST_F(ProtocolVersionTest, TheShutdownMarkerOfKafka3OutweighsAnOldVersion) {
+  std::filesystem::create_directories(cluster_.data_directory(1));
+  std::ofstream(cluster_.data_directory(1) + "/.kafka_cleanshutdown")
+      << R"({"version":0,"brokerEpoch":-1})";
+  start({{"inter.broker.protocol.version", "2.8"}});
+  EXPECT_THAT(stored(), testing::HasSubstr(R"("protocol_version":"2.8-IV1","from_kafka2":0)"));
 }
 
 TEST_F(ProtocolVersionTest, KeysOfKafka2ApplyOnlyInAClusterThatCameFromIt) {
