@@ -4,6 +4,17 @@
 
 namespace quokka {
 
+ClientSettings connection_settings(const LinkSettings& link, const std::string& host, int32_t port) {
+  ClientSettings settings;
+  settings.host = host;
+  settings.port = static_cast<uint16_t>(port);
+  settings.client_id = link.client_id;
+  settings.connect_timeout = link.connect_timeout;
+  settings.connect_timeout_max = link.connect_timeout_max;
+  settings.request_timeout = link.request_timeout;
+  return settings;
+}
+
 ClientConnection* BrokerLink::to(BrokerId id) {
   const ClusterViewPtr view = view_.get();
   const Endpoint* endpoint = view->endpoint(id, settings_.listener);
@@ -14,14 +25,7 @@ ClientConnection* BrokerLink::to(BrokerId id) {
   const bool same = connection_ && id_ == id && connection_->settings().host == endpoint->host && connection_->settings().port == endpoint->port;
   if (!same && (guard_on("H13 a") || !connection_)) {
     drop();
-    ClientSettings settings;
-    settings.host = endpoint->host;
-    settings.port = static_cast<uint16_t>(endpoint->port);
-    settings.client_id = settings_.client_id;
-    settings.connect_timeout = settings_.connect_timeout;
-    settings.connect_timeout_max = settings_.connect_timeout_max;
-    settings.request_timeout = settings_.request_timeout;
-    connection_ = std::make_unique<ClientConnection>(loop_, streams_, std::move(settings));
+    connection_ = std::make_unique<ClientConnection>(loop_, streams_, connection_settings(settings_, endpoint->host, endpoint->port));
     id_ = id;
   }
   return connection_.get();

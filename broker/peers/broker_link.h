@@ -21,6 +21,9 @@ struct LinkSettings {
   bool may_reach_kafka2 = false;                         // the protocol version is below 3.0, so requests of Kafka 3 must not be sent
 };
 
+// Returns the settings of a connection to the broker at this address.
+ClientSettings connection_settings(const LinkSettings& link, const std::string& host, int32_t port);
+
 // The loop's own thread only.
 class BrokerLink {
  public:

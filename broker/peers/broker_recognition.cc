@@ -133,12 +133,7 @@ void BrokerRecognition::ask_for_listeners(const BrokerView& broker) {
                           "Cannot find out which listeners broker {} uses, because it does not "
                           "advertise {}. Add a listener to all brokers before any of them uses it",
                           broker.id, settings_.link.listener);
-  ClientSettings client;
-  client.host = endpoint->host;
-  client.port = static_cast<uint16_t>(endpoint->port);
-  client.client_id = settings_.link.client_id;
-  client.connect_timeout = settings_.link.connect_timeout;
-  client.request_timeout = settings_.link.request_timeout;
+  ClientSettings client = connection_settings(settings_.link, endpoint->host, endpoint->port);
   client.response_bytes_max = kDescribeConfigsBytesMax;
 
   const std::string id = std::to_string(broker.id.value);

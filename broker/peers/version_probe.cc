@@ -43,13 +43,8 @@ void VersionProbe::connect(KafkaPeer& peer, const znodes::Broker& broker) {
     peer.silence = "it has no listener " + link_.listener;
     return finish_one();
   }
-  ClientSettings settings;
-  settings.host = endpoint->host;
-  settings.port = static_cast<uint16_t>(endpoint->port);
-  settings.client_id = link_.client_id;
-  settings.connect_timeout = link_.connect_timeout;
-  settings.request_timeout = link_.request_timeout;
-  ClientConnection& connection = connections_.emplace_back(loop_, streams_, std::move(settings));
+  ClientConnection& connection = connections_.emplace_back(
+      loop_, streams_, connection_settings(link_, endpoint->host, endpoint->port));
   auto on_response = [this, &peer, &connection](const Result<Answer<ApiVersionsResponse>>& answer) {
     if (answer) peer.release = kafka_release(answer->message.api_keys);
     if (!peer.release.empty()) return describe(peer, connection);
@@ -72,7 +67,8 @@ void VersionProbe::describe(KafkaPeer& peer, ClientConnection& connection) {
     if (answer) {
       peer.protocol_version = protocol_version_in(answer->message);
     } else {
-      // The release alone would suggest too high a version for a broker that is merely slow.
+      // Without a response, the broker counts as unreachable. Falling back to its release could
+      // give a higher protocol version than it runs with.
       peer.release.clear();
       peer.silence = answer.error().message;
     }
