@@ -123,6 +123,13 @@ TEST(ControllerCore, ALeaderOfKafka2GetsANewEpochWithARejectedProposal) {
   EXPECT_EQ(cluster.at(0).leader, before.leader);
 }
 
+TEST(ControllerCore, ALeaderOfKafka2IsNotGivenANewEpochForAnotherBrokersProposal) {
+  Cluster cluster;
+  const LeaderAndIsr before = cluster.at(0);
+  EXPECT_EQ(cluster.alter(2, cluster.ask(0, ids({1, 2})), 0), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(cluster.at(0).leader_epoch, before.leader_epoch);
+}
+
 TEST(ControllerCore, AlterPartitionWithAMemberThatIsNotEligible_H16_H17) {
   Cluster cluster;
   cluster.registered.erase(BrokerId(3));
