@@ -35,7 +35,8 @@ std::string user_name(uid_t id) {
   return found != nullptr ? found->pw_name : std::to_string(id);
 }
 
-// Returns errno, or 0 if the access is allowed.
+// Returns 0 if this process has the permissions `mode` (R_OK, W_OK, X_OK) on the path, and
+// otherwise the errno.
 int access_error(const fs::path& path, int mode) {
   return ::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 ? 0 : errno;
 }
@@ -55,7 +56,8 @@ struct DirectoryScan {
   size_t denied = 0;
   std::string first_denial;
 
-  // Returns whether the access is allowed. A running broker may have just deleted the file.
+  // Returns whether the path can be accessed, and counts a denial. A missing file is not a denial,
+  // because a running broker may have just deleted it.
   bool check(const fs::path& path, int mode) {
     ++checked;
     const int error = access_error(path, mode);

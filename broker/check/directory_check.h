@@ -9,10 +9,11 @@
 
 namespace quokka {
 
-// A directory that does not exist passes if this user may create it.
+// Succeeds if the user of this process may write to the directory, or may create it if it is
+// missing.
 Status check_directory_is_writable(const std::string& path);
 
-// Returns nothing if the draft's log directories are unknown.
+// Checks each entry of log.dirs. The result is empty if log.dirs itself has an error.
 std::vector<ConfigProblem> log_directory_problems(const ConfigDraft& draft);
 
 }  // namespace quokka

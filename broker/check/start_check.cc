@@ -26,8 +26,9 @@ Status complete_sources(ConfigSources& sources) {
   return add_jaas_logins(*jvm_properties(), sources);
 }
 
-// Whether the value of a key of this family, such as "ssl.", is unknown for the listener. Numbers
-// and choices do not count, because their defaults cause no further errors.
+// Returns whether one of the listener's keys with the prefix `family`, such as "ssl.", has already
+// been rejected. Only free text counts: a rejected number or choice falls back to its default,
+// which causes no further errors.
 bool lacks_value(const ConfigDraft& draft, std::string_view family, const std::string& listener) {
   return std::ranges::any_of(draft.rejected, [&](const std::string& name) {
     const ConfigKey* const key = find_broker_key(name);
@@ -83,7 +84,8 @@ void check_connect_string(CheckedConfig& checked) {
   const std::string key = "zookeeper.connect";
   ConfigDraft& draft = checked.draft();
   if (draft.config.zookeeper_connect.empty()) return;  // The draft has that error.
-  // The parser logs its warnings. The message follows the name of the logger.
+  // parse_connect_string writes its warnings to the log, so they are captured from there, without
+  // the prefix that ends with the logger's name.
   const auto add_warning = [&](const std::string& line) {
     checked.add(config_warning(key, std::string(trimmed(line.substr(line.find("] ") + 1)))));
   };
@@ -103,7 +105,8 @@ void check_zookeeper_security(StartCheck& check, bool has_jaas_file) {
   if (!has_jaas_file) java_properties.erase("java.security.auth.login.config");
   const auto read_without = [&](std::string_view hidden) {
     const auto given = [&](const std::string& key) -> std::optional<std::string> {
-      // The user that this key needs may be in a JAAS file that cannot be read, or in the keystore.
+      // zookeeper.set.acl needs a login or a client certificate. It is not checked while the JAAS
+      // file or the keystore that would provide one is left out.
       const bool may_lack_user =
           !has_jaas_file ||
           (!hidden.empty() && draft.sources.fixed.contains("zookeeper.ssl.keystore.location"));
@@ -117,7 +120,8 @@ void check_zookeeper_security(StartCheck& check, bool has_jaas_file) {
     check.zookeeper = *std::move(security);
     return;
   }
-  // The reading stops at its first error, so it is repeated without the parts that come first.
+  // security_of_zookeeper returns only its first error. To find the others, it is called again
+  // without the keystore, and then without TLS.
   for (const char* hidden : {"", "zookeeper.ssl.keystore.", "zookeeper.ssl."})
     if (const Result<ZookeeperSecurity> security = read_without(hidden); !security)
       check.config.add(config_error("", security.error().message));

@@ -14,7 +14,7 @@
 namespace quokka {
 namespace {
 
-// A file that is no properties file at all has a problem in every line.
+// Limits the output for a file that is not a properties file, which has a warning in every line.
 constexpr size_t kWarningsMax = 1000;
 
 // Listeners and the connections to other brokers often share a keystore, and then report the same
@@ -121,7 +121,8 @@ std::vector<ConfigProblem> CheckedConfig::problems() const {
   std::stable_sort(all.begin(), all.end(),
                    [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
   for (ConfigProblem& each : all) {
-    // A stray line of a PEM key is parsed as a key.
+    // A PEM private key that lacks its line continuations is parsed as several config names, so a
+    // name may be a secret too.
     each.key = escape_controls(without_secret(each.key));
     each.message = escape_controls(each.message);
   }

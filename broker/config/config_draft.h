@@ -26,7 +26,8 @@ struct ConfigDraft {
   }
 };
 
-// `rejected` names the keys whose errors the caller has already reported.
+// Converts the sources to a BrokerConfig without stopping at an error. `rejected` names keys that
+// the caller has already reported as invalid, so that they cause no further errors.
 ConfigDraft draft_broker_config(ConfigSources sources, std::set<std::string> rejected = {});
 
 }  // namespace quokka

@@ -13,7 +13,8 @@ namespace {
 
 using ProviderOutcome = ResolvedValue::Outcome;
 
-// With the reference as its text, such a key would be a guessable password, or admit other clients.
+// An unresolved reference stays in the value as text. In these keys, that would be a guessable
+// password or would admit other clients.
 bool is_protective(const std::string& name, const ConfigKey* key) {
   if (key == nullptr) return is_authorizer_key(name);
   return is_security_key(name) || key->sensitive() || name.starts_with("zookeeper.ssl.") ||
@@ -21,7 +22,7 @@ bool is_protective(const std::string& name, const ConfigKey* key) {
          name == "authorizer.class.name";
 }
 
-// With the reference as its text, such a key would start the broker without its data or clients.
+// In these keys, an unresolved reference would start the broker without its data or its clients.
 bool names_a_place(const std::string& name) {
   return name == "log.dirs" || name == "log.dir" || name == "zookeeper.connect" ||
          name.ends_with("listeners") || name.ends_with(".listener.name") ||

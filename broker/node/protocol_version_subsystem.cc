@@ -111,7 +111,8 @@ void ProtocolVersionSubsystem::tick() {
                      });
 }
 
-// The version of a running broker cannot change, so all that is left is to tell the operator.
+// Logs an error for each Kafka broker that has joined and is too old. This broker's protocol
+// version cannot change while it runs.
 void ProtocolVersionSubsystem::check_newcomers(const KafkaBrokers& brokers) {
   probe_->ask(brokers, [this](const std::vector<KafkaPeer>& peers) {
     is_checking_ = false;

@@ -71,8 +71,8 @@ void ControllerPeers::advance(const QueuePtr& queue) {
     settings.connect_timeout = settings_.connect_timeout;
     settings.connect_timeout_max = settings_.connect_timeout_max;
     settings.request_timeout = settings_.request_timeout;
-    // A Kafka broker registers some time before it listens, and then gives clients empty metadata until the first request arrives. So the pause
-    // between attempts must not grow.
+    // The reconnect backoff is constant. A Kafka broker registers before it listens, and then gives
+    // clients empty metadata until our first request reaches it.
     settings.reconnect_backoff_min = settings.reconnect_backoff_max = settings_.retry_pause;
     queue->connection = std::make_unique<ClientConnection>(loop_, address.is_control_plane ? control_plane_ : streams_, std::move(settings));
   }

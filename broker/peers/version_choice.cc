@@ -23,8 +23,9 @@ std::string version_of_peer(const KafkaPeer& peer) {
                                        : peer.protocol_version;
 }
 
-// The oldest version that leaves these traces. Kafka 2.3 to 2.6 store the same formats, and a lower
-// estimate would reject static group members. Since Kafka 3.3 the traces are also Quokka's own.
+// Returns the oldest protocol version that fits the znodes. Without /feature it is 2.3 rather than
+// 2.1, which would reject static group members. Kafka 3.3 and later write the same znodes as
+// Quokka, so these give the newest version.
 std::string estimated_version(ControllerTraces traces) {
   switch (traces) {
     case ControllerTraces::before_2_7:
@@ -56,7 +57,8 @@ Error unknown_version_error(const KafkaPeer& peer) {
                       peer.id.value, peer.silence)};
 }
 
-// Only the operator raises the version, so without the file's word the lowest known one applies.
+// Returns the version of server.properties, or else the lower of the stored version and that of the
+// Kafka brokers, or else an estimate. Only the operator may raise the version.
 Result<VersionChoice> version_in_force(const VersionFacts& facts, const KafkaPeer* lowest) {
   VersionChoice choice;
   if (facts.given) {
@@ -83,7 +85,8 @@ Result<VersionChoice> version_in_force(const VersionFacts& facts, const KafkaPee
   return choice;
 }
 
-// Kafka 3 may run with the protocol version of Kafka 2, so the word of live brokers counts first.
+// Kafka 3 may run with the protocol version of Kafka 2, so the release of running Kafka brokers
+// takes precedence over the version.
 bool is_from_kafka2(const VersionFacts& facts, const std::string& in_force) {
   const auto has_responded = [](const KafkaPeer& peer) { return !peer.release.empty(); };
   const auto is_kafka2 = [](const KafkaPeer& peer) { return peer.release.starts_with("2."); };
@@ -136,7 +139,8 @@ Status check_kafka_peer(const KafkaPeer& peer, std::string_view in_force) {
 }
 
 Result<VersionChoice> choose_protocol_version(const VersionFacts& facts) {
-  // A version that the file does not give is lowered to that of the peers.
+  // Without a version in server.properties, this broker adopts that of the peers, so any peer from
+  // 2.8 on is acceptable.
   const std::string needed = facts.given.value_or(std::string(kOldestLiveProtocolVersion));
   const KafkaPeer* lowest = nullptr;
   for (const KafkaPeer& peer : facts.peers) {
@@ -148,7 +152,7 @@ Result<VersionChoice> choose_protocol_version(const VersionFacts& facts) {
   }
   Result<VersionChoice> choice = version_in_force(facts, lowest);
   if (!choice) return choice;
-  // In such a cluster, a silent broker may be one that Quokka must not run beside.
+  // Below protocol version 2.8, a Kafka broker that does not respond may be too old to run beside.
   if (lowest == nullptr && !facts.peers.empty() &&
       !is_protocol_version_at_least(choice->in_force, kOldestLiveProtocolVersion))
     return unknown_version_error(facts.peers.front());

@@ -40,7 +40,8 @@ struct VersionChoice {
 // means that the choice needs a response that is missing, and may succeed later.
 Result<VersionChoice> choose_protocol_version(const VersionFacts& facts);
 
-// INVALID_CONFIG says why a broker with this protocol version cannot live beside the peer.
+// Fails with INVALID_CONFIG if a broker at the protocol version `in_force` cannot share a cluster
+// with the peer.
 Status check_kafka_peer(const KafkaPeer& peer, std::string_view in_force);
 
 }  // namespace quokka

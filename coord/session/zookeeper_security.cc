@@ -161,7 +161,8 @@ Result<ZookeeperSecurity::Login> kerberos_login(const ZookeeperKeys& keys, const
   return login;
 }
 
-// ZooKeeper's client uses Kerberos if any module of the section does. `entries` is not empty.
+// Chooses the JAAS login module for ZooKeeper as the Java client does: Kerberos if the section has
+// it, and otherwise the first module with a user name. `entries` must not be empty.
 const JaasEntry& entry_for_zookeeper(const std::vector<JaasEntry>& entries) {
   auto found = std::ranges::find_if(
       entries, [](const JaasEntry& each) { return each.module.ends_with("Krb5LoginModule"); });

@@ -201,8 +201,8 @@ class TakeOverTest : public testing::Test {
     ASSERT_TRUE(eventually(kTimeoutMs, [&] { return preflight("broker", "").status == 0; }));
   }
 
-  // All brokers share this machine with those of other tests, which the stop scripts would hit too.
-  // So the test acts as the service manager, and performs the commands that stop and start.
+  // Stops or starts the broker in place of the printed command. The real kafka-server-stop.sh would
+  // stop every broker on this machine, including those of other tests.
   void perform(const std::string& command, int broker) {
     const bool is_for_kafka = command.starts_with(R"("$KAFKA_HOME"/bin/)");
     if (command.find("/kafka-server-stop.sh") != std::string::npos) {

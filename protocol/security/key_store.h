@@ -37,11 +37,10 @@ struct KeyEntry {
   std::vector<Certificate> chain;  // the key's own certificate, followed by its issuers
 };
 
-// Returns the private keys that have a certificate, in the order of the file. A chain omits the
-// certificates that have nothing to do with its key. `password` is the keystore's password, and
-// `key_password` decrypts the keys. If `key_password` is empty, `password` is used for both. A key
-// with another password is skipped, unless that leaves none. An INVALID_CONFIG error describes the
-// problem, and never shows a password.
+// Returns the private keys that have a certificate, in the order of the file. Each chain has only
+// the certificates that belong to its key. `password` opens the keystore. `key_password` decrypts
+// the keys, and defaults to `password` if it is empty. Keys that cannot be decrypted are skipped,
+// and it is an error if none can be. Errors are INVALID_CONFIG and never show a password.
 Result<std::vector<KeyEntry>> read_key_store(std::string_view content, std::string_view password,
                                              std::string_view key_password);
 

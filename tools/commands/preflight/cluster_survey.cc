@@ -108,7 +108,7 @@ class ClusterSurvey {
                                            &ApiVersionsResponse::ApiVersion::api_key);
       return found == apis.end() ? -1 : found->max_version;
     };
-    // Releases outside the supported range count as its neighbours.
+    // A release below 2.1 or above 3.9 is reported as the nearest unsupported one.
     broker.release = version_max(ApiKey::PRODUCE) >= kProduceVersionOfKafka4
                          ? KafkaRelease{4, 0}
                          : parse_release(kafka_release(apis)).value_or(KafkaRelease{2, 0});

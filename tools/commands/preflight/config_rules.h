@@ -1,4 +1,5 @@
-// Finds the broker configs that one kind of broker supports and the other does not. PURE.
+// Finds broker configs that Kafka supports and Quokka does not, and the reverse for a roll back.
+// These functions do no I/O.
 #pragma once
 
 #include <string>

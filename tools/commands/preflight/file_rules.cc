@@ -89,7 +89,8 @@ void check_file_in_cluster(const FileFacts& file, const ClusterFacts& cluster, c
             "version into the file, or finish the upgrade first."));
 }
 
-// With no Kafka broker left to ask, a protocol version of Kafka 2 makes Quokka obey these keys.
+// Kafka 3 ignores host.name and port. Quokka may obey them if the protocol version is 2.x and no
+// Kafka broker is running to tell it the real release.
 void check_keys_of_kafka2(const FileFacts& file, const ClusterFacts& cluster, const Route& route,
                           Problems& problems) {
   constexpr KafkaRelease kKafka3{3, 0};

@@ -56,9 +56,11 @@ class StepWriter {
   bool must_pin_protocol() const {
     // Kafka defaults to the version of its own release.
     if (intent_.is_back) return route_.target != route_.protocol;
-    // Quokka learns the version from live Kafka brokers, but there may be none when it starts.
+    // Quokka asks a running Kafka broker for the protocol version. If all brokers stop, or the
+    // cluster has only one, none is running, so the file must give the version.
     if (route_.way == Way::offline || all_.size() == 1) return true;
-    // If ACLs deny it their configs, it assumes the version of their release.
+    // If an ACL denies DescribeConfigs, Quokka assumes the protocol version of Kafka's release.
+    // That is wrong for a cluster that is pinned to a lower one.
     return std::ranges::all_of(cluster_.brokers, [&](const BrokerFacts& broker) {
       return broker.protocol == route_.protocol &&
              (broker.kind == BrokerKind::quokka || broker.release > *route_.protocol);
