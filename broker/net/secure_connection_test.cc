@@ -32,7 +32,8 @@ class SecureConnection : public ::testing::Test {
  protected:
   // Starts a server that responds with the principal and the size of the request.
   void listen(bool with_tls, bool with_sasl, const char* names = "DEFAULT") {
-    handler.handle = [](CallPtr call) {
+    handler.handle = [this](CallPtr call) {
+      last_client_port = call->peer().port;
       call->answer(
           text_response(call->peer().principal + " " + std::to_string(call->body().size())));
     };
@@ -86,6 +87,7 @@ class SecureConnection : public ::testing::Test {
 
   Credentials credentials;
   Duration session_max{};
+  std::atomic<uint16_t> last_client_port{0};
   EventLoops loops{1};
   ThreadPool pool{1};
   ColdReadPool cold_reads{pool};
@@ -155,8 +157,10 @@ TEST(Authentication, SilentConnectionsKeepNobodyOut) {
   const uint16_t port = server.server.set_listeners({plain, secure}).value()[1];
   RawClient first(port), second(port), third(port);
   EXPECT_TRUE(first.is_closed_by_peer()) << "two may be silent";
-  EXPECT_TRUE(eventually([&] { return server.server.connections() == 2; }))
-      << "the third has its place";
+  // The total alone is also 2 while the first connection closes and the third is not accepted yet.
+  third.send(request(18, 0, 1, "x"));
+  ASSERT_TRUE(third.receive_frame().has_value());
+  EXPECT_TRUE(eventually([&] { return server.server.connections() == 2; }));
   // Those two connections and one more reach the broker's connection limit.
   RawClient client(server.port), last(server.port);
   for (RawClient* each : {&client, &last}) {
@@ -207,7 +211,7 @@ TEST_F(SecureConnection, WhoLogsInIsKnown) {
 }
 
 TEST_F(SecureConnection, ASessionThatEndsIsRenewed) {
-  session_max = Duration::millis(200);
+  session_max = Duration::seconds(2);
   listen(false, true);
   TcpStreams streams(loop.io_context(), loop);
   SaslStreams with_login(streams, loop, {"PLAIN", "alice", "secret"}, "test");
@@ -215,8 +219,15 @@ TEST_F(SecureConnection, ASessionThatEndsIsRenewed) {
   settings.host = "localhost";
   settings.port = port;
   ClientConnection connection(loop, with_login, settings);
-  const MonoTime end = loop.now() + Duration::seconds(1);
-  while (loop.now() < end) ASSERT_EQ(ask(connection, 10), "User:alice 10");
+  ASSERT_EQ(ask(connection, 10), "User:alice 10");
+  const uint16_t first_port = last_client_port;
+
+  // The client reconnects after 85 % of the session's lifetime.
+  bool is_due = false;
+  loop.call_after(Duration::millis(1700), [&] { is_due = true; });
+  ASSERT_TRUE(loop.run_until([&] { return is_due; }, Duration::seconds(20)));
+  EXPECT_EQ(ask(connection, 10), "User:alice 10");
+  EXPECT_NE(last_client_port, first_port);
 }
 
 // Accepts one raw SASL message, and responds only when the test releases it.
