@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <memory>
 #include <mutex>
 #include <optional>
 
@@ -15,10 +16,8 @@ namespace {
 constexpr Duration kLimit = Duration::seconds(30);
 
 // A name service whose answers a test changes. A name without an answer keeps whoever asks waiting.
-class NameService {
+class NameService : public std::enable_shared_from_this<NameService> {
  public:
-  ~NameService() { stop(); }
-
   void set(const std::string& host, Result<Addresses> answer) {
     std::lock_guard lock(mutex_);
     answers_.insert_or_assign(host, std::move(answer));
@@ -32,32 +31,27 @@ class NameService {
     std::lock_guard lock(mutex_);
     return asked_;
   }
+  // Lookup threads are detached and can begin after the test has ended, so they share ownership.
   NameLookups::Lookup lookup() {
-    return [this](const std::string& host) -> Result<Addresses> {
+    return [this, self = shared_from_this()](const std::string& host) -> Result<Addresses> {
       std::unique_lock lock(mutex_);
       ++asked_;
-      ++inside_;
       changed_.wait(lock, [&] { return stopped_ || answers_.contains(host); });
-      --inside_;
-      changed_.notify_all();
       if (stopped_) return Error{ErrorCode::NETWORK_EXCEPTION, "stopped"};
       return answers_.at(host);
     };
   }
-
- private:
   void stop() {
-    std::unique_lock lock(mutex_);
+    std::lock_guard lock(mutex_);
     stopped_ = true;
     changed_.notify_all();
-    changed_.wait(lock, [&] { return inside_ == 0; });
   }
 
+ private:
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<std::string, Result<Addresses>> answers_;
   int asked_ = 0;
-  int inside_ = 0;
   bool stopped_ = false;
 };
 
@@ -65,6 +59,8 @@ const Error kDown{ErrorCode::NETWORK_EXCEPTION, "Temporary failure in name resol
 
 class NameResolverTest : public ::testing::Test {
  protected:
+  void TearDown() override { service->stop(); }
+
   std::optional<Result<Addresses>> resolve(const std::string& host) {
     std::optional<Result<Addresses>> answer;
     names.resolve(host, [&](Result<Addresses> found) { answer = std::move(found); });
@@ -73,14 +69,14 @@ class NameResolverTest : public ::testing::Test {
     return answer;
   }
 
-  NameService service;
-  NameLookups lookups{service.lookup()};
+  const std::shared_ptr<NameService> service = std::make_shared<NameService>();
+  NameLookups lookups{service->lookup()};
   WaitingLoop loop;
   NameResolver names{loop, lookups};
 };
 
 TEST_F(NameResolverTest, ANameThatHangsDelaysNoOther) {
-  service.set("quick", Addresses{"10.0.0.1", "::1"});
+  service->set("quick", Addresses{"10.0.0.1", "::1"});
   bool called = false;
   for (int i = 0; i < 10; ++i) names.resolve("slow" + std::to_string(i), [&](Result<Addresses>) { called = true; });
   EXPECT_EQ(**resolve("quick"), (Addresses{"10.0.0.1", "::1"}));
@@ -91,29 +87,29 @@ TEST_F(NameResolverTest, NumericAddressesNeedNoLookUp) {
   EXPECT_EQ(**resolve("127.0.0.1"), Addresses{"127.0.0.1"});
   EXPECT_EQ(**resolve("::1"), Addresses{"::1"});
   EXPECT_EQ(**resolve("2001:DB8:0::7"), Addresses{"2001:db8::7"});
-  EXPECT_EQ(service.asked(), 0);
+  EXPECT_EQ(service->asked(), 0);
 }
 
 TEST_F(NameResolverTest, TheLastGoodAnswerServesWhileTheServiceIsAway) {
-  service.set("zk", kDown);
+  service->set("zk", kDown);
   ASSERT_FALSE(resolve("zk")->ok());
   EXPECT_EQ(resolve("zk")->error().message, kDown.message);
-  service.set("zk", Addresses{"10.0.0.1"});
+  service->set("zk", Addresses{"10.0.0.1"});
   EXPECT_EQ(**resolve("zk"), Addresses{"10.0.0.1"});
-  service.set("zk", kDown);
+  service->set("zk", kDown);
   EXPECT_EQ(**resolve("zk"), Addresses{"10.0.0.1"}) << "after an error";
-  service.hang("zk");
+  service->hang("zk");
   EXPECT_EQ(**resolve("zk"), Addresses{"10.0.0.1"}) << "after a while without an answer";
-  service.set("zk", Addresses{"10.0.0.2"});
+  service->set("zk", Addresses{"10.0.0.2"});
   ASSERT_TRUE(loop.run_until([&] { return **resolve("zk") == Addresses{"10.0.0.2"}; }, kLimit)) << "a new answer replaces the last one";
 }
 
 TEST_F(NameResolverTest, WhoAsksForANameUnderWaySharesItsAnswer) {
   size_t answered = 0;
   for (int i = 0; i < 5; ++i) names.resolve("zk", [&](Result<Addresses> found) { answered += found.ok(); });
-  service.set("zk", Addresses{"10.0.0.1"});
+  service->set("zk", Addresses{"10.0.0.1"});
   ASSERT_TRUE(loop.run_until([&] { return answered == 5; }, kLimit));
-  EXPECT_EQ(service.asked(), 1);
+  EXPECT_EQ(service->asked(), 1);
 }
 
 TEST_F(NameResolverTest, DestroyingItDoesNotWaitForTheNameService) {
@@ -123,7 +119,7 @@ TEST_F(NameResolverTest, DestroyingItDoesNotWaitForTheNameService) {
     other.resolve("slow", [held](Result<Addresses>) { FAIL() << "called after the end"; });
   }
   EXPECT_EQ(held.use_count(), 1) << "the callback is destroyed";
-  service.set("slow", Addresses{"10.0.0.1"});
+  service->set("slow", Addresses{"10.0.0.1"});
   EXPECT_EQ(**resolve("slow"), Addresses{"10.0.0.1"});
 }
 
