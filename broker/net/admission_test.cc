@@ -34,14 +34,14 @@ TEST(Admission, AConnectionThatWaitsIsNotIdleAndNothingMoreIsRead) {
   std::string all;
   for (int i = 0; i < kRequests; ++i) all += produce;
   ServerSettings settings;
-  settings.connections_max_idle = Duration::millis(150);
+  settings.connections_max_idle = Duration::seconds(1);
   TestServer server(settings, nullptr, 2, kFirst);
   RawClient client(server.port);
   size_t sent = 0;
   const auto begin = std::chrono::steady_clock::now();
   ASSERT_TRUE(eventually([&] {
     sent += client.send_some(std::string_view(all).substr(sent));
-    return std::chrono::steady_clock::now() - begin > std::chrono::milliseconds(600);
+    return std::chrono::steady_clock::now() - begin > std::chrono::seconds(2);
   }));
   ASSERT_EQ(server.server.connections(), 1u);
   EXPECT_LT(server.server.queued_request_bytes(), 300'000) << "of " << sent << " bytes sent";

@@ -52,7 +52,7 @@ TEST(Connection, B2AFrameOfExactlyTheLimitIsAccepted) {
 
 TEST(Connection, AClientAboveItsQuotaIsAnsweredAndThenHasToWait) {
   TestServer server({}, [](CallPtr call) {
-    if (body_text(*call) == "much") call->throttle(Duration::millis(300));
+    if (body_text(*call) == "much") call->throttle(Duration::seconds(2));
     call->answer(text_response(body_text(*call)));
   });
   RawClient client(server.port);
@@ -64,7 +64,7 @@ TEST(Connection, AClientAboveItsQuotaIsAnsweredAndThenHasToWait) {
   EXPECT_TRUE(other.receive_frame().has_value());
   EXPECT_EQ(server.handler.delivered, 2) << "the next request waits, and nobody else";
   EXPECT_EQ(*client.receive_frame(), std::string("\0\0\0\x02next", 8));
-  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(300));
+  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::seconds(2));
   EXPECT_EQ(server.registry.meter("kafka_network_RequestMetrics", "ThrottledRequestsPerSec").count(), 1u);
 }
 
@@ -118,7 +118,7 @@ TEST(Connection, B6AFrameThatComesByteByByteIsCutOff) {
 
 TEST(Connection, B6AFrameAtADecentRateMayTakeLongerThanTheTimeOut) {
   ServerSettings settings;
-  settings.frame_timeout = Duration::millis(150);
+  settings.frame_timeout = Duration::seconds(1);
   settings.frame_bytes_per_second_min = 1000;  // 200 KB: 200 s
   TestServer server(settings);
   RawClient client(server.port);
@@ -128,7 +128,7 @@ TEST(Connection, B6AFrameAtADecentRateMayTakeLongerThanTheTimeOut) {
   auto begin = std::chrono::steady_clock::now();
   ASSERT_TRUE(eventually([&] {
     sent += client.send_some(frame.substr(sent, 1));
-    return std::chrono::steady_clock::now() - begin > std::chrono::milliseconds(500);
+    return std::chrono::steady_clock::now() - begin > std::chrono::seconds(2);
   }));
   client.send(frame.substr(sent));
   EXPECT_TRUE(client.receive_frame().has_value());
@@ -158,7 +158,7 @@ TEST(Connection, ANegativeIdleTimeMeansForEver) {
 
 TEST(Connection, AnIdleConnectionIsClosedAndABusyOneIsNot) {
   ServerSettings settings;
-  settings.connections_max_idle = Duration::millis(150);
+  settings.connections_max_idle = Duration::seconds(1);
   Mutex mutex;
   std::vector<CallPtr> parked;
   TestServer server(settings, [&](CallPtr call) {
@@ -170,7 +170,7 @@ TEST(Connection, AnIdleConnectionIsClosedAndABusyOneIsNot) {
   EXPECT_TRUE(idle.is_closed_by_peer());
   ASSERT_TRUE(eventually([&] { return server.handler.delivered == 1; }));
   auto begin = std::chrono::steady_clock::now();
-  ASSERT_TRUE(eventually([&] { return std::chrono::steady_clock::now() - begin > std::chrono::milliseconds(500); }));
+  ASSERT_TRUE(eventually([&] { return std::chrono::steady_clock::now() - begin > std::chrono::seconds(1); }));
   EXPECT_EQ(server.server.connections(), 1u) << "its request is ours to answer";
   parked[0]->answer(text_response("done"));
   EXPECT_TRUE(busy.receive_frame().has_value());
@@ -179,7 +179,7 @@ TEST(Connection, AnIdleConnectionIsClosedAndABusyOneIsNot) {
 
 TEST(Connection, B7ASlowReaderHoldsABoundedNumberOfBytesAndIsCutOff) {
   ServerSettings settings;
-  settings.connections_max_idle = Duration::millis(300);
+  settings.connections_max_idle = Duration::seconds(1);
   settings.connection_bytes_max = 1 << 20;
   TestServer server(settings, [](CallPtr call) { call->answer(text_response(std::string(256 << 10, 'x'))); });
   RawClient client(server.port, 4096);

@@ -49,9 +49,9 @@ TEST(EventLoop, TimersRunInOrderOfTimeAndNotBefore) {
   std::promise<void> done;
   MonoTime begin = loop.now();
   loop.post([&] {
-    loop.call_after(Duration::millis(30), [&] { seen.push_back(3); done.set_value(); });
-    loop.call_after(Duration::millis(10), [&] { seen.push_back(1); EXPECT_GE((loop.now() - begin).us, 10000); });
-    loop.call_after(Duration::millis(20), [&] { seen.push_back(2); });
+    loop.call_at(begin + Duration::millis(30), [&] { seen.push_back(3); done.set_value(); });
+    loop.call_at(begin + Duration::millis(10), [&] { seen.push_back(1); EXPECT_GE((loop.now() - begin).us, 10000); });
+    loop.call_at(begin + Duration::millis(20), [&] { seen.push_back(2); });
     auto cancelled = loop.call_after(Duration::millis(15), [&] { seen.push_back(99); });
     loop.cancel(cancelled);
     loop.cancel(cancelled);

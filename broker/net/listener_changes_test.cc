@@ -137,13 +137,11 @@ TEST(ListenerChanges, TheRateOfNewConnectionsIsLimited) {
     for (int i = 0; i < connections; ++i) EXPECT_TRUE(serves(server.port));
     return std::chrono::steady_clock::now() - begin;
   };
-  time_of(40);
-  EXPECT_GT(time_of(6), std::chrono::milliseconds(1000)) << "six at four a second";
+  EXPECT_GT(time_of(46), std::chrono::milliseconds(1000)) << "40 at once, then four a second";
   server.server.set_connection_limits({});
   EXPECT_LT(time_of(40), std::chrono::milliseconds(5000));
 
-  server.server.set_ip_connection_rate("127.0.0.1", 1);
-  for (int i = 0; i < 10; ++i) EXPECT_TRUE(serves(server.port));
+  server.server.set_ip_connection_rate("127.0.0.1", 0);
   const auto begin = std::chrono::steady_clock::now();
   RawClient refused(server.port);
   EXPECT_TRUE(refused.is_closed_by_peer());

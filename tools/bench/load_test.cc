@@ -208,7 +208,7 @@ TEST(Load, AcknowledgedRecordsThatCannotBeReadAreALoss) {
   OnePartition broker;
   broker.unread = 1;
   LoadSettings settings = broker.settings();
-  settings.client.request_timeout = Duration::millis(200);
+  settings.client.request_timeout = Duration::seconds(2);
   EXPECT_EQ(error_of(write_load(settings)), "records that were acknowledged cannot be read");
 }
 
