@@ -149,7 +149,8 @@ TEST_F(ZookeeperSessionTest, EveryAddressIsTriedAgainAfterAnOutage) {
   harness.server().kill();
   ASSERT_TRUE(harness.run_until([&] { return count() == 0; }));
   harness.server().start();
-  EXPECT_TRUE(harness.run_until([&] { return count() == 8; }));
+  // A starting server can accept a connection and never respond. Each of the two addresses then takes a third of the session timeout.
+  EXPECT_TRUE(harness.loop.run_until([&] { return count() == 8; }, Duration::seconds(60)));
 }
 
 TEST_F(ZookeeperSessionTest, ASessionThatNobodyAnswersIsExpiredAndComesBackWithTheEnsemble) {
