@@ -126,6 +126,8 @@ Status ConfigSubsystem::complete_file(const std::string& protocol_version,
 Properties ConfigSubsystem::completed(Properties file) const {
   if (protocol_version_ != kNewestProtocolVersion)
     file.try_emplace("inter.broker.protocol.version", protocol_version_);
+  // Only the znode knows this value, so a line in the file must not reach DescribeConfigs.
+  file.erase("quokka.protocol.version.highest");
   if (!cluster_version_.highest_version.empty())
     file["quokka.protocol.version.highest"] = cluster_version_.highest_version;
   if (cluster_version_.is_from_kafka2) file.merge(listeners_of_kafka2(file));

@@ -57,6 +57,17 @@ RdKafka::ErrorCode produce(const LocalCluster& cluster, size_t bytes) {
   return producer.flush().front().error;
 }
 
+TEST(SettingsTest, TheHighestProtocolVersionComesFromZooKeeperAndNotFromTheFile) {
+  const std::string key = "quokka.protocol.version.highest";
+  LocalCluster cluster({.brokers = 1, .keys = {{key, "2.8-IV1"}}});
+  EXPECT_EQ(describe(cluster, 1, key).value, "not described");
+
+  cluster.stop_broker(1);
+  cluster.start_broker(1, {{"inter.broker.protocol.version", "3.0"}});
+  cluster.wait_until_ready(1);
+  EXPECT_EQ(describe(cluster, 1, key).value, "3.9-IV0");
+}
+
 TEST(SettingsTest, StoredSettingsOfBrokersAreInForceAndFollowed) {
   LocalCluster cluster({.brokers = 2, .start_brokers = false});
   ClusterZnodes znodes(cluster.zookeeper_connect());
