@@ -85,6 +85,16 @@ TEST(ControllerCore, AlterPartitionAheadOfUsMeansAnotherController_H13) {
   EXPECT_EQ(cluster.state_writes, 0u);
 }
 
+TEST(ControllerCore, AlterPartitionVersion0GetsNotControllerForTheWholeRequest) {
+  Cluster cluster;
+  AlterIsr ahead = cluster.ask(0, ids({1, 2}));
+  ahead.leader_epoch = LeaderEpoch(1);
+  cluster.alter(1, ahead, 1);
+  EXPECT_EQ(cluster.alter_answer->error, ErrorCode::NONE);
+  cluster.alter(1, ahead, 0);
+  EXPECT_EQ(cluster.alter_answer->error, ErrorCode::NOT_CONTROLLER);
+}
+
 TEST(ControllerCore, AlterPartitionOfAnOldLeaderIsFenced) {
   Cluster cluster;
   const AlterIsr old = cluster.ask(0, ids({1, 2}));

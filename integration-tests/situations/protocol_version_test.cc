@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
 
@@ -50,6 +51,35 @@ TEST_F(ProtocolVersionTest, TheVersionOfKafka2StaysUntilTheFileRaisesIt) {
   EXPECT_THAT(stored(), HasSubstr(R"("protocol_version":"3.9-IV0","from_kafka2":1)"));
   EXPECT_THAT(text("/feature"), HasSubstr(R"("version":2,"status":1)"));
   EXPECT_THAT(text("/brokers/ids/1"), HasSubstr("consumer_protocol"));
+}
+
+TEST_F(ProtocolVersionTest, GroupsAtVersion22HaveLagMetricsButNoStaticMembers) {
+  start({{"inter.broker.protocol.version", "2.2"},
+         {"offsets.topic.num.partitions", "1"},
+         {"offsets.topic.replication.factor", "1"},
+         {"group.initial.rebalance.delay.ms", "0"}});
+  KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait("orders", 1, 1);
+  KafkaProducer producer(cluster_.bootstrap());
+  producer.send("orders", 0, "read");
+  producer.flush_all_delivered();
+  {
+    const GroupMember member(cluster_.bootstrap(), "billing", "orders");
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return member.committed()[0] == 1; }));
+  }
+  producer.send("orders", 0, "unread");
+  producer.flush_all_delivered();
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    return cluster_.page(1, "/metrics")
+               .find("kafka_consumergroup_lag{consumergroup=\"billing\",topic=\"orders\"} 1\n") !=
+           std::string::npos;
+  }));
+
+  const GroupMember refused(cluster_.bootstrap(), "billing", "orders",
+                            {{"group.instance.id", "one"}});
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    return refused.errors().contains(RdKafka::ERR_UNSUPPORTED_VERSION);
+  }));
+  EXPECT_THAT(refused.tenures(), testing::IsEmpty());
 }
 
 TEST_F(ProtocolVersionTest, TheShutdownMarkerOfKafka3OutweighsAnOldVersion) {
