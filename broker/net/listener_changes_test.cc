@@ -1,6 +1,8 @@
 // Listeners, limits and event loops that change while the server runs.
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <future>
 #include <set>
 
 #include "broker/net/testing/test_peer.h"
@@ -22,6 +24,37 @@ ListenerSettings named(const std::string& name, uint16_t port = 0,
 bool answers(RawClient& client) {
   client.send(request(3, 4, 1, "x"));
   return client.receive_frame().has_value();
+}
+
+void finish_posted_tasks(EventLoops& loops) {
+  for (size_t i = 0; i < loops.size(); ++i) {
+    std::promise<void> done;
+    std::future<void> finished = done.get_future();
+    loops.at(i).post([done = std::move(done)]() mutable { done.set_value(); });
+    finished.wait();
+  }
+}
+
+// Returns SO_REUSEPORT of each socket of this process that listens on the port. A trial bind cannot
+// show the flag, because Linux caches the outcome of earlier binds to a port.
+std::vector<int> reuse_port_flags(uint16_t port) {
+  const auto option = [](int fd, int name) {
+    int value = 0;
+    socklen_t length = sizeof value;
+    ::getsockopt(fd, SOL_SOCKET, name, &value, &length);
+    return value;
+  };
+  std::vector<int> flags;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    const int fd = std::stoi(entry.path().filename());
+    sockaddr_in6 address{};  // The port is at the same offset in IPv4 addresses.
+    socklen_t length = sizeof address;
+    if (option(fd, SO_ACCEPTCONN) == 1 &&
+        ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length) == 0 &&
+        ntohs(address.sin6_port) == port)
+      flags.push_back(option(fd, SO_REUSEPORT));
+  }
+  return flags;
 }
 
 bool serves(uint16_t port) {
@@ -104,10 +137,13 @@ TEST(ListenerChanges, ATrialOpensNothing) {
 
 TEST(ListenerChanges, AnotherNameOrAddressTakesOverThePort) {
   TestServer server;
-  RawClient client(server.port);
+  // A port that was chosen for 127.0.0.1 could be in use on another address.
+  const uint16_t port = server.server.set_listeners({named("OLD", 0, "0.0.0.0")}).value()[0];
+  server.server.close_removed_listeners(Duration::seconds(20));
+  finish_posted_tasks(server.loops);
+  RawClient client(port);
   EXPECT_TRUE(answers(client));
-  const uint16_t port = server.server.set_listeners({named("NEW", server.port)}).value()[0];
-  EXPECT_EQ(port, server.port);
+  EXPECT_EQ(server.server.set_listeners({named("NEW", port)}).value()[0], port);
   server.server.close_removed_listeners(Duration::seconds(20));
   EXPECT_TRUE(client.is_closed_by_peer());
   RawClient again(port);
@@ -116,15 +152,11 @@ TEST(ListenerChanges, AnotherNameOrAddressTakesOverThePort) {
   // Rebinding the same listener to all interfaces does not affect existing connections.
   ASSERT_TRUE(server.server.set_listeners({named("NEW", port, "0.0.0.0")}).ok());
   server.server.close_removed_listeners(Duration::seconds(20));
-  ASSERT_TRUE(eventually([&] { return RawClient(port, 0, "127.0.0.2").connected; }));
+  finish_posted_tasks(server.loops);
+  ASSERT_TRUE(RawClient(port, 0, "127.0.0.2").connected);
   EXPECT_TRUE(answers(again));
-  EXPECT_TRUE(eventually([&] { return serves(port); }))
-      << "the socket that closes may take the first connection with it";
-  // The port belongs to this server alone again.
-  EXPECT_TRUE(eventually([&] {
-    TestServer other;
-    return !other.server.try_listeners({named("NEW", port)}).ok();
-  }));
+  EXPECT_TRUE(serves(port));
+  EXPECT_EQ(reuse_port_flags(port), std::vector{0}) << "the port belongs to one socket again";
 }
 
 TEST(ListenerChanges, TheRateOfNewConnectionsIsLimited) {
