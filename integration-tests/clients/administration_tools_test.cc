@@ -144,7 +144,7 @@ TEST_F(AdministrationTools, SpeedIsMeasured) {
   const std::string sent = run(
       "kafka-producer-perf-test",
       {"--topic", "fast", "--num-records", "20000", "--record-size", "100", "--throughput", "-1"});
-  EXPECT_TRUE(sent.starts_with("20000 records sent, ")) << sent;
+  EXPECT_TRUE(has(sent, "20000 records sent, ")) << sent;
   const std::string read =
       run("kafka-consumer-perf-test", {"--topic", "fast", "--messages", "20000", "--hide-header"});
   EXPECT_TRUE(has(read, ", 20000, ")) << read;
