@@ -16,6 +16,7 @@
 #include <fstream>
 #include <memory>
 
+#include "integration-tests/cluster/local_cluster.h"
 #include "integration-tests/coord/loopback.h"
 #include "protocol/base/check.h"
 
@@ -27,14 +28,12 @@ constexpr const char* kJar = "/usr/share/java/zookeeper.jar";
 constexpr const char* kClassPath = "/usr/share/java/zookeeper.jar:/usr/share/java/netty-codec.jar:/usr/share/java/netty-resolver.jar";
 constexpr const char* kJava = "/usr/bin/java";
 
-int free_port() {
+bool accepts_connections(int port) {
   const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address = loopback(0);
-  QUOKKA_CHECK(::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0, "no free port");
-  socklen_t length = sizeof address;
-  ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length);
+  sockaddr_in address = loopback(port);
+  const bool is_connected = ::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
   ::close(fd);
-  return ntohs(address.sin_port);
+  return is_connected;
 }
 
 }  // namespace
@@ -94,7 +93,8 @@ void ZookeeperServer::start() {
     ::_exit(127);
   }
   for (int attempt = 0; attempt < 600; ++attempt) {
-    if (ask("srvr").find("Mode:") != std::string::npos) return;
+    // ZooKeeper opens its TLS port only after the plain one serves requests.
+    if (ask("srvr").find("Mode:") != std::string::npos && (tls_port_ == 0 || accepts_connections(tls_port_))) return;
     ::poll(nullptr, 0, 50);
   }
   QUOKKA_CHECK(false, "the ZooKeeper server does not answer");
