@@ -84,8 +84,8 @@ void check_connect_string(CheckedConfig& checked) {
   const std::string key = "zookeeper.connect";
   ConfigDraft& draft = checked.draft();
   if (draft.config.zookeeper_connect.empty()) return;  // The draft has that error.
-  // parse_connect_string writes its warnings to the log, so they are captured from there, without
-  // the prefix that ends with the logger's name.
+  // parse_connect_string reports warnings only to the log, so they are captured from there.
+  // A captured line looks like "WARN [logger] text", and only the text is kept.
   const auto add_warning = [&](const std::string& line) {
     checked.add(config_warning(key, std::string(trimmed(line.substr(line.find("] ") + 1)))));
   };

@@ -126,7 +126,7 @@ Status ConfigSubsystem::complete_file(const std::string& protocol_version,
 Properties ConfigSubsystem::completed(Properties file) const {
   if (protocol_version_ != kNewestProtocolVersion)
     file.try_emplace("inter.broker.protocol.version", protocol_version_);
-  // Only the znode knows this value, so a line in the file must not reach DescribeConfigs.
+  // `quokka preflight` trusts this key, so its value comes from ZooKeeper and never from the file.
   file.erase("quokka.protocol.version.highest");
   if (!cluster_version_.highest_version.empty())
     file["quokka.protocol.version.highest"] = cluster_version_.highest_version;

@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kProbeTimeout = Duration::seconds(10);
 constexpr Duration kProbeBackoff = Duration::seconds(1);
 
-// Before Kafka 3.7, the marker of a clean shutdown is an empty file.
+// Detects Kafka 3.7 and later by .kafka_cleanshutdown, which older releases leave empty.
 bool has_kafka3_log_directory(Disk& disk, const std::vector<std::string>& log_dirs) {
   return std::ranges::any_of(log_dirs, [&disk](const std::string& directory) {
     const auto marker = disk.read_file(directory + "/" + kCleanShutdownMark);
@@ -111,8 +111,8 @@ void ProtocolVersionSubsystem::tick() {
                      });
 }
 
-// Logs an error for each Kafka broker that has joined and is too old. This broker's protocol
-// version cannot change while it runs.
+// Logs an error for each Kafka broker that has joined and is too old for our protocol version.
+// This broker cannot adapt, because it chooses its protocol version only at startup.
 void ProtocolVersionSubsystem::check_newcomers(const KafkaBrokers& brokers) {
   probe_->ask(brokers, [this](const std::vector<KafkaPeer>& peers) {
     is_checking_ = false;

@@ -23,9 +23,9 @@ std::string version_of_peer(const KafkaPeer& peer) {
                                        : peer.protocol_version;
 }
 
-// Returns the oldest protocol version that fits the znodes. Without /feature it is 2.3 rather than
-// 2.1, which would reject static group members. Kafka 3.3 and later write the same znodes as
-// Quokka, so these give the newest version.
+// Estimates the protocol version as the oldest one that writes the znodes found in ZooKeeper.
+// For Kafka before 2.7 the estimate is 2.3, because a lower version rejects static group members.
+// For Kafka 3.3 and later it is the newest version, because Quokka writes the same znodes.
 std::string estimated_version(ControllerTraces traces) {
   switch (traces) {
     case ControllerTraces::before_2_7:
@@ -152,7 +152,7 @@ Result<VersionChoice> choose_protocol_version(const VersionFacts& facts) {
   }
   Result<VersionChoice> choice = version_in_force(facts, lowest);
   if (!choice) return choice;
-  // Below protocol version 2.8, a Kafka broker that does not respond may be too old to run beside.
+  // If no Kafka broker responded, a version below 2.8 may mean that they are too old for Quokka.
   if (lowest == nullptr && !facts.peers.empty() &&
       !is_protocol_version_at_least(choice->in_force, kOldestLiveProtocolVersion))
     return unknown_version_error(facts.peers.front());

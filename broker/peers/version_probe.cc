@@ -67,8 +67,8 @@ void VersionProbe::describe(KafkaPeer& peer, ClientConnection& connection) {
     if (answer) {
       peer.protocol_version = protocol_version_in(answer->message);
     } else {
-      // Without a response, the broker counts as unreachable. Falling back to its release could
-      // give a higher protocol version than it runs with.
+      // A Kafka broker that does not respond to DescribeConfigs counts as unreachable.
+      // Its release is not used as a fallback, because its protocol version may be pinned lower.
       peer.release.clear();
       peer.silence = answer.error().message;
     }
