@@ -75,7 +75,7 @@ class ControllerRunner {
   void on_brokers_dealt_with(Function<void(Duration took)> told);  // before start
 
   // ---- For request handlers, from any thread. Answers come on the controller's loop, exactly once; NOT_CONTROLLER when this broker is not the
-  // controller, or ceases to be.
+  // controller, or ceases to be. A successful answer to an admin request also waits for the other brokers, as PropagationWaits describes.
 
   void alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered);
   void controlled_shutdown(BrokerId broker, BrokerEpoch broker_epoch, Function<void(ShutdownAnswer)> answered);

@@ -13,6 +13,7 @@
 #include "coord/controller/core.h"
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/controller/runner.h"
+#include "coord/controller/runner/propagation_waits.h"
 #include "coord/controller/runner/topic_waits.h"
 #include "coord/session/zookeeper_session.h"
 
@@ -151,6 +152,11 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void ask(ControllerEvent event, std::optional<Answer> Effects::*where, Function<void(Told)> answered, Told refusal);
   // Answers the caller of the event that is being handled, if the answer is there.
   void answer(Effects& effects);
+  // Waits until this broker's view has the change, and then for the other brokers. Only the first wait can end with REQUEST_TIMED_OUT.
+  void await_change(Duration timeout, Function<bool()> is_in_view, Function<void(ErrorCode)> done);
+  // Returns a callback that passes a successful result on to `answered` once the brokers have applied the controller's requests.
+  template <class T>
+  Function<void(Result<T>)> after_propagation(Function<void(Result<T>)> answered);
   void await_leaders(PartitionOutcomes outcomes, Duration timeout, Function<void(Result<PartitionOutcomes>)> answered);
   void allocate(BrokerId broker, BrokerEpoch broker_epoch, std::shared_ptr<Function<void(Result<ProducerIdRange>)>> answered);
 
@@ -186,6 +192,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   Loop::TimerId audit_timer_ = 0;
   Loop::TimerId pause_timer_ = 0;
   TopicWaits waits_;
+  PropagationWaits propagation_;
 };
 
 }  // namespace quokka

@@ -14,7 +14,8 @@ ControllerRunner::Shell::Shell(RunnerConfig config, RunnerDefaults defaults, Por
       defaults_(std::move(defaults)),
       ports_(ports),
       published_(std::move(published)),
-      waits_(ports.loop) {}
+      waits_(ports.loop),
+      propagation_(ports.loop) {}
 
 ControllerRunner::Shell::~Shell() {
   if (running_) ports_.session.remove_listener(*this);
@@ -247,6 +248,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   if (guard_on("H34 a") && current) current();
   for (Waiting& each : waiting)
     if (guard_on("H34 b") && each.refuse) each.refuse();
+  propagation_.set_brokers({});
   waits_.look();
 }
 

@@ -362,12 +362,15 @@ void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) 
     if (may_fall_back(control_plane, inter_broker)) peers.back().fallback = *inter_broker;
   }
   ports_.peers.set_brokers(peers);
+  propagation_.set_brokers(peers);
 }
 
 void ControllerRunner::Shell::send(const Send& what) {
   for (AddressedRequest& each : control_requests(what, config_.controller.id, epoch_, core_->picture(), config_.inter_broker_listener, config_.versions)) {
     const int16_t api_key = each.request.api_key;
+    propagation_.on_request(each.to);
     ports_.peers.send(each.to, std::move(each.request), in_term([to = each.to, epoch = each.to_epoch, api_key](Shell& self, Bytes body) {
+                        self.propagation_.on_response(to);
                         self.on_answer(to, epoch, api_key, body);
                       }));
   }

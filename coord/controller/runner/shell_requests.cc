@@ -38,6 +38,24 @@ void ControllerRunner::Shell::answer(Effects& effects) {
     answer_current_ = std::move(current);
 }
 
+void ControllerRunner::Shell::await_change(Duration timeout, Function<bool()> is_in_view, Function<void(ErrorCode)> done) {
+  const MonoTime deadline = ports_.loop.now() + timeout;
+  waits_.wait(timeout, std::move(is_in_view), [this, deadline, done = std::move(done)](ErrorCode code) mutable {
+    if (code != ErrorCode::NONE) return done(code);
+    // Java clients give up at the request's timeout, so half of the remaining time is left for the response.
+    const Duration remaining = deadline - ports_.loop.now();
+    propagation_.wait([done = std::move(done)]() mutable { done(ErrorCode::NONE); }, Duration{remaining.us / 2});
+  });
+}
+
+template <class T>
+Function<void(Result<T>)> ControllerRunner::Shell::after_propagation(Function<void(Result<T>)> answered) {
+  return [this, answered = std::move(answered)](Result<T> result) mutable {
+    if (!result) return answered(std::move(result));
+    propagation_.wait([result = std::move(result), answered = std::move(answered)]() mutable { answered(std::move(result)); });
+  };
+}
+
 void ControllerRunner::Shell::alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered) {
   ask<AlterIsrAnswer, AlterIsrAnswer>(AlterPartitionRequested{std::move(request)}, &Effects::alter_answer, std::move(answered),
                                       AlterIsrAnswer{ErrorCode::NOT_CONTROLLER, {}});
@@ -49,13 +67,14 @@ void ControllerRunner::Shell::controlled_shutdown(BrokerId broker, BrokerEpoch b
 }
 
 void ControllerRunner::Shell::alter_reassignments(std::vector<ReassignRequest> requests, Function<void(Result<PartitionOutcomes>)> answered) {
-  ask<PartitionOutcomes, Result<PartitionOutcomes>>(ReassignmentsRequested{std::move(requests)}, &Effects::reassign_answer, std::move(answered),
-                                                    not_controller());
+  ask<PartitionOutcomes, Result<PartitionOutcomes>>(ReassignmentsRequested{std::move(requests)}, &Effects::reassign_answer,
+                                                    after_propagation(std::move(answered)), not_controller());
 }
 
 void ControllerRunner::Shell::list_reassignments(std::optional<std::vector<TopicPartition>> partitions,
                                                  Function<void(Result<std::map<TopicPartition, Assignment>>)> answered) {
-  auto shared = std::make_shared<Function<void(Result<std::map<TopicPartition, Assignment>>)>>(std::move(answered));
+  // Clients take a partition that is no longer listed as reassigned, and look up its replicas on any broker.
+  auto shared = std::make_shared<Function<void(Result<std::map<TopicPartition, Assignment>>)>>(after_propagation(std::move(answered)));
   post(
       [this, partitions = std::move(partitions), shared] {
         refuse_current_ = nullptr;
@@ -88,9 +107,9 @@ void ControllerRunner::Shell::await_leaders(PartitionOutcomes outcomes, Duration
   auto all_seen = [shared, is_seen] {
     return std::all_of(shared->begin(), shared->end(), [&](const auto& each) { return is_seen(each.first, each.second); });
   };
-  waits_.wait(timeout, std::move(all_seen), [shared, is_seen, answered = std::move(answered)](ErrorCode) mutable {
+  await_change(timeout, std::move(all_seen), [shared, is_seen, answered = std::move(answered)](ErrorCode code) mutable {
     for (auto& [tp, outcome] : *shared)
-      if (!is_seen(tp, outcome)) outcome = {ErrorCode::REQUEST_TIMED_OUT, {}};
+      if (code != ErrorCode::NONE && !is_seen(tp, outcome)) outcome = {ErrorCode::REQUEST_TIMED_OUT, {}};
     answered(std::move(*shared));
   });
 }
@@ -153,7 +172,7 @@ void ControllerRunner::Shell::when_topic_led(std::string topic, size_t partition
       if (partition.leader.value < 0) return false;
     return true;
   };
-  waits_.wait(timeout, std::move(is_led), std::move(done));
+  await_change(timeout, std::move(is_led), std::move(done));
 }
 
 void ControllerRunner::Shell::when_topic_deleted(std::string topic, Duration timeout, Function<void(ErrorCode)> done) {
@@ -163,7 +182,7 @@ void ControllerRunner::Shell::when_topic_deleted(std::string topic, Duration tim
     if (!core_ || core_->picture().topic(topic) == nullptr) return true;
     return core_->picture().is_deleting(topic) && !core_->deletion_waits_for(topic).empty();
   };
-  waits_.wait(timeout, std::move(is_gone), std::move(done));
+  await_change(timeout, std::move(is_gone), std::move(done));
 }
 
 }  // namespace quokka

@@ -35,9 +35,17 @@ class FakePeers final : public Peers {
   void set_brokers(const std::vector<PeerAddress>& brokers) override;
   void send(BrokerId to, ControlRequest request, Answered answered) override;
 
+  // Requests to a held broker are queued until it is released.
+  void hold(BrokerId broker) { held_[broker]; }
+  void release(BrokerId broker) {
+    const auto queue = held_.extract(broker);
+    for (Task& deliver : queue.mapped()) loop_.post(std::move(deliver));
+  }
+
   std::map<BrokerId, BrokerEpoch> known;
 
  private:
+  std::map<BrokerId, std::vector<Task>> held_;
   RunnerCluster& cluster_;
   ManualLoop& loop_;
 };
@@ -174,7 +182,7 @@ inline void FakePeers::set_brokers(const std::vector<PeerAddress>& brokers) {
 
 inline void FakePeers::send(BrokerId to, ControlRequest request, Answered answered) {
   if (!known.contains(to)) return;
-  loop_.post([this, to, epoch = known[to], request = std::move(request), answered = std::move(answered)]() mutable {
+  Task deliver = [this, to, epoch = known[to], request = std::move(request), answered = std::move(answered)]() mutable {
     auto live = known.find(to);
     if (live == known.end() || live->second != epoch) return;
     BrokerId from;
@@ -182,7 +190,9 @@ inline void FakePeers::send(BrokerId to, ControlRequest request, Answered answer
       if (&node->peers == this) from = node->id_;
     const std::string answer = cluster_.receive(from, to, request);
     if (!answer.empty()) answered(bytes_of(answer));
-  });
+  };
+  if (held_.contains(to)) return held_[to].push_back(std::move(deliver));
+  loop_.post(std::move(deliver));
 }
 
 template <class M>

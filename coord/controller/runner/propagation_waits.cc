@@ -1,0 +1,46 @@
+#include "coord/controller/runner/propagation_waits.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quokka {
+
+void PropagationWaits::set_brokers(const std::vector<PeerAddress>& brokers) {
+  std::map<BrokerId, Queue> before = std::exchange(queues_, {});
+  for (const PeerAddress& broker : brokers) {
+    const auto known = before.find(broker.id);
+    const bool is_kept = known != before.end() && known->second.epoch == broker.epoch;
+    queues_[broker.id] = is_kept ? std::move(known->second) : Queue{broker.epoch, {}};
+  }
+  end_finished_waits();
+}
+
+void PropagationWaits::on_request(BrokerId to) {
+  if (const auto queue = queues_.find(to); queue != queues_.end())
+    queue->second.requests.push_back({next_number_++, loop_.now()});
+}
+
+void PropagationWaits::on_response(BrokerId from) {
+  const auto queue = queues_.find(from);
+  if (queue == queues_.end() || queue->second.requests.empty()) return;
+  queue->second.requests.pop_front();
+  if (!waits_.empty()) end_finished_waits();
+}
+
+void PropagationWaits::wait(Task done, Duration timeout) {
+  end_finished_waits();
+  waits_.wait(
+      std::min(timeout, kWaitMax), [this, end = next_number_] { return first_awaited_ >= end; },
+      [done = std::move(done)](ErrorCode) mutable { done(); });
+}
+
+void PropagationWaits::end_finished_waits() {
+  const MonoTime now = loop_.now();
+  uint64_t first = next_number_;
+  for (const auto& [id, queue] : queues_)
+    if (!queue.requests.empty() && now - queue.requests.front().queued_at < kWaitMax)
+      first = std::min(first, queue.requests.front().number);
+  if (std::exchange(first_awaited_, first) < first) waits_.look();
+}
+
+}  // namespace quokka
