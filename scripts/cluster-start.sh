@@ -108,9 +108,14 @@ configured_port() {  # properties file of a server
 # One answer of a ZooKeeper server's "srvr", or of a broker's HTTP endpoint; nothing if there is none.
 ask_zookeeper() { timeout 2 bash -c 'exec 3<> "/dev/tcp/127.0.0.1/$0"; echo srvr >&3; cat <&3' "$1" 2> /dev/null || true; }
 # shellcheck disable=SC2016
-ask_ready() { timeout 2 bash -c 'exec 3<> "/dev/tcp/127.0.0.1/$0"; printf "GET /health/ready HTTP/1.0\r\n\r\n" >&3; head -1 <&3' "$1" 2> /dev/null || true; }
+ask_broker() { timeout 2 bash -c 'exec 3<> "/dev/tcp/127.0.0.1/$0"; printf "GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n" "$1" >&3; cat <&3' "$1" "$2" 2> /dev/null || true; }
 zookeeper_serves() { [[ $(ask_zookeeper "$1") == *Mode:* ]]; }
-broker_is_ready() { [[ $(ask_ready "$1") == *" 200 "* ]]; }
+broker_is_ready() { [[ $(ask_broker "$1" /health/ready) == HTTP/1.?" 200 "* ]]; }
+lacks_brokers_in_metadata() {  # HTTP port
+  local page
+  page=$(ask_broker "$1" /api/cluster)
+  [[ $page == HTTP/1.?" 200 "* ]] && [ "$(grep -o '"is_live":true' <<< "$page" | wc -l)" -lt "$brokers" ]
+}
 
 wait_until() {  # what, its directory, that of its logs, condition...
   local what=$1 server=$2 log_dir=$3 until=$((SECONDS + wait_seconds))
@@ -203,6 +208,12 @@ for ((i = 1; i <= brokers; i++)); do
   wait_until "broker $i" "$directory/broker-$i" "$logs/broker-$i" \
     broker_is_ready "$(property "$directory/broker-$i/server.properties" quokka.admin.port)"
   bootstrap+="${bootstrap:+,}$(plain_listener "$directory/broker-$i/server.properties")"
+done
+# A broker can be ready before the others know of it. Until they do, a topic with a replica on every broker is rejected.
+metadata_deadline=$((SECONDS + 10))
+for ((i = 1; i <= brokers; i++)); do
+  port=$(property "$directory/broker-$i/server.properties" quokka.admin.port)
+  while lacks_brokers_in_metadata "$port" && [ "$SECONDS" -lt "$metadata_deadline" ]; do sleep 0.1; done
 done
 
 echo "Bootstrap servers: $bootstrap"
