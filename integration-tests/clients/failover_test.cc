@@ -158,6 +158,7 @@ TEST_F(FailoverTest, AKilledControllerIsBackAtOnce) {
   const int64_t away = bounce(znodes().controller());
   EXPECT_LE(away, 2000);
   EXPECT_TRUE(eventually(2000, is_controller_known));
+  cluster().wait_for_metadata();
   KafkaAdmin(bootstrap()).create_topic_and_wait("after-a-bounce-of-the-controller", 3, 3);
 }
 

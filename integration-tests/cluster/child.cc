@@ -20,6 +20,7 @@ Child::~Child() { kill(); }
 void Child::start(const std::vector<std::string>& command, const std::string& log, const Variables& variables) {
   if (runs()) throw std::runtime_error(command[0] + " runs already");
   log_ = log;
+  is_paused_ = false;
   std::vector<char*> words;
   for (const std::string& word : command) words.push_back(const_cast<char*>(word.c_str()));
   words.push_back(nullptr);
@@ -72,9 +73,13 @@ int Child::wait(int timeout_ms) {
 void Child::pause() {
   ::kill(pid_, SIGSTOP);
   ::waitpid(pid_, nullptr, WUNTRACED);
+  is_paused_ = true;
 }
 
-void Child::resume() { ::kill(pid_, SIGCONT); }
+void Child::resume() {
+  ::kill(pid_, SIGCONT);
+  is_paused_ = false;
+}
 
 std::string Child::output() const {
   std::ifstream file(log_);

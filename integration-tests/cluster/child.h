@@ -15,7 +15,7 @@ class Child {
 
   Child() = default;
   ~Child();  // kill -9
-  Child(Child&& other) noexcept : pid_(std::exchange(other.pid_, 0)), status_(other.status_), log_(std::move(other.log_)) {}
+  Child(Child&& other) noexcept : pid_(std::exchange(other.pid_, 0)), status_(other.status_), is_paused_(other.is_paused_), log_(std::move(other.log_)) {}
   Child& operator=(Child&&) = delete;
 
   // Runs a program; what it prints is added to `log`.
@@ -30,6 +30,7 @@ class Child {
   int wait(int timeout_ms);
   void pause();  // SIGSTOP: connections stay open and nothing is answered
   void resume();
+  bool is_paused() const { return is_paused_; }
 
   std::string output() const;                  // all it printed
   std::string last_lines(size_t bytes = 3000) const;  // for messages
@@ -39,6 +40,7 @@ class Child {
 
   pid_t pid_ = 0;   // 0: not started, or gone
   int status_ = 0;  // of the last that ended, as wait() tells it
+  bool is_paused_ = false;
   std::string log_;
 };
 

@@ -13,6 +13,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <regex>
 #include <stdexcept>
 
 namespace quokka {
@@ -68,6 +69,14 @@ std::string broker_program() {
 bool answers_requests(const std::string& host, int port) {
   static constexpr char request[] = "\0\0\0\x0a\0\x12\0\0\0\0\0\1\0\0";
   return ask(host, port, std::string(request, sizeof request - 1), 8).size() >= 8;
+}
+
+// Returns the parts of a response from /api/cluster that name the controller and the live brokers.
+std::string controller_and_brokers(const std::string& page) {
+  static const std::regex part(R"("controller":-?\d+|"broker":\d+,"is_live":true)");
+  std::string parts;
+  for (std::sregex_iterator at(page.begin(), page.end(), part), end; at != end; ++at) parts += at->str();
+  return parts;
 }
 
 std::vector<std::string> joined(std::vector<std::string> words, const std::vector<std::string>& more) {
@@ -255,6 +264,23 @@ bool LocalCluster::is_ready(int id) const {
 }
 
 void LocalCluster::wait_until_ready(int id, int timeout_ms) {
+  wait_for_broker(id, timeout_ms);
+  wait_for_metadata();
+}
+
+void LocalCluster::wait_for_metadata() {
+  eventually(10'000, [&] {
+    std::set<std::string> views;
+    for (auto& [id, broker] : brokers_) {
+      if (runs_kafka(id) || !broker.child.runs() || broker.child.is_paused() || !is_ready(id)) continue;
+      // A broker with a password for its HTTP port refuses the request.
+      if (std::string view = controller_and_brokers(page(id, "/api/cluster")); !view.empty()) views.insert(std::move(view));
+    }
+    return views.size() <= 1;
+  });
+}
+
+void LocalCluster::wait_for_broker(int id, int timeout_ms) {
   Broker& broker = brokers_.at(id);
   bool ready = false;
   eventually(timeout_ms, [&] { return (ready = is_ready(id)) || !broker.child.runs(); });
@@ -278,7 +304,8 @@ void LocalCluster::kill_all_brokers() {
 void LocalCluster::start_all_brokers() {
   for (auto& [id, broker] : brokers_)
     if (!broker.child.runs()) start_broker(id);
-  for (auto& [id, broker] : brokers_) wait_until_ready(id);
+  for (auto& [id, broker] : brokers_) wait_for_broker(id, ready_timeout_ms);
+  wait_for_metadata();
 }
 
 void LocalCluster::start_zookeeper(int number) {

@@ -78,9 +78,12 @@ class LocalCluster {
   // file is not written again, so edits of it count.
   void start_in_place(int id, bool as_kafka);
   std::string properties_file(int id) const { return broker_directory(id) + "/server.properties"; }
-  // It has registered and its logs are loaded: /health/ready says so, of Apache Kafka that it answers.
+  // It has registered and its logs are loaded: /health/ready says so, of Apache Kafka that it answers. Then calls wait_for_metadata().
   void wait_until_ready(int id, int timeout_ms = ready_timeout_ms);
   bool is_ready(int id) const;
+  // Waits until the Quokka brokers that are ready have the same controller and live brokers in their metadata, because a client may ask any of them.
+  // Returns after ten seconds without an error, because a test may have cut a broker off from the controller.
+  void wait_for_metadata();
   Child& broker(int id) { return brokers_.at(id).child; }
   void kill_broker(int id) { broker(id).kill(); }
   void remove_broker(int id) { brokers_.erase(id); }  // kill -9, and forget it
@@ -118,6 +121,7 @@ class LocalCluster {
 
   ServerPlace place_of(const std::string& server) const { return options_.place ? options_.place(server) : ServerPlace(); }
   Broker& made_broker(int id);
+  void wait_for_broker(int id, int timeout_ms);
   std::vector<std::string> broker_command(int id) const;
   void write_broker_properties(int id);
   std::string broker_directory(int id) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "integration-tests/clients/broker_configs.h"
 #include "integration-tests/clients/cluster_fixture.h"
 #include "integration-tests/faults/reassignment.h"
 #include "integration-tests/faults/workload.h"
@@ -56,7 +57,9 @@ class ThrottleTest : public ClusterFixture<ThrottleTest> {
     load.partitions = 4;
     Workload workload(load);
     znodes().change_config("topics/" + slow, {{key + ".replication.throttled.replicas", "0:1,0:2"}});
-    znodes().change_config("brokers/" + std::to_string(broker), {{key + ".replication.throttled.rate", std::to_string(limit)}});
+    const std::string rate_key = key + ".replication.throttled.rate";
+    znodes().change_config("brokers/" + std::to_string(broker), {{rate_key, std::to_string(limit)}});
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return describe_config(cluster(), broker, rate_key).source == DescribedConfig::kDynamicBroker; }));
 
     reassign(bootstrap(), slow, {{0, {to}}});
     double highest = 0;

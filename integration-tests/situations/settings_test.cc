@@ -11,45 +11,17 @@
 #include <utility>
 #include <vector>
 
+#include "integration-tests/clients/broker_configs.h"
 #include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
 #include "protocol/base/testing/config_files.h"
 #include "protocol/client/blocking_client.h"
-#include "protocol/messages/describe_configs.h"
 #include "protocol/messages/produce.h"
 #include "protocol/records/batch_builder.h"
 
 namespace quokka {
 namespace {
-
-constexpr int8_t kBrokerResource = 4;
-constexpr int8_t kDynamicBroker = 2, kDynamicDefault = 3;  // of DescribeConfigs
-
-struct Described {
-  std::string value;
-  int8_t source = 0;
-  bool operator==(const Described&) const = default;
-};
-std::ostream& operator<<(std::ostream& out, const Described& described) { return out << described.value << " of source " << int{described.source}; }
-
-Described describe(const LocalCluster& cluster, int broker, std::string_view key) {
-  BlockingClient client({.servers = *parse_servers(cluster.address(broker))}, [](const std::string&) {});
-  DescribeConfigsRequest request;
-  std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources(1);
-  const std::string name = std::to_string(broker);
-  resources[0].resource_type = kBrokerResource;
-  resources[0].resource_name = name;
-  request.resources = resources;
-  const Result<BlockingConnection*> connection = client.any_broker();
-  if (!connection) return {connection.error().message};
-  const auto answer = (*connection)->call<DescribeConfigsResponse>(request, Duration::seconds(30));
-  if (!answer) return {answer.error().message};
-  for (const auto& resource : answer->message.results)
-    for (const auto& config : resource.configs)
-      if (config.name == key) return {std::string(config.value.value_or("")), config.config_source};
-  return {"not described"};
-}
 
 RdKafka::ErrorCode produce(const LocalCluster& cluster, size_t bytes) {
   KafkaProducer producer(cluster.bootstrap(), {{"acks", "all"}, {"message.send.max.retries", "0"}, {"message.max.bytes", "1000000"}});
@@ -60,12 +32,12 @@ RdKafka::ErrorCode produce(const LocalCluster& cluster, size_t bytes) {
 TEST(SettingsTest, TheHighestProtocolVersionComesFromZooKeeperAndNotFromTheFile) {
   const std::string key = "quokka.protocol.version.highest";
   LocalCluster cluster({.brokers = 1, .keys = {{key, "2.8-IV1"}}});
-  EXPECT_EQ(describe(cluster, 1, key).value, "not described");
+  EXPECT_EQ(describe_config(cluster, 1, key).value, "not described");
 
   cluster.stop_broker(1);
   cluster.start_broker(1, {{"inter.broker.protocol.version", "3.0"}});
   cluster.wait_until_ready(1);
-  EXPECT_EQ(describe(cluster, 1, key).value, "3.9-IV0");
+  EXPECT_EQ(describe_config(cluster, 1, key).value, "3.9-IV0");
 }
 
 TEST(SettingsTest, StoredSettingsOfBrokersAreInForceAndFollowed) {
@@ -78,9 +50,9 @@ TEST(SettingsTest, StoredSettingsOfBrokersAreInForceAndFollowed) {
   for (int id : cluster.broker_ids()) cluster.start_broker(id);
   for (int id : cluster.broker_ids()) cluster.wait_until_ready(id);
 
-  EXPECT_EQ(describe(cluster, 1, "min.insync.replicas"), (Described{"2", kDynamicDefault}));
-  EXPECT_EQ(describe(cluster, 1, "message.max.bytes"), (Described{"20000", kDynamicDefault}));
-  EXPECT_EQ(describe(cluster, 2, "message.max.bytes"), (Described{"30000", kDynamicBroker}));
+  EXPECT_EQ(describe_config(cluster, 1, "min.insync.replicas"), (DescribedConfig{"2", DescribedConfig::kDynamicDefault}));
+  EXPECT_EQ(describe_config(cluster, 1, "message.max.bytes"), (DescribedConfig{"20000", DescribedConfig::kDynamicDefault}));
+  EXPECT_EQ(describe_config(cluster, 2, "message.max.bytes"), (DescribedConfig{"30000", DescribedConfig::kDynamicBroker}));
   EXPECT_NE(cluster.broker(1).output().find("Ignoring log.cleaner.threads, which is stored in znode /config/brokers/<default>"), std::string::npos)
       << cluster.broker(1).last_lines();
 
@@ -99,7 +71,7 @@ TEST(SettingsTest, StoredSettingsOfBrokersAreInForceAndFollowed) {
   // The setting goes while the broker runs.
   znodes.change_config("brokers/<default>", {{"message.max.bytes", "20000"}});
   EXPECT_TRUE(eventually(60'000, [&] { return produce(cluster, 100) == RdKafka::ERR_NO_ERROR; })) << cluster.broker(1).last_lines();
-  EXPECT_EQ(describe(cluster, 1, "min.insync.replicas").value, "1");
+  EXPECT_EQ(describe_config(cluster, 1, "min.insync.replicas").value, "1");
   EXPECT_EQ(produce(cluster, 50'000), RdKafka::ERR_MSG_SIZE_TOO_LARGE);
 }
 
@@ -173,7 +145,7 @@ TEST(SettingsTest, SighupReadsThePropertiesFileAgain) {
   ASSERT_TRUE(std::filesystem::exists(path)) << path;
   std::ofstream(path, std::ios::app) << "log.retention.ms=12345\n";
   ASSERT_EQ(kill(cluster.broker(1).pid(), SIGHUP), 0);
-  EXPECT_TRUE(eventually(60'000, [&] { return describe(cluster, 1, "log.retention.ms").value == "12345"; })) << cluster.broker(1).last_lines();
+  EXPECT_TRUE(eventually(60'000, [&] { return describe_config(cluster, 1, "log.retention.ms").value == "12345"; })) << cluster.broker(1).last_lines();
   EXPECT_TRUE(cluster.is_ready(1)) << "the signal does not end the broker";
 }
 
@@ -184,10 +156,10 @@ TEST(SettingsTest, SighupResolvesTheValuesOfConfigProvidersAgain) {
                         .keys = {{"config.providers", "dir"},
                                  {"config.providers.dir.class", "org.apache.kafka.common.config.provider.DirectoryConfigProvider"},
                                  {"log.retention.ms", files.expanded("${dir:@:retention}")}}});
-  EXPECT_EQ(describe(cluster, 1, "log.retention.ms").value, "11111");
+  EXPECT_EQ(describe_config(cluster, 1, "log.retention.ms").value, "11111");
   files.write("retention", "22222\n");
   ASSERT_EQ(kill(cluster.broker(1).pid(), SIGHUP), 0);
-  EXPECT_TRUE(eventually(60'000, [&] { return describe(cluster, 1, "log.retention.ms").value == "22222"; })) << cluster.broker(1).last_lines();
+  EXPECT_TRUE(eventually(60'000, [&] { return describe_config(cluster, 1, "log.retention.ms").value == "22222"; })) << cluster.broker(1).last_lines();
 }
 
 // Status and output of a script of the tree.

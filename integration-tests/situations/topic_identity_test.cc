@@ -90,10 +90,8 @@ TEST_F(TopicIdentityTest, ReplicasKeepTheirLogsWhenTheirTopicHasGotAnotherId) {
 TEST_F(TopicIdentityTest, ATopicRemovedInZookeeperAndCreatedAgainWorksAtOnce) {
   start(2);
   delete_all("/brokers/topics/orders");
-  EXPECT_TRUE(eventually(30'000, [&] {
-    const auto metadata = KafkaAdmin(cluster_->bootstrap()).metadata();
-    return metadata->topics()->empty();
-  }));
+  for (const int id : cluster_->broker_ids())
+    EXPECT_TRUE(eventually(30'000, [&] { return cluster_->page(id, "/api/cluster").find(R"("topics":0,)") != std::string::npos; })) << id;
   KafkaAdmin(cluster_->bootstrap()).create_topic_and_wait("orders", 1, 2);
   produce("new");
   EXPECT_EQ(values(), expected("new"));
