@@ -8,6 +8,7 @@
 //   if (broker.ok()) auto offsets = (*broker)->call<ListOffsetsResponse>(request, timeout);
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -34,6 +35,9 @@ struct BlockingClientSettings {
   std::shared_ptr<const CurrentTls> tls = nullptr;  // without TLS
   std::optional<SaslLogin> login = std::nullopt;    // without SASL
   std::shared_ptr<TokenLogin> tokens = nullptr;     // instead, for OAUTHBEARER
+
+  // The value for the timeout_ms field of an admin request, which tells the broker how long this client waits.
+  int32_t request_timeout_ms() const { return static_cast<int32_t>(std::min<int64_t>(request_timeout.to_millis(), INT32_MAX)); }
 };
 
 // One thread. Nothing is sent before the first call.

@@ -7,11 +7,6 @@
 #include "tools/cli/options.h"
 
 namespace quokka {
-namespace {
-
-constexpr int32_t kServerTimeoutMs = 30000;
-
-}  // namespace
 
 BenchTopic::BenchTopic(BlockingClient& client)
     : client_(client), name_("quokka-bench-" + std::to_string(std::random_device()())) {}
@@ -29,7 +24,7 @@ Result<std::unique_ptr<BenchTopic>> BenchTopic::create(BlockingClient& client, i
   wanted.configs = {&delay, 1};
   CreateTopicsRequest request;
   request.topics = {&wanted, 1};
-  request.timeout_ms = kServerTimeoutMs;
+  request.timeout_ms = client.settings().request_timeout_ms();
   const auto is_elsewhere = [](const CreateTopicsResponse& response) {
     return response.topics.front().error_code == ErrorCode::NOT_CONTROLLER;
   };
@@ -50,7 +45,7 @@ BenchTopic::~BenchTopic() {
   std::string_view name = name_;
   DeleteTopicsRequest request;
   request.topic_names = {&name, 1};
-  request.timeout_ms = kServerTimeoutMs;
+  request.timeout_ms = client_.settings().request_timeout_ms();
   constexpr int16_t kLastWithNamesOnly = 5;
   const auto answer = controller
                           ? (*controller)

@@ -13,8 +13,6 @@ namespace quokka {
 namespace kafka_delete_records_tool {
 namespace {
 
-constexpr int32_t kServerTimeoutMs = 30000;
-
 ToolUsage usage() {
   return {
       "kafka-delete-records",
@@ -77,7 +75,7 @@ Status attempt(BlockingClient& client, const Offsets& offsets, Outcomes& outcome
         });
     DeleteRecordsRequest request;
     request.topics = wanted.topics;
-    request.timeout_ms = kServerTimeoutMs;
+    request.timeout_ms = client.settings().request_timeout_ms();
     const auto answer =
         (*broker)->call<DeleteRecordsResponse>(request, client.settings().request_timeout);
     if (!answer) return answer.error();

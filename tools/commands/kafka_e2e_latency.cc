@@ -76,7 +76,7 @@ Status create_if_missing(BlockingClient& client, const std::string& topic) {
   wanted.replication_factor = 1;
   CreateTopicsRequest request;
   request.topics = {&wanted, 1};
-  request.timeout_ms = static_cast<int32_t>(client.settings().request_timeout.to_millis());
+  request.timeout_ms = client.settings().request_timeout_ms();
   const auto created = client.call_controller<CreateTopicsResponse>(
       request, [](const CreateTopicsResponse& response) {
         return response.topics.front().error_code == ErrorCode::NOT_CONTROLLER;

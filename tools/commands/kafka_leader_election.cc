@@ -17,7 +17,6 @@ namespace quokka {
 namespace kafka_leader_election_tool {
 namespace {
 
-constexpr int32_t kServerTimeoutMs = 30000;
 constexpr std::string_view kTypes[] = {"PREFERRED", "UNCLEAN"};  // indexed by election type
 
 ToolUsage usage() {
@@ -81,7 +80,7 @@ Status run(const Options& options, BlockingClient& client) {
                                         [](const TopicPartition& each) { return each.partition; });
   ElectLeadersRequest request;
   request.election_type = *type_in(options);
-  request.timeout_ms = kServerTimeoutMs;
+  request.timeout_ms = client.settings().request_timeout_ms();
   if (options.has("all-topic-partitions"))
     request.topic_partitions = std::nullopt;
   else

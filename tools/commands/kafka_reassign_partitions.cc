@@ -144,6 +144,7 @@ class ReassignTool {
   // Returns the reassignments in progress in the whole cluster.
   Result<std::map<TopicPartition, OngoingMove>> ongoing() {
     ListPartitionReassignmentsRequest request;
+    request.timeout_ms = client_.settings().request_timeout_ms();
     request.topics = std::nullopt;
     const auto answer = client_.call_controller<ListPartitionReassignmentsResponse>(
         request, [](const ListPartitionReassignmentsResponse& response) {
@@ -398,6 +399,7 @@ class ReassignTool {
               each.partition, replicas ? std::optional<Array<BrokerId>>(*replicas) : std::nullopt};
         });
     AlterPartitionReassignmentsRequest request;
+    request.timeout_ms = client_.settings().request_timeout_ms();
     request.topics = topics.topics;
     const auto answer = client_.call_controller<AlterPartitionReassignmentsResponse>(
         request, [](const AlterPartitionReassignmentsResponse& response) {

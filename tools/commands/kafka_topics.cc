@@ -26,7 +26,6 @@ namespace {
 
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kDefaultConfigSource = 5;
-constexpr int32_t kServerTimeoutMs = 30000;
 
 ToolUsage usage() {
   return {"kafka-topics",
@@ -140,7 +139,7 @@ class TopicsTool {
     std::vector<CreateTopicsRequest::CreatableTopic> topics{wanted};
     CreateTopicsRequest request;
     request.topics = topics;
-    request.timeout_ms = kServerTimeoutMs;
+    request.timeout_ms = client_.settings().request_timeout_ms();
     const auto answer = client_.call_controller<CreateTopicsResponse>(request, [](const auto& response) { return says_elsewhere(response.topics); });
     if (!answer.ok()) return answer.error();
     for (const auto& result : answer->message.topics) {
@@ -235,7 +234,7 @@ class TopicsTool {
     }
     CreatePartitionsRequest request;
     request.topics = wanted;
-    request.timeout_ms = kServerTimeoutMs;
+    request.timeout_ms = client_.settings().request_timeout_ms();
     const auto answer = client_.call_controller<CreatePartitionsResponse>(request, [](const auto& response) { return says_elsewhere(response.results); });
     return answer.ok() ? first_error(answer->message.results) : Status(answer.error());
   }
@@ -262,7 +261,7 @@ class TopicsTool {
     });
     if (!version.ok()) return version.error();
     DeleteTopicsRequest request;
-    request.timeout_ms = kServerTimeoutMs;
+    request.timeout_ms = client_.settings().request_timeout_ms();
     if (*version >= 6) {
       request.topics = states;
     } else {
@@ -362,7 +361,7 @@ class TopicsTool {
     // Without a controller nothing is reassigned, and what can be described is described.
     if (!controller.ok() || !(*controller)->serves(ApiKey::LIST_PARTITION_REASSIGNMENTS)) return {};
     ListPartitionReassignmentsRequest request;
-    request.timeout_ms = kServerTimeoutMs;
+    request.timeout_ms = client_.settings().request_timeout_ms();
     const auto answer = (*controller)->call<ListPartitionReassignmentsResponse>(request, client_.settings().request_timeout);
     if (!answer.ok()) return answer.error();
     for (const auto& under_way : answer->message.topics) {
