@@ -13,8 +13,9 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <regex>
 #include <stdexcept>
+
+#include <boost/json/parse.hpp>
 
 namespace quokka {
 namespace {
@@ -71,13 +72,16 @@ bool answers_requests(const std::string& host, int port) {
   return ask(host, port, std::string(request, sizeof request - 1), 8).size() >= 8;
 }
 
-// Returns the parts of a response from /api/cluster that name the controller and the live brokers.
-std::string controller_and_brokers(const std::string& page) {
-  static const std::regex part(R"("controller":-?\d+|"broker":\d+,"is_live":true)");
-  std::string parts;
-  for (std::sregex_iterator at(page.begin(), page.end(), part), end; at != end; ++at) parts += at->str();
-  return parts;
+// Returns the ids of the controller and the live brokers in the body of a response from /api/cluster.
+std::vector<int64_t> controller_and_live_brokers(std::string_view body) {
+  const boost::json::value cluster = boost::json::parse(body);
+  std::vector<int64_t> ids = {cluster.at("controller").as_int64()};
+  for (const boost::json::value& broker : cluster.at("brokers").as_array())
+    if (broker.at("is_live").as_bool()) ids.push_back(broker.at("broker").as_int64());
+  return ids;
 }
+
+bool has_status_200(const std::string& response) { return response.starts_with("HTTP/1.") && response.substr(8, 5) == " 200 "; }
 
 std::vector<std::string> joined(std::vector<std::string> words, const std::vector<std::string>& more) {
   words.insert(words.end(), more.begin(), more.end());
@@ -259,8 +263,7 @@ std::optional<double> LocalCluster::metric(int id, const std::string& series) co
 
 bool LocalCluster::is_ready(int id) const {
   if (runs_kafka(id)) return answers_requests(brokers_.at(id).place.host, brokers_.at(id).port);
-  std::string answer = page(id, "/health/ready");
-  return answer.starts_with("HTTP/1.") && answer.substr(8, 5) == " 200 ";
+  return has_status_200(page(id, "/health/ready"));
 }
 
 void LocalCluster::wait_until_ready(int id, int timeout_ms) {
@@ -270,11 +273,13 @@ void LocalCluster::wait_until_ready(int id, int timeout_ms) {
 
 void LocalCluster::wait_for_metadata() {
   eventually(10'000, [&] {
-    std::set<std::string> views;
+    std::set<std::vector<int64_t>> views;
     for (auto& [id, broker] : brokers_) {
       if (runs_kafka(id) || !broker.child.runs() || broker.child.is_paused() || !is_ready(id)) continue;
-      // A broker with a password for its HTTP port refuses the request.
-      if (std::string view = controller_and_brokers(page(id, "/api/cluster")); !view.empty()) views.insert(std::move(view));
+      // A broker with a password for its HTTP port refuses the request, and one that stops may cut the response short.
+      const std::string response = page(id, "/api/cluster");
+      if (has_status_200(response) && response.ends_with('}'))
+        views.insert(controller_and_live_brokers(response.substr(response.find("\r\n\r\n") + 4)));
     }
     return views.size() <= 1;
   });
