@@ -1,6 +1,6 @@
 // AlterPartitionReassignments (key 45), version 0: partitions move to other replicas, or with null replicas back to where they came from (KIP-455).
 //
-// Answered when what was asked is recorded; the moves go on, and the time-out is not looked at, as in Kafka. NOT_CONTROLLER elsewhere. By partition:
+// Answered when what was asked is recorded; the moves go on. The timeout only limits the wait for the other brokers. NOT_CONTROLLER elsewhere. By partition:
 // INVALID_REPLICA_ASSIGNMENT (no replicas, one twice, one that is not live; or what would remain has no replica in sync, which Kafka allows),
 // NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION.
 #include <deque>
@@ -71,7 +71,7 @@ void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, C
       if (partition.replicas) request.target.emplace(partition.replicas->begin(), partition.replicas->end());
     }
   }
-  controller.alter_reassignments(std::move(requests),
+  controller.alter_reassignments(std::move(requests), Duration::millis(decoded.request.timeout_ms),
                                  [names = std::move(names), answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
                                    answer(std::move(answered), outcomes, names);
                                  });

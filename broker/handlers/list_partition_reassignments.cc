@@ -46,7 +46,8 @@ void handle(CallPtr call, Decoded<ListPartitionReassignmentsRequest> decoded, Co
     TopicNames names;  // those that stand for others move nowhere
     partitions = named_partitions(*decoded.request.topics, &Asked::name, &Asked::partition_indexes, names);
   }
-  controller.list_reassignments(std::move(partitions), [answered = std::move(call)](Result<std::map<TopicPartition, Assignment>> found) mutable {
+  const Duration timeout = Duration::millis(decoded.request.timeout_ms);
+  controller.list_reassignments(std::move(partitions), timeout, [answered = std::move(call)](Result<std::map<TopicPartition, Assignment>> found) mutable {
     answer(std::move(answered), found);
   });
 }

@@ -29,16 +29,17 @@ void ControllerRunner::controlled_shutdown(BrokerId broker, BrokerEpoch broker_e
   });
 }
 
-void ControllerRunner::alter_reassignments(std::vector<ReassignRequest> requests, Function<void(Result<PartitionOutcomes>)> answered) {
-  shell_->loop().post([shell = shell_, requests = std::move(requests), answered = std::move(answered)]() mutable {
-    shell->alter_reassignments(std::move(requests), std::move(answered));
+void ControllerRunner::alter_reassignments(std::vector<ReassignRequest> requests, Duration timeout,
+                                           Function<void(Result<PartitionOutcomes>)> answered) {
+  shell_->loop().post([shell = shell_, requests = std::move(requests), timeout, answered = std::move(answered)]() mutable {
+    shell->alter_reassignments(std::move(requests), timeout, std::move(answered));
   });
 }
 
-void ControllerRunner::list_reassignments(std::optional<std::vector<TopicPartition>> partitions,
+void ControllerRunner::list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Duration timeout,
                                           Function<void(Result<std::map<TopicPartition, Assignment>>)> answered) {
-  shell_->loop().post([shell = shell_, partitions = std::move(partitions), answered = std::move(answered)]() mutable {
-    shell->list_reassignments(std::move(partitions), std::move(answered));
+  shell_->loop().post([shell = shell_, partitions = std::move(partitions), timeout, answered = std::move(answered)]() mutable {
+    shell->list_reassignments(std::move(partitions), timeout, std::move(answered));
   });
 }
 

@@ -75,14 +75,19 @@ class ControllerRunner {
   void on_brokers_dealt_with(Function<void(Duration took)> told);  // before start
 
   // ---- For request handlers, from any thread. Answers come on the controller's loop, exactly once; NOT_CONTROLLER when this broker is not the
-  // controller, or ceases to be. A successful answer to an admin request also waits for the other brokers, as PropagationWaits describes.
+  // controller, or ceases to be.
+  //
+  // The methods with a `timeout` serve admin requests. Once they have succeeded on this broker, they wait for the other brokers, as PropagationWaits
+  // describes. A timeout or a resignation during that wait ends it, and is not an error.
 
   void alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered);
   void controlled_shutdown(BrokerId broker, BrokerEpoch broker_epoch, Function<void(ShutdownAnswer)> answered);
   // AlterPartitionReassignments: errors by partition, when what was asked is recorded.
-  void alter_reassignments(std::vector<ReassignRequest> requests, Function<void(Result<PartitionOutcomes>)> answered);
+  void alter_reassignments(std::vector<ReassignRequest> requests, Duration timeout,
+                           Function<void(Result<PartitionOutcomes>)> answered);
   // Those that are under way, of the partitions named or of all.
-  void list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Function<void(Result<std::map<TopicPartition, Assignment>>)> answered);
+  void list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Duration timeout,
+                          Function<void(Result<std::map<TopicPartition, Assignment>>)> answered);
   // ElectLeaders: errors by partition, when this broker's view shows the leaders that were elected; REQUEST_TIMED_OUT for those it does not show in time.
   void elect_leaders(ElectionType type, std::vector<TopicPartition> partitions, Duration timeout, Function<void(Result<PartitionOutcomes>)> answered);
   // The next block of producer ids for a broker.

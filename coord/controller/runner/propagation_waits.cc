@@ -27,20 +27,26 @@ void PropagationWaits::on_response(BrokerId from) {
   if (!waits_.empty()) end_finished_waits();
 }
 
-void PropagationWaits::wait(Task done, Duration timeout) {
+void PropagationWaits::wait(MonoTime deadline, Task done) {
   end_finished_waits();
+  const Duration timeout = std::min(Duration::micros((deadline - loop_.now()).us / 2), kWaitMax);
   waits_.wait(
-      std::min(timeout, kWaitMax), [this, end = next_number_] { return first_awaited_ >= end; },
+      timeout, [this, end = next_number_] { return first_awaited_ >= end; },
       [done = std::move(done)](ErrorCode) mutable { done(); });
 }
 
 void PropagationWaits::end_finished_waits() {
   const MonoTime now = loop_.now();
-  uint64_t first = next_number_;
-  for (const auto& [id, queue] : queues_)
-    if (!queue.requests.empty() && now - queue.requests.front().queued_at < kWaitMax)
-      first = std::min(first, queue.requests.front().number);
-  if (std::exchange(first_awaited_, first) < first) waits_.look();
+  Request first{next_number_, now};
+  for (const auto& [id, queue] : queues_) {
+    if (queue.requests.empty()) continue;
+    const Request& oldest = queue.requests.front();
+    if (now - oldest.queued_at < kWaitMax && oldest.number < first.number) first = oldest;
+  }
+  loop_.cancel(std::exchange(overdue_timer_, 0));
+  if (first.number < next_number_)
+    overdue_timer_ = loop_.call_at(first.queued_at + kWaitMax, [this] { end_finished_waits(); });
+  if (std::exchange(first_awaited_, first.number) < first.number) waits_.look();
 }
 
 }  // namespace quokka

@@ -24,16 +24,23 @@ class PropagationWaits {
   static constexpr Duration kWaitMax = Duration::seconds(2);
 
   explicit PropagationWaits(Loop& loop) : loop_(loop), waits_(loop) {}
+  ~PropagationWaits() {
+    if (overdue_timer_ != 0) loop_.cancel(overdue_timer_);
+  }
+  PropagationWaits(const PropagationWaits&) = delete;
+  PropagationWaits& operator=(const PropagationWaits&) = delete;
 
-  // These three mirror the calls of Peers, which delivers the responses of a broker in order.
+  // The runner reports here what it passes to Peers and receives from it. Peers delivers the
+  // responses of a broker in the order of the requests.
   void set_brokers(const std::vector<PeerAddress>& brokers);
   void on_request(BrokerId to);
   void on_response(BrokerId from);
 
-  // Calls `done` once the brokers have responded to all requests so far, or after `timeout`, but
-  // at the latest after kWaitMax. A broker that has owed a response for kWaitMax is not awaited, so
-  // it does not delay every request of a script.
-  void wait(Task done, Duration timeout = kWaitMax);
+  // Calls `done` once the brokers have responded to all requests so far, at the latest after
+  // kWaitMax. A broker whose oldest pending request is kWaitMax old is not awaited, so it does not
+  // delay every command of a script. The client may give up at `deadline`, so the wait also ends
+  // after half of the time until then.
+  void wait(MonoTime deadline, Task done);
 
  private:
   struct Request {
@@ -50,7 +57,8 @@ class PropagationWaits {
   Loop& loop_;
   std::map<BrokerId, Queue> queues_;
   uint64_t next_number_ = 0;
-  uint64_t first_awaited_ = 0;  // no request with a lower number is awaited
+  uint64_t first_awaited_ = 0;       // no request with a lower number is awaited
+  Loop::TimerId overdue_timer_ = 0;  // fires when the oldest awaited request is kWaitMax old
   TopicWaits waits_;
 };
 

@@ -34,8 +34,8 @@ struct SlowBroker : ::testing::Test, RunnerCluster {
     runner().when_topic_led(topic, 1, timeout, [this](ErrorCode code) { response = code; });
     create_topic(topic, {{1}});
   }
-  void reassign_to(Replicas replicas) {
-    runner().alter_reassignments({{partition, std::move(replicas)}}, store_outcome());
+  void reassign_to(Replicas replicas, Duration timeout = kTimeout) {
+    runner().alter_reassignments({{partition, std::move(replicas)}}, timeout, store_outcome());
     loop.run_ready();
   }
   Function<void(Result<PartitionOutcomes>)> store_outcome() {
@@ -44,8 +44,14 @@ struct SlowBroker : ::testing::Test, RunnerCluster {
       response = outcomes ? outcomes->at(partition).error : outcomes.code();
     };
   }
+  void expect_response_after(Duration delay) {
+    loop.advance(Duration::micros(delay.us - kMoment.us));
+    EXPECT_EQ(response, std::nullopt);
+    loop.advance(kMoment);
+    EXPECT_EQ(response, ErrorCode::NONE);
+  }
   void expect_response_after_release() {
-    loop.advance(PropagationWaits::kWaitMax + Duration::millis(-1));
+    loop.advance(Duration::seconds(1));
     EXPECT_EQ(response, std::nullopt);
     release(3);
     EXPECT_EQ(response, ErrorCode::NONE);
@@ -75,8 +81,8 @@ TEST_F(SlowBroker, DelaysTheResponseToAReassignment) {
 }
 
 TEST_F(SlowBroker, DelaysTheListThatShowsAReassignmentAsCompleted) {
-  runner().alter_reassignments({{partition, Replicas{BrokerId(2)}}}, [](const auto&) {});
-  runner().list_reassignments(std::nullopt, [this](const auto& ongoing) {
+  runner().alter_reassignments({{partition, Replicas{BrokerId(2)}}}, kTimeout, [](const auto&) {});
+  runner().list_reassignments(std::nullopt, kTimeout, [this](const auto& ongoing) {
     EXPECT_TRUE(ongoing && ongoing->empty());
     response = ongoing.code();
   });
@@ -92,10 +98,19 @@ TEST_F(SlowBroker, DelaysTheResponseToALeaderElection) {
   EXPECT_EQ(nodes.at(3)->view.get()->partition(partition)->leader, BrokerId(2));
 }
 
+TEST_F(SlowBroker, DoesNotFailAnElectionWhoseLeaderIsReplacedMeanwhile) {
+  release(3);
+  reassign_to({BrokerId(2), BrokerId(1)});
+  hold(3);
+  runner().elect_leaders(ElectionType::preferred, {partition}, kTimeout, store_outcome());
+  loop.run_ready();
+  kill(2);
+  expect_response_after_release();
+}
+
 TEST_F(SlowBroker, IsAwaitedOnceUntilItRespondsAgain) {
   create("first");
-  loop.advance(PropagationWaits::kWaitMax);
-  EXPECT_EQ(response, ErrorCode::NONE);
+  expect_response_after(PropagationWaits::kWaitMax);
   create("second");
   EXPECT_EQ(response, ErrorCode::NONE);
   release(3);
@@ -106,10 +121,16 @@ TEST_F(SlowBroker, IsAwaitedOnceUntilItRespondsAgain) {
 
 TEST_F(SlowBroker, GetsHalfOfAShortTimeout) {
   create("u", Duration::seconds(1));
-  loop.advance(Duration::millis(499));
-  EXPECT_EQ(response, std::nullopt);
-  loop.advance(kMoment);
-  EXPECT_EQ(response, ErrorCode::NONE);
+  expect_response_after(Duration::millis(500));
+  reassign_to({BrokerId(2)}, Duration::millis(400));
+  expect_response_after(Duration::millis(200));
+}
+
+TEST_F(SlowBroker, IsGivenUpDuringALaterWait) {
+  create("first", Duration::seconds(3));
+  expect_response_after(Duration::millis(1500));
+  create("second");
+  expect_response_after(Duration::millis(500));
 }
 
 TEST_F(SlowBroker, DoesNotDelayAResponseWithLaterRequests) {
@@ -144,7 +165,7 @@ TEST(PropagationWaits, ForgetsTheRequestsToABrokerThatRegistersAgain) {
   waits.set_brokers({{BrokerId(1), BrokerEpoch(10), "host", 9092}});
   waits.on_request(BrokerId(1));
   bool is_done = false;
-  waits.wait([&] { is_done = true; });
+  waits.wait(loop.now() + kTimeout, [&] { is_done = true; });
   EXPECT_FALSE(is_done);
   waits.set_brokers({{BrokerId(1), BrokerEpoch(11), "host", 9092}});
   EXPECT_TRUE(is_done);

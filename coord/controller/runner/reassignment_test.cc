@@ -26,7 +26,7 @@ struct Moving : ::testing::Test, RunnerCluster {
 
   ErrorCode reassign(int32_t partition, std::optional<Replicas> target, int32_t at = 1) {
     std::optional<Result<PartitionOutcomes>> answer;
-    nodes.at(at)->runner.alter_reassignments({{tp(partition), std::move(target)}}, [&](Result<PartitionOutcomes> given) { answer = std::move(given); });
+    nodes.at(at)->runner.alter_reassignments({{tp(partition), std::move(target)}}, Duration::seconds(5), [&](Result<PartitionOutcomes> given) { answer = std::move(given); });
     loop.run_ready();
     EXPECT_TRUE(answer);
     if (!answer) return ErrorCode::UNKNOWN_SERVER_ERROR;
@@ -34,7 +34,7 @@ struct Moving : ::testing::Test, RunnerCluster {
   }
   std::map<TopicPartition, Assignment> list(std::optional<std::vector<TopicPartition>> partitions = std::nullopt) {
     std::optional<Result<std::map<TopicPartition, Assignment>>> answer;
-    nodes.at(controller())->runner.list_reassignments(std::move(partitions), [&](auto given) { answer = std::move(given); });
+    nodes.at(controller())->runner.list_reassignments(std::move(partitions), Duration::seconds(5), [&](auto given) { answer = std::move(given); });
     loop.run_ready();
     return answer && *answer ? **answer : std::map<TopicPartition, Assignment>();
   }
@@ -127,7 +127,7 @@ TEST_F(Moving, PartitionsAddedMeanwhileStay) {
   // The controller has read the topic and is about to write it; another broker adds a partition.
   nodes[1]->session->hold();
   std::optional<Result<PartitionOutcomes>> answer;
-  nodes[1]->runner.alter_reassignments({{tp(0), ids({2, 3})}}, [&](Result<PartitionOutcomes> given) { answer = std::move(given); });
+  nodes[1]->runner.alter_reassignments({{tp(0), ids({2, 3})}}, Duration::seconds(5), [&](Result<PartitionOutcomes> given) { answer = std::move(given); });
   loop.run_ready();
   znodes::Topic more = topic();
   more.partitions[PartitionIndex(2)] = ids({3});
@@ -179,7 +179,7 @@ TEST_F(Moving, OnlyTheControllerReassigns) {
   // Nor one that was replaced and does not know it.
   nodes[1]->session->hold();
   std::optional<Result<PartitionOutcomes>> answer;
-  nodes[1]->runner.alter_reassignments({{tp(0), ids({2, 3})}}, [&](Result<PartitionOutcomes> given) { answer = std::move(given); });
+  nodes[1]->runner.alter_reassignments({{tp(0), ids({2, 3})}}, Duration::seconds(5), [&](Result<PartitionOutcomes> given) { answer = std::move(given); });
   loop.run_ready();
   zookeeper.put("/controller_epoch", "7");
   nodes[1]->session->release();

@@ -568,7 +568,7 @@ TEST_F(ThreeBrokers, AStateThatCannotBeUnderstoodIsNotTakenForNone_A20) {
     EXPECT_EQ(*zookeeper.data(path), "{corrupt");
     EXPECT_EQ(state("t", while_it_rules ? 2 : 3).leader, BrokerId(1)) << "the others go on";
     std::optional<Result<PartitionOutcomes>> answer;
-    nodes.at(controller())->runner.alter_reassignments({{{"t", PartitionIndex(0)}, ids({1})}}, [&](auto given) { answer = std::move(given); });
+    nodes.at(controller())->runner.alter_reassignments({{{"t", PartitionIndex(0)}, ids({1})}}, Duration::seconds(5), [&](auto given) { answer = std::move(given); });
     loop.run_ready();
     ASSERT_TRUE(answer && *answer);
     EXPECT_EQ((*answer)->begin()->second.error, ErrorCode::UNKNOWN_SERVER_ERROR);

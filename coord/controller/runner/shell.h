@@ -33,8 +33,10 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
 
   void alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered);
   void controlled_shutdown(BrokerId broker, BrokerEpoch broker_epoch, Function<void(ShutdownAnswer)> answered);
-  void alter_reassignments(std::vector<ReassignRequest> requests, Function<void(Result<PartitionOutcomes>)> answered);
-  void list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Function<void(Result<std::map<TopicPartition, Assignment>>)> answered);
+  void alter_reassignments(std::vector<ReassignRequest> requests, Duration timeout,
+                           Function<void(Result<PartitionOutcomes>)> answered);
+  void list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Duration timeout,
+                          Function<void(Result<std::map<TopicPartition, Assignment>>)> answered);
   void elect_leaders(ElectionType type, std::vector<TopicPartition> partitions, Duration timeout, Function<void(Result<PartitionOutcomes>)> answered);
   void allocate_producer_ids(BrokerId broker, BrokerEpoch broker_epoch, Function<void(Result<ProducerIdRange>)> answered);
   void when_topic_led(std::string topic, size_t partitions, Duration timeout, Function<void(ErrorCode)> done);
@@ -156,7 +158,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void await_change(Duration timeout, Function<bool()> is_in_view, Function<void(ErrorCode)> done);
   // Returns a callback that passes a successful result on to `answered` once the brokers have applied the controller's requests.
   template <class T>
-  Function<void(Result<T>)> after_propagation(Function<void(Result<T>)> answered);
+  Function<void(Result<T>)> after_propagation(Duration timeout, Function<void(Result<T>)> answered);
   void await_leaders(PartitionOutcomes outcomes, Duration timeout, Function<void(Result<PartitionOutcomes>)> answered);
   void allocate(BrokerId broker, BrokerEpoch broker_epoch, std::shared_ptr<Function<void(Result<ProducerIdRange>)>> answered);
 

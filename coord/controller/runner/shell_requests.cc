@@ -42,17 +42,15 @@ void ControllerRunner::Shell::await_change(Duration timeout, Function<bool()> is
   const MonoTime deadline = ports_.loop.now() + timeout;
   waits_.wait(timeout, std::move(is_in_view), [this, deadline, done = std::move(done)](ErrorCode code) mutable {
     if (code != ErrorCode::NONE) return done(code);
-    // Java clients give up at the request's timeout, so half of the remaining time is left for the response.
-    const Duration remaining = deadline - ports_.loop.now();
-    propagation_.wait([done = std::move(done)]() mutable { done(ErrorCode::NONE); }, Duration{remaining.us / 2});
+    propagation_.wait(deadline, [done = std::move(done)]() mutable { done(ErrorCode::NONE); });
   });
 }
 
 template <class T>
-Function<void(Result<T>)> ControllerRunner::Shell::after_propagation(Function<void(Result<T>)> answered) {
-  return [this, answered = std::move(answered)](Result<T> result) mutable {
+Function<void(Result<T>)> ControllerRunner::Shell::after_propagation(Duration timeout, Function<void(Result<T>)> answered) {
+  return [this, deadline = ports_.loop.now() + timeout, answered = std::move(answered)](Result<T> result) mutable {
     if (!result) return answered(std::move(result));
-    propagation_.wait([result = std::move(result), answered = std::move(answered)]() mutable { answered(std::move(result)); });
+    propagation_.wait(deadline, [result = std::move(result), answered = std::move(answered)]() mutable { answered(std::move(result)); });
   };
 }
 
@@ -66,15 +64,16 @@ void ControllerRunner::Shell::controlled_shutdown(BrokerId broker, BrokerEpoch b
                                       ShutdownAnswer{ErrorCode::NOT_CONTROLLER, {}});
 }
 
-void ControllerRunner::Shell::alter_reassignments(std::vector<ReassignRequest> requests, Function<void(Result<PartitionOutcomes>)> answered) {
+void ControllerRunner::Shell::alter_reassignments(std::vector<ReassignRequest> requests, Duration timeout,
+                                                  Function<void(Result<PartitionOutcomes>)> answered) {
   ask<PartitionOutcomes, Result<PartitionOutcomes>>(ReassignmentsRequested{std::move(requests)}, &Effects::reassign_answer,
-                                                    after_propagation(std::move(answered)), not_controller());
+                                                    after_propagation(timeout, std::move(answered)), not_controller());
 }
 
-void ControllerRunner::Shell::list_reassignments(std::optional<std::vector<TopicPartition>> partitions,
+void ControllerRunner::Shell::list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Duration timeout,
                                                  Function<void(Result<std::map<TopicPartition, Assignment>>)> answered) {
-  // Clients take a partition that is no longer listed as reassigned, and look up its replicas on any broker.
-  auto shared = std::make_shared<Function<void(Result<std::map<TopicPartition, Assignment>>)>>(after_propagation(std::move(answered)));
+  // Clients assume that a reassignment is complete once it is no longer listed, and then ask any broker for the replicas.
+  auto shared = std::make_shared<Function<void(Result<std::map<TopicPartition, Assignment>>)>>(after_propagation(timeout, std::move(answered)));
   post(
       [this, partitions = std::move(partitions), shared] {
         refuse_current_ = nullptr;
@@ -95,7 +94,7 @@ void ControllerRunner::Shell::elect_leaders(ElectionType type, std::vector<Topic
                                                     not_controller());
 }
 
-// Until clients of this broker see the leaders that were elected.
+// Waits until the brokers have the leaders that were elected.
 void ControllerRunner::Shell::await_leaders(PartitionOutcomes outcomes, Duration timeout, Function<void(Result<PartitionOutcomes>)> answered) {
   auto shared = std::make_shared<PartitionOutcomes>(std::move(outcomes));
   auto is_seen = [this](const TopicPartition& tp, const PartitionOutcome& outcome) {
@@ -108,6 +107,7 @@ void ControllerRunner::Shell::await_leaders(PartitionOutcomes outcomes, Duration
     return std::all_of(shared->begin(), shared->end(), [&](const auto& each) { return is_seen(each.first, each.second); });
   };
   await_change(timeout, std::move(all_seen), [shared, is_seen, answered = std::move(answered)](ErrorCode code) mutable {
+    // NONE means that the view had all leaders. A later change of a leader does not make its election fail.
     for (auto& [tp, outcome] : *shared)
       if (code != ErrorCode::NONE && !is_seen(tp, outcome)) outcome = {ErrorCode::REQUEST_TIMED_OUT, {}};
     answered(std::move(*shared));
