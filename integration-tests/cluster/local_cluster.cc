@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
@@ -41,17 +42,18 @@ bool can_bind(int port) {
 }
 
 // Sends a text and returns what comes back, until the other end closes or so many bytes are there.
-std::string ask(const std::string& host, int port, const std::string& text, size_t bytes_max = 1 << 24) {
+std::string ask(const std::string& host, int port, const std::string& text, int read_timeout_s = 2, size_t bytes_max = 1 << 24) {
   std::string answer;
   int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const timeval patience{2, 0};
-  ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  const timeval patience{2, 0}, read_timeout{read_timeout_s, 0};
+  ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &read_timeout, sizeof read_timeout);
   ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   sockaddr_in address = address_of(host, port);
   if (::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
       ::send(fd, text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size())) {
     char buffer[4096];
-    for (ssize_t got = 0; answer.size() < bytes_max && (got = ::read(fd, buffer, sizeof buffer)) > 0;) answer.append(buffer, static_cast<size_t>(got));
+    for (ssize_t got = 0; answer.size() < bytes_max && (got = TEMP_FAILURE_RETRY(::read(fd, buffer, sizeof buffer))) > 0;)
+      answer.append(buffer, static_cast<size_t>(got));
   }
   ::close(fd);
   return answer;
@@ -69,7 +71,7 @@ std::string broker_program() {
 // ApiVersions v0, which a broker answers once it is ready for requests.
 bool answers_requests(const std::string& host, int port) {
   static constexpr char request[] = "\0\0\0\x0a\0\x12\0\0\0\0\0\1\0\0";
-  return ask(host, port, std::string(request, sizeof request - 1), 8).size() >= 8;
+  return ask(host, port, std::string(request, sizeof request - 1), 2, 8).size() >= 8;
 }
 
 // Returns the ids of the controller and the live brokers in the body of a response from /api/cluster.
@@ -246,7 +248,9 @@ void LocalCluster::start_in_place(int id, bool as_kafka) {
 
 std::string LocalCluster::page(int id, const std::string& path) const {
   const Broker& broker = brokers_.at(id);
-  return ask(broker.place.host, broker.admin_port, "GET " + path + " HTTP/1.0\r\nHost: localhost\r\n\r\n");
+  // Some pages take over a second, because they wait for a broker or for ZooKeeper that does not respond.
+  const int read_timeout_s = broker.child.is_paused() ? 2 : 10;
+  return ask(broker.place.host, broker.admin_port, "GET " + path + " HTTP/1.0\r\nHost: localhost\r\n\r\n", read_timeout_s);
 }
 
 std::string LocalCluster::explanation() const {
