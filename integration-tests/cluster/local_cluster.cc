@@ -112,6 +112,11 @@ bool eventually(int timeout_ms, const std::function<bool()>& condition) {
   return true;
 }
 
+std::string page_body(const std::string& page) {
+  const size_t end = page.find("\r\n\r\n");
+  return end == std::string::npos ? "" : page.substr(end + 4);
+}
+
 int free_port() {
   // Programs that scripts/dev/run_tests.py runs at the same time have separate ranges. Others begin at different places.
   constexpr int ranges = 8;
@@ -248,14 +253,14 @@ void LocalCluster::start_in_place(int id, bool as_kafka) {
 
 std::string LocalCluster::page(int id, const std::string& path) const {
   const Broker& broker = brokers_.at(id);
-  // Some pages take over a second, because they wait for a broker or for ZooKeeper that does not respond.
+  // /explain and /api/problems take over a second if another broker or ZooKeeper is unresponsive.
   const int read_timeout_s = broker.child.is_paused() ? 2 : 10;
   return ask(broker.place.host, broker.admin_port, "GET " + path + " HTTP/1.0\r\nHost: localhost\r\n\r\n", read_timeout_s);
 }
 
 std::string LocalCluster::explanation() const {
   for (const auto& [id, broker] : brokers_)
-    if (std::string answer = page(id, "/explain"); !answer.empty()) return answer.substr(std::min(answer.size(), answer.find("\r\n\r\n") + 4));
+    if (std::string answer = page(id, "/explain"); !answer.empty()) return page_body(answer);
   return "No broker answers.\n";
 }
 
@@ -280,10 +285,10 @@ void LocalCluster::wait_for_metadata() {
     std::set<std::vector<int64_t>> views;
     for (auto& [id, broker] : brokers_) {
       if (runs_kafka(id) || !broker.child.runs() || broker.child.is_paused() || !is_ready(id)) continue;
-      // A broker with a password for its HTTP port refuses the request, and one that stops may cut the response short.
+      // A broker is skipped if its HTTP port needs a password, or if it stops and truncates the response.
       const std::string response = page(id, "/api/cluster");
       if (has_status_200(response) && response.ends_with('}'))
-        views.insert(controller_and_live_brokers(response.substr(response.find("\r\n\r\n") + 4)));
+        views.insert(controller_and_live_brokers(page_body(response)));
     }
     return views.size() <= 1;
   });

@@ -28,6 +28,9 @@ int free_port();
 // The directory with the quokka-broker and quokka-tools that were built with this test.
 std::string built_programs_directory();
 
+// Returns the body of an HTTP response from LocalCluster::page().
+std::string page_body(const std::string& page);
+
 using BrokerKeys = std::map<std::string, std::string>;
 
 // Where a server runs, if not simply on this host.
@@ -81,8 +84,8 @@ class LocalCluster {
   // It has registered and its logs are loaded: /health/ready says so, of Apache Kafka that it answers. Then calls wait_for_metadata().
   void wait_until_ready(int id, int timeout_ms = ready_timeout_ms);
   bool is_ready(int id) const;
-  // Waits until the Quokka brokers that are ready have the same controller and live brokers in their metadata, because a client may ask any of them.
-  // Returns after ten seconds without an error, because a test may have cut a broker off from the controller.
+  // Waits until all ready Quokka brokers agree on which broker is the controller and which brokers are live.
+  // It gives up silently after ten seconds, because a test may have cut a broker off from the controller.
   void wait_for_metadata();
   Child& broker(int id) { return brokers_.at(id).child; }
   void kill_broker(int id) { broker(id).kill(); }

@@ -21,11 +21,6 @@ std::string text(const boost::json::value& element, const char* name) {
 
 }  // namespace
 
-std::string page_body(const std::string& page) {
-  const size_t end = page.find("\r\n\r\n");
-  return end == std::string::npos ? "" : page.substr(end + 4);
-}
-
 std::optional<Problem> problem_told_by(const LocalCluster& cluster, int broker,
                                        const std::string& kind, const std::string& subject) {
   for (const boost::json::value& each :

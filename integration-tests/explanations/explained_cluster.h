@@ -10,9 +10,6 @@
 
 namespace quokka {
 
-// Returns the JSON body of an HTTP response from /api/problems, /api/groups and similar pages.
-// Returns an empty string if there is no body.
-std::string page_body(const std::string& page);
 // Returns the problem of this kind and subject that the broker reports in /api/problems, or nullopt
 // if there is none.
 std::optional<Problem> problem_told_by(const LocalCluster& cluster, int broker,
