@@ -215,7 +215,7 @@ for ((i = 1; i <= brokers; i++)); do
   port=$(property "$directory/broker-$i/server.properties" quokka.admin.port)
   while lacks_brokers_in_metadata "$port"; do
     if [ "$SECONDS" -ge "$metadata_deadline" ]; then
-      echo "$PROGRAM: warning: broker $i does not know all $brokers brokers yet; its logs are in $logs/broker-$i" >&2
+      echo "$PROGRAM: warning: broker $i does not know all $brokers brokers yet. Check that all have the same zookeeper.connect, and read $logs/broker-$i" >&2
       break
     fi
     sleep 0.1

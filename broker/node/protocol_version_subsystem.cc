@@ -112,7 +112,7 @@ void ProtocolVersionSubsystem::tick() {
 }
 
 // Logs an error for each Kafka broker that has joined and is too old for our protocol version.
-// This broker cannot adapt, because it chooses its protocol version only at startup.
+// Quokka chooses its protocol version at startup, so it cannot lower it for a broker that joins.
 void ProtocolVersionSubsystem::check_newcomers(const KafkaBrokers& brokers) {
   probe_->ask(brokers, [this](const std::vector<KafkaPeer>& peers) {
     is_checking_ = false;

@@ -1,4 +1,4 @@
-// Asks a broker for the configs that it has applied.
+// Reads the current value of a broker config with a DescribeConfigs request.
 #pragma once
 
 #include <cstdint>

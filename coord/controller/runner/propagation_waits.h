@@ -15,12 +15,11 @@
 
 namespace quokka {
 
-// Tracks the control requests that await a response. The controller's runner owns it, and uses it
-// on the controller's loop.
+// Tracks the LeaderAndIsr, UpdateMetadata and StopReplica requests that have no response yet.
+// ControllerRunner owns this object and calls it on the controller's loop.
 class PropagationWaits {
  public:
-  // A broker that has crashed stays registered until its ZooKeeper session expires, so the wait
-  // needs a limit.
+  // This limit keeps a crashed broker from blocking admin requests until its session expires.
   static constexpr Duration kWaitMax = Duration::seconds(2);
 
   explicit PropagationWaits(Loop& loop) : loop_(loop), waits_(loop) {}

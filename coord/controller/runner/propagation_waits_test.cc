@@ -126,14 +126,14 @@ TEST_F(SlowBroker, GetsHalfOfAShortTimeout) {
   expect_response_after(Duration::millis(200));
 }
 
-TEST_F(SlowBroker, IsGivenUpDuringALaterWait) {
+TEST_F(SlowBroker, IsAwaitedOnlyUntilItsOldestRequestIsTwoSecondsOld) {
   create("first", Duration::seconds(3));
   expect_response_after(Duration::millis(1500));
   create("second");
   expect_response_after(Duration::millis(500));
 }
 
-TEST_F(SlowBroker, DoesNotDelayAResponseWithLaterRequests) {
+TEST_F(SlowBroker, OnlyRequestsFromBeforeTheWaitAreAwaited) {
   create("u");
   hold(2);
   create_topic("later", {{1}});

@@ -35,7 +35,7 @@ class FakePeers final : public Peers {
   void set_brokers(const std::vector<PeerAddress>& brokers) override;
   void send(BrokerId to, ControlRequest request, Answered answered) override;
 
-  // Requests to a held broker are queued until it is released.
+  // hold() simulates a slow broker: the controller's requests to it are queued until release() delivers them.
   void hold(BrokerId broker) { held_[broker]; }
   void release(BrokerId broker) {
     const auto queue = held_.extract(broker);
