@@ -344,7 +344,7 @@ Status Broker::Parts::start_admin() {
   };
   const auto ask_figures = [this](WallTime after, auto done) { node.insight()->figures(after, std::move(done)); };
   dashboard = std::make_unique<Dashboard>(Dashboard::Ports{node.config().broker_id, node.cluster_id(), node.view(), node.replicas(), ask_figures,
-                                                           [this] { return coordination.wall_now(); }});
+                                                           [this] { return coordination.wall_now(); }, node.insight()->min_insync_replicas()});
   dashboard->add_to(pages);
   AdminSettings settings;
   settings.host = config.quokka_admin_host;

@@ -77,22 +77,23 @@ json::object object_of(const TopicSummary& topic, const Traffic::TopicRate* rate
           {"partitions", topic.topic->partitions.size()},
           {"replication_factor", topic.replication_factor},
           {"leaderless", topic.leaderless},
-          {"under_replicated", topic.under_replicated}};
+          {"under_replicated", topic.under_replicated},
+          {"under_min_isr", topic.under_min_isr}};
 }
 
 // Topics with problems come first, then those with the most traffic.
 std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster,
                                              const std::string& search, const TopicRates& rates) {
   struct Ranked {
-    std::tuple<bool, bool, bool, double> rank;
+    std::tuple<PartitionState, bool, double> rank;
     const TopicSummary* topic;
   };
   std::vector<Ranked> ranked;
   for (const TopicSummary* each : cluster.find(search)) {
     const auto rate = rates.find(each->topic->name);
-    ranked.push_back({{each->leaderless == 0, each->under_replicated == 0, each->is_internal(),
-                       rate == rates.end() ? 0 : -rate->second.records},
-                      each});
+    ranked.push_back(
+        {{each->state(), each->is_internal(), rate == rates.end() ? 0 : -rate->second.records},
+         each});
   }
   std::ranges::stable_sort(ranked, {}, &Ranked::rank);
   std::vector<const TopicSummary*> found;
@@ -104,8 +105,10 @@ std::vector<const TopicSummary*> find_topics(const ClusterSummary& cluster,
 
 const ClusterSummary& Dashboard::summary() {
   ClusterViewPtr now = ports_.view.get();
-  if (!summary_ || summary_->view->revision() != now->revision())
-    summary_ = std::make_unique<const ClusterSummary>(std::move(now));
+  // A change of min.insync.replicas changes the state of under-replicated partitions, but not the
+  // metadata.
+  if (!summary_ || summary_->view->revision() != now->revision() || summary_->under_replicated > 0)
+    summary_ = std::make_unique<const ClusterSummary>(std::move(now), ports_.min_insync_replicas);
   return *summary_;
 }
 
@@ -122,6 +125,7 @@ AdminAnswer Dashboard::cluster(const std::string&) {
                       {"partitions", now.view->partition_count()},
                       {"leaderless", now.leaderless},
                       {"under_replicated", now.under_replicated},
+                      {"under_min_isr", now.under_min_isr},
                       {"brokers", std::move(brokers)}});
 }
 

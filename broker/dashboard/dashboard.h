@@ -36,6 +36,7 @@ class Dashboard {
     std::function<void(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done)>
         ask_figures;
     std::function<WallTime()> wall_now;
+    MinInsyncReplicasOf min_insync_replicas;
   };
   // The objects in `ports` must outlive the dashboard, and the dashboard its pending responses.
   explicit Dashboard(Ports ports) : ports_(std::move(ports)) {}
@@ -47,8 +48,8 @@ class Dashboard {
   AdminAnswer topics(const std::string& query);
   AdminAnswer partitions_of(const std::string& topic_name, size_t rows_max) const;
   AdminAnswer history(const std::string& query);
-  // Recomputes the summary only after the metadata has changed. With many topics that takes
-  // milliseconds, and every open page polls every few seconds.
+  // The summary of a healthy cluster is recomputed only after the metadata has changed. With many
+  // topics that takes milliseconds, and every open page polls every few seconds.
   const ClusterSummary& summary();
 
   const Ports ports_;

@@ -49,10 +49,14 @@ class ClusterSummaryTest : public ::testing::Test {
   }
 
   ViewHolder view_;
+  std::string strict_topic_;  // the only topic with min.insync.replicas=2
+  const MinInsyncReplicasOf min_insync_replicas_ = [this](const std::string& topic_name) {
+    return topic_name == strict_topic_ ? 2 : 1;
+  };
 };
 
 TEST_F(ClusterSummaryTest, SortsOfflineTopicsFirstAndInternalTopicsLast) {
-  const ClusterSummary summary(view_.get());
+  const ClusterSummary summary(view_.get(), min_insync_replicas_);
   std::string order;
   for (const TopicSummary& each : summary.topics) order += each.topic->name + " ";
   EXPECT_EQ(order, "lost behind A b __consumer_offsets ");
@@ -64,7 +68,7 @@ TEST_F(ClusterSummaryTest, SortsOfflineTopicsFirstAndInternalTopicsLast) {
 }
 
 TEST_F(ClusterSummaryTest, CountsLeadersAndReplicasOfEachBroker) {
-  const ClusterSummary summary(view_.get());
+  const ClusterSummary summary(view_.get(), min_insync_replicas_);
   ASSERT_EQ(summary.brokers.size(), 3u);
   const BrokerSummary &first = summary.brokers.at(BrokerId(1)),
                       &down = summary.brokers.at(BrokerId(2)),
@@ -105,7 +109,7 @@ class DashboardPagesTest : public ClusterSummaryTest {
          asked_after_ = after;
          done(figures_);
        },
-       [] { return WallTime{77}; }}};
+       [] { return WallTime{77}; }, min_insync_replicas_}};
   std::map<std::string, AdminEndpoint::Page> pages_;
 };
 
@@ -139,6 +143,18 @@ TEST_F(DashboardPagesTest, AnswersAreLimitedAndSayHowMuchThereIs) {
   EXPECT_EQ(wide.at("partitions").at(0).at("partition"), 1100) << "those in trouble come first";
   EXPECT_TRUE(wide.at("partitions").at(0).at("leader").is_null());
   EXPECT_EQ(ask("/api/topics", "topic=%3Cb%3E").status, 404);
+}
+
+TEST_F(DashboardPagesTest, TopicsThatRejectWritesComeBeforeUnderReplicatedOnes) {
+  view_.apply({BrokerId(1),
+               ControllerEpoch(1),
+               view_.get()->brokers(),
+               {topic("payments", {partition(0, 1, ids({1}))})}});
+  EXPECT_EQ(topics(), "lost behind payments A b __consumer_offsets ");
+  strict_topic_ = "payments";
+  EXPECT_EQ(topics(), "lost payments behind A b __consumer_offsets ");
+  EXPECT_EQ(json_of("/api/topics").at("topics").at(1).at("under_min_isr"), 1);
+  EXPECT_EQ(json_of("/api/cluster").at("under_min_isr"), 1);
 }
 
 TEST_F(DashboardPagesTest, TellsOfBrokersThatAreDown) {

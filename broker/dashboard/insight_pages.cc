@@ -30,7 +30,35 @@ json::value value_or_null(const std::optional<T>& value) {
   return value ? json::value(*value) : json::value(nullptr);
 }
 
-json::object json_of(const Problems& problems) {
+json::object json_of(const Consequence& consequence) {
+  json::array topics;
+  for (const AffectedTopic& each : consequence.topics)
+    topics.push_back(json::object{
+        {"topic", each.topic}, {"affected", each.affected}, {"partitions", each.partitions}});
+  return {{"kind", consequence.kind},
+          {"severity", name(consequence.severity)},
+          {"text", consequence.text},
+          {"topics", std::move(topics)},
+          {"topics_total", consequence.topics_total}};
+}
+
+json::object json_of(const Incident& incident) {
+  json::array brokers, consequences;
+  for (const BrokerId each : incident.brokers) brokers.push_back(each.value);
+  for (const Consequence& each : incident.consequences) consequences.push_back(json_of(each));
+  return {{"kind", incident.kind},
+          {"severity", name(incident.severity)},
+          {"title", incident.title},
+          {"brokers", std::move(brokers)},
+          {"since_ms", incident.since ? json::value(incident.since->ms) : json::value(nullptr)},
+          {"cause", incident.cause},
+          {"advice", incident.advice},
+          {"consequences", std::move(consequences)}};
+}
+
+json::object json_of(const Problems& problems, const std::vector<Incident>& incidents) {
+  json::array by_cause;
+  for (const Incident& each : incidents) by_cause.push_back(json_of(each));
   json::array all;
   for (const Problem& each : problems) {
     json::object told;
@@ -40,9 +68,10 @@ json::object json_of(const Problems& problems) {
     told["since_ms"] = each.since ? json::value(each.since->ms) : json::value(nullptr);
     told["cause"] = each.cause;
     told["advice"] = each.advice;
+    told["is_part_of_incident"] = is_part_of_incident(each);
     all.push_back(std::move(told));
   }
-  return {{"problems", std::move(all)}};
+  return {{"problems", std::move(all)}, {"incidents", std::move(by_cause)}};
 }
 
 json::object json_of(const GroupLag& group) {
@@ -98,8 +127,8 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
                        bool has_password) {
   pages["/api/problems"] = [&insight](const std::string&) {
     const auto late = std::make_shared<LateAnswer>();
-    insight.explain({}, ExplainScope::cluster, [late](const Problems& problems) {
-      late->set(json_line_answer(json_of(problems)));
+    insight.explain({}, ExplainScope::cluster, [late, &insight](const Problems& problems) {
+      late->set(json_line_answer(json_of(problems, insight.incidents(problems))));
     });
     return AdminAnswer{.body = "", .late = late};
   };

@@ -10,6 +10,7 @@ OwnCauses::Ports local_fact_sources(NodeContext& context, const LogCleaner* clea
           context.view(),
           services.get<ZookeeperSession>(),
           services.get<ReplicaTable>(),
+          services.get<LogDirectories>(),
           services.get<GroupCoordinator>(),
           services.get<ControllerRunner>(),
           cleaner,

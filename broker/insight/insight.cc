@@ -85,9 +85,17 @@ void Insight::figures(WallTime after, Function<void(const std::vector<BrokerFigu
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
-  return quokka::endangered_by_stop(*ports_.view.get(), self_, [this](const std::string& topic) {
+  return quokka::endangered_by_stop(*ports_.view.get(), self_, min_insync_replicas());
+}
+
+std::vector<Incident> Insight::incidents(const Problems& problems) const {
+  return find_incidents(*ports_.view.get(), problems, min_insync_replicas());
+}
+
+MinInsyncReplicasOf Insight::min_insync_replicas() const {
+  return [this](const std::string& topic) {
     return ports_.topic_configs.settings_of(topic)->min_insync_replicas;
-  });
+  };
 }
 
 // --- Problems of the whole cluster

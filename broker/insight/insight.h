@@ -19,6 +19,7 @@
 #include "broker/metrics/registry.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
+#include "coord/causes/incidents.h"
 #include "coord/causes/problem.h"
 #include "coord/causes/stop_safety.h"
 #include "protocol/base/mutex.h"
@@ -52,7 +53,10 @@ class Insight final : public Explainer {
   void groups(Function<void(const std::vector<GroupLag>&, Duration age)> done);
   // Reports the metrics since `after` of all brokers that respond.
   void figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
+  // Groups the result of explain() by root cause.
+  std::vector<Incident> incidents(const Problems& problems) const;
   std::vector<EndangeredPartition> endangered_by_stop() const;
+  MinInsyncReplicasOf min_insync_replicas() const;
   WallTime wall_now() const { return ports_.loop.wall_now(); }
   // Writes the most recently computed lag of the groups that this broker coordinates. tick() keeps
   // refreshing it for as long as the metrics are being scraped.

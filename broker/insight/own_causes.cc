@@ -11,6 +11,7 @@
 #include "broker/insight/log_facts.h"
 #include "broker/insight/transaction_names.h"
 #include "broker/insight/unread_records.h"
+#include "broker/log/log_directories.h"
 #include "broker/metrics/process_metrics.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/replica/replica_table.h"
@@ -112,6 +113,9 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
     const Descriptors files = descriptors();
     if (auto risk = risk_of_descriptors(self_, files.open.value_or(0), files.allowed.value_or(0)))
       found.problems.push_back(*std::move(risk));
+    for (const DirectoryHealthPtr& each : ports_.directories.directories())
+      if (auto failed = quokka::explain(LogDirectoryFacts{self_, each->path(), each->offline()}))
+        found.problems.push_back(*std::move(failed));
   }
   for (const PartitionPtr& partition : ports_.replicas.all()) {
     if (question.topic && !question.includes(partition->name())) continue;

@@ -22,6 +22,7 @@ class ClientQuotas;
 class ControllerRunner;
 class GroupCoordinator;
 class LogCleaner;
+class LogDirectories;
 class Partition;
 class Refusals;
 class ReplicaTable;
@@ -37,6 +38,7 @@ class OwnCauses {
     const ViewHolder& view;
     ZookeeperSession& session;
     ReplicaTable& replicas;
+    const LogDirectories& directories;
     GroupCoordinator& groups;
     ControllerRunner& controller;
     const LogCleaner* cleaner;  // nullptr if log.cleaner.enable is false

@@ -56,7 +56,9 @@ TEST(PartitionCauses, TellWhyAReplicaIsNotInSync) {
   const Problem slow = explain(facts_of({kThree, true, false, Duration::seconds(1), 5000}));
   EXPECT_TRUE(tells(slow.cause, "fetches but is 5000 records behind the leader, broker 1"))
       << slow.cause;
-  EXPECT_TRUE(tells(explain(facts_of({kThree})).cause, "Why is known to the leader, broker 1"));
+  EXPECT_TRUE(tells(explain(facts_of({kThree})).cause, "The leader, broker 1, has not reported"));
+  EXPECT_EQ(explain(facts_of({kThree, true, false, Duration::seconds(1), 0})).cause,
+            "Broker 3 fetches but is not in sync yet.");
 }
 
 TEST(PartitionCauses, ProducersThatAreRefusedAreAnError) {

@@ -9,14 +9,22 @@ namespace quokka {
 
 bool TopicSummary::is_internal() const { return topic->name.starts_with("__"); }
 
+PartitionState TopicSummary::state() const {
+  if (leaderless > 0) return PartitionState::offline;
+  if (under_min_isr > 0) return PartitionState::under_min_isr;
+  return under_replicated > 0 ? PartitionState::under_replicated : PartitionState::in_sync;
+}
+
 bool is_leaderless(const ClusterView& view, const PartitionView& partition) {
   return !view.is_live(partition.leader);
 }
 
-ClusterSummary::ClusterSummary(ClusterViewPtr of) : view(std::move(of)) {
+ClusterSummary::ClusterSummary(ClusterViewPtr of, const MinInsyncReplicasOf& min_insync_replicas)
+    : view(std::move(of)) {
   for (const BrokerView& broker : view->brokers()) brokers[broker.id].live = &broker;
   topics.reserve(view->topic_count());
-  view->for_each_topic([this](const TopicView& topic) {
+  view->for_each_topic([&](const TopicView& topic) {
+    const int32_t required = min_insync_replicas(topic.name);
     TopicSummary& summary = topics.emplace_back(TopicSummary{&topic});
     for (const PartitionView& partition : topic.partitions) {
       summary.replication_factor = std::max(summary.replication_factor, partition.replicas.size());
@@ -27,20 +35,22 @@ ClusterSummary::ClusterSummary(ClusterViewPtr of) : view(std::move(of)) {
             broker.live == nullptr)
           ++broker.out_of_sync;
       }
-      if (is_leaderless(*view, partition)) {
+      const PartitionState state = state_of(*view, partition, required);
+      if (state == PartitionState::offline) {
         ++summary.leaderless;
       } else {
         ++brokers[partition.leader].leaders;
-        if (partition.isr.size() < partition.replicas.size()) ++summary.under_replicated;
+        if (state != PartitionState::in_sync) ++summary.under_replicated;
+        if (state == PartitionState::under_min_isr) ++summary.under_min_isr;
       }
     }
     leaderless += summary.leaderless;
     under_replicated += summary.under_replicated;
+    under_min_isr += summary.under_min_isr;
   });
   std::ranges::sort(topics, [](const TopicSummary& a, const TopicSummary& b) {
     const auto rank = [](const TopicSummary& each) {
-      return std::make_tuple(each.leaderless == 0, each.under_replicated == 0, each.is_internal(),
-                             std::string_view(each.topic->name));
+      return std::make_tuple(each.state(), each.is_internal(), std::string_view(each.topic->name));
     };
     return rank(a) < rank(b);
   });

@@ -31,16 +31,17 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
     return {"The log directory with the replica on " + who + " has failed.",
             "Replace the disk of " + who + ", then restart that broker."};
   if (!replica.silence)
-    return {capitalized(who) + " is registered but not in sync. Why is known to the leader, " +
-                whom + ", which does not tell.",
+    return {capitalized(who) + " is registered but not in sync. The leader, " + whom +
+                ", has not reported the cause.",
             "Look into the logs of " + who + " and " + whom + "."};
   if (*replica.silence >= kSilentAfter)
     return {capitalized(who) + " is registered but has not fetched from the leader, " + whom +
                 ", for " + duration_text(*replica.silence) + ".",
             "Look into the log of " + who + ", and check the network between it and " + whom + "."};
-  const std::string behind = replica.records_behind ? std::to_string(*replica.records_behind) +
-                                                          " records behind the leader, " + whom
-                                                    : "not in sync yet";
+  const std::string behind =
+      replica.records_behind.value_or(0) > 0
+          ? std::to_string(*replica.records_behind) + " records behind the leader, " + whom
+          : "not in sync yet";
   if (is_reassigning)
     return {capitalized(who) + " is copying the partition and is " + behind + ".",
             "Wait until the reassignment is complete."};

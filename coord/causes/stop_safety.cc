@@ -5,8 +5,7 @@
 namespace quokka {
 
 std::vector<EndangeredPartition> endangered_by_stop(
-    const ClusterView& view, BrokerId broker,
-    const std::function<int32_t(const std::string& topic)>& min_insync_replicas) {
+    const ClusterView& view, BrokerId broker, const MinInsyncReplicasOf& min_insync_replicas) {
   std::vector<EndangeredPartition> endangered;
   view.for_each_topic([&](const TopicView& topic) {
     std::optional<int32_t> wanted;  // looked up once, and only if the broker is in an ISR

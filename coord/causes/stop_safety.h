@@ -2,10 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <string>
 #include <vector>
 
+#include "coord/causes/partition_state.h"
 #include "coord/view/cluster_view.h"
 
 namespace quokka {
@@ -20,9 +19,8 @@ struct EndangeredPartition {
 };
 
 // Returns the partitions that would lose their last in-sync replica or fall below
-// min.insync.replicas, sorted by name. `min_insync_replicas` returns that config for a topic.
-std::vector<EndangeredPartition> endangered_by_stop(
-    const ClusterView& view, BrokerId broker,
-    const std::function<int32_t(const std::string& topic)>& min_insync_replicas);
+// min.insync.replicas, sorted by name.
+std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, BrokerId broker,
+                                                    const MinInsyncReplicasOf& min_insync_replicas);
 
 }  // namespace quokka
