@@ -13,27 +13,30 @@
 
 DASHBOARD_FILE(quokka_dashboard_html, "dashboard.html");
 DASHBOARD_FILE(quokka_dashboard_css, "dashboard.css");
-DASHBOARD_FILE(quokka_dashboard_js, "dashboard.js");
-DASHBOARD_FILE(quokka_figures_js, "figures.js");
-DASHBOARD_FILE(quokka_plots_js, "plots.js");
-DASHBOARD_FILE(quokka_rows_js, "rows.js");
-DASHBOARD_FILE(quokka_words_js, "words.js");
+
+// Applies X to the name of each JavaScript module.
+// clang-format off
+#define DASHBOARD_MODULES(X)                                                                  \
+  X(broker_page) X(cells) X(dashboard) X(figures) X(findings) X(group_page) X(health)         \
+  X(history_plots) X(known) X(overview_page) X(plots) X(record_formats) X(record_viewer)      \
+  X(requests) X(rows) X(topic_page) X(words)
+// clang-format on
+#define EMBED_MODULE(name) DASHBOARD_FILE(quokka_##name##_js, #name ".js");
+#define MODULE_ASSET(name)                \
+  Asset{"/dashboard/" #name ".js",        \
+        "text/javascript; charset=utf-8", \
+        {quokka_##name##_js, quokka_##name##_js_end}},
+DASHBOARD_MODULES(EMBED_MODULE)
 
 namespace quokka {
 
 std::span<const Asset> dashboard_assets() {
-  constexpr std::string_view script = "text/javascript; charset=utf-8";
   static const std::array assets{
       Asset{"/", "text/html; charset=utf-8", {quokka_dashboard_html, quokka_dashboard_html_end}},
       Asset{"/dashboard/dashboard.css",
             "text/css; charset=utf-8",
             {quokka_dashboard_css, quokka_dashboard_css_end}},
-      Asset{"/dashboard/dashboard.js", script, {quokka_dashboard_js, quokka_dashboard_js_end}},
-      Asset{"/dashboard/figures.js", script, {quokka_figures_js, quokka_figures_js_end}},
-      Asset{"/dashboard/plots.js", script, {quokka_plots_js, quokka_plots_js_end}},
-      Asset{"/dashboard/rows.js", script, {quokka_rows_js, quokka_rows_js_end}},
-      Asset{"/dashboard/words.js", script, {quokka_words_js, quokka_words_js_end}},
-  };
+      DASHBOARD_MODULES(MODULE_ASSET)};
   return assets;
 }
 

@@ -7,13 +7,10 @@ const WORST = ['produce_ms_p50', 'produce_ms_p99', 'fetch_ms_p50', 'fetch_ms_p99
 export const samplesOf = ({columns, samples}) =>
   samples.map((values) => Object.fromEntries(columns.map((column, i) => [column, values[i]])));
 
-function combined(at, parts) {
-  const whole = {at_ms: at};
-  for (const column of Object.keys(parts[0])) {
-    if (column === 'at_ms') continue;
-    const values = parts
-      .map((part) => part[column])
-      .filter((value) => value !== null && value !== undefined);
+function combined(at, columns, parts, absent) {
+  const whole = {at_ms: at, absent};
+  for (const column of columns) {
+    const values = parts.map((part) => part[column] ?? null).filter((value) => value !== null);
     if (values.length === 0) whole[column] = null;
     else
       whole[column] = WORST.includes(column)
@@ -23,32 +20,34 @@ function combined(at, parts) {
   return whole;
 }
 
-// `histories` has one list of samples per broker, oldest first. Brokers sample at different
-// moments, so each point in time uses the latest sample of every broker.
+// `histories` maps a broker to its samples, oldest first. Returns one sample for each multiple of
+// `interval`. Its field `absent` lists the brokers that reported earlier, but not for that moment.
+//
+// Brokers sample at different moments. Each point uses the sample that measured it, which is the
+// first one at or after it. A point therefore keeps its value when a broker stops later.
 export function together(histories, interval) {
-  const lists = histories.filter((list) => list.length > 0);
-  if (lists.length < 2) return lists[0] ?? [];
+  const lists = [...histories].filter(([, list]) => list.length > 0);
+  if (lists.length === 0) return [];
+  const columns = Object.keys(lists[0][1][0]).filter((column) => column !== 'at_ms');
   // A broker whose first or newest sample is still pending must not look idle.
-  const first = Math.max(
-    ...lists
-      .map((list) => list[0].at_ms)
-      .filter((at, _, all) => at < Math.min(...all) + 2 * interval),
-  );
-  const last = Math.min(
-    ...lists
-      .map((list) => list.at(-1).at_ms)
-      .filter((at, _, all) => at > Math.max(...all) - 2 * interval),
-  );
+  const firsts = lists.map(([, list]) => list[0].at_ms);
+  const lasts = lists.map(([, list]) => list.at(-1).at_ms);
+  const [earliest, latest] = [Math.min(...firsts), Math.max(...lasts)];
+  const first = Math.max(...firsts.filter((at) => at < earliest + 2 * interval)) - interval;
+  const last = Math.min(...lasts.filter((at) => at > latest - 2 * interval));
   const next = lists.map(() => 0);
   const whole = [];
-  for (let at = Math.ceil(first / interval) * interval; at <= last; at += interval) {
-    const parts = [];
-    lists.forEach((list, i) => {
-      while (next[i] < list.length && list[next[i]].at_ms <= at) ++next[i];
-      const latest = list[next[i] - 1];
-      if (latest && latest.at_ms > at - 2 * interval) parts.push(latest);
+  for (let at = (Math.floor(first / interval) + 1) * interval; at <= last; at += interval) {
+    const [parts, absent] = [[], []];
+    lists.forEach(([broker, list], i) => {
+      while (next[i] < list.length && list[next[i]].at_ms < at) ++next[i];
+      const [before, sample] = [list[next[i] - 1], list[next[i]]];
+      // A busy broker may take a sample late, which is no gap.
+      const isContinuous = before && sample && sample.at_ms - before.at_ms < 2 * interval;
+      if (isContinuous || sample?.at_ms < at + interval) parts.push(sample);
+      else if (before) absent.push(broker);
     });
-    if (parts.length) whole.push(combined(at, parts));
+    whole.push(combined(at, columns, parts, absent));
   }
   return whole;
 }

@@ -80,7 +80,13 @@ class Plot {
     this.highest = Math.max(0, ...seen);
     const ticks = ticksTo(Math.max(this.leastTop, this.highest));
     this.top = ticks.at(-1);
-    const parts = [];
+    const parts = samples
+      .filter(({absent}) => absent.length > 0)
+      .map(({at_ms: at}) => {
+        const [x, end] = [Math.max(LEFT, this.x(at - interval / 2)), this.x(at + interval / 2)];
+        const size = {width: Math.max(0, end - x), height: this.bottom - TOP};
+        return svg('rect', {class: 'incomplete', x, y: TOP, ...size});
+      });
     for (const tick of ticks) {
       parts.push(
         svg('line', {
@@ -101,7 +107,7 @@ class Plot {
         parts.push(svg('text', {x, y: this.bottom + 14, 'text-anchor': 'middle'}, clock(at)));
     }
     for (const {column, tone} of this.drawn) {
-      for (const run of this.runs(samples, column, interval)) {
+      for (const run of this.runs(samples, column)) {
         const points = run
           .map(
             (sample) => `${this.x(sample.at_ms).toFixed(1)} ${this.y(sample[column]).toFixed(1)}`,
@@ -128,19 +134,13 @@ class Plot {
   }
 
   // Splits the samples into runs without gaps.
-  runs(samples, column, interval) {
-    const runs = [];
-    let before = null;
+  runs(samples, column) {
+    const runs = [[]];
     for (const sample of samples) {
-      if (sample[column] !== null) {
-        if (before === null || sample.at_ms - before > 2.5 * interval) runs.push([]);
-        runs.at(-1).push(sample);
-        before = sample.at_ms;
-      } else {
-        before = null;
-      }
+      if (sample[column] === null) runs.push([]);
+      else runs.at(-1).push(sample);
     }
-    return runs;
+    return runs.filter((run) => run.length > 0);
   }
 
   // Shows the values of the sample under the cursor, or else of the latest one.
@@ -196,7 +196,7 @@ export class Plots {
     );
   }
 
-  // `samples`: objects with at_ms, oldest first; `now`: the broker's clock.
+  // `samples` is the result of together() in figures.js, and `now` is the broker's time.
   update(samples, now, interval) {
     Object.assign(this, {samples, now, interval});
     this.draw();
@@ -211,7 +211,7 @@ export class Plots {
   tell() {
     const pointedAt = this.samples.find((sample) => sample.at_ms === this.pointedAt);
     const latest = this.samples.at(-1);
-    const isRecent = latest && this.now - latest.at_ms < 3 * this.interval;
+    const isRecent = latest && this.now - latest.at_ms < 5 * this.interval;
     for (const plot of this.plots)
       plot.tell(pointedAt ?? (isRecent ? latest : undefined), Boolean(pointedAt));
   }

@@ -1,91 +1,108 @@
-// Renders text and table rows. It changes only what differs, which preserves the focus, the
+// Renders text, lists and tables. It changes only what differs, which preserves the focus, the
 // selection and the scroll position.
 //
 // Content is always inserted as text and never as markup, because users choose the names of topics,
 // groups and clients. A text is a string or a list of parts, and a part is a string or
-// {text, kind}. `kind` is a CSS class. The class 'name' isolates right-to-left text from the rest.
+// {text, kind, link, title}. `kind` is a CSS class. The class 'name' isolates right-to-left text
+// from the rest.
+import {count} from './words.js';
+
+const ROWS = 50;
+const ROWS_MAX = 1000; // the broker returns no more
+
+export const at = (id) => document.getElementById(id);
+
+// Appends a new element to `parent` and returns it.
+export function add(parent, tag, kind = '') {
+  const made = parent.appendChild(document.createElement(tag));
+  made.className = kind;
+  return made;
+}
 
 function element(part) {
   if (typeof part !== 'object') return String(part);
-  const made = document.createElement(
-    part.opens ? 'button' : part.link ? 'a' : part.kind?.startsWith('name') ? 'bdi' : 'span',
-  );
+  const made = document.createElement(part.link ? 'a' : 'span');
   made.className = part.kind ?? '';
   made.textContent = part.text;
   if (part.title) made.title = part.title;
   if (part.link) made.href = part.link;
-  if (part.opens) {
-    made.type = 'button';
-    made.dataset.opens = part.opens;
-    made.setAttribute('aria-expanded', String(part.isOpen));
-  }
   return made;
 }
 
 export function show(place, text) {
-  const parts = [text].flat();
+  const parts = [text].flat(Infinity);
   const shown = JSON.stringify(parts);
   if (place.shown === shown) return;
   place.shown = shown;
-  const hadFocus = place.contains(document.activeElement);
+  const links = () => [...place.querySelectorAll('a')];
+  const focused = links().indexOf(document.activeElement);
   place.replaceChildren(...parts.map(element));
-  if (hadFocus) place.querySelector('button')?.focus();
+  links()[focused]?.focus({preventScroll: true});
 }
 
-function fill(row, {cells, detail}, headings) {
-  if (detail) {
-    if (!row.firstChild) row.append(document.createElement('td'));
-    row.className = 'detail';
-    row.firstChild.colSpan = headings.length;
-    detail(row.firstChild);
-    return;
-  }
-  cells.forEach((text, i) => {
-    if (!row.children[i]) {
-      const cell = document.createElement(i === 0 ? 'th' : 'td');
-      if (i === 0) cell.scope = 'row';
-      cell.className = headings[i].className;
-      row.append(cell);
-    }
-    show(row.children[i], text);
-  });
-}
+// Puts `separator` between the texts, and leaves out empty ones.
+export const separated = (texts, separator = ', ') =>
+  texts.filter(Boolean).flatMap((text, i) => (i === 0 ? [text] : [separator, text]));
 
-// `rows`: [{key, cells: [text, ...]}] or [{key, detail: (cell) => ...}] for a row of one wide cell.
-export function showRows(table, rows) {
-  const body = table.tBodies[0];
-  const headings = table.tHead.rows[0].cells;
-  const known = new Map(Array.from(body.rows, (row) => [row.key, row]));
+// Makes the children of `parent` match `items`, each of which has a `key`. `fill(child, item)`
+// renders one of them.
+export function showEach(parent, tag, items, fill) {
+  const known = new Map(Array.from(parent.children, (child) => [child.key, child]));
   const focused = document.activeElement;
-  let next = body.firstChild;
-  for (const wanted of rows) {
-    let row = known.get(wanted.key);
-    known.delete(wanted.key);
-    if (!row) {
-      row = document.createElement('tr');
-      row.key = wanted.key;
-    }
-    fill(row, wanted, headings);
-    if (row === next) next = next.nextSibling;
-    else body.insertBefore(row, next);
+  let next = parent.firstChild;
+  for (const item of items) {
+    const child = known.get(item.key) ?? document.createElement(tag);
+    known.delete(item.key);
+    child.key = item.key;
+    fill(child, item);
+    if (child === next) next = next.nextSibling;
+    else parent.insertBefore(child, next);
   }
   for (const gone of known.values()) gone.remove();
-  if (focused !== document.activeElement && body.contains(focused))
+  if (focused !== document.activeElement && parent.contains(focused))
     focused.focus({preventScroll: true});
 }
 
-// A table below another row. `headings`: [[title, class], ...].
-export function innerTable(place, headings) {
-  if (place.firstElementChild?.tagName === 'TABLE') return place.firstElementChild;
-  const table = document.createElement('table');
-  const row = table.createTHead().insertRow();
-  for (const [title, kind] of headings) {
-    const heading = document.createElement('th');
-    heading.textContent = title;
-    heading.className = kind;
-    row.append(heading);
+// Fills a section with a heading, a note, a table and a button that shows more rows.
+export class Table {
+  // `columns` is [[title, class], ...]. The class 'wide' hides a column on a phone. `onMore` is
+  // called after the button has raised `limit`.
+  constructor(section, title, columns, onMore) {
+    this.section = section;
+    this.limit = ROWS;
+    this.kinds = columns.map(([, kind = '']) => kind);
+    add(section, 'h2').textContent = title;
+    this.note = add(section, 'p', 'quiet');
+    this.table = add(section, 'table');
+    this.table.hidden = true;
+    const headings = this.table.createTHead().insertRow();
+    columns.forEach(([heading], i) => (add(headings, 'th', this.kinds[i]).textContent = heading));
+    this.body = this.table.createTBody();
+    this.rest = add(section, 'p', 'quiet');
+    this.more = add(section, 'button', 'more');
+    Object.assign(this.more, {type: 'button', textContent: 'Show more', hidden: true});
+    this.more.addEventListener('click', () => {
+      this.limit = Math.min(this.limit * 4, ROWS_MAX);
+      onMore();
+    });
   }
-  table.createTBody();
-  place.replaceChildren(table);
-  return table;
+
+  // `rows` is [{key, cells: [text, ...], kind}], and `total` counts those that were not loaded too.
+  // `empty` replaces a table without rows, and `note` stands above it in any case.
+  show(rows, {total = rows.length, empty = '', note = ''} = {}) {
+    const shown = rows.slice(0, this.limit);
+    showEach(this.body, 'tr', shown, (row, {cells, kind = ''}) => {
+      row.className = kind;
+      cells.forEach((text, i) => {
+        const cell = row.children[i] ?? add(row, i === 0 ? 'th' : 'td', this.kinds[i]);
+        if (i === 0) cell.scope = 'row';
+        show(cell, text);
+      });
+    });
+    this.table.hidden = shown.length === 0;
+    show(this.note, separated([shown.length === 0 && empty, note], ' '));
+    const isCut = total > shown.length;
+    show(this.rest, isCut ? `The table shows ${count(shown.length)} of ${count(total)}.` : '');
+    this.more.hidden = !isCut || this.limit >= ROWS_MAX || shown.length < this.limit;
+  }
 }

@@ -45,3 +45,28 @@ export const clock = (ms, parts = {hour: '2-digit', minute: '2-digit'}) =>
   new Date(ms).toLocaleTimeString('en-GB', parts);
 export const clockWithSeconds = (ms) =>
   clock(ms, {hour: '2-digit', minute: '2-digit', second: '2-digit'});
+
+// 2026-11-21 13:05:09, in the browser's time zone.
+export const localTime = (ms) => new Date(ms).toLocaleString('sv-SE');
+export function dateAndTime(ms, {withMilliseconds = false} = {}) {
+  // Producers choose timestamps freely, and Date covers only a part of their range.
+  if (Number.isNaN(new Date(ms).getTime())) return `${ms} ms`;
+  const fraction = `.${String(new Date(ms).getMilliseconds()).padStart(3, '0')}`;
+  return localTime(ms) + (withMilliseconds ? fraction : '');
+}
+
+// 1, 2 and 5
+export function listed(words, shown = 10) {
+  const rest = words.length > shown ? [`${count(words.length - shown)} more`] : [];
+  return new Intl.ListFormat('en-GB').format([...words.slice(0, shown).map(String), ...rest]);
+}
+
+// 0–3, 7
+export function ranges(numbers) {
+  const runs = [];
+  for (const number of [...numbers].sort((a, b) => a - b)) {
+    if (runs.at(-1)?.[1] === number - 1) runs.at(-1)[1] = number;
+    else runs.push([number, number]);
+  }
+  return runs.map(([first, last]) => (first === last ? first : `${first}–${last}`)).join(', ');
+}

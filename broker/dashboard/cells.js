@@ -1,0 +1,74 @@
+// The texts that several pages show in the same way: links, states and incomplete figures.
+import {separated} from './rows.js';
+import {bytes, count, counted, duration} from './words.js';
+
+// Returns the address of a view, such as '#topic=orders&view=records'.
+export const addressOf = (parameters) =>
+  `#${new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== undefined))}`;
+
+export const name = (text) => ({text, kind: 'name'});
+export const quiet = (text) => ({text, kind: 'quiet'});
+// A second line in a cell, for what a phone has no column for.
+export const onPhone = (text) => ({text, kind: 'narrow quiet name'});
+export const topicLink = (topic) => ({...name(topic), link: addressOf({topic})});
+export const groupLink = (group) => ({...name(group || '(empty name)'), link: addressOf({group})});
+export const brokerLink = (broker, text = String(broker)) => ({text, link: addressOf({broker})});
+
+export const unknown = {text: 'unknown', kind: 'poor'};
+export const orUnknown = (value, format) => (value === null ? unknown : format(value));
+
+// Marks a figure that lacks some partitions as a lower bound.
+export function atLeast(value, format, isIncomplete) {
+  if (value === null || (isIncomplete && value === 0)) return unknown;
+  if (!isIncomplete) return format(value);
+  return {text: `≥ ${format(value)}`, kind: 'poor', title: 'This figure is incomplete.'};
+}
+
+// `of` is a group, or one of its topics or partitions. A group that has not committed has no lag.
+const lagFigure = (value, format, isIncomplete) =>
+  value === null && !isIncomplete ? '–' : atLeast(value, format, isIncomplete);
+export const lagOf = (of) => lagFigure(of.lag, count, of.is_incomplete);
+export const behindOf = (of) =>
+  lagFigure(of.lag_seconds, (seconds) => (seconds ? duration(seconds) : '0'), of.is_incomplete);
+
+export function groupState({state, is_stale: isStale}) {
+  if (isStale || !state) return {text: 'no coordinator', kind: 'bad'};
+  return {text: state, kind: ['Stable', 'Empty'].includes(state) ? '' : 'poor'};
+}
+
+// A cell with a group's link. `group` is an entry of /api/groups.
+export function groupCell(group) {
+  const state = groupState(group);
+  const text = `${state.text}, ${counted(group.members, 'member')}`;
+  return [groupLink(group.group), {text, kind: `narrow ${state.kind || 'quiet'}`}];
+}
+
+// The words and the CSS class for the state of a partition, the worst state first.
+export const PARTITION_STATES = {
+  offline: {text: 'offline', kind: 'bad'},
+  'leader-silent': {text: 'leader not responding', kind: 'bad'},
+  'under-min-isr': {text: 'rejecting acks=all', kind: 'bad'},
+  'under-replicated': {text: 'under-replicated', kind: 'poor'},
+  'in-sync': quiet('in sync'),
+};
+
+// Summarizes a topic. `counts` maps states to numbers of partitions.
+export function topicState(counts) {
+  const found = Object.entries(PARTITION_STATES)
+    .filter(([state]) => counts[state] > 0 && state !== 'in-sync')
+    .map(([state, {text, kind}]) => ({text: `${count(counts[state])} ${text}`, kind}));
+  return found.length > 0 ? separated(found) : [PARTITION_STATES['in-sync']];
+}
+
+export const DISK_FULL_PERCENT = 95;
+export const usedPercent = (all, free) => Math.round(100 * (1 - free / all));
+
+export function diskUsage(all, free) {
+  if (!all) return '–';
+  const used = usedPercent(all, free);
+  return {
+    text: `${used} %`,
+    kind: used >= DISK_FULL_PERCENT ? 'bad' : used >= 85 ? 'poor' : '',
+    title: `${bytes(free)} of ${bytes(all)} are free`,
+  };
+}

@@ -1,0 +1,115 @@
+// Turns the response of /api/problems into findings, the most severe first. A finding is
+// {key, severity, title, since_ms, cause, advice, effects}. An effect is {key, severity, text, items,
+// total}: a sentence and a list of the topics or subjects that it applies to.
+import {DISK_FULL_PERCENT, brokerLink, groupLink, name, topicLink, usedPercent} from './cells.js';
+import {withQuery} from './requests.js';
+import {bytes, count} from './words.js';
+
+const SEVERITIES = ['error', 'warning', 'notice'];
+
+const TITLES = {
+  'client-refused': 'Rejected requests',
+  'client-throttled': 'Quota exceeded',
+  clock: 'Clock skew',
+  'file-limit': 'Few file descriptors left',
+  'group-behind': 'Consumer lag',
+  'group-rebalances-often': 'Frequent rebalances',
+  'group-rebalancing': 'Rebalance in progress',
+  'log-not-cleaned': 'Compaction has stopped',
+  'retention-held-by-timestamp': 'Retention is blocked',
+  'topic-not-deleted': 'Topic deletion is pending',
+  'transaction-hanging': 'Hanging transaction',
+  'transaction-open': 'Long transaction',
+};
+
+function subjectLink({kind, subject}) {
+  if (kind.startsWith('group-')) return groupLink(subject.replace(/^group /, ''));
+  const broker = /^broker (\d+)$/.exec(subject);
+  if (broker) return brokerLink(broker[1], subject);
+  const partition = kind !== 'topic-not-deleted' && /^([\w.-]+)-\d+$/.exec(subject);
+  return partition ? {...topicLink(partition[1]), text: subject} : name(subject);
+}
+
+function affectedTopic({topic, affected, partitions}) {
+  const share = affected === partitions ? 'all' : `${count(affected)} of ${count(partitions)}`;
+  return [topicLink(topic), {text: `\u00a0(${share})`, kind: 'quiet nowrap'}];
+}
+
+function ofIncident({kind, brokers, consequences, advice, ...rest}) {
+  const offline = consequences.find((each) => each.kind === 'offline')?.topics[0].topic;
+  const links = brokers.slice(0, 5).map((id) => brokerLink(id, `Broker ${id}`));
+  if (offline)
+    links.push({
+      text: 'If the replicas are lost',
+      link: withQuery('explain', {topic: offline}),
+    });
+  return {
+    ...rest,
+    key: kind,
+    advice: [advice, links.map((link) => [' ', {...link, kind: 'nowrap spaced'}])],
+    effects: consequences.map((each) => ({
+      key: each.kind,
+      severity: each.severity,
+      text: `${each.text}:`,
+      items: each.topics.map(affectedTopic),
+      total: each.topics_total,
+    })),
+  };
+}
+
+// `problems` have the same kind and severity.
+function ofProblems(problems) {
+  const [first] = problems;
+  const {kind, severity, subject} = first;
+  const others = problems.length - 1;
+  const title = `${TITLES[kind] ?? kind}: ${subject}${others ? ` and ${count(others)} more` : ''}`;
+  const items = problems.map((each) => [
+    subjectLink(each),
+    `: ${each.cause}`,
+    each.advice === first.advice ? '' : ` ${each.advice}`,
+  ]);
+  return {
+    key: `${severity} ${kind}`,
+    severity,
+    title,
+    since_ms: others ? null : first.since_ms,
+    cause: '',
+    advice: first.advice,
+    effects: [{key: kind, text: '', items, total: items.length, isList: true}],
+  };
+}
+
+function ofFullDisks({cluster, histories}) {
+  return cluster.brokers.flatMap(({broker, is_live: isLive}) => {
+    const {disk_bytes: all, disk_free_bytes: free} = histories.get(broker)?.at(-1) ?? {};
+    if (!isLive || !all || usedPercent(all, free) < DISK_FULL_PERCENT) return [];
+    return {
+      key: `disk ${broker}`,
+      severity: 'warning',
+      title: `A disk of broker ${broker} is ${usedPercent(all, free)} % full`,
+      since_ms: null,
+      cause: `${bytes(free)} of ${bytes(all)} are free.`,
+      advice: [
+        'Lower the retention of large topics, move partitions or enlarge the disk. ',
+        brokerLink(broker, `Broker ${broker}`),
+      ],
+      effects: [],
+    };
+  });
+}
+
+// `known` is the object of known.js.
+export function findingsOf(known) {
+  const {incidents, problems} = known.report;
+  const alike = new Map();
+  for (const each of problems.filter((problem) => !problem.is_part_of_incident)) {
+    const key = `${each.severity} ${each.kind}`;
+    if (!alike.has(key)) alike.set(key, []);
+    alike.get(key).push(each);
+  }
+  return [
+    ...incidents.map(ofIncident),
+    ...ofFullDisks(known),
+    ...[...alike.values()].map(ofProblems),
+  ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+}

@@ -1,0 +1,38 @@
+// Holds what every page needs to know about the cluster, and keeps it current.
+import {samplesOf} from './figures.js';
+import {ask} from './requests.js';
+
+const HOUR = 3600e3;
+
+export const known = {
+  cluster: null, // the response of /api/cluster
+  report: null, // the response of /api/problems
+  histories: new Map(), // maps a broker to its samples of the last hour, oldest first
+  brokersWithoutHistory: [],
+  interval: 10000, // between samples
+};
+
+// Returns true if the broker is registered, but does not respond to other brokers.
+export const isSilent = (broker) =>
+  known.report?.incidents.some(
+    ({kind, brokers}) => kind === 'broker-silent' && brokers.includes(broker),
+  ) ?? false;
+
+// Requests the samples that `known.histories` lacks, and adds them.
+export async function updateHistories() {
+  const {histories} = known;
+  const newest = (broker) => histories.get(broker)?.at(-1)?.at_ms ?? 0;
+  const after = Math.max(0, Math.max(...[...histories.keys()].map(newest)) - 6 * known.interval);
+  let response = await ask('api/history', {after});
+  // If a broker was unreachable for a while, its older samples are missing too.
+  if (response.brokers.some(({broker, samples}) => samples.length > 0 && newest(broker) < after))
+    response = await ask('api/history');
+  for (const each of response.brokers) {
+    const added = samplesOf(each).filter((sample) => sample.at_ms > newest(each.broker));
+    histories.set(each.broker, [...(histories.get(each.broker) ?? []), ...added]);
+  }
+  const isRecent = (sample) => sample.at_ms > known.cluster.now_ms - HOUR;
+  for (const [broker, samples] of histories) histories.set(broker, samples.filter(isRecent));
+  known.interval = response.interval_ms;
+  known.brokersWithoutHistory = response.missing_brokers;
+}

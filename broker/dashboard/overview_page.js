@@ -1,0 +1,221 @@
+// The overview: the plots of the cluster, and the tables of topics, groups and brokers.
+import {
+  atLeast,
+  behindOf,
+  brokerLink,
+  diskUsage,
+  groupCell,
+  groupState,
+  lagOf,
+  name,
+  quiet,
+  topicLink,
+  topicState,
+} from './cells.js';
+import {HistoryPlots} from './history_plots.js';
+import {isSilent, known} from './known.js';
+import {Loader, ask} from './requests.js';
+import {Table, at, separated, show} from './rows.js';
+import {bytesPerSecond, count, counted, perSecond} from './words.js';
+
+let search = '';
+let topics = null; // the response of /api/topics
+let groups = null; // the response of /api/groups
+
+const plots = new HistoryPlots(at('plots-section'));
+const topicTable = new Table(
+  at('topics'),
+  'Topics',
+  [
+    ['Topic'],
+    ['Records in', 'number'],
+    ['Bytes in', 'number wide'],
+    ['Partitions', 'number wide'],
+    ['State'],
+  ],
+  loadTopics,
+);
+const groupTable = new Table(
+  at('groups'),
+  'Groups',
+  [
+    ['Group'],
+    ['State', 'wide'],
+    ['Members', 'number wide'],
+    ['Lag', 'number'],
+    ['Behind', 'number'],
+  ],
+  showGroups,
+);
+const brokerTable = new Table(
+  at('brokers'),
+  'Brokers',
+  [
+    ['Broker'],
+    ['Address', 'wide'],
+    ['Leaders', 'number'],
+    ['Replicas', 'number wide'],
+    ['Out of sync', 'number'],
+    ['Disk', 'number'],
+  ],
+  showBrokers,
+);
+const topicLoader = new Loader(at('topics'));
+const groupLoader = new Loader(at('groups'));
+
+function showFacts() {
+  const {brokers, controller, topics: topicCount, partitions} = known.cluster;
+  const up = brokers.filter(({broker, is_live: isLive}) => isLive && !isSilent(broker)).length;
+  const facts = [
+    up === brokers.length ? counted(up, 'broker') : `${up} of ${brokers.length} brokers up`,
+    controller < 0 ? 'no controller' : `controller ${controller}`,
+    counted(topicCount, 'topic'),
+    counted(partitions, 'partition'),
+  ];
+  show(at('facts'), separated(facts));
+}
+
+// Returns a map from a topic to the number of its partitions whose leader does not respond.
+function silentLeaders() {
+  const affected = (known.report?.incidents ?? [])
+    .flatMap(({consequences}) => consequences)
+    .find(({kind}) => kind === 'leader-silent');
+  return new Map((affected?.topics ?? []).map((each) => [each.topic, each.affected]));
+}
+
+function showTopics() {
+  if (!topics) return;
+  const silent = silentLeaders();
+  const rows = topics.topics.map((each) => {
+    const state = topicState({
+      offline: each.leaderless,
+      'leader-silent': silent.get(each.topic),
+      'under-min-isr': each.under_min_isr,
+      'under-replicated': each.under_replicated - each.under_min_isr,
+    });
+    const isIncomplete = topics.rates_are_incomplete && silent.has(each.topic);
+    const rate = (value, format) =>
+      value === 0 && !isIncomplete ? quiet('0') : atLeast(value, format, isIncomplete);
+    return {
+      key: each.topic,
+      kind: state[0].kind === 'bad' ? 'broken' : '',
+      cells: [
+        topicLink(each.topic),
+        rate(each.records_per_second, perSecond),
+        rate(each.bytes_per_second, bytesPerSecond),
+        count(each.partitions),
+        state,
+      ],
+    };
+  });
+  topicTable.show(rows, {
+    total: topics.found,
+    empty: topics.total === 0 ? 'There are no topics yet.' : 'No topic matches the search.',
+    note: topics.rates_are_incomplete && {
+      text: 'The rates are incomplete: not all brokers have reported theirs.',
+      kind: 'poor',
+    },
+  });
+}
+
+function loadTopics() {
+  return topicLoader.load(ask('api/topics', {limit: topicTable.limit, search}), (response) => {
+    topics = response;
+    showTopics();
+  });
+}
+
+function showGroups() {
+  if (!groups) return;
+  const found = groups.groups.filter(({group}) =>
+    group.toLowerCase().includes(search.toLowerCase()),
+  );
+  found.sort(
+    (a, b) =>
+      b.is_incomplete - a.is_incomplete ||
+      (b.lag_seconds ?? 0) - (a.lag_seconds ?? 0) ||
+      (b.lag ?? 0) - (a.lag ?? 0) ||
+      (a.group < b.group ? -1 : 1),
+  );
+  const rows = found.map((each) => ({
+    key: each.group,
+    cells: [groupCell(each), groupState(each), count(each.members), lagOf(each), behindOf(each)],
+  }));
+  const warnings = [
+    groups.incomplete_reason,
+    found.some((each) => each.is_incomplete) && 'A figure with ≥ is incomplete and may be higher.',
+  ].filter(Boolean);
+  groupTable.show(rows, {
+    empty: search
+      ? 'No group matches the search.'
+      : !groups.is_incomplete && 'There are no groups.',
+    note: warnings.length > 0 && {text: warnings.join(' '), kind: 'poor'},
+  });
+}
+
+function brokerRow({broker, is_live: isLive, addresses = [], rack, ...counts}) {
+  const failure = !isLive ? 'down' : isSilent(broker) ? 'not responding' : '';
+  const {disk_bytes: all, disk_free_bytes: free} = known.histories.get(broker)?.at(-1) ?? {};
+  const remarks = [
+    failure && {text: failure, kind: 'bad'},
+    isLive && broker === known.cluster.controller && quiet('controller'),
+  ];
+  return {
+    key: broker,
+    kind: failure ? 'broken' : '',
+    cells: [
+      [{...brokerLink(broker, `Broker ${broker}`), kind: 'nowrap'}, ' ', separated(remarks)],
+      [
+        name(addresses.map(({host, port}) => `${host}:${port}`).join(', ') || '–'),
+        rack ? [' ', {text: rack, kind: 'name quiet'}] : '',
+      ],
+      count(counts.leaders),
+      count(counts.replicas),
+      counts.out_of_sync ? {text: count(counts.out_of_sync), kind: 'poor'} : '0',
+      failure ? '–' : diskUsage(all, free),
+    ],
+  };
+}
+
+function showBrokers() {
+  const rows = known.cluster.brokers.map(brokerRow);
+  // A broken broker must not be cut off the end of a long table.
+  if (rows.length > brokerTable.limit) rows.sort((a, b) => b.kind.localeCompare(a.kind));
+  brokerTable.show(rows);
+}
+
+export const overviewPage = {
+  place: at('overview-page'),
+  title: () => '',
+
+  open(address) {
+    this.search(address.get('search') ?? '');
+  },
+
+  search(text) {
+    // The results of a search must be visible without scrolling past the plots.
+    this.place.classList.toggle('searching', text !== '');
+    if (text === search) return;
+    search = text;
+    showGroups();
+    loadTopics();
+  },
+
+  reportChanged() {
+    showFacts();
+    showBrokers();
+    showTopics();
+  },
+
+  async refresh(histories) {
+    this.reportChanged();
+    await Promise.all([
+      plots.refresh(histories).then(showBrokers),
+      loadTopics(),
+      groupLoader.load(ask('api/groups'), (response) => {
+        groups = response;
+        showGroups();
+      }),
+    ]);
+  },
+};

@@ -1,0 +1,141 @@
+// Shows the records of one partition. The address holds everything but the password:
+//
+//   #topic=orders&view=records&partition=0&offset=5&format=json
+//
+// `time=<ms since 1970>` may replace the offset. Records are read once for each address, not polled.
+import {addressOf, name, quiet} from './cells.js';
+import {formatField} from './record_formats.js';
+import {Loader, ask} from './requests.js';
+import {add, at, show} from './rows.js';
+import {count, dateAndTime, localTime} from './words.js';
+
+const RECORDS = 20;
+
+const form = at('records-form');
+const fields = form.elements;
+const loader = new Loader(at('records-result'));
+
+let wanted = null; // {topic, view, partition, offset, time, format}, from the address
+let isPending = false; // the records of this address have not been requested yet
+let needsPassword = false;
+
+function showFields() {
+  const isUsed = {
+    offset: fields.start.value === 'offset',
+    time: fields.start.value === 'time',
+    password: needsPassword,
+  };
+  for (const [field, used] of Object.entries(isUsed)) {
+    at(`records-${field}`).hidden = !used;
+    fields[field].disabled = !used;
+  }
+}
+
+function addField(list, label, field, format, nullText = 'null') {
+  const width = window.innerWidth < 700 ? 8 : 16;
+  const {text, remark} = formatField(field, format, width);
+  show(add(list, 'dt'), label);
+  const content = add(list, 'dd');
+  if (text) add(content, 'pre').textContent = text;
+  if (remark) show(add(content, 'p'), quiet(field === null ? nullText : remark));
+}
+
+function addRecord({offset, timestamp_ms: time, key, value, headers}) {
+  const item = add(at('records-list'), 'li');
+  show(add(item, 'h3'), [
+    {text: `Offset ${count(offset)}`, link: addressOf({...wanted, time: undefined, offset})},
+    ' ',
+    quiet(time === null ? 'no timestamp' : dateAndTime(time, {withMilliseconds: true})),
+  ]);
+  const list = add(item, 'dl');
+  // Keys and headers are rarely JSON.
+  const plainFormat = wanted.format === 'hex' ? 'hex' : 'text';
+  addField(list, 'key', key, plainFormat);
+  addField(list, 'value', value, wanted.format, 'null (tombstone)');
+  for (const header of headers)
+    addField(
+      list,
+      ['header ', name(formatField(header.key, 'text').text)],
+      header.value,
+      plainFormat,
+    );
+}
+
+function showRecords({records, log_start: start, log_end: end, next_offset: next}) {
+  at('records-list').replaceChildren();
+  records.forEach(addRecord);
+  const range = `The partition has the offsets ${count(start)} to ${count(end - 1)}.`;
+  const none = records.length > 0 ? '' : ' There are no records at this position.';
+  show(at('records-note'), end > start ? range + none : 'The partition is empty.');
+  const first = records[0]?.offset ?? Math.min(Number(wanted.offset ?? end), end);
+  const link = (text, offset) => ({text, link: addressOf({...wanted, time: undefined, offset})});
+  show(at('records-pages'), [
+    first > start ? [link('Oldest', start), link('Older', Math.max(start, first - RECORDS))] : '',
+    next < end ? [link('Newer', next), link('Newest')] : '',
+  ]);
+}
+
+function read() {
+  isPending = false;
+  const {topic, partition, offset, time} = wanted;
+  const password = encodeURIComponent(fields.password.value);
+  const headers = needsPassword ? {'Quokka-Records-Password': password} : {};
+  const parameters = {topic, partition, offset, time_ms: time, limit: RECORDS};
+  loader.clear();
+  loader.load(ask('api/records', parameters, headers), showRecords);
+}
+
+function submit() {
+  const start = fields.start.value;
+  const address = addressOf({
+    ...wanted,
+    partition: fields.partition.value,
+    offset: start === 'offset' ? fields.offset.value.replace(/[\s,]/g, '') : undefined,
+    time: start === 'time' ? new Date(fields.time.value).getTime() : undefined,
+    format: fields.format.value,
+  });
+  if (address === location.hash) read();
+  else location.assign(address);
+}
+
+form.addEventListener('submit', (event) => {
+  event.preventDefault();
+  submit();
+});
+fields.start.addEventListener('change', showFields);
+fields.format.addEventListener('change', () => form.checkValidity() && submit());
+
+export const recordViewer = {
+  open(address) {
+    const [topic, partition, offset, time, format] = [
+      'topic',
+      'partition',
+      'offset',
+      'time',
+      'format',
+    ].map((key) => address.get(key) ?? undefined);
+    wanted = {topic, view: 'records', partition: partition ?? '0', offset, time};
+    wanted.format = ['json', 'hex'].includes(format) ? format : 'text';
+    fields.partition.value = wanted.partition;
+    fields.format.value = wanted.format;
+    fields.start.value = offset !== undefined ? 'offset' : time !== undefined ? 'time' : 'newest';
+    fields.offset.value = offset ?? '';
+    fields.time.value = localTime(Number(time) || Date.now() - 300e3).replace(' ', 'T');
+    isPending = true;
+    loader.clear();
+    showFields();
+  },
+
+  // `described` is the response of /api/topic, which says whether records may be read.
+  topicLoaded({records_access: access, total}) {
+    at('records-off').hidden = access !== 'off';
+    form.hidden = access === 'off';
+    needsPassword = access === 'password';
+    fields.partition.max = total - 1;
+    showFields();
+    if (!isPending || access === 'off') return;
+    // Without a password the form waits for its button, so that a half-typed one is never sent.
+    if (needsPassword && !fields.password.value) isPending = false;
+    else read();
+  },
+};

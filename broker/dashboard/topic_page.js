@@ -1,0 +1,181 @@
+// The page of one topic: its partitions, the groups that read it, its configs and its records.
+import {
+  PARTITION_STATES,
+  addressOf,
+  atLeast,
+  behindOf,
+  brokerLink,
+  groupCell,
+  groupState,
+  lagOf,
+  name,
+  orUnknown,
+  quiet,
+  topicState,
+} from './cells.js';
+import {isSilent} from './known.js';
+import {recordViewer} from './record_viewer.js';
+import {Loader, ask, withQuery} from './requests.js';
+import {Table, at, separated, show} from './rows.js';
+import {bytes, count, counted, duration} from './words.js';
+
+let topic = null;
+let showsRecords = false;
+let described = null; // the response of /api/topic
+let groups = null; // the response of /api/groups
+
+const partitionTable = new Table(
+  at('topic-partitions'),
+  'Partitions',
+  [
+    ['Partition'],
+    ['State'],
+    ['Leader'],
+    ['Replicas'],
+    ['Start offset', 'number wide'],
+    ['End offset', 'number'],
+    ['Size', 'number wide'],
+  ],
+  loadTopic,
+);
+const groupTable = new Table(
+  at('topic-groups'),
+  'Groups that read it',
+  [['Group'], ['State', 'wide'], ['Lag', 'number'], ['Behind', 'number']],
+  showGroups,
+);
+const configTable = new Table(
+  at('topic-configs'),
+  'Configs that differ from the defaults',
+  [['Config'], ['Value'], ['Default', 'wide'], ['Set on']],
+  showTopic,
+);
+const topicLoader = new Loader(at('topic-content'));
+const groupLoader = new Loader(at('topic-groups'));
+
+const stateOf = ({state, leader}) => (isSilent(leader) ? 'leader-silent' : state);
+
+function partitionRow(each) {
+  const {partition, leader, replicas, isr} = each;
+  const state = PARTITION_STATES[stateOf(each)];
+  const replica = (id) =>
+    isr.includes(id) && !each.offline_replicas.includes(id)
+      ? brokerLink(id)
+      : {...brokerLink(id), kind: 'poor missing', title: 'This replica is not in sync.'};
+  const hasRecords = described.records_access !== 'off' && leader !== null;
+  const records = addressOf({topic, view: 'records', partition});
+  return {
+    key: partition,
+    kind: state.kind === 'bad' ? 'broken' : '',
+    cells: [
+      hasRecords ? {text: partition, link: records, title: 'Show its records'} : partition,
+      separated([state, each.is_reassigning && 'reassigning']),
+      leader === null ? {text: 'none', kind: 'bad'} : brokerLink(leader),
+      separated(replicas.map(replica)),
+      orUnknown(each.log_start, count),
+      orUnknown(each.log_end, count),
+      orUnknown(each.bytes, bytes),
+    ],
+  };
+}
+
+// Adds the readable form to a time or a size: '86400000 (24 h)'.
+function configValue(key, value) {
+  if (value === null) return '–';
+  const number = Number(value);
+  const format = key.endsWith('.ms') ? (ms) => duration(ms / 1000) : key.endsWith('bytes') && bytes;
+  const isReadable = format && number >= 1000 && Number.isSafeInteger(number);
+  return [
+    name(value),
+    isReadable ? [' ', {text: `(${format(number)})`, kind: 'quiet nowrap'}] : '',
+  ];
+}
+
+function showFacts() {
+  const {total, partitions, is_incomplete: isIncomplete} = described;
+  const counts = {};
+  for (const each of partitions) counts[stateOf(each)] = (counts[stateOf(each)] ?? 0) + 1;
+  // Unhealthy partitions come first, so more of them may follow if the last one is unhealthy.
+  const isCut = partitions.length < total && partitions.at(-1).state !== 'in-sync';
+  const facts = [
+    [counted(total, 'partition'), ': ', isCut ? 'at least ' : '', topicState(counts)],
+    `min.insync.replicas ${described.min_insync_replicas}`,
+    ['records: ', atLeast(described.records, count, isIncomplete)],
+    ['size: ', atLeast(described.bytes, bytes, isIncomplete)],
+    {text: 'Explain', link: withQuery('explain', {topic})},
+  ];
+  show(at('topic-facts'), separated(facts, ' · '));
+}
+
+function showTopic() {
+  if (!described) return;
+  showFacts();
+  const hasMissing = described.partitions.some(({state}) => state !== 'in-sync');
+  partitionTable.show(described.partitions.map(partitionRow), {
+    total: described.total,
+    note: hasMissing && 'Replicas that are struck through are not in sync.',
+  });
+  const rows = described.configs.map(({name: key, value, default: standard, source}) => ({
+    key,
+    cells: [name(key), configValue(key, value), configValue(key, standard), quiet(source)],
+  }));
+  configTable.show(rows, {empty: 'All configs have their default values.'});
+}
+
+function showGroups() {
+  const rows = groups.groups.flatMap((group) => {
+    const read = group.topics.find((each) => each.topic === topic);
+    if (!read) return [];
+    return {
+      key: group.group,
+      cells: [groupCell(group), groupState(group), lagOf(read), behindOf(read)],
+    };
+  });
+  groupTable.show(rows, {
+    empty: !groups.is_incomplete && 'No group reads this topic.',
+    note: groups.is_incomplete && {text: groups.incomplete_reason, kind: 'poor'},
+  });
+}
+
+function loadTopic() {
+  return topicLoader.load(ask('api/topic', {topic, limit: partitionTable.limit}), (response) => {
+    described = response;
+    showTopic();
+    if (showsRecords) recordViewer.topicLoaded(response);
+  });
+}
+
+function loadGroups() {
+  return groupLoader.load(ask('api/groups'), (response) => {
+    groups = response;
+    showGroups();
+  });
+}
+
+export const topicPage = {
+  place: at('topic-page'),
+  title: () => topic,
+
+  open(address) {
+    if (address.get('topic') !== topic) {
+      topic = address.get('topic');
+      described = null;
+      topicLoader.clear();
+      groupLoader.clear();
+    }
+    showsRecords = address.get('view') === 'records';
+    show(at('topic-name'), name(topic));
+    const tab = (text, view) => ({
+      text,
+      link: addressOf({topic, view}),
+      kind: showsRecords === (view === 'records') ? 'current' : '',
+    });
+    show(at('topic-tabs'), [tab('Details'), tab('Records', 'records')]);
+    at('topic-details').hidden = showsRecords;
+    at('records').hidden = !showsRecords;
+    if (showsRecords) recordViewer.open(address);
+  },
+
+  reportChanged: showTopic,
+  refresh: () => Promise.all([loadTopic(), showsRecords || loadGroups()]),
+};
