@@ -27,6 +27,12 @@ json::value call(const std::string& address, const std::string& command,
   return json::parse(*answer).at("value");
 }
 
+// Returns a JavaScript expression for the visible elements that match a CSS selector.
+std::string visible_elements(const std::string& selector) {
+  return "[...document.querySelectorAll(" + json::serialize(json::string(selector)) +
+         ")].filter((each) => each.checkVisibility())";
+}
+
 }  // namespace
 
 bool Browser::is_installed() { return ::access(kDriver, X_OK) == 0; }
@@ -41,7 +47,7 @@ Browser::Browser(const std::string& directory) {
     throw std::runtime_error("chromedriver does not answer: " + driver_.last_lines());
   // Root may not use Chromium's sandbox, and containers have little shared memory.
   const json::object options{{"args", json::array{"--headless=new", "--no-sandbox", "--disable-gpu",
-                                                  "--disable-dev-shm-usage"}}};
+                                                  "--disable-dev-shm-usage", "--disable-background-networking", "--disable-component-update"}}};
   const json::object wanted{{"browserName", "chrome"},
                             {"goog:chromeOptions", options},
                             {"goog:loggingPrefs", json::object{{"browser", "ALL"}}}};
@@ -75,15 +81,26 @@ std::string Browser::run(const std::string& script) {
       call(address_, "/execute/sync", json::object{{"script", script}, {"args", json::array{}}}));
 }
 
-std::string Browser::text() {
-  return std::string(json::parse(run("return document.body.innerText")).as_string());
+std::string Browser::text(const std::string& selector) {
+  const std::string script =
+      "return " + visible_elements(selector) + R"(.map((each) => each.innerText).join('\n'))";
+  return std::string(json::parse(run(script)).as_string());
+}
+
+void Browser::follow_link(const std::string& text) {
+  run(visible_elements("a") + ".find((each) => each.textContent === " +
+      json::serialize(json::string(text)) + ").click()");
 }
 
 std::vector<std::string> Browser::errors() {
   std::vector<std::string> found;
   const json::value log = call(address_, "/se/log", json::object{{"type", "browser"}});
-  for (const json::value& entry : log.as_array())
-    if (entry.at("level") == "SEVERE") found.emplace_back(entry.at("message").as_string());
+  for (const json::value& entry : log.as_array()) {
+    const std::string message(entry.at("message").as_string());
+    const bool is_api_failure =
+        entry.at("source") == "network" && message.find("/api/") != std::string::npos;
+    if (entry.at("level") == "SEVERE" && !is_api_failure) found.push_back(message);
+  }
   return found;
 }
 

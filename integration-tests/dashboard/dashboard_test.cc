@@ -1,137 +1,202 @@
-// Tests the dashboard in a real browser, with group and topic names that would do harm if they were
-// interpreted as markup.
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-#include <librdkafka/rdkafkacpp.h>
-
-#include <memory>
+// Tests the pages of the dashboard in a real browser, with names and records that would do harm if
+// they were interpreted as markup.
 #include <string>
 
 #include "integration-tests/clients/kafka_client.h"
-#include "integration-tests/cluster/local_cluster.h"
-#include "integration-tests/dashboard/browser.h"
+#include "integration-tests/dashboard/browser_fixture.h"
 
 namespace quokka {
 namespace {
 
-using ::testing::IsEmpty;
+constexpr const char* kMarkup = R"(<img src=x onerror="document.title='owned'"> & 'a+b#c')";
 
-void commit(const std::string& bootstrap, const std::string& group, const std::string& topic,
-            int64_t offset) {
-  std::string error;
-  const std::unique_ptr<RdKafka::Conf> keys(RdKafka::Conf::create(RdKafka::Conf::CONF_GLOBAL));
-  keys->set("bootstrap.servers", bootstrap, error);
-  keys->set("group.id", group, error);
-  const std::unique_ptr<RdKafka::KafkaConsumer> consumer(
-      RdKafka::KafkaConsumer::create(keys.get(), error));
-  ASSERT_TRUE(consumer) << error;
-  const std::unique_ptr<RdKafka::TopicPartition> place(
-      RdKafka::TopicPartition::create(topic, 0, offset));
-  std::vector<RdKafka::TopicPartition*> places{place.get()};
-  ASSERT_EQ(consumer->commitSync(places), RdKafka::ERR_NO_ERROR);
-  consumer->close();
-}
+// The records are open on broker 1, and need a password on broker 2.
+class DashboardTest : public BrowserFixture<DashboardTest> {
+ public:
+  static ClusterOptions options() {
+    ClusterOptions wanted;
+    wanted.brokers = 2;
+    wanted.keys = {{"offsets.topic.num.partitions", "1"},
+                   {"offsets.topic.replication.factor", "2"},
+                   {"group.initial.rebalance.delay.ms", "0"},
+                   {"quokka.admin.records.enable", "true"}};
+    wanted.keys_of = [](int id, int) {
+      return id == 2 ? BrokerKeys{{"quokka.admin.records.password", "open 100%"}} : BrokerKeys{};
+    };
+    return wanted;
+  }
 
-class DashboardTest : public ::testing::Test {
  protected:
-  static void SetUpTestSuite() {
-    if (!Browser::is_installed()) return;
-    ClusterOptions options;
-    options.brokers = 2;
-    options.keys = {{"offsets.topic.num.partitions", "1"},
-                    {"offsets.topic.replication.factor", "2"}};
-    cluster = std::make_unique<LocalCluster>(options);
-    browser = std::make_unique<Browser>(cluster->directory());
+  // Creates a topic with one partition, whose record at offset i has the timestamp i + 1 seconds.
+  static void fill(const std::string& topic, const std::vector<std::string>& values) {
+    KafkaAdmin(bootstrap()).create_topic_and_wait(topic, 1, 2, {{"retention.ms", "-1"}});
+    KafkaProducer producer(bootstrap(), {{"enable.idempotence", "true"}});
+    int64_t timestamp_ms = 0;
+    for (const std::string& value : values)
+      producer.send(topic, {0, -1, timestamp_ms += 1000, "id", value, {{kMarkup, "trace"}}});
+    producer.flush_all_delivered();
   }
-  static void TearDownTestSuite() {
-    browser.reset();
-    cluster.reset();
+  static void expect_that_it_fits_a_phone() {
+    EXPECT_EQ(browser().run("return document.documentElement.scrollWidth"), "360");
+    EXPECT_EQ(browser().run("return document.images.length"), "0");
   }
-  void SetUp() override {
-    if (!Browser::is_installed())
-      GTEST_SKIP() << "Chromium is not installed: apt-get install chromium-driver";
-    ASSERT_TRUE(browser) << "the browser did not start";
+  // Runs `body` with the exports of one of the page's modules as `m`.
+  static std::string call(const std::string& module, const std::string& body) {
+    open(1);
+    return browser().run("return import('/dashboard/" + module + ".js').then((m) => {" + body +
+                         "})");
   }
-
-  static std::string url() { return "http://" + cluster->admin_address(1) + "/"; }
-  static bool shows(const std::string& text) {
-    return eventually(client_timeout_ms,
-                      [&] { return browser->text().find(text) != std::string::npos; });
-  }
-
-  static inline std::unique_ptr<LocalCluster> cluster;
-  static inline std::unique_ptr<Browser> browser;
 };
 
-TEST_F(DashboardTest, ShowsMarkupInTopicAndGroupNamesAsText) {
-  const std::string topic(249, 'x'),
-      group = R"(<img src=x onerror="document.title='owned'"> & 'billing')";
-  KafkaAdmin(cluster->bootstrap()).create_topic_and_wait(topic, 3, 2);
-  KafkaProducer producer(cluster->bootstrap());
-  for (int i = 0; i < 5; ++i) producer.send(topic, 0, "x");
-  producer.flush_all_delivered();
-  commit(cluster->bootstrap(), group, topic, 2);
+TEST_F(DashboardTest, LinksLeadToEveryPageAndNamesStayText) {
+  const std::string topic(249, 'x');
+  fill(topic, {"a", "b", "c", "d", kMarkup});
+  commit(kMarkup, topic, 1, 2);
+  browser().resize(360, 740);
+  open(1);
+  EXPECT_TRUE(shows_no_outage());
+  EXPECT_TRUE(shows("#topics", topic));
+  ASSERT_TRUE(shows("#groups", kMarkup));
+  expect_that_it_fits_a_phone();
+  EXPECT_EQ(browser().run("return getComputedStyle(document.querySelector('#topics a'))"
+                          ".textDecorationLine"),
+            R"("underline")");
 
-  browser->resize(360, 740);
-  browser->open(url());
-  EXPECT_TRUE(shows("The cluster is healthy")) << browser->text();
-  EXPECT_TRUE(shows(group)) << browser->text();
-  EXPECT_TRUE(shows(topic)) << browser->text();
-  EXPECT_EQ(browser->run("return document.title"), "\"Quokka\"");
-  EXPECT_EQ(browser->run("return document.images.length"), "0");
-  EXPECT_EQ(browser->run("return document.documentElement.scrollWidth"), "360")
-      << "nothing is cut off on a phone";
+  browser().follow_link(kMarkup);
+  ASSERT_TRUE(shows("#group-partitions", topic + "-0"));
+  EXPECT_TRUE(shows("#group-facts", "lag: 3"));
+  browser().run("location.reload()");
+  ASSERT_TRUE(shows("#group-partitions", topic + "-0")) << "the URL names the group";
+  expect_that_it_fits_a_phone();
 
-  // Clicking a name opens its details, which stay open when the page is reloaded.
-  for (const char* table : {"groups", "topics"})
-    browser->run("document.querySelector('#" + std::string(table) + " button').click()");
-  EXPECT_TRUE(shows("Coordinator")) << browser->text();
-  EXPECT_TRUE(shows("Partition\tLeader\tReplicas")) << browser->text();
-  browser->run("location.reload()");
-  EXPECT_TRUE(shows("Partition\tLeader\tReplicas")) << browser->text();
-  EXPECT_THAT(browser->errors(), IsEmpty());
+  browser().follow_link(topic + "-0");
+  EXPECT_TRUE(shows("#topic-configs", "retention.ms\t-1"));
+  EXPECT_TRUE(shows("#topic-groups", kMarkup));
+  ASSERT_TRUE(shows("#topic-partitions", "in sync"));
+  expect_that_it_fits_a_phone();
+
+  browser().follow_link("Records");
+  EXPECT_TRUE(shows("#records-list dd", kMarkup));
+  EXPECT_TRUE(shows("#records-list dt", kMarkup));
+  expect_that_it_fits_a_phone();
+
+  browser().run("history.back()");
+  ASSERT_TRUE(shows("#topic-partitions", "in sync"));
+  browser().follow_link("2");
+  EXPECT_TRUE(shows("#broker-topics", topic));
+  EXPECT_TRUE(shows("#broker-directories", cluster().data_directory(2)));
+  expect_that_it_fits_a_phone();
 }
 
-TEST_F(DashboardTest, ShowsProblemsAndThatTheBrokerDoesNotAnswer) {
-  browser->resize(1280, 900);
-  browser->open(url());
-  EXPECT_TRUE(shows("The cluster is healthy")) << browser->text();
-  cluster->kill_broker(2);
-  EXPECT_TRUE(shows("Broker 2 is down") || shows("no leader")) << browser->text();
-  EXPECT_THAT(browser->errors(), IsEmpty());
-  cluster->broker(1).pause();
-  EXPECT_TRUE(shows("has not responded since")) << browser->text();
-  cluster->broker(1).resume();
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
-    return browser->text().find("has not responded since") == std::string::npos;
-  })) << browser->text();
-  cluster->start_broker(2);
-  cluster->wait_until_ready(2);
-  EXPECT_TRUE(shows("The cluster is healthy")) << browser->text();
+TEST_F(DashboardTest, ShowsTheMembersAndRebalancesOfAGroup) {
+  KafkaAdmin(bootstrap()).create_topic_and_wait("invoices", 4, 2);
+  const GroupMember member(bootstrap(), "billing", "invoices", {{"client.id", "biller"}});
+  open(2, "group=billing");
+  EXPECT_TRUE(shows("#group-members", "invoices 0–3"));
+  EXPECT_TRUE(shows("#group-partitions", "invoices-3\tbiller"));
+  EXPECT_TRUE(shows("#group-rebalances", "biller"));
 }
 
-// Calls the page's JavaScript module that formats values for display.
+TEST_F(DashboardTest, SaysThatATopicDoesNotExist) {
+  open(1, "topic=typo");
+  EXPECT_TRUE(shows(".failure", "topic"));
+  EXPECT_EQ(browser().text("#topic-content"), "");
+}
+
+TEST_F(DashboardTest, ShowsRecordsFromAnOffsetOrATime) {
+  std::vector<std::string> values;
+  for (int i = 0; i < 50; ++i) values.push_back(R"({"n":)" + std::to_string(i) + "}");
+  fill("events", values);
+  const std::string first = "#records-list li:first-child";
+  open(1, "topic=events&view=records");
+  EXPECT_TRUE(shows("#records-list li:last-child", R"({"n":49})"));
+  open(1, "topic=events&view=records&offset=7&format=json");
+  ASSERT_TRUE(shows(first, "{\n  \"n\": 7\n}"));
+  browser().follow_link("Newer");
+  EXPECT_TRUE(shows(first, "Offset 27"));
+  open(1, "topic=events&view=records&time=9500&format=hex");
+  EXPECT_TRUE(shows(first, "7b 22 6e 22 3a 39 7d"));
+}
+
+TEST_F(DashboardTest, AsksForTheRecordsPassword) {
+  fill("salaries", {"confidential"});
+  open(2, "topic=salaries&view=records&partition=0&format=text");
+  ASSERT_TRUE(shows("#records-form", "Records password"));
+  const auto submit = [](const std::string& password) {
+    browser().run("const form = document.forms[0]; form.password.value = '" + password +
+                  "'; form.requestSubmit()");
+  };
+  submit("open 100%");
+  EXPECT_TRUE(shows("#records-list", "confidential"));
+  EXPECT_THAT(browser().run("return location.href"), ::testing::Not(::testing::HasSubstr("open")));
+  submit("wrong");
+  EXPECT_TRUE(shows("#records .failure", "password"));
+  EXPECT_EQ(browser().text("#records-list"), "");
+}
+
+TEST_F(DashboardTest, DoesNotCallTheClusterHealthyWhileItsBrokerHangs) {
+  open(1);
+  EXPECT_TRUE(shows_no_outage());
+  cluster().broker(1).pause();
+  EXPECT_TRUE(shows("#health.error", "The state of the cluster is unknown"));
+  EXPECT_TRUE(shows("#health", "Broker 1, which serves this page, has not responded since"));
+  cluster().broker(1).resume();
+  EXPECT_TRUE(shows_no_outage());
+}
+
 TEST_F(DashboardTest, FormatsNumbersSizesAndTimes) {
-  browser->open(url());
-  const auto written = browser->run(R"(return import('/dashboard/words.js').then((words) => [
-    words.amount(0), words.amount(999.7), words.amount(12345), words.bytes(1536),
-    words.bytesPerSecond(2.5e9), words.percent(12.34),
-    words.milliseconds(0.04), words.milliseconds(1500), words.count(1234567),
-    words.duration(0.42), words.duration(119), words.duration(7200),
-    words.counted(1, 'broker'), words.counted(2, 'broker')]))");
-  EXPECT_EQ(written, R"(["0","1 k","12.3 k","1.54 kB","2.5 GB/s","12.3 %","0.04 ms","1.5 s",)"
-                     R"("1,234,567","0.4 s","119 s","2 h","1 broker","2 brokers"])");
+  EXPECT_EQ(call("words", R"(return [
+    m.amount(0), m.amount(999.7), m.amount(12345), m.bytes(1536), m.bytesPerSecond(2.5e9),
+    m.percent(12.34), m.milliseconds(0.04), m.milliseconds(1500), m.count(1234567),
+    m.duration(0.42), m.duration(119), m.duration(7200), m.counted(1, 'broker'),
+    m.counted(2, 'broker'), m.ranges([7, 1, 0, 2]), m.listed([1, 2, 3], 2), m.dateAndTime(9e18)])"),
+            R"(["0","1 k","12.3 k","1.54 kB","2.5 GB/s","12.3 %","0.04 ms","1.5 s",)"
+            R"("1,234,567","0.4 s","119 s","2 h","1 broker","2 brokers","0–2, 7",)"
+            R"("1, 2 and 1 more","9000000000000000000 ms"])");
 }
 
-TEST_F(DashboardTest, AddsUpBrokersThatTakeSamplesAtDifferentMoments) {
-  browser->open(url());
-  const auto sums = browser->run(R"(return import('/dashboard/figures.js').then(({ together }) => {
-    const samples = (from, records, time) => [0, 1, 2, 3]
-      .map((i) => ({ at_ms: from + 10000 * i, records_in: records, produce_ms_p99: time }));
-    return together([samples(103000, 10, 5), samples(107000, 1, null)], 10000)
-      .map((each) => [each.at_ms, each.records_in, each.produce_ms_p99]);
-  }))");
-  EXPECT_EQ(sums, "[[110000,11,5],[120000,11,5],[130000,11,5]]");
+TEST_F(DashboardTest, FormatsRecordsWithoutChangingThem) {
+  const auto formatted = [](const std::string& arguments) {
+    return call("record_formats",
+                "const format = (bytes, as, size = bytes.length) => "
+                "Object.values(m.formatField({base64: btoa(bytes), size}, as, 2));"
+                "return format(" +
+                    arguments + ")");
+  };
+  EXPECT_EQ(formatted(R"('{"id":9007199254740993, "1":[ ],"s":"a, {b}"}', 'json')"),
+            R"(["{\n  \"id\": 9007199254740993,\n  \"1\": [],\n  \"s\": \"a, {b}\"\n}",""])");
+  EXPECT_EQ(formatted("'{a', 'json'"), R"(["{a","not JSON"])");
+  EXPECT_EQ(formatted(R"('a\xffb', 'text')"), R"(["0000  61 ff  a.\n0002  62     b","not UTF-8"])");
+  EXPECT_EQ(formatted(R"('a\x00\xe2\x80\xae', 'text')"), R"(["a\\u0000\\u202e",""])");
+  EXPECT_EQ(formatted(R"('caf\xc3', 'text', 9)"), R"(["caf","the first 4 of 9 bytes"])");
+}
+
+TEST_F(DashboardTest, AddsUpBrokersAndKeepsThePastWhenOneStops) {
+  const std::string sums = call("figures", R"(
+    const samples = (from, count, records, time) => Array.from({length: count},
+      (_, i) => ({at_ms: from + 10000 * i, records_in: records, produce_ms_p99: time}));
+    const histories = new Map([[1, samples(103000, 5, 10, 5)], [2, samples(107000, 2, 1, null)]]);
+    return m.together(histories, 10000)
+      .map((each) => [each.at_ms, each.records_in, each.produce_ms_p99, each.absent]))");
+  EXPECT_EQ(sums,
+            "[[100000,11,5,[]],[110000,11,5,[]],[120000,10,5,[2]],[130000,10,5,[2]],"
+            "[140000,10,5,[2]]]");
+}
+
+TEST_F(DashboardTest, PutsErrorsFirstAndWarnsOfAFullDisk) {
+  EXPECT_EQ(call("findings", R"(
+    const problem = (kind, severity, subject) => ({kind, severity, subject, cause: '', advice: ''});
+    const disk = (free) => [{disk_bytes: 100, disk_free_bytes: free}];
+    return m.findingsOf({
+      cluster: {brokers: [{broker: 1, is_live: true}, {broker: 2, is_live: true}]},
+      histories: new Map([[1, disk(6)], [2, disk(3)]]),
+      report: {incidents: [], problems: [
+        problem('group-behind', 'notice', 'group a'), problem('group-behind', 'notice', 'group b'),
+        {...problem('offline', 'error', 't-1'), is_part_of_incident: true},
+        problem('transaction-hanging', 'error', 't-0')]},
+    }).map(({title}) => title))"),
+            R"(["Hanging transaction: t-0","A disk of broker 2 is 97 % full",)"
+            R"("Consumer lag: group a and 1 more"])");
 }
 
 }  // namespace

@@ -1,0 +1,128 @@
+// Kills one of three brokers under traffic, and checks what an operator then finds in the logs, the
+// metrics and the dashboard.
+#include <atomic>
+#include <string>
+#include <thread>
+
+#include "integration-tests/clients/kafka_client.h"
+#include "integration-tests/dashboard/browser_fixture.h"
+
+namespace quokka {
+namespace {
+
+using ::testing::HasSubstr;
+
+// Produces a few hundred records a second to the three partitions of "clicks".
+class ClickTraffic {
+ public:
+  explicit ClickTraffic(const std::string& bootstrap)
+      : thread_([bootstrap](const std::stop_token& stop) {
+          KafkaProducer producer(bootstrap, {{"linger.ms", "100"}});
+          for (int32_t i = 0; !stop.stop_requested(); ++i) {
+            producer.send("clicks", i % 3, "click");
+            std::this_thread::sleep_for(std::chrono::milliseconds(5));
+          }
+        }) {}
+
+ private:
+  std::jthread thread_;
+};
+
+class OutageTest : public BrowserFixture<OutageTest> {
+ public:
+  static ClusterOptions options() { return coordinator_options({}); }
+
+ protected:
+  static constexpr const char* kLag =
+      R"(kafka_consumergroup_lag{consumergroup="billing",topic="scratch"} 270)";
+  static constexpr const char* kIncomplete =
+      R"(kafka_consumergroup_lag_incomplete{consumergroup="billing",topic="scratch"} )";
+
+  // Each broker leads one partition of each topic. The loss of a broker takes a partition of
+  // "scratch" offline, makes "payments" reject writes, and leaves "clicks" working.
+  static void create_topics_and_a_group() {
+    KafkaAdmin admin(bootstrap());
+    admin.create_topic_and_wait("clicks", 3, 3);
+    admin.create_topic_and_wait("payments", 3, 3, {{"min.insync.replicas", "3"}});
+    admin.create_topic_and_wait("scratch", 3, 1);
+    KafkaProducer producer(bootstrap(), {{"enable.idempotence", "true"}});
+    for (int32_t i = 0; i < 300; ++i) producer.send("scratch", i % 3, "x");
+    producer.flush_all_delivered();
+    commit("billing", "scratch", 3, 10);
+  }
+
+  // Waits until a running broker has `text` in its metrics or its log.
+  static bool scrape_has(const std::string& text) {
+    return any_broker_has(text, [](int id) { return cluster().page(id, "/metrics?names=jmx"); });
+  }
+  static bool log_has(const std::string& text) {
+    return any_broker_has(text, [](int id) { return cluster().broker(id).output(); });
+  }
+
+  // Returns the points of the plot "Records in" as a JSON list of [time, rate], up to the moment
+  // `until_ms`.
+  static std::string plotted_rates(const std::string& until_ms) {
+    return browser().run(R"(
+      return Promise.all([import('/dashboard/known.js'), import('/dashboard/figures.js')])
+        .then(([{known}, {together}]) => together(known.histories, known.interval)
+          .filter((point) => point.at_ms <= )" +
+                         until_ms + R"()
+          .map((point) => [point.at_ms, Math.round(point.records_in)])))");
+  }
+
+ private:
+  template <class Read>
+  static bool any_broker_has(const std::string& text, const Read& read) {
+    return eventually(2 * client_timeout_ms, [&] {
+      return std::ranges::any_of(cluster().broker_ids(), [&](int id) {
+        return cluster().broker(id).runs() && read(id).find(text) != std::string::npos;
+      });
+    });
+  }
+};
+
+TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
+  create_topics_and_a_group();
+  const ClickTraffic traffic(bootstrap());
+  EXPECT_TRUE(log_has("AUDIT"));
+  EXPECT_TRUE(scrape_has(kLag));
+  EXPECT_TRUE(scrape_has(kIncomplete + std::string("0")));
+  open(1);
+  EXPECT_TRUE(shows_no_outage());
+
+  PAST
+  cluster().kill_broker(3);
+
+  open(2);
+  EXPECT_TRUE(shows("#health.error #verdict", "Broker 3 is down"));
+  EXPECT_TRUE(shows("#health .effects .error", "cannot be read or written: scratch"));
+  EXPECT_TRUE(shows("#health .effects .error", "reject writes with acks=all: payments"));
+  EXPECT_TRUE(shows("#health .effects .warning", "can be read and written: clicks"));
+  EXPECT_TRUE(shows("#topics tr.broken", "3 rejecting acks=all"));
+  EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 down"));
+  EXPECT_TRUE(shows("#groups", "≥ 270"));
+  EXPECT_EQ(plotted_rates(until_ms), past) << "the past must not be redrawn";
+
+  EXPECT_TRUE(scrape_has(kIncomplete + std::string("1")));
+  EXPECT_TRUE(scrape_has(kLag));
+  EXPECT_TRUE(scrape_has(R"(kafka_cluster_partition_underminisr{topic="payments",partition="0"} 1)"));
+  EXPECT_TRUE(log_has("Shrinking ISR"));
+
+  browser().follow_link("scratch");
+  EXPECT_TRUE(shows("#topic-partitions tr.broken", "offline"));
+  EXPECT_TRUE(shows("#topic-facts", "records: ≥ 200"));
+  EXPECT_TRUE(shows("#verdict", "Broker 3 is down"));
+  browser().follow_link("Records");
+  EXPECT_TRUE(shows("#records", "The record viewer is off"));
+
+  start_all_in_sync({"clicks", "payments"});
+  open(3);
+  EXPECT_TRUE(shows_no_outage());
+  EXPECT_TRUE(log_has("Expanding ISR"));
+  EXPECT_TRUE(scrape_has(kIncomplete + std::string("0")));
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return plotted_rates(until_ms) == past; }))
+      << "the restarted broker has its past too: " << plotted_rates(until_ms) << " " << past;
+}
+
+}  // namespace
+}  // namespace quokka
