@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/net/listening_sockets.h"
+#include "protocol/base/ip_address.h"
 #include "protocol/base/log.h"
 #include "protocol/base/untrusted_text.h"
 #include "protocol/security/crypto.h"
@@ -35,6 +36,7 @@ bool is_file(const std::string& path) { return path.find('.') != std::string::np
 
 struct Served {
   const std::map<std::string, AdminEndpoint::Page> pages;
+  const std::map<std::string, AdminEndpoint::PrivatePage> private_pages;
   const std::string authorization;  // what the header of that name must say; "" if everybody may read everything
   AllowedHosts& hosts;
   const bool is_health_port;
@@ -98,6 +100,25 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
     return {403, "text/plain; charset=utf-8", "The Host header " + advice + ".\n"};
   }
 
+  AdminAnswer answer_privately(const AdminEndpoint::PrivatePage& page, std::string query) {
+    const auto& request = parser_.get();
+    is_private_ = true;
+    // Browsers name the origin of a request in this header. "same-site" includes other ports of
+    // this host, and "none" is an address that the user typed.
+    if (const auto site = request["Sec-Fetch-Site"];
+        !site.empty() && site != "same-origin" && site != "none")
+      return {403, "text/plain; charset=utf-8", "Other web sites cannot request this page.\n"};
+    beast::error_code error;
+    const std::string address =
+        beast::get_lowest_layer(stream_).socket().remote_endpoint(error).address().to_string();
+    if (error) return {400, "text/plain; charset=utf-8", "The client's address is unknown.\n"};
+    AdminRequest passed{std::move(query), canonical_ip_address(address).value_or(address),
+                        std::nullopt};
+    if (const auto given = request.find("Quokka-Records-Password"); given != request.end())
+      passed.records_password = std::string(given->value());
+    return page(passed);
+  }
+
   void answer() {
     const auto& request = parser_.get();
     std::string target(request.target());
@@ -117,11 +138,17 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
       made = {405, "text/plain; charset=utf-8", "only GET and HEAD\n"};
     } else if (page != served_.pages.end()) {
       made = page->second(query == std::string::npos ? std::string() : target.substr(query + 1));
+    } else if (const auto private_page = served_.private_pages.find(path);
+               private_page != served_.private_pages.end()) {
+      made =
+          answer_privately(private_page->second,
+                           query == std::string::npos ? std::string() : target.substr(query + 1));
     } else {
       made.status = path == "/" || path == "/pages" ? 200 : 404;
       made.body = made.status == 200 ? "pages:\n" : "no such page; there are:\n";
       for (const auto& [known, unused] : served_.pages)
         if (!is_file(known)) made.body += known + "\n";
+      for (const auto& [known, unused] : served_.private_pages) made.body += known + "\n";
     }
     if (made.late) return await(std::move(made.late));
     send(std::move(made));
@@ -161,7 +188,8 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
                   "form-action 'none'; frame-ancestors 'none'");
     response_.set("X-Content-Type-Options", "nosniff");
     response_.set("Referrer-Policy", "no-referrer");
-    response_.set(http::field::cache_control, "no-cache");
+    response_.set(http::field::cache_control, is_private_ ? "no-store" : "no-cache");
+    if (is_private_) response_.set("Cross-Origin-Resource-Policy", "same-origin");
     response_.set(http::field::vary, "Accept");
   }
 
@@ -180,6 +208,7 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
   const std::chrono::steady_clock::time_point deadline_;
   asio::steady_timer pause_;
   bool is_foreign_ = false;  // the result of has_foreign_host()
+  bool is_private_ = false;
   beast::flat_buffer buffer_{kRequestBytesMax * 2};
   http::request_parser<http::string_body> parser_;
   http::response<http::string_body> response_;
@@ -188,10 +217,14 @@ class Exchange : public std::enable_shared_from_this<Exchange<S>> {
 }  // namespace
 
 struct AdminEndpoint::Core {
-  Core(AdminSettings given, std::map<std::string, Page> pages)
+  Core(AdminSettings given, std::map<std::string, Page> pages,
+       std::map<std::string, PrivatePage> private_pages)
       : settings(std::move(given)),
-        served{std::move(pages), settings.password.empty() ? "" : "Basic " + to_base64(bytes_of(settings.user + ":" + settings.password)), *settings.hosts,
-               settings.is_health_port} {}
+        served{std::move(pages), std::move(private_pages),
+               settings.password.empty()
+                   ? ""
+                   : "Basic " + to_base64(bytes_of(settings.user + ":" + settings.password)),
+               *settings.hosts, settings.is_health_port} {}
 
   void serve(tcp::socket socket) {
     beast::tcp_stream plain(std::move(socket));
@@ -230,8 +263,10 @@ struct AdminEndpoint::Core {
   std::thread thread;
 };
 
-AdminEndpoint::AdminEndpoint(AdminSettings settings, std::map<std::string, Page> pages)
-    : core_(std::make_unique<Core>(std::move(settings), std::move(pages))) {}
+AdminEndpoint::AdminEndpoint(AdminSettings settings, std::map<std::string, Page> pages,
+                             std::map<std::string, PrivatePage> private_pages)
+    : core_(std::make_unique<Core>(std::move(settings), std::move(pages),
+                                   std::move(private_pages))) {}
 
 AdminEndpoint::~AdminEndpoint() { stop(); }
 

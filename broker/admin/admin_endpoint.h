@@ -30,6 +30,14 @@ struct AdminSettings {
   bool is_health_port = false;  // accepts every Host header and lists no pages (health_port.h)
 };
 
+// The parts of a request that a private page needs to decide who may see it.
+struct AdminRequest {
+  std::string query;
+  std::string peer;  // the client's IP address
+  std::optional<std::string>
+      records_password;  // the header Quokka-Records-Password, still percent-encoded
+};
+
 class LateAnswer;
 
 struct AdminAnswer {
@@ -61,9 +69,13 @@ class LateAnswer {
 class AdminEndpoint {
  public:
   using Page = std::function<AdminAnswer(const std::string& query)>;
+  // A page with confidential content. Browsers do not store it, and do not get it on behalf of
+  // another site.
+  using PrivatePage = std::function<AdminAnswer(const AdminRequest&)>;
 
   // By exact path, "/metrics" for instance. "/pages" lists them, and so does "/" for those who do not ask for HTML: scripts, curl.
-  AdminEndpoint(AdminSettings settings, std::map<std::string, Page> pages);
+  AdminEndpoint(AdminSettings settings, std::map<std::string, Page> pages,
+                std::map<std::string, PrivatePage> private_pages = {});
   ~AdminEndpoint();
 
   // Binds and serves. Returns the port; the error names the address and what to do.

@@ -68,6 +68,34 @@ TEST(AdminEndpoint, AsksForThePasswordButNotOfProbes) {
   EXPECT_EQ(status("/health/ready", ""), "503") << "the page itself says so";
 }
 
+TEST(AdminEndpoint, GuardsPrivatePagesAndShowsThemTheClient) {
+  const auto echo = [](const AdminRequest& request) {
+    return AdminAnswer{
+        200, "text/plain",
+        request.query + " " + request.peer + " " + request.records_password.value_or("none")};
+  };
+  AdminSettings settings;
+  settings.port = 0;
+  AdminEndpoint endpoint(settings, pages(), {{"/api/records", echo}});
+  uint16_t port = endpoint.start().value();
+  const auto get = [&](const std::string& headers) {
+    return ask(port, "GET /api/records?a=1 HTTP/1.0\r\n" + headers + "\r\n");
+  };
+  const std::string response =
+      get("quokka-records-password: p%20w\r\nSec-Fetch-Site: same-origin\r\n");
+  EXPECT_TRUE(response.ends_with("a=1 127.0.0.1 p%20w")) << response;
+  EXPECT_NE(response.find("Cache-Control: no-store"), std::string::npos);
+  EXPECT_TRUE(get("").ends_with(" none"));
+  for (const char* header : {"Sec-Fetch-Site: cross-site\r\n", "Sec-Fetch-Site: same-site\r\n",
+                             "Host: rebound.test\r\n"})
+    EXPECT_EQ(get(header).substr(9, 3), "403") << header;
+
+  settings.password = "of the port";
+  AdminEndpoint with_password(settings, pages(), {{"/api/records", echo}});
+  port = with_password.start().value();
+  EXPECT_EQ(get("Quokka-Records-Password: p\r\n").substr(9, 3), "401");
+}
+
 TEST(HealthPort, ServesTwoPagesUnderAnyHostAndNamesNothing) {
   std::atomic<bool> is_ready{false};
   const auto health = make_health_port("127.0.0.1", 0, [&] { return is_ready.load(); });
@@ -80,7 +108,8 @@ TEST(HealthPort, ServesTwoPagesUnderAnyHostAndNamesNothing) {
   EXPECT_EQ(get("/health/ready"), "503 not ready\n");
   is_ready = true;
   EXPECT_EQ(get("/health/ready?verbose"), "200 ready\n");
-  for (const char* path : {"/", "/pages", "/metrics", "/explain", "/health", "/health/", "/health/live/"})
+  for (const char* path : {"/", "/pages", "/metrics", "/explain", "/api/records", "/health",
+                           "/health/", "/health/live/"})
     EXPECT_EQ(get(path), "404 not found\n") << path;
 
   const Result<uint16_t> second = make_health_port("127.0.0.1", port, [] { return true; })->start();
