@@ -15,6 +15,7 @@
 #include "broker/config/control_plane.h"
 #include "broker/connection_limit_updater.h"
 #include "broker/dashboard/dashboard.h"
+#include "broker/dashboard/detail_pages.h"
 #include "broker/dashboard/insight_pages.h"
 #include "broker/disk/cold_read_pool.h"
 #include "broker/disk/posix_disk.h"
@@ -26,6 +27,7 @@
 #include "broker/node/node.h"
 #include "broker/security/current_security.h"
 #include "broker/start_summary.h"
+#include "broker/subsystem/node_context.h"
 #include "coord/causes/setting_causes.h"
 #include "coord/session/zookeeper_client.h"
 #include "protocol/base/log.h"
@@ -137,6 +139,7 @@ struct Broker::Parts final : public CallSource {
   void sample_history();
   Status start_health();
   Status start_admin();
+  void make_detail_pages();
 
   // What the ports are made by.
   const BrokerConfig config;
@@ -161,6 +164,10 @@ struct Broker::Parts final : public CallSource {
 
   std::unique_ptr<Server> server;
   std::unique_ptr<Dashboard> dashboard;
+  std::unique_ptr<DetailPages> detail_pages;
+  // Decompresses records and formats the detail pages. `pool` would not do, because a hanging disk
+  // blocks it. Its threads use detail_pages.
+  std::unique_ptr<ThreadPool> page_threads;
   const std::shared_ptr<AllowedHosts> admin_hosts = std::make_shared<AllowedHosts>();
   std::unique_ptr<AdminEndpoint> admin;
   std::vector<uint16_t> ports;
@@ -332,6 +339,23 @@ Status Broker::Parts::start_health() {
   return {};
 }
 
+void Broker::Parts::make_detail_pages() {
+  NodeContext& context = node.context();
+  const Services& services = context.services();
+  page_threads =
+      std::make_unique<ThreadPool>(DetailPages::kThreads, DetailPages::kQueueMax, "pages");
+  const PagePorts page_ports{coordination,
+                             *page_threads,
+                             context.streams(),
+                             context.view(),
+                             services.get<ZookeeperSession>(),
+                             services.get<const Authorizer>(),
+                             context.configuration(),
+                             context.topic_configs()};
+  detail_pages = std::make_unique<DetailPages>(
+      page_ports, context.link_settings("dashboard", ClusterQueries::kTimeout));
+}
+
 Status Broker::Parts::start_admin() {
   if (config.quokka_admin_port < 0) return {};
   std::map<std::string, AdminEndpoint::Page> pages;
@@ -346,6 +370,9 @@ Status Broker::Parts::start_admin() {
   dashboard = std::make_unique<Dashboard>(Dashboard::Ports{node.config().broker_id, node.cluster_id(), node.view(), node.replicas(), ask_figures,
                                                            [this] { return coordination.wall_now(); }, node.insight()->min_insync_replicas()});
   dashboard->add_to(pages);
+  make_detail_pages();
+  std::map<std::string, AdminEndpoint::PrivatePage> private_pages;
+  detail_pages->add_to(pages, private_pages);
   AdminSettings settings;
   settings.host = config.quokka_admin_host;
   settings.port = static_cast<uint16_t>(config.quokka_admin_port);
@@ -365,12 +392,12 @@ Status Broker::Parts::start_admin() {
   }
   add_insight_pages(pages, *node.insight(), !settings.password.empty());
   admin_uses_tls = config.quokka_admin_tls;
-  admin = std::make_unique<AdminEndpoint>(settings, pages);
+  admin = std::make_unique<AdminEndpoint>(settings, pages, private_pages);
   Result<uint16_t> port = admin->start();
   if (!port && !config.quokka_admin_port_given) {
     // Another broker on this machine has the default port: any other will do.
     settings.port = 0;
-    admin = std::make_unique<AdminEndpoint>(settings, std::move(pages));
+    admin = std::make_unique<AdminEndpoint>(settings, std::move(pages), std::move(private_pages));
     port = admin->start();
   }
   if (!port) return port.error();
@@ -405,6 +432,7 @@ void Broker::Parts::stop() {
   coordination.stop();
   pool.stop();
   read_threads.stop();
+  if (page_threads) page_threads->stop();
   if (admin) admin->stop();
   if (health) health->stop();
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/check/directory_check.h"
+#include "broker/check/record_viewer_check.h"
 #include "broker/config/broker_keys.h"
 #include "broker/config/listener_keys.h"
 #include "broker/security/jaas_logins.h"
@@ -21,8 +22,8 @@ const char* environment_variable(const char* name) { return std::getenv(name); }
 Status complete_sources(ConfigSources& sources) {
   // An empty password is none. DescribeConfigs would list it like any other, and `quokka doctor`
   // would not warn.
-  if (sources.effective("quokka.admin.password").value_or("").empty())
-    sources.fixed.erase("quokka.admin.password");
+  for (const char* key : {"quokka.admin.password", "quokka.admin.records.password"})
+    if (sources.effective(key).value_or("").empty()) sources.fixed.erase(key);
   return add_jaas_logins(*jvm_properties(), sources);
 }
 
@@ -151,6 +152,8 @@ StartCheck check_start(const CommandLine& command_line) {
 
   const bool has_jaas_file = report(complete_sources(checked.draft().sources));
   check_listener_security(checked, has_jaas_file);
+  for (ConfigProblem& problem : record_viewer_problems(checked.draft()))
+    checked.add(std::move(problem));
   check_connect_string(checked);
   check_zookeeper_security(check, has_jaas_file);
   if (!command_line.check && !checked.has_errors()) return check;

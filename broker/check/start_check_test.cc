@@ -56,6 +56,48 @@ TEST_F(StartCheckTest, ListsAllErrorsInTheOrderOfTheirLines) {
   EXPECT_EQ(errors(text, true), errors(text)) << "a refused start lists the same errors";
 }
 
+TEST_F(StartCheckTest, RecordsNeedTheirOwnPasswordIfTheBrokerHasSecurity) {
+  const std::string on = "quokka.admin.records.enable=TRUE \n";
+  const std::string acls = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n";
+  const std::string password = "quokka.admin.records.password=hunter2\n";
+  EXPECT_THAT(errors(on), IsEmpty());
+  EXPECT_THAT(errors(acls), IsEmpty());
+  EXPECT_THAT(errors(on + acls + password), IsEmpty());
+  EXPECT_THAT(errors(on + acls + "quokka.admin.port=-1\n"), IsEmpty());
+  for (const std::string& security :
+       {acls, acls + "quokka.admin.records.password=\n", acls + "quokka.admin.password=a\n",
+        std::string("listeners=PLAINTEXT://:1,SSL://:2\n"),
+        std::string("listeners=PLAINTEXT://:1,SASL_PLAINTEXT://:2\n")})
+    EXPECT_THAT(errors(on + security, true),
+                testing::Contains(HasSubstr("needs quokka.admin.records.password")))
+        << security;
+  EXPECT_THAT(errors(on + password + "quokka.admin.password=hunter2\n"),
+              ElementsAre(AllOf(HasSubstr("must differ"), testing::Not(HasSubstr("hunter2")))));
+}
+
+TEST_F(StartCheckTest, TheRecordsPasswordMayComeFromAProvider) {
+  files_.write("secrets", "records=hunter2\n");
+  const std::string text =
+      "config.providers=file\n"
+      "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider\n"
+      "quokka.admin.records.enable=true\nquokka.admin.password=hunter2\n"
+      "quokka.admin.records.password=";
+  EXPECT_THAT(errors(text + "${file:@/secrets:records}"), ElementsAre(HasSubstr("must differ")));
+  EXPECT_THAT(errors(text + "${file:@/secrets:typo}"), testing::SizeIs(1));
+}
+
+TEST_F(StartCheckTest, WarnsOfRecordsThatOtherMachinesCanReadWithoutAPassword) {
+  const auto warns = [&](const std::string& text) {
+    return std::ranges::any_of(check("quokka.admin.records.enable=true\n" + text).problems(),
+                               [](const ConfigProblem& each) {
+                                 return each.message.find("shows the records") != std::string::npos;
+                               });
+  };
+  EXPECT_FALSE(warns(""));
+  EXPECT_TRUE(warns("quokka.admin.host=0.0.0.0\nquokka.admin.records.password=\n"));
+  EXPECT_FALSE(warns("quokka.admin.host=0.0.0.0\nquokka.admin.records.password=a\n"));
+}
+
 TEST_F(StartCheckTest, OneMistakeCausesOneError) {
   const std::string tls = "listeners=PLAINTEXT://:1,SSL://:2\nssl.keystore.location=@/absent\n";
   for (const std::string& text : {

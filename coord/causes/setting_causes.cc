@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 
+#include "protocol/base/ip_address.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 
@@ -134,6 +135,10 @@ Problems risks_of_settings(const BrokerSettings& brokers, bool has_offsets_topic
   for (const char* key : {"authorizer.class.name", "default.replication.factor",
                           "message.max.bytes", "min.insync.replicas", "num.partitions"})
     add_differences(brokers, key, problems);
+  std::vector<BrokerId> exposed;
+  for (const auto& [id, settings] : brokers)
+    if (has_exposed_records(settings)) exposed.push_back(id);
+  if (!exposed.empty()) problems.push_back(risk_of_exposed_records(exposed));
   return problems;
 }
 
@@ -172,10 +177,42 @@ Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers) {
           "quokka.admin.port=-1, and restart the broker."};
 }
 
+bool has_exposed_records(const std::map<std::string, std::string>& settings) {
+  const auto value = [&](const char* key, std::string_view fallback) {
+    const auto found = settings.find(key);
+    return found == settings.end() ? fallback : trimmed(found->second);
+  };
+  if (!boolean_in(value("quokka.admin.records.enable", "")).value_or(false) ||
+      value("quokka.admin.port", "") == "-1" || settings.contains("quokka.admin.password") ||
+      settings.contains("quokka.admin.records.password"))
+    return false;
+  const std::string_view host = value("quokka.admin.host", "localhost");
+  const std::string address = canonical_ip_address(host).value_or("");
+  const bool is_loopback = host == "localhost" || address == "::1" || address.starts_with("127.");
+  return !is_loopback ||
+         std::ranges::count(between_commas(value("quokka.admin.allowed.hosts", "")), "*") > 0;
+}
+
+Problem risk_of_exposed_records(const std::vector<BrokerId>& brokers) {
+  return {"records-exposed",
+          Severity::warning,
+          brokers_text(brokers),
+          std::nullopt,
+          "The dashboard shows the records of all topics without a password, and "
+          "quokka.admin.host or quokka.admin.allowed.hosts opens it to other machines or web "
+          "sites.",
+          "Set quokka.admin.records.password in server.properties, or set "
+          "quokka.admin.records.enable=false, and restart the broker."};
+}
+
 const std::vector<std::string>& settings_with_risks() {
   static const std::vector<std::string> keys{"authorizer.class.name",
+                                             "quokka.admin.allowed.hosts",
+                                             "quokka.admin.host",
                                              "quokka.admin.password",
                                              "quokka.admin.port",
+                                             "quokka.admin.records.enable",
+                                             "quokka.admin.records.password",
                                              "default.replication.factor",
                                              "log.dirs",
                                              "message.max.bytes",

@@ -65,5 +65,24 @@ TEST(SettingCauses, AnHttpPortIsOpenWithAnAuthorizerAndNoPassword) {
   EXPECT_FALSE(has_open_http_port({}));
 }
 
+TEST(SettingCauses, FindsRecordsThatAreExposedWithoutAPassword) {
+  const auto is_reported = [](std::map<std::string, std::string> settings) {
+    settings.try_emplace("quokka.admin.records.enable", "true");
+    const Problems problems = risks_of_settings({{BrokerId(1), settings}}, true);
+    return problems.size() == 1 && problems[0].kind == "records-exposed";
+  };
+  const std::string host = "quokka.admin.host";
+  EXPECT_FALSE(is_reported({}));
+  for (const char* local : {"localhost", "127.0.0.2", "[::1]"})
+    EXPECT_FALSE(is_reported({{host, local}})) << local;
+  for (const char* open : {"0.0.0.0", "::", "10.0.0.1", "127.example.com"})
+    EXPECT_TRUE(is_reported({{host, open}})) << open;
+  EXPECT_TRUE(is_reported({{"quokka.admin.allowed.hosts", "a, *"}}));
+  EXPECT_FALSE(is_reported({{host, "::"}, {"quokka.admin.password", ""}}));
+  EXPECT_FALSE(is_reported({{host, "::"}, {"quokka.admin.records.password", ""}}));
+  EXPECT_FALSE(is_reported({{host, "::"}, {"quokka.admin.records.enable", "false"}}));
+  EXPECT_FALSE(is_reported({{host, "::"}, {"quokka.admin.port", "-1"}}));
+}
+
 }  // namespace
 }  // namespace quokka

@@ -1,5 +1,6 @@
 // Quokka's own keys.
 #include "broker/config/keys/key_tables.h"
+#include "broker/config/record_viewer_config.h"
 
 namespace quokka {
 namespace {
@@ -20,6 +21,12 @@ constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.admin.port", int32, "9644", read_only, between(-1, 65535), at_start(FIELD(BrokerConfig, quokka_admin_port)),
      "Number of the HTTP port. 0 picks a free port, and -1 disables HTTP. If the key is not set "
      "and 9644 is in use, a free port is picked."},
+    {"quokka.admin.records.enable", boolean, "false", read_only, any_value, at_start(COMPUTED(RecordViewerConfig, shows_records)),
+     "Whether the dashboard shows the records of topics. A cluster with TLS, SASL or ACLs also "
+     "needs quokka.admin.records.password."},
+    {"quokka.admin.records.password", password, nullptr, read_only, any_value, at_start(COMPUTED(RecordViewerConfig, records_password)),
+     "Password for reading records in the dashboard, in addition to quokka.admin.password, from "
+     "which it must differ. It gives access to all topics that the broker may read."},
     {"quokka.admin.tls", boolean, "false", read_only, any_value, at_start(FIELD(BrokerConfig, quokka_admin_tls)),
      "Whether the HTTP port serves HTTPS, with the keystore in ssl.keystore.location."},
     {"quokka.admin.user", text, "admin", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_admin_user)),

@@ -1,0 +1,174 @@
+#include "broker/dashboard/cluster_queries.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/insight/ask_broker.h"
+#include "protocol/messages/api_versions.h"
+#include "protocol/messages/list_offsets.h"
+
+namespace quokka {
+namespace {
+
+constexpr int16_t kPageListOffsetsVersion = 4, kPageFetchVersion = 10;
+constexpr int16_t kPageLogDirsVersion = 1, kLogDirsVersionWithVolumes = 4;
+
+Error no_response_from(BrokerId broker, const Error& cause) {
+  return {cause.code,
+          "Broker " + std::to_string(broker.value) + " did not respond (" + cause.message + ")."};
+}
+
+}  // namespace
+
+ClusterQueries::ClusterQueries(const PagePorts& ports, const LinkSettings& link)
+    : ports_(ports),
+      permissions_(ports.authorizer, link.user),
+      offset_links_(ports.loop, ports.streams, ports.view, link),
+      log_dir_links_(ports.loop, ports.streams, ports.view, link),
+      fetch_links_(ports.loop, ports.streams, ports.view, link) {}
+
+Error ClusterQueries::explain_error(BrokerId broker, ErrorCode code,
+                                    const BrokerPermissions::Permission& permission) {
+  if (code == ErrorCode::TOPIC_AUTHORIZATION_FAILED ||
+      code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+    return permissions_.on_denied(permission, ports_.loop.now());
+  return {code, "Broker " + std::to_string(broker.value) + " responded with " +
+                    std::string(name(code)) + "."};
+}
+
+Status ClusterQueries::check_readable(const std::string& topic) const {
+  return permissions_.check({Operation::read, topic}, ports_.loop.now());
+}
+
+void ClusterQueries::list_offsets(const OffsetQuery& query, Gathering& gathering, TakeOffset take) {
+  const BrokerPermissions::Permission needed{Operation::describe, query.topic};
+  if (const Status allowed = permissions_.check(needed, ports_.loop.now()); !allowed) {
+    for (const PartitionIndex each : query.partitions) take(each, allowed.error());
+    return;
+  }
+  using Topic = ListOffsetsRequest::ListOffsetsTopic;
+  std::vector<Topic::ListOffsetsPartition> partitions;
+  partitions.reserve(query.partitions.size());
+  for (const PartitionIndex each : query.partitions)
+    partitions.push_back({each, LeaderEpoch(), query.timestamp, 1});
+  Topic topic{query.topic, partitions};
+  ListOffsetsRequest request;
+  request.replica_id = BrokerId();
+  request.isolation_level = query.is_read_committed ? 1 : 0;
+  request.topics = Array<Topic>(&topic, 1);
+  ask_broker<ListOffsetsResponse>(
+      offset_links_, query.leader, request, kPageListOffsetsVersion, kTimeout, gathering,
+      [this, query, needed,
+       take = std::move(take)](const Result<Answer<ListOffsetsResponse>>& answer) {
+        if (!answer) {
+          const Result<Offset> failure = no_response_from(query.leader, answer.error());
+          for (const PartitionIndex each : query.partitions) take(each, failure);
+          return;
+        }
+        for (const auto& listed : answer->message.topics)
+          for (const auto& each : listed.partitions)
+            take(each.partition_index, each.error_code == ErrorCode::NONE
+                                           ? Result<Offset>(each.offset)
+                                           : explain_error(query.leader, each.error_code, needed));
+      });
+}
+
+void ClusterQueries::send_log_dirs(BrokerId broker, const DescribeLogDirsRequest& request,
+                                   int16_t version, Gathering& gathering, TakeLogDirs take) {
+  const BrokerPermissions::Permission needed{Operation::describe, ""};
+  if (const Status allowed = permissions_.check(needed, ports_.loop.now()); !allowed)
+    return take(allowed.error());
+  ask_broker<DescribeLogDirsResponse>(
+      log_dir_links_, broker, request, version, kTimeout, gathering,
+      [this, broker, needed,
+       take = std::move(take)](const Result<Answer<DescribeLogDirsResponse>>& answer) {
+        if (!answer) return take(no_response_from(broker, answer.error()));
+        const DescribeLogDirsResponse& response = answer->message;
+        if (response.error_code != ErrorCode::NONE)
+          return take(explain_error(broker, response.error_code, needed));
+        // Before version 3, a denial is a response without directories.
+        if (response.results.empty())
+          return take(permissions_.on_denied(needed, ports_.loop.now()));
+        take(&response);
+      });
+}
+
+void ClusterQueries::describe_replicas(BrokerId broker, const std::string& topic,
+                                       const std::vector<PartitionIndex>& partitions,
+                                       Gathering& gathering, TakeLogDirs take) {
+  DescribeLogDirsRequest::DescribableLogDirTopic named{topic, partitions};
+  DescribeLogDirsRequest request;
+  request.topics = Array<DescribeLogDirsRequest::DescribableLogDirTopic>(&named, 1);
+  send_log_dirs(broker, request, kPageLogDirsVersion, gathering, std::move(take));
+}
+
+void ClusterQueries::describe_log_dirs(BrokerId broker, const std::shared_ptr<Gathering>& gathering,
+                                       TakeLogDirs take) {
+  ask_broker<ApiVersionsResponse>(
+      log_dir_links_, broker, ApiVersionsRequest(), 0, kTimeout, *gathering,
+      [this, broker, gathering,
+       take = std::move(take)](const Result<Answer<ApiVersionsResponse>>& answer) {
+        if (!answer) return take(no_response_from(broker, answer.error()));
+        const bool knows_volumes =
+            std::ranges::any_of(answer->message.api_keys, [](const auto& api) {
+              return api.api_key == static_cast<int16_t>(ApiKey::DESCRIBE_LOG_DIRS) &&
+                     api.max_version >= kLogDirsVersionWithVolumes;
+            });
+        DescribeLogDirsRequest request;
+        request.topics = std::nullopt;
+        send_log_dirs(broker, request,
+                      knows_volumes ? kLogDirsVersionWithVolumes : kPageLogDirsVersion, *gathering,
+                      take);
+      });
+}
+
+void ClusterQueries::fetch(BrokerId leader, const TopicPartition& partition, Offset offset,
+                           int32_t bytes_max, Function<void(Result<Fetched>)> done) {
+  ClientConnection* const connection = fetch_links_.to(leader);
+  if (connection == nullptr)
+    return done(no_response_from(leader, {ErrorCode::BROKER_NOT_AVAILABLE, "it is down"}));
+  FetchRequest::FetchTopic::FetchPartition position;
+  position.partition = partition.partition;
+  position.fetch_offset = offset;
+  position.partition_max_bytes = bytes_max;
+  FetchRequest::FetchTopic topic;
+  topic.topic = partition.topic;
+  topic.partitions = Array<FetchRequest::FetchTopic::FetchPartition>(&position, 1);
+  FetchRequest request;
+  request.max_bytes = bytes_max;
+  request.isolation_level = 1;
+  request.topics = Array<FetchRequest::FetchTopic>(&topic, 1);
+  send<FetchResponse>(
+      *connection, request, kPageFetchVersion, kFetchTimeout,
+      [this, leader, partition,
+       done = std::move(done)](Result<Answer<FetchResponse>> answer) mutable {
+        if (!answer) return done(no_response_from(leader, answer.error()));
+        const FetchResponse& response = answer->message;
+        ErrorCode code = response.error_code;
+        if (code == ErrorCode::NONE)
+          code = response.responses.empty() || response.responses[0].partitions.empty()
+                     ? ErrorCode::UNKNOWN_SERVER_ERROR
+                     : response.responses[0].partitions[0].error_code;
+        if (code != ErrorCode::NONE)
+          return done(explain_error(leader, code, {Operation::read, partition.topic}));
+        done(Fetched{*std::move(answer)});
+      });
+}
+
+void ClusterQueries::read_znode(std::string path, Gathering& gathering,
+                                Function<void(std::string)> take) {
+  // A disconnected session would queue the reads of every page until it reconnects.
+  if (!ports_.session.is_connected()) return;
+  auto deliver = gathering.expect<ZnodeData>([take = std::move(take)](ZnodeData content) mutable {
+    if (content) take(*std::move(content));
+  });
+  ports_.session.get(
+      std::move(path), Watch::no,
+      [deliver = std::move(deliver)](ZkOutcome outcome, ZnodeData content,
+                                     const ZnodeStat&) mutable {
+        const bool is_known = outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node;
+        deliver(is_known ? ZnodeData(std::move(content).value_or("")) : std::nullopt);
+      });
+}
+
+}  // namespace quokka
