@@ -12,7 +12,8 @@
 #   --zookeeper-port P  Client port of the first ZooKeeper server (default: 2181).
 #
 # The first start writes the config files, and later starts keep your edits. Server logs go to
-# LOG_DIR (default: DIR/logs).
+# LOG_DIR (default: DIR/logs). The dashboard shows records, unless a broker's file turns that off,
+# moves the HTTP port to another address, or adds security without quokka.admin.records.password.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 # shellcheck source=scripts/locate.sh
@@ -173,8 +174,15 @@ start_zookeeper() {  # number from 1
   echo "$daemon_pid" > "$server/pid"
 }
 
+# Records are turned on for one start, not in the file. There the key would stop a broker to which the user adds security, and it would
+# be copied to other machines.
+should_show_records() {  # properties file
+  [ -z "$(property "$1" quokka.admin.records.enable)$(property "$1" quokka.admin.host)" ] &&
+    "$here/kafka-server-start.sh" --check "$1" --override quokka.admin.records.enable=true > /dev/null 2>&1
+}
+
 start_broker() {  # id
-  local server=$directory/broker-$1 copies=$((brokers < 3 ? brokers : 3)) connect="" i
+  local server=$directory/broker-$1 copies=$((brokers < 3 ? brokers : 3)) connect="" overrides=() i
   mkdir -p "$server"
   if [ ! -e "$server/server.properties" ]; then
     for ((i = 1; i <= zookeepers; i++)); do
@@ -186,8 +194,9 @@ start_broker() {  # id
       "min.insync.replicas=$((copies > 2 ? 2 : 1))" "transaction.state.log.min.isr=$((copies > 1 ? 2 : 1))" "quokka.admin.port=$((broker_port + 552 + $1 - 1))"
   fi
   running_pid "$server" > /dev/null && return
+  if LOG_DIR=$logs/broker-$1 should_show_records "$server/server.properties"; then overrides=(--override quokka.admin.records.enable=true); fi
   LOG_DIR=$logs/broker-$1 QUOKKA_LOG_CONSOLE=no start_daemon "$logs/broker-$1/kafkaServer.out" \
-    "$here/kafka-server-start.sh" "$server/server.properties"
+    "$here/kafka-server-start.sh" "$server/server.properties" "${overrides[@]}"
   echo "$daemon_pid" > "$server/pid"
 }
 
