@@ -34,8 +34,8 @@ struct AdminSettings {
 struct AdminRequest {
   std::string query;
   std::string peer;  // the client's IP address
-  std::optional<std::string>
-      records_password;  // the header Quokka-Records-Password, still percent-encoded
+  // The header Quokka-Records-Password, still percent-encoded.
+  std::optional<std::string> records_password;
 };
 
 class LateAnswer;
