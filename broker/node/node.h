@@ -69,6 +69,8 @@ class Node {
   // For whoever looks on. nullptr until the start has come so far; they guard themselves.
   const ReplicaTable* replicas() const;
   Insight* insight() { return insight_; }
+  // The parts that the subsystems provide are there once the listeners open.
+  NodeContext& context() { return *context_; }
   Refusals& refusals();
   Traffic* traffic();
 

@@ -34,7 +34,7 @@ INCLUDES = {
     "broker/config": ["protocol/*", "broker/log"],
     "broker/net": ["protocol/*", "broker/disk", "broker/request", "broker/metrics", "broker/config", "broker/security", "broker/quota"],
     "broker/admin": ["protocol/*", "coord/view", "broker/metrics", "broker/config", "broker/net"],
-    "broker/dashboard": BROKER_REPLICA + ["broker/replica", "broker/admin", "broker/handlers", "broker/insight"],
+    "broker/dashboard": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/security", "broker/admin", "broker/handlers", "broker/insight"],
     "broker/security": ["protocol/*", "coord/*", "broker/config", "broker/request", "broker/metrics"],
     "broker/quota": ["protocol/*", "coord/*", "broker/config", "broker/request", "broker/metrics"],
     "broker/peers": BROKER_REPLICA + ["broker/replica", "broker/quota"],
