@@ -6,10 +6,14 @@
 import {addressOf, name, quiet} from './cells.js';
 import {formatField} from './record_formats.js';
 import {Loader, ask} from './requests.js';
-import {add, at, show} from './rows.js';
-import {count, dateAndTime, localTime} from './words.js';
+import {add, at, separated, show} from './rows.js';
+import {count, counted, dateAndTime, localTime} from './words.js';
 
 const RECORDS = 20;
+const OFF =
+  'The record viewer is off on this broker. To turn it on, set quokka.admin.records.enable=true ' +
+  'and restart the broker. A cluster with TLS, SASL or ACLs also needs ' +
+  'quokka.admin.records.password.';
 
 const form = at('records-form');
 const fields = form.elements;
@@ -40,7 +44,7 @@ function addField(list, label, field, format, nullText = 'null') {
   if (remark) show(add(content, 'p'), quiet(field === null ? nullText : remark));
 }
 
-function addRecord({offset, timestamp_ms: time, key, value, headers}) {
+function addRecord({offset, timestamp_ms: time, key, value, headers, headers_total: total}) {
   const item = add(at('records-list'), 'li');
   show(add(item, 'h3'), [
     {text: `Offset ${count(offset)}`, link: addressOf({...wanted, time: undefined, offset})},
@@ -59,14 +63,29 @@ function addRecord({offset, timestamp_ms: time, key, value, headers}) {
       header.value,
       plainFormat,
     );
+  if (total > headers.length)
+    show(add(item, 'p', 'quiet'), `${count(total - headers.length)} more headers are not shown.`);
 }
 
-function showRecords({records, log_start: start, log_end: end, next_offset: next}) {
+function showRecords({
+  records,
+  log_start: start,
+  log_end: end,
+  next_offset: next,
+  aborted,
+  notice,
+}) {
   at('records-list').replaceChildren();
   records.forEach(addRecord);
-  const range = `The partition has the offsets ${count(start)} to ${count(end - 1)}.`;
-  const none = records.length > 0 ? '' : ' There are no records at this position.';
-  show(at('records-note'), end > start ? range + none : 'The partition is empty.');
+  const notes = [
+    end > start
+      ? `The partition has the offsets ${count(start)} to ${count(end - 1)}.`
+      : 'The partition is empty.',
+    end > start && records.length === 0 && 'There are no records at this position.',
+    aborted > 0 && `Aborted transactions hide ${counted(aborted, 'offset')}.`,
+    notice && {text: notice, kind: 'poor'},
+  ];
+  show(at('records-note'), separated(notes, ' '));
   const first = records[0]?.offset ?? Math.min(Number(wanted.offset ?? end), end);
   const link = (text, offset) => ({text, link: addressOf({...wanted, time: undefined, offset})});
   show(at('records-pages'), [
@@ -127,7 +146,8 @@ export const recordViewer = {
   },
 
   // `described` is the response of /api/topic, which says whether records may be read.
-  topicLoaded({records_access: access, total}) {
+  topicLoaded({records_access: access, records_closed_reason: reason, total}) {
+    show(at('records-off'), reason || OFF);
     at('records-off').hidden = access !== 'off';
     form.hidden = access === 'off';
     needsPassword = access === 'password';

@@ -16,6 +16,7 @@
 #include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/page_format.h"
 #include "coord/causes/cluster_summary.h"
+#include "coord/causes/partition_state.h"
 #include "coord/znodes/config.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
@@ -25,23 +26,6 @@ namespace quokka {
 namespace {
 
 namespace json = boost::json;
-
-// The most severe comes first.
-enum class PartitionHealth : uint8_t { offline, under_min_isr, under_replicated, in_sync };
-
-const char* health_name(PartitionHealth health) {
-  switch (health) {
-    case PartitionHealth::offline:
-      return "offline";
-    case PartitionHealth::under_min_isr:
-      return "under-min-isr";
-    case PartitionHealth::under_replicated:
-      return "under-replicated";
-    case PartitionHealth::in_sync:
-      break;
-  }
-  return "in-sync";
-}
 
 json::array broker_id_array(const std::vector<BrokerId>& brokers) {
   json::array ids;
@@ -95,7 +79,6 @@ class TopicPage : public std::enable_shared_from_this<TopicPage> {
   void add_configs(json::object& page);
   void add_partitions(json::object& page);
   void add_totals(json::object& page);
-  PartitionHealth health_of(const PartitionView& partition) const;
 
   ClusterQueries& queries_;
   const ClusterViewPtr view_;
@@ -188,26 +171,17 @@ void TopicPage::add_configs(json::object& page) {
   page["min_insync_replicas"] = json::value_from(min_insync_replicas_);
 }
 
-PartitionHealth TopicPage::health_of(const PartitionView& partition) const {
-  if (is_leaderless(*view_, partition)) return PartitionHealth::offline;
-  // A leader never requires more in-sync replicas than the partition has.
-  if (partition.isr.size() >= partition.replicas.size()) return PartitionHealth::in_sync;
-  return std::cmp_less(partition.isr.size(), min_insync_replicas_.value_or(0))
-             ? PartitionHealth::under_min_isr
-             : PartitionHealth::under_replicated;
-}
-
 void TopicPage::add_partitions(json::object& page) {
   const Result<znodes::Topic> assignment =
       znodes::parse_topic(topic_.name, assignment_znode_.value_or(""));
-  std::vector<std::pair<PartitionHealth, size_t>> order;
+  std::vector<std::pair<PartitionState, size_t>> order;
   order.reserve(topic_.partitions.size());
   for (const PartitionView& each : topic_.partitions)
-    order.emplace_back(health_of(each), order.size());
+    order.emplace_back(state_of(*view_, each, min_insync_replicas_.value_or(0)), order.size());
   std::ranges::sort(order);
   order.resize(std::min(order.size(), rows_max_));
   json::array rows;
-  for (const auto& [health, position] : order) {
+  for (const auto& [state, position] : order) {
     const PartitionView& each = topic_.partitions[position];
     const LeaderFacts& facts = facts_[each.index];
     json::object row{{"partition", each.index.value},
@@ -216,11 +190,11 @@ void TopicPage::add_partitions(json::object& page) {
                      {"replicas", broker_id_array(each.replicas)},
                      {"isr", broker_id_array(each.isr)},
                      {"is_reassigning", nullptr},
-                     {"state", health_name(health)},
+                     {"state", name(state)},
                      {"log_start", json::value_from(facts.log_start)},
                      {"log_end", json::value_from(facts.log_end)},
                      {"bytes", json::value_from(facts.bytes)}};
-    if (health != PartitionHealth::offline) row["leader"] = each.leader.value;
+    if (state != PartitionState::offline) row["leader"] = each.leader.value;
     if (assignment)
       row["is_reassigning"] =
           assignment->adding.contains(each.index) || assignment->removing.contains(each.index);

@@ -12,6 +12,7 @@ import {
   orUnknown,
   quiet,
   topicState,
+  unknown,
 } from './cells.js';
 import {isSilent} from './known.js';
 import {recordViewer} from './record_viewer.js';
@@ -99,12 +100,14 @@ function showFacts() {
   const isCut = partitions.length < total && partitions.at(-1).state !== 'in-sync';
   const facts = [
     [counted(total, 'partition'), ': ', isCut ? 'at least ' : '', topicState(counts)],
-    `min.insync.replicas ${described.min_insync_replicas}`,
+    ['min.insync.replicas: ', orUnknown(described.min_insync_replicas, count)],
     ['records: ', atLeast(described.records, count, isIncomplete)],
     ['size: ', atLeast(described.bytes, bytes, isIncomplete)],
     {text: 'Explain', link: withQuery('explain', {topic})},
   ];
   show(at('topic-facts'), separated(facts, ' · '));
+  at('topic-incomplete').hidden = !isIncomplete;
+  show(at('topic-incomplete'), `The figures are incomplete. ${described.incomplete_reason}`);
 }
 
 function showTopic() {
@@ -115,11 +118,13 @@ function showTopic() {
     total: described.total,
     note: hasMissing && 'Replicas that are struck through are not in sync.',
   });
-  const rows = described.configs.map(({name: key, value, default: standard, source}) => ({
+  const rows = (described.configs ?? []).map(({name: key, value, default: standard, source}) => ({
     key,
     cells: [name(key), configValue(key, value), configValue(key, standard), quiet(source)],
   }));
-  configTable.show(rows, {empty: 'All configs have their default values.'});
+  configTable.show(rows, {
+    empty: described.configs ? 'All configs have their default values.' : unknown,
+  });
 }
 
 function showGroups() {

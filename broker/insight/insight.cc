@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "broker/config/topic_configs.h"
 #include "broker/insight/ask_broker.h"
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/lag_causes.h"
@@ -20,7 +19,8 @@ namespace {
 constexpr int16_t kDescribeCluster = 0;  // supported since Apache Kafka 2.8
 constexpr Duration kProblemsKept = Duration::seconds(2), kGroupsKept = Duration::seconds(5);
 constexpr Duration kOwnGroupsEvery = Duration::seconds(15), kScrapedWithin = Duration::seconds(180);
-// The timeout for reading from ZooKeeper when partitions went offline.
+// The timeout for reading topic configs, and the times when partitions went offline, from
+// ZooKeeper.
 constexpr Duration kTimesPatience = Duration::millis(400);
 constexpr size_t kTimesReadMax = 100, kSeriesMax = 10'000;
 
@@ -38,6 +38,7 @@ Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports,
       ports_(ports),
       links_(ports.loop, ports.streams, ports.view, link),
       own_(self, own, links_),
+      min_insync_(self, ports.topic_configs, ports.session),
       problems_(ports.loop, kProblemsKept,
                 [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }),
       groups_(ports.loop, kGroupsKept, [this](Function<void(std::vector<GroupLag>)> done) {
@@ -93,9 +94,7 @@ std::vector<Incident> Insight::incidents(const Problems& problems) const {
 }
 
 MinInsyncReplicasOf Insight::min_insync_replicas() const {
-  return [this](const std::string& topic) {
-    return ports_.topic_configs.settings_of(topic)->min_insync_replicas;
-  };
+  return [this](const std::string& topic) { return min_insync_.of(topic); };
 }
 
 // --- Problems of the whole cluster
@@ -170,6 +169,7 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
   const ClusterViewPtr view = ports_.view.get();
   if (!told.contains(view->controller())) own_.add_deletions(question, found, gathering);
   if (question.group || question.client) return;
+  min_insync_.refresh(*view, ports_.loop.now(), *gathering);
   size_t times_read = 0;
   const auto look_at = [&](const TopicPartition& name, const PartitionView& partition) {
     if (!view->is_live(partition.leader)) {

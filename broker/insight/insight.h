@@ -15,6 +15,7 @@
 #include "broker/insight/broker_figures.h"
 #include "broker/insight/group_lags.h"
 #include "broker/insight/lookup.h"
+#include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
 #include "broker/metrics/registry.h"
 #include "broker/peers/broker_link.h"
@@ -87,6 +88,7 @@ class Insight final : public Explainer {
   const Ports ports_;
   BrokerLinks links_;
   OwnCauses own_;
+  MinInsyncLookup min_insync_;
   Lookup<Problems> problems_;
   Lookup<std::vector<GroupLag>> groups_;
 
