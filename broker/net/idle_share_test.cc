@@ -1,0 +1,51 @@
+#include "broker/net/idle_share.h"
+
+#include <gtest/gtest.h>
+
+#include <cmath>
+
+namespace quokka {
+namespace {
+
+class IdleShareTest : public ::testing::Test {
+ protected:
+  IdleShareTest() { EXPECT_EQ(share.measure(now, times), 1); }
+
+  // Lets seconds pass, in each of which the thread runs and waits for these times.
+  double after(int seconds, int running_ms, int waiting_ms) {
+    double mean = -1;
+    for (int i = 0; i < seconds; ++i) {
+      now = now + Duration::seconds(1);
+      times.running = times.running + Duration::millis(running_ms);
+      times.waiting = *times.waiting + Duration::millis(waiting_ms);
+      mean = share.measure(now, times);
+    }
+    return mean;
+  }
+
+  IdleShare share;
+  MonoTime now{1'000'000};
+  ThreadTimes times{Duration::seconds(5), Duration::seconds(7)};
+};
+
+TEST_F(IdleShareTest, WaitingForACpuCountsAsBusy) { EXPECT_NEAR(after(600, 400, 500), 0.1, 1e-6); }
+
+TEST_F(IdleShareTest, TheTimeBeforeTheStartDoesNotCount) {
+  EXPECT_NEAR(after(3, 800, 0), 0.2, 1e-6);
+}
+
+TEST_F(IdleShareTest, OlderTimeFadesWithinMinutes) {
+  after(3600, 0, 0);
+  EXPECT_NEAR(after(60, 1000, 0), std::exp(-1.0), 1e-6);
+}
+
+TEST_F(IdleShareTest, OnlyCpuTimeCountsWhileTheStatisticsCannotBeRead) {
+  EXPECT_FALSE(thread_times("/nonexistent/schedstat").waiting);
+  now = now + Duration::seconds(1);
+  times.running = times.running + Duration::millis(250);
+  EXPECT_NEAR(share.measure(now, {times.running, std::nullopt}), 0.75, 1e-6);
+  EXPECT_NEAR(after(1, 250, 700), 0.75, 1e-6);
+}
+
+}  // namespace
+}  // namespace quokka
