@@ -1,59 +1,98 @@
 # Alerts for clusters of Quokka, of Kafka with Prometheus' JMX exporter, or of both.
+# Each cluster is one scrape job. If yours is not named "kafka", replace job="kafka" below.
 # docs/metrics.md explains how to respond to each alert.
 groups:
   - name: kafka
     rules:
+      # Only the controller counts offline partitions, and all other brokers report 0. This series
+      # keeps the last count while there is no controller, so that the alert does not resolve then.
+      - record: job:offline_partitions:last_known
+        expr: >-
+          max by (job) (
+            kafka_controller_kafkacontroller_offlinepartitionscount
+            and on (job, instance) kafka_controller_kafkacontroller_activecontrollercount == 1
+          )
+          or (job:offline_partitions:last_known and on (job) up)
       - alert: KafkaOfflinePartitions
-        expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        expr: job:offline_partitions:last_known > 0
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ $value }} partitions have no leader, so their producers and consumers are blocked
+            Partitions without a leader: {{ $value }}. Their producers and consumers are blocked
+      # A sum of no series is empty, not 0. The second line applies if no broker can be scraped, and
+      # the third if service discovery finds none.
       - alert: KafkaNoController
-        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        expr: >-
+          (sum by (job) (kafka_controller_kafkacontroller_activecontrollercount)
+          or 0 * max by (job) (up{job="kafka"})
+          or on () vector(0)) != 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The cluster has {{ $value }} active controllers instead of one"
+          summary: >-
+            Prometheus sees {{ $value }} active controllers instead of one, so partitions may lose
+            their leader unnoticed and not get a new one
       - alert: KafkaBrokerDown
         expr: up{job="kafka"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The broker at {{ $labels.instance }} is down or cannot be scraped"
+      # Compares the brokers that respond to scrapes with those that the controller knows.
+      - alert: KafkaBrokerNotRegistered
+        expr: >-
+          count by (job) (kafka_server_replicamanager_partitioncount)
+          - max by (job) (
+            kafka_controller_kafkacontroller_activebrokercount
+            and on (job, instance) kafka_controller_kafkacontroller_activecontrollercount == 1
+          ) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Brokers that run but are not registered in ZooKeeper: {{ $value }}. They cannot lead
+            partitions or stay in sync
       - alert: KafkaLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} log directories of {{ $labels.instance }} failed"
+          summary: "Failed log directories of {{ $labels.instance }}: {{ $value }}"
       - alert: KafkaUnderMinIsr
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ $value }} partitions led by {{ $labels.instance }} are below min.insync.replicas and
-            reject produce requests with acks=all
+            Partitions below min.insync.replicas with their leader on {{ $labels.instance }}:
+            {{ $value }}. They reject produce requests with acks=all
+      # A broker that becomes the controller as it starts may elect leaders before its first scrape.
+      # increase() misses those, so any count above 0 fires during a broker's first hour.
       - alert: KafkaUncleanLeaderElection
-        expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
+        expr: >-
+          increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
+          or (kafka_controller_controllerstats_uncleanleaderelections_total > 0
+          and on (job, instance) time() - process_start_time_seconds < 3600)
         labels: {severity: critical}
         annotations:
-          summary: "An unclean leader election took place, so records may have been lost"
+          summary: >-
+            The controller at {{ $labels.instance }} elected a leader that was not in sync, so
+            records may have been lost
       - alert: KafkaUnderReplicatedPartitions
         expr: kafka_server_replicamanager_underreplicatedpartitions > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $value }} partitions led by {{ $labels.instance }} have been under-replicated for
-            more than ten minutes
+            Under-replicated partitions with their leader on {{ $labels.instance }}: {{ $value }}.
+            A follower is down or lagging
       - alert: KafkaUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $value }} partitions of {{ $labels.instance }} cannot be compacted and keep growing
+            Partitions in {{ $labels.logDirectory }} of {{ $labels.instance }} that cannot be
+            compacted and keep growing: {{ $value }}
       - alert: KafkaBrokerBusy
         expr: kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent < 0.3
         for: 10m
@@ -62,8 +101,18 @@ groups:
           summary: >-
             {{ $labels.instance }} is near its capacity: its request handlers are idle for
             {{ $value | humanizePercentage }} of the time
+      # Only Quokka has this metric. The threshold is two weeks.
+      - alert: KafkaCertificateExpiring
+        expr: kafka_server_certificates_seconds_to_expiry < 14 * 24 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The certificate for {{ $labels.of }} on {{ $labels.instance }} has
+            {{ $value | humanizeDuration }} of validity left
+      # Quokka reserves up to a quarter of the limit for logs, and rejects connections instead of
+      # using it. The threshold must therefore stay below 0.75.
       - alert: KafkaTooManyOpenFiles
-        expr: process_open_fds{job="kafka"} / process_max_fds{job="kafka"} > 0.8
+        expr: process_open_fds{job="kafka"} / process_max_fds{job="kafka"} > 0.7
         for: 5m
         labels: {severity: warning}
         annotations:

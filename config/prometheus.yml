@@ -3,6 +3,7 @@
 # For brokers on other machines set quokka.admin.host and a password, as docs/metrics.md describes.
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 rule_files:
   - prometheus-alerts.yml
 scrape_configs:
