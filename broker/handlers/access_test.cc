@@ -340,6 +340,7 @@ TEST(ApiAuthorization, WhatThePolicyDoesNotDeclareIsDeniedEvenWithoutAnAuthorize
   EXPECT_EQ(access.check_request({}), ErrorCode::GROUP_AUTHORIZATION_FAILED);
   EXPECT_FALSE(access.allows_group(kGroupName));
   EXPECT_FALSE(access.allows_cluster());
+  EXPECT_FALSE(access.has_shortcut());
   EXPECT_FALSE(access.shows(ResourceType::topic, kTopicName));
   EXPECT_FALSE(access.allows_special(Operation::read, ResourceType::topic, kTopicName));
   EXPECT_FALSE(access.allows_somewhere(Operation::read, ResourceType::topic));
@@ -361,6 +362,37 @@ TEST(ApiAuthorization, ChecksAndDenialsAreAsRecorded) {
   std::ostringstream recorded;
   recorded << std::ifstream(kPath).rdbuf();
   EXPECT_EQ(recorded.str(), actual);
+}
+
+// A client needs either the shortcut or the other steps, and neither way leaves a denial.
+TEST_F(AccessTest, AShortcutIsEnoughAndItsAbsenceIsNoDenial) {
+  const std::multimap<ApiKey, SampleRequest> samples = handmade_samples(TopicId());
+  for (const HandledApi& api : handled_apis()) {
+    const AccessStep* step = api.access.find(AccessStep::Kind::shortcut, ResourceType::cluster);
+    if (step == nullptr) continue;
+    SampleRequest sample{"", 0, full_requests(api.key).at(0)};
+    if (api.key != ApiKey::METADATA && samples.contains(api.key))
+      sample = samples.find(api.key)->second;
+    const auto send = [&] {
+      log_.drain();
+      api.handle(*broker_->services,
+                 std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(api.key),
+                                               sample.version, sample.body,
+                                               std::make_shared<CallOutcome>()));
+      cluster_.loop.run_ready();
+    };
+    const std::string operation = fmt::format(
+        "operation = {} from host = 127.0.0.1 on resource = Cluster", name(step->operation));
+    broker_->authorizer->replace_all({});
+    if (api.key == ApiKey::METADATA) allow(Operation::describe, ResourceType::topic, "*");
+    send();
+    EXPECT_TRUE(log_.contains("is Denied")) << name(api.key);
+    EXPECT_FALSE(log_.contains(operation)) << name(api.key);
+    allow(step->operation, ResourceType::cluster, kClusterResource);
+    send();
+    EXPECT_FALSE(log_.contains("is Denied")) << name(api.key);
+    EXPECT_TRUE(log_.contains("is Allowed " + operation)) << name(api.key);
+  }
 }
 
 TEST_F(AccessTest, RequestsOfBrokersNeedClusterAction) {

@@ -107,7 +107,7 @@ class Creation {
     std::map<std::string_view, int> times;
     for (const Wanted& topic : topics()) ++times[topic.name];
     size_t partitions = 0;
-    const bool may_create_all = parts_.access.allows_cluster();
+    const bool may_create_all = parts_.access.has_shortcut();
     for (size_t i = 0; i < items_.size(); ++i) {
       const Wanted& topic = topics()[i];
       if (topic.name == kClusterMetadataTopic) {

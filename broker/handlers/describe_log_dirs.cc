@@ -117,7 +117,7 @@ void handle(CallPtr call, Decoded<DescribeLogDirsRequest> decoded, ReplicaTable&
             const Access& access, Traffic& traffic) {
   const bool asks_for_history = decoded.request.history_after_ms >= 0;
   // Other brokers ask too, and ClusterAction is the only operation that all of them are known to have.
-  if (!access.allows_cluster() && !(asks_for_history && access.allows_special(Operation::cluster_action, ResourceType::cluster, kClusterResource)))
+  if (!(asks_for_history && access.has_shortcut()) && !access.allows_cluster())
     return refuse<DescribeLogDirsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   if (asks_for_history) return tell_history(std::move(call), {decoded.request.history_after_ms}, traffic);
   const Parts parts{replicas, log_directories, pool};

@@ -31,7 +31,7 @@ void handle(CallPtr call, Decoded<InitProducerIdRequest> decoded, ProducerIds& p
   if (request.transactional_id) {
     if (!access.allows_transactional_id(*request.transactional_id))
       return answer(std::move(call), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, {});
-  } else if (!access.allows_somewhere(Operation::write, ResourceType::topic) && !access.allows_cluster()) {
+  } else if (!access.has_shortcut() && !access.allows_somewhere(Operation::write, ResourceType::topic)) {
     // Who may write to a topic needs no right of its own for this (KIP-679).
     return answer(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED, {});
   }

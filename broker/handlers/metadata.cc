@@ -81,7 +81,7 @@ void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration&
   if (!missing.empty() && answer->may_create()) {
     const ConfigSnapshotPtr settings = configuration.get();
     if (settings->config.auto_create_topics_enable) {
-      const bool may_create = access.allows_cluster();
+      const bool may_create = access.has_shortcut();
       std::erase_if(missing, [&](std::string_view name) {
         if (may_create || access.allows_special(Operation::create, ResourceType::topic, name)) return false;
         answer->add_topic(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED);

@@ -21,7 +21,7 @@ void handle(CallPtr call, Decoded<OffsetForLeaderEpochRequest> decoded, ReplicaT
   const ClusterViewPtr view = views.get();
   std::vector<std::vector<TopicAnswer::EpochEndOffset>> partitions;
   std::vector<TopicAnswer> topics;
-  const bool is_broker = call->peer().may_be_broker && access.allows_cluster();
+  const bool is_broker = call->peer().may_be_broker && access.has_shortcut();
   for (const auto& topic : decoded.request.topics) {
     const bool is_allowed = is_broker || access.allows_topic(topic.topic);
     auto& answers = partitions.emplace_back();

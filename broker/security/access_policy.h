@@ -15,7 +15,15 @@ namespace quokka {
 
 // One step of a policy. The functions below create the steps.
 struct AccessStep {
-  enum class Kind : uint8_t { none, before_handler, in_handler, listed, special, unrestricted };
+  enum class Kind : uint8_t {
+    none,
+    before_handler,
+    in_handler,
+    shortcut,
+    listed,
+    special,
+    unrestricted
+  };
 
   Kind kind = Kind::none;
   Operation operation = Operation::unknown;
@@ -32,6 +40,11 @@ constexpr AccessStep before_handler(Operation operation, ResourceType type) {
 // because a denial affects only a part of the response or because another error takes precedence.
 constexpr AccessStep in_handler(Operation operation, ResourceType type) {
   return {AccessStep::Kind::in_handler, operation, type, ""};
+}
+// The operation on the cluster replaces the other steps (Access::has_shortcut). Ordinary clients do
+// not need it, so its absence is not logged as a denial.
+constexpr AccessStep shortcut(Operation operation) {
+  return {AccessStep::Kind::shortcut, operation, ResourceType::cluster, ""};
 }
 // The response lists only the resources of the type that the client may describe (Access::shows).
 constexpr AccessStep listed(ResourceType type) {

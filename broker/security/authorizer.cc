@@ -51,6 +51,17 @@ bool is_sent_by_brokers_only(ApiKey key) {
          key == ApiKey::FETCH;
 }
 
+void log_decision(const Authorizer::Client& client, bool allowed, Operation operation,
+                  ResourceType type, std::string_view resource, std::string_view why) {
+  const LogLevel level = allowed ? LogLevel::debug : LogLevel::info;
+  if (!audits(level)) return;
+  log_audit(level, fmt::format("Principal = {} is {} operation = {} from host = {} on resource = "
+                               "{}:LITERAL:{} for request = {}, because {}",
+                               client.principal, allowed ? "Allowed" : "Denied", name(operation),
+                               client.host, name(type), resource,
+                               name(static_cast<ApiKey>(client.api_key)), why));
+}
+
 }  // namespace
 
 std::shared_ptr<const AccessRules> Authorizer::rules() const {
@@ -111,16 +122,10 @@ bool Authorizer::allows(const Client& client, Operation operation, ResourceType 
                                 type, name);
   const bool allowed = verdict == Verdict::allowed ||
                        (verdict == Verdict::no_rules && settings_.allows_without_rules);
-  if (!allowed && purpose == Purpose::access && refusals_ != nullptr)
-    note_denial(client, operation, type, name, verdict);
-  const LogLevel level = allowed ? LogLevel::debug : LogLevel::info;
-  if (purpose == Purpose::access && audits(level))
-    log_audit(level, fmt::format("Principal = {} is {} operation = {} from host = {} on resource = "
-                                 "{}:LITERAL:{} for request = {}, because {}",
-                                 client.principal, allowed ? "Allowed" : "Denied",
-                                 quokka::name(operation), client.host, quokka::name(type), name,
-                                 quokka::name(static_cast<ApiKey>(client.api_key)),
-                                 is_super ? "it is a super user" : reason(verdict)));
+  if (purpose == Purpose::listing || (purpose == Purpose::shortcut && !allowed)) return allowed;
+  if (!allowed && refusals_ != nullptr) note_denial(client, operation, type, name, verdict);
+  log_decision(client, allowed, operation, type, name,
+               is_super ? "it is a super user" : reason(verdict));
   if (!allowed && operation == Operation::cluster_action &&
       is_sent_by_brokers_only(static_cast<ApiKey>(client.api_key)))
     log_warn_every_for(client.principal, Duration::seconds(60),
@@ -138,8 +143,25 @@ bool Authorizer::allows_somewhere(const Client& client, Operation operation,
   if (is_super_user(client)) return true;
   const std::shared_ptr<const AccessRules> now = rules();
   const Subject subject{client.principal, client.host, client.former_principal};
-  if (settings_.allows_without_rules) return !now->denies_everywhere(subject, operation, type);
-  return now->allows_somewhere(subject, operation, type);
+  const bool allowed = settings_.allows_without_rules
+                           ? !now->denies_everywhere(subject, operation, type)
+                           : now->allows_somewhere(subject, operation, type);
+  if (!allowed) note_denial_everywhere(client, operation, type);
+  return allowed;
+}
+
+void Authorizer::note_denial_everywhere(const Client& client, Operation operation,
+                                        ResourceType type) const {
+  log_decision(client, false, operation, type, kWildcard,
+               "it is not allowed on any resource of this type");
+  if (refusals_ == nullptr) return;
+  refusals_->note(
+      {client.host, client.principal, client.id,
+       fmt::format(
+           "It was denied the operation {} on every {}, and needs it on at least one for {}.",
+           name(operation), name(type), name(static_cast<ApiKey>(client.api_key))),
+       fmt::format("If it may do that, replace NAME with the {} that it uses: {}.", name(type),
+                   acl_command(client.principal, name(operation), option_for(type), "NAME"))});
 }
 
 ErrorCode Access::check_request(const RequestResources& resources) const {
@@ -159,6 +181,12 @@ ErrorCode Access::check_request(const RequestResources& resources) const {
     if (!resource || !is_granted(step.operation, step.type, *resource)) return denial;
   }
   return ErrorCode::NONE;
+}
+
+bool Access::has_shortcut() const {
+  const AccessStep* step = policy_->find(AccessStep::Kind::shortcut, ResourceType::cluster);
+  return step != nullptr && is_granted(step->operation, ResourceType::cluster, kClusterResource,
+                                       Authorizer::Purpose::shortcut);
 }
 
 bool Access::shows(ResourceType type, std::string_view name) const {

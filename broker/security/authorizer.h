@@ -32,8 +32,9 @@ class Authorizer {
     bool allows_without_rules = false;               // allow.everyone.if.no.acl.found
   };
   // The reason for a check. A listing just omits the resources that the client may not see, so its
-  // checks are not logged.
-  enum class Purpose : uint8_t { access, listing };
+  // checks are not logged. A shortcut is logged only if it is allowed, because another check
+  // decides otherwise.
+  enum class Purpose : uint8_t { access, listing, shortcut };
   struct Client {
     std::string principal, host;
     int16_t api_key = 0;             // of the request that is being authorized
@@ -50,7 +51,8 @@ class Authorizer {
   bool enabled() const { return settings_.enabled; }
   bool allows(const Client& client, Operation operation, ResourceType type, std::string_view name,
               Purpose purpose) const;
-  // Returns whether the operation is allowed on at least one resource of the type.
+  // Returns whether the operation is allowed on at least one resource of the type, and logs a
+  // denial if it is not.
   bool allows_somewhere(const Client& client, Operation operation, ResourceType type) const;
   std::shared_ptr<const AccessRules> rules() const EXCLUDES(mutex_);
 
@@ -65,6 +67,7 @@ class Authorizer {
   void publish(AccessRules rules) EXCLUDES(mutex_);
   void note_denial(const Client& client, Operation operation, ResourceType type,
                    std::string_view name, Verdict verdict) const;
+  void note_denial_everywhere(const Client& client, Operation operation, ResourceType type) const;
 
   const Settings settings_{};
   Refusals* const refusals_ = nullptr;
@@ -102,6 +105,9 @@ class Access {
     return allows(ResourceType::transactional_id, name);
   }
   bool allows_cluster() const { return allows(ResourceType::cluster, kClusterResource); }
+
+  // Whether the client has the operation of the `shortcut` step. It logs no denial.
+  bool has_shortcut() const;
 
   // Whether a listing includes the resource. It needs a `listed` step, and logs no denial.
   bool shows(ResourceType type, std::string_view name) const;

@@ -44,6 +44,8 @@ TEST(Authorizer, KeepsWhyAClientWasDenied) {
   };
   EXPECT_FALSE(asks(Authorizer::Purpose::listing));
   EXPECT_TRUE(refusals.all().empty()) << "a list leaves it out, which is no refusal";
+  EXPECT_FALSE(asks(Authorizer::Purpose::shortcut));
+  EXPECT_TRUE(refusals.all().empty()) << "another check decides";
   EXPECT_FALSE(asks(Authorizer::Purpose::access));
   ASSERT_EQ(refusals.all().size(), 1u);
   const Refusal refusal = refusals.all()[0].refusal;
@@ -58,6 +60,18 @@ TEST(Authorizer, KeepsWhyAClientWasDenied) {
                       {{"User:alice", "*", Operation::read, Permission::deny}}}});
   EXPECT_FALSE(asks(Authorizer::Purpose::access));
   EXPECT_EQ(refusals.all().size(), 2u);
+}
+
+TEST(Authorizer, AdvisesAnIdempotentProducerToGetWriteOnItsTopic) {
+  ManualLoop clock;
+  Refusals refusals(clock);
+  const Authorizer authorizer({.enabled = true, .super_users = {}, .allows_without_rules = false},
+                              &refusals);
+  EXPECT_FALSE(authorizer.allows_somewhere(
+      {"User:alice", "10.0.0.7", static_cast<int16_t>(ApiKey::INIT_PRODUCER_ID)}, Operation::write,
+      ResourceType::topic));
+  ASSERT_EQ(refusals.all().size(), 1u);
+  EXPECT_TRUE(refusals.all()[0].refusal.advice.ends_with("--operation Write --topic 'NAME'."));
 }
 
 }  // namespace
