@@ -10,13 +10,16 @@ constexpr std::string_view kRoot = "root";
 
 // Of the broker's components those that log.
 constexpr std::string_view kComponents[] = {
-    "admin",   "authorizer", "broker",   "cleaner", "client", "config",       "configs",
-    "control", "controller", "disk",     "fetch",   "group",  "handlers",     "journal",
-    "log",     "net",        "node",     "peers",   "quota",  "registration", "replica",
-    "request", "runner",     "security", "session", "topics", "txn"};
+    "admin",    "audit",    "authorizer",   "broker",     "cleaner", "client",
+    "config",   "configs",  "control",      "controller", "disk",    "fetch",
+    "group",    "handlers", "journal",      "log",        "net",     "node",
+    "peers",    "quota",    "registration", "replica",    "request", "runner",
+    "security", "session",  "state_change", "topics",     "txn"};
 // The components that serve requests. A Kafka logger that stands for "handlers" covers all of them.
 constexpr std::string_view kRequestComponents[] = {"handlers", "control", "fetch", "request",
                                                    "topics"};
+// The same for "controller". Its runner writes most of the controller's lines.
+constexpr std::string_view kControllerComponents[] = {"controller", "runner", "state_change"};
 
 struct KafkaLogger {
   std::string_view name;  // of a package or class; loggers below it are the component's as well
@@ -26,7 +29,7 @@ struct KafkaLogger {
 constexpr KafkaLogger kKafkaLoggers[] = {{"kafka.controller.KafkaController", "controller"},
                                          {"kafka.controller", "controller"},
                                          {"kafka.authorizer.logger", "authorizer"},
-                                         {"state.change.logger", "controller"},
+                                         {"state.change.logger", "state_change"},
                                          {"kafka.coordinator.group", "group"},
                                          {"kafka.coordinator.transaction", "txn"},
                                          {"kafka.log.LogCleaner", "cleaner"},
@@ -57,6 +60,7 @@ std::optional<LoggerComponents> components_of(std::string_view logger) {
   for (const KafkaLogger& known : kKafkaLoggers) {
     if (!is_below(logger, known.name)) continue;
     if (known.component == "handlers") return LoggerComponents(kRequestComponents);
+    if (known.component == "controller") return LoggerComponents(kControllerComponents);
     return LoggerComponents(&known.component, 1);
   }
   return std::nullopt;
@@ -79,6 +83,11 @@ std::vector<std::pair<std::string, LogLevel>> logger_levels() {
   return levels;
 }
 
+LogLevel logger_level(std::string_view logger) {
+  const std::optional<LoggerComponents> components = components_of(logger);
+  return components && !components->empty() ? log_level(components->front()) : log_level();
+}
+
 Status set_logger(std::string_view logger, std::string_view level, bool check_only) {
   const std::optional<LoggerComponents> components = components_of(logger);
   if (!components) return does_not_exist(logger);
@@ -91,7 +100,6 @@ Status set_logger(std::string_view logger, std::string_view level, bool check_on
   if (check_only) return {};
   if (components->empty()) set_log_level(*parsed);
   for (const std::string_view component : *components) set_log_level(component, *parsed);
-  log_info("The log level of {} is {} now", logger, *parsed);
   return {};
 }
 

@@ -16,6 +16,8 @@ namespace quokka {
 
 // Returns every logger with its effective level, "root" first.
 std::vector<std::pair<std::string, LogLevel>> logger_levels();
+// Returns the effective level of one logger, or the root level if there is no such logger.
+LogLevel logger_level(std::string_view logger);
 
 // The errors match Kafka's: INVALID_CONFIG for an unknown logger or level, and INVALID_REQUEST for
 // an attempt to remove the root level. With `check_only`, nothing changes.

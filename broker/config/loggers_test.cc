@@ -42,6 +42,15 @@ TEST(Loggers, KafkasNamesForRequestHandlingCoverAllComponentsThatServeRequests) 
   }
 }
 
+TEST(Loggers, KafkasNamesForTheControllerCoverTheComponentsThatLogForIt) {
+  ASSERT_TRUE(set_logger("state.change.logger", "TRACE", false).ok());
+  EXPECT_EQ(log_level("state_change"), LogLevel::trace);
+  ASSERT_TRUE(set_logger("kafka.controller", "DEBUG", false).ok());
+  EXPECT_EQ(log_level("runner"), LogLevel::debug);
+  EXPECT_EQ(logger_level("state.change.logger"), LogLevel::debug);
+  ASSERT_TRUE(reset_logger("kafka.controller", false).ok());
+}
+
 TEST(Loggers, TheNameOfAComponentCoversOnlyThatComponent) {
   ASSERT_TRUE(set_logger("handlers", "TRACE", false).ok());
   EXPECT_EQ(log_level("handlers"), LogLevel::trace);

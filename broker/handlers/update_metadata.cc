@@ -130,6 +130,8 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
     const std::set<std::string> unlisted = request.has_all_topics ? drop_unlisted_topics(*before, update) : std::set<std::string>();
     const ViewChanges changes = parts.view.apply(update);
     if (!changes.brokers_gone.empty() || !changes.brokers_come.empty()) parts.replicas.on_live_brokers(parts.view.get()->brokers());
+    // Quokka's controllers log their changes themselves, with the exact causes.
+    if (!asks_for_newest_epoch(request)) parts.replicas.log_observed_changes(*before, *parts.view.get(), changes.changed);
     parts.groups.on_view();
     parts.transactions.on_view();
     forget_old_topics(parts, *before, update, unlisted, changes.deleted);

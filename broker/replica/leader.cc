@@ -209,7 +209,8 @@ std::vector<Leader::Absent> Leader::absent() const {
   for (const auto& [id, follower] : followers_) {
     if (!follower.absent_since) continue;
     const bool has_fetched = follower.leader_end_at_last_fetch.value >= 0;
-    found.push_back({id, *follower.absent_since, has_fetched ? std::optional(follower.last_fetch) : std::nullopt, follower.log_end});
+    found.push_back({id, *follower.absent_since, has_fetched ? std::optional(follower.last_fetch) : std::nullopt, follower.log_end,
+                     follower.last_caught_up});
   }
   return found;
 }

@@ -128,6 +128,7 @@ class Leader {
     MonoTime since;                      // when it left the set, or when this broker began to lead without it
     std::optional<MonoTime> last_fetch;  // from this leader
     Offset log_end;                      // -1: not known
+    MonoTime last_caught_up{};
   };
   std::vector<Absent> absent() const;
   int32_t effective_min_isr() const;

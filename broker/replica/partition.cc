@@ -4,6 +4,7 @@
 
 #include "broker/log/producer_batches.h"
 #include "broker/replica/group_commit.h"
+#include "broker/replica/isr_change.h"
 #include "protocol/base/guard.h"
 #include "protocol/records/record_batch.h"
 
@@ -414,12 +415,18 @@ Result<Offset> Partition::low_watermark(Offset target, const FetchWaiterPtr& wai
 
 void Partition::on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, std::optional<CommittedPartitionState> answer) {
   Afterwards after;
+  std::vector<StateChange> changes;
   {
     MutexLock lock(*log_->mutex);
     if (!leading_ || proposal.leader_epoch != leader_epoch_) return;
-    collect(leading_->on_isr_written(proposal, outcome, answer, surroundings_.clock.now()), after);
+    const BeforeIsrChange before{leading_->committed().isr, leading_->high_watermark(), log_->log->log_end(), surroundings_.clock.now(),
+                                 surroundings_.clock.wall_now()};
+    collect(leading_->on_isr_written(proposal, outcome, answer, before.now), after);
     collect_acks(after);  // min.insync.replicas may be met, or no longer
+    if (!std::ranges::is_permutation(before.isr, leading_->committed().isr))
+      changes.push_back(describe_isr_change(name_, surroundings_.self, before, *leading_, surroundings_.replica_lag_max));
   }
+  surroundings_.state_changes.add(std::move(changes));
   perform(std::move(after));
 }
 

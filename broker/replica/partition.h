@@ -21,6 +21,7 @@
 #include "broker/replica/lost_registrations.h"
 #include "broker/replica/parked_requests.h"
 #include "broker/replica/partition_follower.h"
+#include "coord/state_change/state_change_log.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
@@ -63,6 +64,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Loop& clock;
     IsrMeters meters;
     LostRegistrations lost_registrations{};
+    StateChangeLog state_changes{clock};
   };
   // A produce's answer: NONE when enough replicas have it.
   using OnCommitted = AckCallback;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coord/state_change/observed_changes.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
@@ -44,6 +45,10 @@ std::vector<PartitionPtr> ReplicaTable::all() const {
     }
   }
   return all;
+}
+
+void ReplicaTable::log_observed_changes(const ClusterView& before, const ClusterView& after, const std::vector<TopicPartition>& changed) {
+  if (after.controller() != surroundings_.self) surroundings_.state_changes.add(observed_changes(before, after, changed, surroundings_.self));
 }
 
 size_t ReplicaTable::offline_count() const {

@@ -43,6 +43,8 @@ class ReplicaTable {
   // The replica is assigned to this broker but its directory is offline.
   bool is_offline(const TopicPartition& partition) const;
   std::vector<PartitionPtr> all() const;
+  // Logs the changes of this broker's partitions that a controller of Apache Kafka made between the two views.
+  void log_observed_changes(const ClusterView& before, const ClusterView& after, const std::vector<TopicPartition>& changed);
   // Kafka's numbers about all of them.
   void collect(MetricSink& sink) const;
 

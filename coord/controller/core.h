@@ -145,6 +145,9 @@ class ControllerCore {
   void remove_finished(Effects& effects);
   void answer_shutdown(Effects& effects);
 
+  // Call it before the picture has the new state. Returns nullopt for a partition that is new or
+  // being deleted, and if the leader and the ISR stay the same.
+  std::optional<StateChange> describe_change(const Proposal& proposal) const;
   void on_state_written(const Proposal& proposal);
   void on_state_refused(const Proposal& proposal, const StateOutcome& outcome);
   void on_state_unreadable(const Proposal& proposal);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coord/controller/change_causes.h"
 #include "coord/controller/core.h"
 #include "protocol/base/check.h"
 #include "protocol/base/guard.h"
@@ -232,8 +233,11 @@ void ControllerCore::answer_shutdown(Effects& effects) {
 Effects ControllerCore::on(const WritesFinished& event) {
   QUOKKA_CHECK_EQ(event.outcomes.size(), proposals_.size());
   const std::vector<Proposal> proposals = std::exchange(proposals_, {});
+  std::vector<StateChange> changes;
   for (size_t i = 0; i < proposals.size(); ++i) {
     const StateOutcome& outcome = event.outcomes[i];
+    if (auto change = outcome.done ? describe_change(proposals[i]) : std::nullopt)
+      changes.push_back(*std::move(change));
     if (outcome.done)
       on_state_written(proposals[i]);
     else if (outcome.unreadable)
@@ -247,7 +251,43 @@ Effects ControllerCore::on(const WritesFinished& event) {
     deletions_.end(topic);
     picture_.remove_topic(topic);
   }
-  return next();
+  Effects effects = next();
+  effects.state_changes = std::move(changes);
+  return effects;
+}
+
+std::optional<StateChange> ControllerCore::describe_change(const Proposal& proposal) const {
+  const std::optional<LeaderAndIsr>& before = picture_.partition(proposal.tp)->state;
+  const LeaderAndIsr& after = proposal.state;
+  if (!before || picture_.is_deleting(proposal.tp.topic)) return std::nullopt;
+  if (before->leader == after.leader && std::ranges::is_permutation(before->isr, after.isr))
+    return std::nullopt;
+  StateChange change{proposal.tp, before->leader, after.leader, before->isr, after.isr};
+  change.details = "Leader epoch: " + std::to_string(after.leader_epoch.value) + ".";
+  const LogInquiry* inquiry = inquiries_.find(proposal.tp);
+  const bool skips_a_log = inquiry != nullptr && inquiries_.progress(proposal.tp) ==
+                                                     LogInquiries::Progress::needs_unclean;
+  if (after.leader.value >= 0 && after.leader != before->leader &&
+      (skips_a_log || (after.recovering && !contains(before->isr, after.leader))))
+    change.kind = StateChange::Kind::unclean_election;
+  switch (proposal.cause) {
+    case Cause::marked:
+      change.cause = availability_cause(change, picture_, restarted_, inquiry);
+      break;
+    case Cause::election:
+      change.cause = proposal.election == ElectionType::preferred
+                         ? "preferred leader election"
+                         : "a client requested an election of type UNCLEAN";
+      break;
+    case Cause::alter_partition:
+      change.kind = StateChange::Kind::stored_for_leader;
+      change.cause = "the leader, broker " + std::to_string(after.leader.value) + ", requested it";
+      break;
+    case Cause::reassignment:
+      change.cause = "reassignment";
+      break;
+  }
+  return change;
 }
 
 void ControllerCore::on_state_written(const Proposal& proposal) {

@@ -12,6 +12,7 @@
 
 #include "coord/controller/election.h"
 #include "coord/view/cluster_view.h"
+#include "coord/view/state_change.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
@@ -137,6 +138,8 @@ struct ShutdownAnswer {
 // WritesFinished. Both return the next Effects of the same event. An Effects with neither
 // ask_unclean nor writes ends the event.
 struct Effects {
+  // The changes of leaders and ISRs that the preceding writes have made, for the log.
+  std::vector<StateChange> state_changes;
   std::vector<Send> sends;
   // Topics whose unclean.leader.election.enable the core needs in order to continue. If there are
   // any, there are no writes.

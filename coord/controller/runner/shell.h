@@ -16,6 +16,7 @@
 #include "coord/controller/runner/propagation_waits.h"
 #include "coord/controller/runner/topic_waits.h"
 #include "coord/session/zookeeper_session.h"
+#include "coord/state_change/state_change_log.h"
 
 namespace quokka {
 
@@ -144,6 +145,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool on_writes_end(WritesEnd how);
   void log_effects(const Effects& effects);
   void log_election_by_logs(const StateWrite& write, const ReplicaLogs& logs) const;
+  // Logs the creation of a topic or of more partitions, if the core does not know them yet.
+  void audit_new_partitions(const TopicAssignment& topic) const;
   void log_removed_topic(const std::string& name) const;
   void log_inquiries();
   void log_waiting_deletions();
@@ -195,6 +198,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   Loop::TimerId pause_timer_ = 0;
   TopicWaits waits_;
   PropagationWaits propagation_;
+  StateChangeLog state_changes_{ports_.loop};
 };
 
 }  // namespace quokka

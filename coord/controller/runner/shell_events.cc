@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "coord/audit/change_audit.h"
 #include "coord/controller/runner/control_requests.h"
 #include "coord/controller/runner/shell.h"
 #include "coord/view/control_plane_fallback.h"
@@ -138,6 +139,7 @@ void ControllerRunner::Shell::read_topics() {
                       std::erase_if(names, [&](const std::string& name) { return self.core_->picture().topic(name) != nullptr; });
                       self.reader_->topics(std::move(names), self.in_term([asked, all, deletions](Shell& again, std::vector<TopicAssignment> found) {
                         again.offer_ids(found);
+                        for (const TopicAssignment& topic : found) again.audit_new_partitions(topic);
                         if (deletions) again.waiting_.push_front({[&again, asked] { again.perform(again.decide(*asked)); }, nullptr});
                         for (const auto& [name, topic] : again.core_->picture().topics())
                           if (!all->contains(name)) again.log_removed_topic(name);
@@ -146,7 +148,17 @@ void ControllerRunner::Shell::read_topics() {
                     }));
 }
 
+void ControllerRunner::Shell::audit_new_partitions(const TopicAssignment& topic) const {
+  const TopicPicture* known = core_->picture().topic(topic.name);
+  const size_t count = topic.partitions.size();
+  if (known == nullptr || known->created != topic.created)
+    audit_observation(fmt::format("Topic {} created: partition count {}", topic.name, count));
+  else if (count > known->partitions.size() && !core_->picture().is_deleting(topic.name))
+    audit_observation(fmt::format("Partition count of topic {} changed from {} to {}", topic.name, known->partitions.size(), count));
+}
+
 void ControllerRunner::Shell::log_removed_topic(const std::string& name) const {
+  audit_observation("Topic " + name + " deleted");
   log_warn("Topic {} no longer exists, because somebody removed its znode {}. Its replicas stop, and their logs stay on disk", name,
            znodes::topic_path(name));
 }
@@ -157,6 +169,7 @@ void ControllerRunner::Shell::read_topic(const std::string& name) {
                    std::vector<TopicAssignment> read;
                    if (topic) read.push_back(*std::move(topic));
                    self.offer_ids(read);
+                   if (!read.empty()) self.audit_new_partitions(read.front());
                    if (read.empty() && self.core_->picture().topic(name) != nullptr) self.log_removed_topic(name);
                    self.perform(self.decide(TopicChanged{name, read.empty() ? std::nullopt : std::optional(std::move(read.front()))}));
                  }));
@@ -220,6 +233,7 @@ Effects ControllerRunner::Shell::decide(const ControllerEvent& event) {
 }
 
 void ControllerRunner::Shell::perform(Effects effects) {
+  state_changes_.add(std::move(effects.state_changes));
   if (effects.wake_at) set_timer(*effects.wake_at);
   for (const Send& each : effects.sends) send(each);
   answer(effects);
@@ -231,37 +245,30 @@ void ControllerRunner::Shell::perform(Effects effects) {
   }
   if (effects.has_writes()) {
     log_effects(effects);
-    return FencedWrites::perform(ports_.session, epoch_version_, effects, in_term([](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
-                                   if (self.on_writes_end(how)) self.perform(self.decide(WritesFinished{std::move(outcomes)}));
-                                 }));
+    auto written = [removals = effects.topic_removals](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
+      if (!self.on_writes_end(how)) return;
+      for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
+      self.perform(self.decide(WritesFinished{std::move(outcomes)}));
+    };
+    return FencedWrites::perform(ports_.session, epoch_version_, effects, in_term(std::move(written)));
   }
   event_over();
 }
 
-// What an operator must know is in the log: partitions without leader, records that may be lost, deletions that do not go on.
+// Logs the writes before they are performed. Changes of leaders and ISRs are logged once they are written (Effects::state_changes).
 void ControllerRunner::Shell::log_effects(const Effects& effects) {
   for (const auto& [topic, repair] : effects.topic_repairs)
     log_warn("Writing topic id {1} to the znode of topic {0}, which lacks it. Tools older than Kafka 2.8 drop the topic id", topic, repair.id.str());
-  size_t leaderless = 0, older = 0;
+  size_t older = 0;
   for (const StateWrite& write : effects.state_writes) {
     log_debug("Writing the state of partition {}: leader {}, leader epoch {}, in-sync replicas {}", write.tp, write.state.leader,
               write.state.leader_epoch, str(write.state.isr));
     if (core_->picture().is_deleting(write.tp.topic)) continue;
     if (const auto inquiry = core_->inquiries().find(write.tp); inquiry != core_->inquiries().end() && inquiry->second.is_older) {
       if (++older <= kPartitionsLoggedMax) log_election_by_logs(write, inquiry->second.logs);
-      continue;
     }
-    const PartitionPicture* before = core_->picture().partition(write.tp);
-    if (write.state.leader.value < 0 && ++leaderless <= kPartitionsLoggedMax)
-      log_warn("Partition {} has no leader: all of its in-sync replicas ({}) have failed", write.tp, str(write.state.isr));
-    if (write.state.recovering && before != nullptr && before->state && !contains(before->state->isr, write.state.leader))
-      log_warn("Unclean leader election for partition {}: broker {} leads, which was not in sync. Records that only brokers {} have are lost",
-               write.tp, write.state.leader, str(before->state->isr));
   }
-  if (leaderless > kPartitionsLoggedMax)
-    log_warn("{} more partitions have no leader, because all of their in-sync replicas have failed", leaderless - kPartitionsLoggedMax);
   if (older > kPartitionsLoggedMax) log_error("{} more partitions have an older state in ZooKeeper than in their logs", older - kPartitionsLoggedMax);
-  if (!effects.state_writes.empty()) log_info("The controller of epoch {} writes new states of {} partitions", epoch_, effects.state_writes.size());
   for (const AssignmentWrite& write : effects.assignment_writes)
     if (is_reassigned(write.assignment))
       log_info("Reassigning partition {}: replicas {}, adding ({}), removing ({})", write.tp, str(write.assignment.replicas),

@@ -45,6 +45,7 @@ class CoreHarness {
   // ---- What was done
   std::vector<std::string> lines;
   std::vector<Send> sent;
+  std::vector<StateChange> state_changes;
   std::optional<AlterIsrAnswer> alter_answer;
   std::optional<ShutdownAnswer> shutdown_answer;
   std::optional<PartitionOutcomes> answered;  // of reassignments and elections
@@ -104,6 +105,7 @@ class CoreHarness {
 
   void perform(Effects effects) {
     while (true) {
+      state_changes.insert(state_changes.end(), effects.state_changes.begin(), effects.state_changes.end());
       for (Send& send : effects.sends) {
         if (dies()) return;
         lines.push_back(str(send));

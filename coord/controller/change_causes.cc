@@ -1,0 +1,36 @@
+#include "coord/controller/change_causes.h"
+
+#include <algorithm>
+
+#include "protocol/base/text_parts.h"
+
+namespace quokka {
+
+std::string availability_cause(const StateChange& change, const Picture& picture,
+                               const std::vector<LiveBroker>& restarted,
+                               const LogInquiry* inquiry) {
+  if (change.kind == StateChange::Kind::unclean_election)
+    return "no replica that is known to be in sync is available, and "
+           "unclean.leader.election.enable is true";
+  if (inquiry != nullptr && inquiry->is_older)
+    return "the state in ZooKeeper was older than the logs of the replicas";
+  if (change.leader_before.value < 0 && change.leader.value >= 0)
+    return available_again_cause(change.leader);
+  std::vector<std::string> causes;
+  for (const BrokerId id : demoted_brokers(change)) {
+    const std::string broker = "broker " + std::to_string(id.value);
+    if (std::ranges::any_of(restarted, [&](const LiveBroker& each) { return each.view.id == id; }))
+      causes.push_back(broker + " restarted or got a new ZooKeeper session");
+    else if (picture.broker(id) == nullptr)
+      causes.push_back(session_ended_cause(id));
+    else if (!picture.is_present(id, change.partition))
+      causes.push_back(log_directory_failed_cause(id));
+    else if (picture.is_shutting_down(id))
+      causes.push_back("controlled shutdown of " + broker);
+    else
+      causes.push_back(broker + " failed earlier and may have lost records");
+  }
+  return joined(causes, ", and ");
+}
+
+}  // namespace quokka
