@@ -32,6 +32,7 @@ if [ "$install" = 1 ]; then
   if [ "$all" = 1 ]; then packages+=" $(full_check_packages "$release")"; fi
   # shellcheck disable=SC2086
   install_packages $packages
+  unpack_prometheus
   if [ "$all" = 1 ]; then install_python_tools; fi
 fi
 
@@ -72,7 +73,7 @@ if [ "$all" = 0 ]; then
   end_in_background
   step "unit tests" unit-test
 else
-  export VARIANT=release
+  export VARIANT=release QUOKKA_REQUIRE_PROMETHEUS=1
   step "release build" all
   step "build of integration tests" integration-programs mixed-program
   # This build also runs clang's thread-safety analysis.

@@ -64,6 +64,26 @@ install_python_tools() {
   { python3 -m venv $tools && $tools/bin/pip install -q ruff==0.17.8 mypy==2.5.0; } || echo "$PROGRAM: ruff and mypy cannot be installed" >&2
 }
 
+# Unpacks Debian's Prometheus for integration-tests/alerts/. Installing the package would also start
+# a service that listens on all interfaces. The programs need no other package.
+unpack_prometheus() {
+  local target=build/prometheus work as_root=()
+  if [ -x $target/prometheus ]; then return; fi
+  [ "$(id -u)" -eq 0 ] || as_root=(sudo)
+  mkdir -p build
+  work=$(mktemp -d build/prometheus-XXXXXX)
+  # The first download fails if apt's package lists are missing or outdated.
+  if ! (
+    cd "$work" &&
+      { apt-get download prometheus ||
+        { "${as_root[@]}" apt-get update && apt-get download prometheus; }; } &&
+      dpkg-deb -x prometheus_*.deb . && mv -T usr/bin ../prometheus
+  ) > "$work/log" 2>&1; then
+    echo "$PROGRAM: Prometheus cannot be unpacked into $target: $(tail -n 3 "$work/log")" >&2
+  fi
+  rm -rf "$work"
+}
+
 missing_packages() {
   local package
   for package in "$@"; do

@@ -1,0 +1,455 @@
+// Causes the outage that each alert in config/prometheus-alerts.yml names, and checks what a real
+// Prometheus reports. The name of each such test begins with the name of its alert.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <sched.h>
+
+#include <atomic>
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/json/parse.hpp>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <random>
+#include <regex>
+
+#include "integration-tests/alerts/prometheus.h"
+#include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/clients/group_member.h"
+#include "integration-tests/clients/kafka_client.h"
+#include "integration-tests/cluster/local_cluster.h"
+#include "integration-tests/promises/stored_cluster.h"
+#include "integration-tests/situations/relay.h"
+
+namespace quokka {
+namespace {
+
+using ::testing::IsEmpty;
+using AlertNames = std::set<std::string>;
+
+constexpr int kAlertTimeoutMs = 90'000;
+constexpr int kOpenFilesMax = 512;  // of broker 2
+
+// Like eventually(), but polls slowly enough to leave the CPUs to other tests.
+bool prometheus_shows(const std::function<bool()>& condition) {
+  return eventually(kAlertTimeoutMs, [&] {
+    if (condition()) return true;
+    ::poll(nullptr, 0, 100);
+    return false;
+  });
+}
+
+// Returns the PromQL queries of the Grafana dashboard by the titles of their panels and variables.
+std::multimap<std::string, std::string> grafana_queries() {
+  const boost::json::value board =
+      boost::json::parse(text_of_file("config/grafana-dashboard.json"));
+  std::multimap<std::string, std::string> queries;
+  const auto add = [&](const boost::json::value& title, std::string query) {
+    boost::replace_all(query, "$job", "kafka");
+    boost::replace_all(query, "$instance", ".*");
+    boost::replace_all(query, "$__rate_interval", "1m");
+    queries.emplace(title.as_string().c_str(), query);
+  };
+  for (const boost::json::value& panel : board.at("panels").as_array())
+    if (panel.at("type") != "row")
+      for (const boost::json::value& target : panel.at("targets").as_array())
+        add(panel.at("title"), target.at("expr").as_string().c_str());
+  // label_values(series, label) is a function of Grafana.
+  const std::regex label_values(R"(label_values\((.*), (\w+)\))");
+  for (const boost::json::value& variable : board.at_pointer("/templating/list").as_array())
+    if (variable.at("type") == "query")
+      add(variable.at("label"),
+          std::regex_replace(variable.at_pointer("/query/query").as_string().c_str(), label_values,
+                             "count by ($2) ($1)"));
+  return queries;
+}
+
+class PrometheusTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    if (!Prometheus::programs_directory().empty()) return;
+    const char* const missing = "Prometheus is missing. scripts/check.sh unpacks it into build/";
+    if (::getenv("QUOKKA_REQUIRE_PROMETHEUS") != nullptr) FAIL() << missing;
+    GTEST_SKIP() << missing;
+  }
+};
+
+// Three brokers and a Prometheus. Each test begins without alerts. Afterwards the fixture starts
+// all servers again, deletes the topic "outage", and waits until the alerts have resolved.
+//
+// A scrape that times out on a busy machine causes alerts for a moment. The tests therefore wait
+// for an exact set of alerts, and do not fail on those that come and go before.
+class AlertsTest : public PrometheusTest {
+ protected:
+  static void TearDownTestSuite() { stop_servers(); }
+
+  void SetUp() override {
+    PrometheusTest::SetUp();
+    if (IsSkipped() || HasFailure()) return;
+    if (!cluster) start_servers();
+    if (!prometheus) prometheus = start_prometheus();
+    ASSERT_TRUE(prometheus_shows([] {
+      return prometheus->count(R"(up{job="kafka"} == 1)") == 3 && prometheus->alerts().empty();
+    })) << prometheus->state();
+  }
+
+  void TearDown() override {
+    if (!cluster) return;
+    if (!HasFailure()) recover();
+    const std::string test = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+    EXPECT_TRUE(has_seen_own_alert_ || !test.starts_with("Kafka")) << "Its alert was not checked";
+    if (HasFailure()) stop_servers();
+  }
+
+  static std::unique_ptr<Prometheus> start_prometheus() {
+    return std::make_unique<Prometheus>(std::vector{instance(1), instance(2), instance(3)});
+  }
+  static std::string instance(int broker) { return cluster->admin_address(broker); }
+  static std::string second_directory() { return cluster->directory() + "/second"; }
+  static int not_the_controller() { return znodes->controller() % 3 + 1; }
+  static int leader_of(int partition) {
+    return znodes->partition_state("outage", partition).value().leader.value;
+  }
+  static void create_topic(int partitions, int replicas, const ClientKeys& configs = {}) {
+    KafkaAdmin(cluster->bootstrap()).create_topic_and_wait("outage", partitions, replicas, configs);
+  }
+  static void produce_order() {
+    KafkaProducer producer(cluster->bootstrap());
+    producer.send("orders", 0, "value");
+    producer.flush_all_delivered();
+  }
+  static void restart(int broker) {
+    cluster->stop_broker(broker);
+    cluster->start_all_brokers();
+  }
+  static void make_certificate(int days) {
+    output_of({"scripts/make-certificates.sh", "--dir", cluster->directory(), "--days",
+               std::to_string(days), "127.0.0.1"});
+  }
+  static int zookeeper_port() {
+    const std::string address = cluster->zookeeper_connect();
+    return std::stoi(address.substr(address.find(':') + 1));
+  }
+
+  // Waits until the alert fires with a summary that contains the regular expression, while the
+  // other alerts that fire are exactly `others`.
+  void expect_alert(const std::string& name, const std::string& summary, AlertNames others = {}) {
+    const std::string test = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+    has_seen_own_alert_ |= test.starts_with(name);
+    others.insert(name);
+    const std::regex pattern(summary);
+    EXPECT_TRUE(prometheus_shows([&] {
+      AlertNames firing;
+      bool has_summary = false;
+      for (const PrometheusAlert& alert : prometheus->alerts()) {
+        if (!alert.is_firing) continue;
+        firing.insert(alert.name);
+        has_summary |= alert.name == name && std::regex_search(alert.summary, pattern);
+      }
+      return has_summary && firing == others;
+    })) << "Expected "
+        << ::testing::PrintToString(others) << " and the summary '" << summary << "'. "
+        << prometheus->state();
+  }
+
+  static inline std::unique_ptr<LocalCluster> cluster;
+  static inline std::unique_ptr<Relay> relay;  // between broker 3 and ZooKeeper
+  static inline std::unique_ptr<ClusterZnodes> znodes;
+  static inline std::unique_ptr<Prometheus> prometheus;
+
+ private:
+  // Broker 1 has a TLS listener and a second log directory. Broker 2 has few file descriptors.
+  // Broker 3 has one CPU, and reaches ZooKeeper through a relay.
+  static void start_servers() {
+    ClusterOptions options;
+    options.start_brokers = false;
+    options.keys = {{"offsets.topic.num.partitions", "1"},
+                    {"log.cleaner.backoff.ms", "500"},
+                    {"socket.listen.backlog.size", std::to_string(kOpenFilesMax)},
+                    {"num.network.threads", "1"},
+                    {"num.io.threads", "1"}};
+    options.place = [](const std::string& server) {
+      ServerPlace place;
+      if (server == "broker-2")
+        place.enter = {"/usr/bin/prlimit", "--nofile=" + std::to_string(kOpenFilesMax)};
+      if (server == "broker-3")
+        place.enter = {"/usr/bin/taskset", "-c", std::to_string(::sched_getcpu())};
+      return place;
+    };
+    cluster = std::make_unique<LocalCluster>(options);
+    prometheus = start_prometheus();
+    relay = std::make_unique<Relay>("127.0.0.1", free_port(), zookeeper_port());
+    make_certificate(365);
+    const std::string tls_address = "127.0.0.1:" + std::to_string(free_port());
+    cluster->start_broker(
+        1, {{"listeners", "PLAINTEXT://" + cluster->address(1) + ",SSL://" + tls_address},
+            {"ssl.keystore.type", "PEM"},
+            {"ssl.keystore.location", cluster->directory() + "/broker.pem"},
+            {"log.dirs", cluster->data_directory(1) + "," + second_directory()}});
+    cluster->start_broker(3, {{"zookeeper.connect", "127.0.0.1:" + std::to_string(relay->port())}});
+    cluster->start_all_brokers();
+    znodes = std::make_unique<ClusterZnodes>(cluster->zookeeper_connect());
+    // A broker may be ready before the controller knows of it.
+    KafkaAdmin admin(cluster->bootstrap());
+    ASSERT_TRUE(
+        eventually(client_timeout_ms, [&] { return admin.metadata()->brokers()->size() == 3; }));
+    admin.create_topic_and_wait("orders", 3, 3);
+    // Brokers look up the lag at their first scrape, and then only every 15 seconds.
+    const GroupMember member(cluster->bootstrap(), "billing", "orders");
+    produce_order();
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return !member.committed().empty(); }));
+  }
+
+  static void stop_servers() {
+    prometheus.reset();
+    znodes.reset();
+    relay.reset();
+    cluster.reset();
+  }
+
+  static void recover() {
+    cluster->start_all_brokers();
+    if (znodes->stat("/brokers/topics/outage")) znodes->write("/admin/delete_topics/outage", "");
+    EXPECT_TRUE(eventually(kAlertTimeoutMs, [] {
+      return !znodes->stat("/brokers/topics/outage") && znodes->all_in_sync("orders");
+    })) << cluster->explanation();
+    if (!prometheus) return;
+    EXPECT_TRUE(prometheus_shows([] { return prometheus->alerts().empty(); }))
+        << "The alerts do not resolve. " << prometheus->state();
+    EXPECT_NO_THROW(prometheus->alert_names());
+  }
+
+  bool has_seen_own_alert_ = false;
+};
+
+TEST_F(PrometheusTest, EveryAlertHasATestThatCausesItsOutage) {
+  AlertNames untested = Prometheus({}).alert_names();
+  ASSERT_FALSE(untested.empty());
+  const ::testing::UnitTest& tests = *::testing::UnitTest::GetInstance();
+  for (int i = 0; i < tests.total_test_suite_count(); ++i) {
+    const ::testing::TestSuite& suite = *tests.GetTestSuite(i);
+    for (int j = 0; j < suite.total_test_count(); ++j) {
+      const std::string test = suite.GetTestInfo(j)->name();
+      untested.erase(test.substr(0, test.find("When")));
+    }
+  }
+  EXPECT_THAT(untested, IsEmpty()) << "Add a test AlertsTest.<alert>When<outage>";
+}
+
+TEST_F(PrometheusTest, NoControllerIsReportedIfThereAreNoTargets) {
+  const Prometheus prometheus({});
+  EXPECT_TRUE(prometheus_shows([&] {
+    const std::vector<PrometheusAlert> alerts = prometheus.alerts();
+    return alerts.size() == 1 && alerts[0].is_firing && alerts[0].name == "KafkaNoController";
+  })) << prometheus.state();
+}
+
+TEST_F(AlertsTest, AHealthyClusterFillsTheGrafanaDashboardAndFiresNothing) {
+  produce_order();
+  std::multimap<std::string, std::string> without_data = grafana_queries();
+  ASSERT_GE(without_data.size(), 20U);
+  prometheus_shows([&] {
+    std::erase_if(without_data,
+                  [](const auto& each) { return prometheus->count(each.second) > 0; });
+    return without_data.empty();
+  });
+  EXPECT_THAT(without_data, IsEmpty());
+  // ALERTS includes pending alerts, so the result does not depend on the `for` durations.
+  EXPECT_TRUE(prometheus_shows([] { return prometheus->count("max_over_time(ALERTS[2s])") == 0; }))
+      << prometheus->state();
+}
+
+TEST_F(AlertsTest, PrometheusAcceptsEverySampleInBothSpellings) {
+  // Prometheus drops a sample silently if another one has the same name and labels.
+  const std::string complete_scrapes =
+      R"(count by (job, instance) ({__name__!~"up|scrape_.*|ALERTS.*", instance!=""}))"
+      " == on (job, instance) scrape_samples_scraped";
+  EXPECT_TRUE(prometheus_shows([&] { return prometheus->count(complete_scrapes) == 6; }))
+      << prometheus->state();
+  // promtool's parser is stricter. Its exit status 3 reports matters of style, such as camel case.
+  const std::string file = cluster->directory() + "/scrape";
+  for (const char* path : {"/metrics", "/metrics?names=jmx"}) {
+    std::ofstream(file) << page_body(cluster->page(1, path));
+    Child promtool;
+    promtool.start({"/bin/sh", "-c", R"(exec "$0" check metrics < "$1")",
+                    Prometheus::programs_directory() + "/promtool", file},
+                   file + ".log");
+    EXPECT_THAT(promtool.wait(client_timeout_ms), ::testing::AnyOf(0, 3))
+        << path << ": " << promtool.last_lines();
+  }
+}
+
+TEST_F(AlertsTest, KafkaBrokerDownWhenABrokerIsKilled) {
+  const int killed = not_the_controller();
+  cluster->kill_broker(killed);
+  expect_alert("KafkaBrokerDown", "The broker at " + instance(killed) + " is down",
+               {"KafkaUnderReplicatedPartitions"});
+}
+
+TEST_F(AlertsTest, KafkaUnderReplicatedPartitionsWhenAFollowerStops) {
+  cluster->stop_broker(not_the_controller());
+  expect_alert("KafkaUnderReplicatedPartitions", R"(leader on 127.0.0.1:\d+: [1-4]\.)",
+               {"KafkaBrokerDown"});
+}
+
+TEST_F(AlertsTest, KafkaUnderMinIsrWhenARequiredFollowerStops) {
+  create_topic(1, 3, {{"min.insync.replicas", "3"}});
+  const int leader = leader_of(0);
+  cluster->stop_broker(leader % 3 + 1);
+  expect_alert("KafkaUnderMinIsr", "leader on " + instance(leader) + R"(: 1\. They reject)",
+               {"KafkaBrokerDown", "KafkaUnderReplicatedPartitions"});
+}
+
+TEST_F(AlertsTest, KafkaOfflinePartitionsWhenTheOnlyReplicaStops) {
+  create_topic(3, 1);
+  cluster->stop_broker(not_the_controller());
+  const std::string summary = R"(without a leader: 1\.)";
+  expect_alert("KafkaOfflinePartitions", summary,
+               {"KafkaBrokerDown", "KafkaUnderReplicatedPartitions"});
+
+  // Without ZooKeeper, the controller resigns and every broker reports 0 offline partitions.
+  cluster->zookeeper(1).pause();
+  expect_alert("KafkaNoController", "sees 0 active controllers",
+               {"KafkaOfflinePartitions", "KafkaBrokerDown", "KafkaUnderReplicatedPartitions"});
+  EXPECT_EQ(prometheus->count("job:offline_partitions:last_known == 1"), 1U);
+  const std::multimap<std::string, std::string> panels = grafana_queries();
+  EXPECT_TRUE(prometheus_shows([&] {
+    return prometheus->count(panels.find("Offline partitions")->second) == 0;
+  })) << "Grafana must show that the number is unknown";
+  cluster->zookeeper(1).resume();
+}
+
+TEST_F(AlertsTest, KafkaNoControllerWhenAllBrokersHang) {
+  for (const int broker : cluster->broker_ids()) cluster->broker(broker).pause();
+  expect_alert("KafkaNoController", "sees 0 active controllers", {"KafkaBrokerDown"});
+  EXPECT_TRUE(prometheus_shows([] {
+    return prometheus->count(R"(ALERTS{alertname="KafkaNoController",job="kafka"})") > 0;
+  })) << "The alert must name its cluster";
+  for (const int broker : cluster->broker_ids()) cluster->broker(broker).resume();
+}
+
+TEST_F(AlertsTest, KafkaBrokerNotRegisteredWhenABrokerIsCutOffFromZookeeper) {
+  const uint16_t port = relay->port();
+  relay.reset();
+  expect_alert("KafkaBrokerNotRegistered", R"(not registered in ZooKeeper: 1\.)",
+               {"KafkaUnderReplicatedPartitions"});
+  relay = std::make_unique<Relay>("127.0.0.1", port, zookeeper_port());
+}
+
+TEST_F(AlertsTest, KafkaLogDirectoryOfflineWhenADiskFails) {
+  // With a file in place of the directory, even root cannot create a log there.
+  std::filesystem::rename(second_directory(), second_directory() + "-away");
+  std::ofstream(second_directory()).close();
+  KafkaAdmin(cluster->bootstrap()).create_topic("outage", 6, 3);
+  expect_alert("KafkaLogDirectoryOffline", "directories of " + instance(1) + ": 1$",
+               {"KafkaUnderReplicatedPartitions"});
+  cluster->stop_broker(1);
+  std::filesystem::remove(second_directory());
+  std::filesystem::rename(second_directory() + "-away", second_directory());
+}
+
+TEST_F(AlertsTest, KafkaUncleanablePartitionsWhenASegmentIsDamaged) {
+  create_topic(3, 1, {{"segment.bytes", "1000"}});
+  int partition = 0;
+  while (leader_of(partition) != 2) ++partition;
+  KafkaProducer producer(cluster->bootstrap());
+  for (int i = 0; i < 3; ++i) {
+    producer.send("outage", {partition, -1, 0, "key", std::string(900, 'x'), {}});
+    producer.flush_all_delivered();
+  }
+  const std::string log = cluster->data_directory(2) + "/outage-" + std::to_string(partition);
+  ASSERT_TRUE(std::fstream(log + "/00000000000000000000.log").seekp(500).put('y'));
+  znodes->change_config("topics/outage",
+                        {{"cleanup.policy", "compact"}, {"min.cleanable.dirty.ratio", "0.01"}});
+  expect_alert("KafkaUncleanablePartitions",
+               "in " + cluster->data_directory(2) + " of " + instance(2) + " that .*: 1$");
+}
+
+TEST_F(AlertsTest, KafkaCertificateExpiringWhenAWeekIsLeft) {
+  // Without the restarts, the broker would take up to ten seconds to load each certificate.
+  make_certificate(7);
+  restart(1);
+  expect_alert("KafkaCertificateExpiring", "listener SSL on " + instance(1) + " has 6d 23h");
+  make_certificate(365);
+  restart(1);
+}
+
+TEST_F(AlertsTest, KafkaTooManyOpenFilesWhenConnectionsLeak) {
+  const std::string address = cluster->address(2);
+  const sockaddr_in broker = loopback(std::stoi(address.substr(address.find(':') + 1)));
+  // The broker rejects the last of these connections, and never comes near its limit.
+  std::vector<int> sockets(kOpenFilesMax);
+  for (int& fd : sockets) {
+    fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    EXPECT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&broker), sizeof broker), 0);
+  }
+  expect_alert("KafkaTooManyOpenFiles", instance(2) + R"( uses 7[\d.]+% of its open file limit)");
+  for (const int fd : sockets) ::close(fd);
+}
+
+// Produces text that takes the broker far longer to compress than the client to send.
+void produce_until(const std::atomic<bool>& stop, const std::string& bootstrap, int partition) {
+  std::minstd_rand random;
+  std::string value(100'000, ' ');
+  for (char& c : value) c = static_cast<char>('a' + random() % 16);
+  KafkaProducer producer(bootstrap, {{"acks", "1"}, {"batch.num.messages", "1"}});
+  while (!stop) {
+    for (int i = 0; i < 3; ++i) producer.send("outage", partition, value);
+    producer.flush(kAlertTimeoutMs);
+  }
+}
+
+TEST_F(AlertsTest, KafkaBrokerBusyWhenItsCpuIsSaturated) {
+  // Several producers keep both event loops busy. The loops share one CPU with each other and with
+  // other tests, so neither of them gets more than half of it.
+  constexpr int kPartitions = 18;
+  create_topic(kPartitions, 1, {{"compression.type", "zstd"}, {"compression.zstd.level", "19"}});
+  std::vector<int> partitions;
+  for (int partition = 0; partition < kPartitions; ++partition)
+    if (leader_of(partition) == 3) partitions.push_back(partition);
+  // The idle share is a mean over a minute. A restart clears it, so that it falls within seconds.
+  restart(3);
+  std::atomic<bool> stop = false;
+  std::vector<std::future<void>> producers;
+  for (const int partition : partitions)
+    producers.push_back(std::async(std::launch::async, produce_until, std::cref(stop),
+                                   cluster->address(1), partition));
+  EXPECT_NO_THROW(expect_alert("KafkaBrokerBusy",
+                               instance(3) + R"( is near its capacity: .* idle for [\d.e-]+%)"));
+  stop = true;
+  for (std::future<void>& producer : producers) producer.get();
+  restart(3);
+}
+
+TEST_F(AlertsTest, KafkaUncleanLeaderElectionWhenAStaleReplicaStartsAlone) {
+  create_topic(1, 3, {{"unclean.leader.election.enable", "true"}});
+  cluster->stop_broker(1);
+  ASSERT_TRUE(eventually(client_timeout_ms, [] { return !znodes->all_in_sync("outage"); }));
+  for (const int broker : {2, 3}) cluster->stop_broker(broker);
+  cluster->start_broker(1);
+  const std::string counter =
+      R"(kafka_controller_ControllerStats_Count{name="UncleanLeaderElectionsPerSec"})";
+  ASSERT_TRUE(eventually(kAlertTimeoutMs, [&] { return cluster->metric(1, counter) == 1; }));
+
+  // This Prometheus never sees the counter at 0, as after a long outage.
+  std::unique_ptr<Prometheus> other = start_prometheus();
+  cluster->start_all_brokers();
+  const std::string summary = "controller at " + instance(1) + " elected a leader that was not";
+  expect_alert("KafkaUncleanLeaderElection", summary);
+  prometheus.swap(other);
+  expect_alert("KafkaUncleanLeaderElection", summary);
+
+  // The alert outlasts a restart of the controller, which resets the counter.
+  prometheus.swap(other);
+  restart(1);
+  ASSERT_TRUE(prometheus_shows([] {
+    return prometheus->count(
+               "kafka_controller_controllerstats_uncleanleaderelections_total == 0") == 3;
+  }));
+  expect_alert("KafkaUncleanLeaderElection", summary);
+  prometheus.reset();  // The alert takes ten minutes to resolve.
+}
+
+}  // namespace
+}  // namespace quokka
