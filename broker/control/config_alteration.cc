@@ -119,8 +119,9 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
     if (!known) return known.error();
     return overrides;
   };
-  change_config(parts_.session, {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit,
-                check_only, std::move(done));
+  change_config_for(requester_, parts_.session,
+                    {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit, check_only,
+                    std::move(done));
 }
 
 void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_only,
@@ -158,38 +159,51 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
   // A cluster-wide default is stored without checking that this broker can apply it, because a
   // per-broker config may override it here.
   if (whose == SettingsOf::all_brokers)
-    return change_config(parts_.session, entity, edit, check_only, std::move(done));
+    return change_config_for(requester_, parts_.session, entity, edit, check_only, std::move(done));
   // A per-broker config is stored only if this broker can apply it.
-  change_config(parts_.session, entity, edit, true,
-                [=, parts = parts_, done = std::move(done)](Status valid) mutable {
-                  if (!valid) return done(std::move(valid));
-                  parts.configuration.try_out(
-                      **leads_to, [=, done = std::move(done)](Status possible) mutable {
-                        if (!possible) return done(invalid_request(possible.error().message));
-                        if (check_only) return done({});
-                        change_config(parts.session, entity, edit, false, std::move(done));
-                      });
-                });
+  change_config(
+      parts_.session, entity, edit, true,
+      [=, parts = parts_, requester = requester_, done = std::move(done)](Status valid) mutable {
+        if (!valid) return done(std::move(valid));
+        parts.configuration.try_out(
+            **leads_to, [=, done = std::move(done)](Status possible) mutable {
+              if (!possible) return done(invalid_request(possible.error().message));
+              if (check_only) return done({});
+              change_config_for(requester, parts.session, entity, edit, false, std::move(done));
+            });
+      });
 }
 
 Status ConfigAlterer::alter_loggers(const ConfigAlteration& wanted, bool check_only) const {
   if (Status known = check_is_this_broker(wanted.name); !known) return known;
-  // The first pass validates all changes, and the second applies them.
-  for (const bool checks : {true, false}) {
-    if (!checks && check_only) break;
-    for (const SettingChange& change : wanted.changes) {
-      const bool appends = change.operation == SettingChange::Operation::append;
-      if (appends || change.operation == SettingChange::Operation::subtract)
-        return invalid_request(std::string(appends ? "APPEND" : "SUBTRACT") +
-                               " operation is not allowed for the BROKER_LOGGER resource");
-      const bool sets = change.operation == SettingChange::Operation::set;
-      if (const Status done = sets ? set_logger(change.key, change.value, checks)
-                                   : reset_logger(change.key, checks);
-          !done)
-        return done;
-    }
+  for (const SettingChange& change : wanted.changes) {
+    const bool appends = change.operation == SettingChange::Operation::append;
+    if (appends || change.operation == SettingChange::Operation::subtract)
+      return invalid_request(std::string(appends ? "APPEND" : "SUBTRACT") +
+                             " operation is not allowed for the BROKER_LOGGER resource");
+    const bool sets = change.operation == SettingChange::Operation::set;
+    if (Status valid =
+            sets ? set_logger(change.key, change.value, true) : reset_logger(change.key, true);
+        !valid)
+      return valid;
   }
+  if (check_only) return {};
+  for (const SettingChange& change : wanted.changes) change_logger(change);
   return {};
+}
+
+// The change must be valid.
+void ConfigAlterer::change_logger(const SettingChange& change) const {
+  const bool sets = change.operation == SettingChange::Operation::set;
+  const std::string description =
+      fmt::format("Log level of {} changed from {} to {}", audit_quoted(change.key),
+                  name(logger_level(change.key)),
+                  sets ? name(*parse_log_level(change.value)) : "the root level");
+  // The change may switch the audit log itself off or on, and is logged in both cases.
+  const bool was_auditing = is_auditing_changes();
+  if (was_auditing) audit_request(description, requester_);
+  (void)(sets ? set_logger(change.key, change.value, false) : reset_logger(change.key, false));
+  if (!was_auditing) audit_request(description, requester_);
 }
 
 Status ConfigAlterer::check_is_this_broker(const std::string& name) const {

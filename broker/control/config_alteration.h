@@ -14,6 +14,7 @@
 #include "broker/config/setting_changes.h"
 #include "broker/request/gathering.h"
 #include "broker/request/reply.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/authorizer.h"
 #include "broker/subsystem/services.h"
 #include "protocol/base/result.h"
@@ -36,7 +37,8 @@ struct ConfigAlteration {
   bool replaces = false;  // true for AlterConfigs, which removes the configs that it does not name
 };
 
-// Validates and applies the alteration of one resource. It is used on the coordination loop.
+// Validates and applies the alteration of one resource, and logs it in the audit log. It is used on
+// the coordination loop.
 class ConfigAlterer {
  public:
   struct Parts {
@@ -46,7 +48,8 @@ class ConfigAlterer {
     Loop& coordination;
     ZookeeperSession& session;
   };
-  explicit ConfigAlterer(const Parts& parts) : parts_(parts) {}
+  ConfigAlterer(const Parts& parts, Requester requester)
+      : parts_(parts), requester_(std::move(requester)) {}
 
   // `done` runs on the coordination loop. Errors have Kafka's codes, and name the key, its value
   // and the allowed values.
@@ -58,9 +61,11 @@ class ConfigAlterer {
   void alter_brokers(const ConfigAlteration& wanted, bool check_only,
                      Function<void(Status)> done) const;
   Status alter_loggers(const ConfigAlteration& wanted, bool check_only) const;
+  void change_logger(const SettingChange& change) const;
   Status check_is_this_broker(const std::string& name) const;
 
   const Parts parts_;
+  const Requester requester_;
 };
 
 // Returns one status for each alteration: INVALID_REQUEST if the request names its resource twice,
@@ -85,9 +90,10 @@ void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<Confi
   };
   std::vector<Status> outcomes = refuse_repeated(wanted);
   refuse_denied(access, wanted, outcomes);
+  ConfigAlterer alterer(parts, requester_of(*call));
   auto self = std::make_shared<Alteration>(Alteration{std::move(call), std::move(decoded),
                                                       std::move(wanted), std::move(outcomes),
-                                                      ConfigAlterer(parts)});
+                                                      std::move(alterer)});
   parts.coordination.post([self, &loop = parts.coordination] {
     const auto gathering = Gathering::begin(loop, [self] {
       std::vector<typename R::AlterConfigsResourceResponse> answers(self->wanted.size());

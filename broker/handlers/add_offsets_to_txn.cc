@@ -10,6 +10,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/audited_changes.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "broker/txn/transaction_errors.h"
@@ -37,11 +38,12 @@ void answer(CallPtr call, ErrorCode error) {
 
 // Who coordinates the transaction has the topic made if it is missing.
 void answer_without_topic(const Parts& parts, CallPtr call, const std::string& transactional_id) {
-  parts.transactions.describe(transactional_id, [parts, call = std::move(call)](Result<TransactionRecord> known) mutable {
+  const Requester requester = requester_of(*call);
+  parts.transactions.describe(transactional_id, [parts, requester, call = std::move(call)](Result<TransactionRecord> known) mutable {
     if (!known)
       return answer(std::move(call), known.code() == ErrorCode::TRANSACTIONAL_ID_NOT_FOUND ? ErrorCode::INVALID_PRODUCER_ID_MAPPING : known.code());
     const ClusterViewPtr view = parts.view.get();
-    if (view->topic(kGroupMetadataTopic) == nullptr && !view->brokers().empty()) parts.topic_creator.create_for_coordinator(kGroupMetadataTopic);
+    if (view->topic(kGroupMetadataTopic) == nullptr && !view->brokers().empty()) parts.topic_creator.create_for_coordinator(kGroupMetadataTopic, requester);
     answer(std::move(call), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
   });
 }

@@ -10,6 +10,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/quota/quota_entity.h"
 #include "broker/request/gathering.h"
+#include "broker/security/audited_changes.h"
 #include "coord/configs/config_store.h"
 #include "coord/configs/config_writer.h"
 #include "protocol/messages/alter_client_quotas.h"
@@ -27,6 +28,7 @@ struct Alteration {
 };
 
 struct Request {
+  Requester requester;
   CallPtr call;
   Decoded<AlterClientQuotasRequest> decoded;
   std::map<QuotaEntity, Alteration> alterations{};
@@ -52,7 +54,8 @@ void answer(Request& request) {
 }
 
 std::shared_ptr<Request> request_of(CallPtr call, Decoded<AlterClientQuotasRequest> decoded) {
-  auto request = std::make_shared<Request>(Request{std::move(call), std::move(decoded)});
+  auto request =
+      std::make_shared<Request>(Request{requester_of(*call), std::move(call), std::move(decoded)});
   for (const auto& entry : request->decoded.request.entries) {
     QuotaEntity entity;
     for (const auto& part : entry.entity)
@@ -92,15 +95,15 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
       auto done = gathering->expect<Status>(
           [&outcome = alteration.outcome, request](Status status) { outcome = std::move(status); });
       const bool check_only = request->decoded.request.validate_only;
-      change_config(session, *znode, edit, check_only,
-                    [&configs, znode = *znode, done = std::move(done)](Status status) mutable {
-                      // Read the quota back, so that it is in effect here before the response is
-                      // sent.
-                      configs.read(znode, [done = std::move(done), status = std::move(status)](
-                                              const Result<znodes::ConfigMap>&) mutable {
-                        done(std::move(status));
-                      });
-                    });
+      change_config_for(request->requester, session, *znode, edit, check_only,
+                        [&configs, znode = *znode, done = std::move(done)](Status status) mutable {
+                          // Read the quota back, so that it is in effect here before the response
+                          // is sent.
+                          configs.read(znode, [done = std::move(done), status = std::move(status)](
+                                                  const Result<znodes::ConfigMap>&) mutable {
+                            done(std::move(status));
+                          });
+                        });
     }
     gathering->all_are_asked();
   });

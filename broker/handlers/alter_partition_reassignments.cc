@@ -4,13 +4,17 @@
 // INVALID_REPLICA_ASSIGNMENT (no replicas, one twice, one that is not live; or what would remain has no replica in sync, which Kafka allows),
 // NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION.
 #include <deque>
+#include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/audited_changes.h"
 #include "broker/topics/partition_outcomes.h"
 #include "coord/controller/runner.h"
+#include "protocol/base/log.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 
 namespace quokka {
@@ -52,27 +56,46 @@ void refuse_all(CallPtr call, const AlterPartitionReassignmentsRequest& request,
   reply(std::move(call), response);
 }
 
+// A target of nullopt cancels the reassignment.
+using Targets = std::map<TopicPartition, std::optional<Replicas>>;
+
+void audit_reassignments(const Targets& targets, const PartitionOutcomes& outcomes, const ClusterView& before, const Requester& requester) {
+  for (const auto& [tp, target] : targets) {
+    const auto outcome = outcomes.find(tp);
+    if (outcome == outcomes.end() || outcome->second.error != ErrorCode::NONE) continue;
+    const PartitionView* old = before.partition(tp);
+    const std::string event =
+        target ? fmt::format("started: replicas from {} to {}", old == nullptr ? "(unknown)" : str(old->replicas), str(*target)) : "cancelled";
+    audit_request("Reassignment of " + tp.str() + " " + event, requester);
+  }
+}
+
 void respond_denied(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ErrorCode error) {
   refuse_all(std::move(call), decoded.request, error);
 }
 
-void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ControllerRunner& controller) {
+void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ViewHolder& view, ControllerRunner& controller) {
   using Asked = AlterPartitionReassignmentsRequest::ReassignableTopic;
   NamedMemory memory;
   memory.add_all(decoded.request.topics, &Asked::name, &Asked::partitions);
   if (!memory.reserve(call, decoded.arena.bytes_used())) return;
   TopicNames names;
   std::vector<ReassignRequest> requests;
+  Targets targets;
   for (const auto& topic : decoded.request.topics) {
     const std::string name = names.inward(topic.name);
     for (const auto& partition : topic.partitions) {
       ReassignRequest& request = requests.emplace_back();
       request.tp = {name, partition.partition_index};
       if (partition.replicas) request.target.emplace(partition.replicas->begin(), partition.replicas->end());
+      targets[request.tp] = request.target;
     }
   }
+  const Requester requester = requester_of(*call);
   controller.alter_reassignments(std::move(requests), Duration::millis(decoded.request.timeout_ms),
-                                 [names = std::move(names), answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
+                                 [targets = std::move(targets), before = view.get(), requester, names = std::move(names),
+                                  answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
+                                   if (outcomes) audit_reassignments(targets, *outcomes, *before, requester);
                                    answer(std::move(answered), outcomes, names);
                                  });
 }

@@ -15,6 +15,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/named_partitions.h"
+#include "broker/security/audited_changes.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 
@@ -65,12 +66,20 @@ void respond_denied(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, E
 void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTable& replicas,
             ControlRequests& control, ViewHolder& views) {
   if (!reserve_memory(call, decoded)) return;
-  control.run([call = std::move(call), decoded = std::move(decoded), &replicas, &views]() mutable {
+  const Requester requester = requester_of(*call);
+  control.run([requester, call = std::move(call), decoded = std::move(decoded), &replicas,
+               &views]() mutable {
     const ClusterViewPtr view = views.get();
     run(std::move(call), decoded.request,
         [&](std::string_view topic, PartitionIndex partition, std::string_view directory) {
           const bool exists = view->partition(topic, partition) != nullptr;
-          return replicas.move({std::string(topic), partition}, std::string(directory), exists);
+          const TopicPartition replica{std::string(topic), partition};
+          const ErrorCode error = replicas.move(replica, std::string(directory), exists);
+          if (error == ErrorCode::NONE)
+            audit_request(
+                "Log directory of " + replica.str() + " set to " + audit_quoted(directory),
+                requester);
+          return error;
         });
   });
 }

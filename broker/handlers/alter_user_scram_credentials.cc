@@ -13,6 +13,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/request/gathering.h"
+#include "broker/security/audited_changes.h"
 #include "coord/configs/config_store.h"
 #include "coord/configs/config_writer.h"
 #include "coord/controller/runner.h"
@@ -39,6 +40,7 @@ struct OfUser {
 };
 
 struct Request {
+  Requester requester;
   CallPtr call;
   std::map<std::string, OfUser> users;
 };
@@ -111,7 +113,7 @@ void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, con
             ControllerRunner& controller, Loop& coordination, ZookeeperSession& session,
             ConfigStore& configs) {
   const bool is_allowed = access.allows_cluster();
-  auto request = std::make_shared<Request>(Request{std::move(call), {}});
+  auto request = std::make_shared<Request>(Request{requester_of(*call), std::move(call), {}});
   read(decoded.request, *request);
   const bool is_here = controller.is_active();
   if (!is_here || !is_allowed) {
@@ -130,8 +132,8 @@ void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, con
                                         std::nullopt};
       auto done = gathering->expect<Status>(
           [&user = user, request](Status status) { user.outcome = std::move(status); });
-      change_config(
-          session, entity,
+      change_config_for(
+          request->requester, session, entity,
           [&user = user, request](const Result<znodes::ConfigMap>& now) {
             return settings_after(user, now);
           },

@@ -12,6 +12,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/request/gathering.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/rule_store.h"
 #include "protocol/base/loop.h"
 
@@ -23,6 +24,7 @@ namespace {
 using Creation = CreateAclsRequest::AclCreation;
 
 struct Request {
+  Requester requester;
   CallPtr call;
   std::vector<Status> outcomes;  // one for each creation
 };
@@ -71,8 +73,8 @@ void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Access& acce
       }))
     return call->close("its CreateAcls contains unknown elements");
   const bool is_allowed = access.allows_cluster();
-  auto request =
-      std::make_shared<Request>(Request{std::move(call), std::vector<Status>(creations.size())});
+  auto request = std::make_shared<Request>(
+      Request{requester_of(*call), std::move(call), std::vector<Status>(creations.size())});
   // For each resource, the ACLs to add and the indexes of their creations in the request.
   std::map<ResourcePattern, std::pair<std::vector<AccessRule>, std::vector<size_t>>> changes;
   for (size_t i = 0; i < creations.size(); ++i) {
@@ -100,8 +102,8 @@ void handle(CallPtr call, Decoded<CreateAclsRequest> decoded, const Access& acce
         now.insert(now.end(), added.begin(), added.end());
         return now;
       };
-      rules.change(
-          resource, add,
+      rules.change_for(
+          request->requester, resource, add,
           gathering->expect<Status>([request, places = change.second](const Status& status) {
             for (const size_t place : places) request->outcomes[place] = status;
           }));

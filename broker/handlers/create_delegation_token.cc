@@ -7,6 +7,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/delegation_token_requests.h"
 #include "broker/security/delegation_token_store.h"
 #include "protocol/base/loop.h"
@@ -79,6 +80,7 @@ ErrorCode check(const CreateDelegationTokenRequest& request, const Wish& wish, c
 void handle(CallPtr call, Decoded<CreateDelegationTokenRequest> decoded, const Access& access,
             DelegationTokenStore& store, Loop& coordination) {
   Wish wish = wish_of(decoded.request, call->peer().principal);
+  wish.audited_as = requester_of(*call);
   ErrorCode error = check(decoded.request, wish, access, call->peer());
   if (error == ErrorCode::NONE && !store.enabled())
     error = ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED;

@@ -18,6 +18,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
 #include "broker/request/gathering.h"
+#include "broker/security/audited_changes.h"
 #include "broker/topics/topic_plans.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
@@ -25,6 +26,7 @@
 #include "coord/view/cluster_view.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/log.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/create_partitions.h"
@@ -40,6 +42,7 @@ struct Parts {
   Loop& coordination;
   ZookeeperSession& session;
   const Access access;
+  const Requester requester;
 };
 
 using Wanted = CreatePartitionsRequest::CreatePartitionsTopic;
@@ -134,8 +137,10 @@ class Growth {
     if (const auto refusal = why_not_to_grow(wanted.name)) return settle(*refusal);
     if (self->decoded_.request.validate_only) return settle({ErrorCode::NONE, ""});
     if (!self->quota_.admit(added->size(), self->parts_.coordination.now())) return settle({ErrorCode::THROTTLING_QUOTA_EXCEEDED, ""});
-    add_partitions(self->parts_.session, std::string(wanted.name), *std::move(added), [self, i, settle = std::move(settle)](Status status) mutable {
+    const std::string change = fmt::format("Partition count of topic {} changed from {} to {}", wanted.name, stored.partitions.size(), wanted.count);
+    add_partitions(self->parts_.session, std::string(wanted.name), *std::move(added), [self, i, change, settle = std::move(settle)](Status status) mutable {
       if (!status) return settle(status.error());
+      audit_request(change, self->parts_.requester);
       await_leaders(self, i, std::move(settle));
     });
   }
@@ -181,7 +186,7 @@ void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request)
 
 void handle(CallPtr call, Decoded<CreatePartitionsRequest> decoded, ViewHolder& view, ControllerRunner& controller, Loop& coordination,
             ZookeeperSession& session, ClientQuotas& quotas, const Access& access) {
-  const Parts parts{view, controller, coordination, session, access};
+  const Parts parts{view, controller, coordination, session, access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto growth = std::make_shared<Growth>(parts, quota, std::move(call), std::move(decoded));

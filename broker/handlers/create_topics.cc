@@ -19,6 +19,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
 #include "broker/request/gathering.h"
+#include "broker/security/audited_changes.h"
 #include "broker/topics/topic_creation.h"
 #include "coord/controller/runner.h"
 #include "coord/view/cluster_view.h"
@@ -39,6 +40,7 @@ struct Parts {
   Pool& pool;
   TopicCreator& topic_creator;
   const Access access;
+  const Requester requester;
 };
 
 using Wanted = CreateTopicsRequest::CreatableTopic;
@@ -153,7 +155,7 @@ class Creation {
       if (written) self->parts_.coordination.post(std::move(written));
       return;
     }
-    self->parts_.topic_creator.create(*self->items_[i].plan, check_only,
+    self->parts_.topic_creator.create(*self->items_[i].plan, check_only, self->parts_.requester,
                                       [self, turn = std::move(turn), w = std::move(written)](Result<TopicId> id) mutable {
                                         if (id)
                                           self->items_[turn.item].id = *id;
@@ -247,7 +249,7 @@ void answer_not_controller(CallPtr call, const CreateTopicsRequest& request) {
 
 void handle(CallPtr call, Decoded<CreateTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,
             Loop& coordination, Pool& pool, TopicCreator& topic_creator, ClientQuotas& quotas, const Access& access) {
-  const Parts parts{configuration.get(), view, controller, coordination, pool, topic_creator, access};
+  const Parts parts{configuration.get(), view, controller, coordination, pool, topic_creator, access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto creation = std::make_shared<Creation>(parts, quota, std::move(call), std::move(decoded));

@@ -12,6 +12,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/request/gathering.h"
 #include "broker/security/acl_filters.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/rule_store.h"
 #include "protocol/base/loop.h"
 
@@ -28,6 +29,7 @@ struct Deletion {
 };
 
 struct Request {
+  Requester requester;
   CallPtr call;
   size_t filters = 0;
   std::map<ResourcePattern, Deletion> deletions{};
@@ -80,7 +82,8 @@ void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Access& acce
   if (!access.allows_cluster())
     return refuse_all(std::move(call), filters.size(), ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
                       "Cluster authorization failed.");
-  auto request = std::make_shared<Request>(Request{std::move(call), filters.size()});
+  auto request =
+      std::make_shared<Request>(Request{requester_of(*call), std::move(call), filters.size()});
   authorizer.rules()->for_each([&](const ResourcePattern& resource, const AccessRule& rule) {
     const auto first = std::find_if(filters.begin(), filters.end(), [&](const RuleFilter& each) {
       return each.fits(resource) && each.fits(rule);
@@ -96,10 +99,10 @@ void handle(CallPtr call, Decoded<DeleteAclsRequest> decoded, const Access& acce
         for (const auto& [rule, filter] : deletion.rules) std::erase(now, rule);
         return now;
       };
-      rules.change(resource, remove,
-                   gathering->expect<Status>([&deletion = deletion, request](Status status) {
-                     deletion.outcome = std::move(status);
-                   }));
+      rules.change_for(request->requester, resource, remove,
+                       gathering->expect<Status>([&deletion = deletion, request](Status status) {
+                         deletion.outcome = std::move(status);
+                       }));
     }
     gathering->all_are_asked();
   });

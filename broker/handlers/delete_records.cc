@@ -10,7 +10,9 @@
 #include "broker/handlers/handlers.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
+#include "broker/security/audited_changes.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/delete_records.h"
 
@@ -85,8 +87,12 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
     if (is_internal_topic(topic)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
     const PartitionPtr partition = parts_.replicas.find(topic, index);
     if (!partition) return missing_partition_error(parts_.replicas, view, topic, index);
+    const Offset old_start = partition->state().log_start;
     const Result<Offset> target = partition->delete_records(before);
     if (!target) return target.code();
+    if (*target > old_start)
+      audit_request(fmt::format("Records of {} deleted: log start offset from {} to {}", partition->name().str(), old_start.value, target->value),
+                    requester_of(*call_));
     auto wakeup = std::make_shared<Wakeup>(weak_from_this(), loop_, waiting_.size());
     waiting_.push_back({partition, *target, &answer, std::move(wakeup)});
     return ErrorCode::NONE;

@@ -17,10 +17,12 @@
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
 #include "broker/request/gathering.h"
+#include "broker/security/audited_changes.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/topics/topic_writer.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/log.h"
 #include "protocol/base/loop.h"
 #include "protocol/messages/delete_topics.h"
 
@@ -36,6 +38,7 @@ struct Parts {
   Loop& coordination;
   ZookeeperSession& session;
   const Access access;
+  const Requester requester;
 };
 
 using Topic = DeleteTopicsRequest::DeleteTopicState;
@@ -99,6 +102,9 @@ class Deletion {
     request_topic_deletion(self->parts_.session, name, [self, name, settle = std::move(settle)](Status status) mutable {
       const int32_t timeout_ms = self->decoded_.request.timeout_ms;
       if (!status) return settle(status.code());
+      const TopicView& topic = *self->view_->topic(name);
+      audit_request(fmt::format("Topic {} marked for deletion: partition count {}, topic id {}", name, topic.partitions.size(), topic.id.str()),
+                    self->parts_.requester);
       if (timeout_ms <= 0) return settle(ErrorCode::REQUEST_TIMED_OUT);
       self->parts_.controller.when_topic_deleted(name, Duration::millis(timeout_ms), [settle = std::move(settle)](ErrorCode gone) mutable {
         settle(gone == ErrorCode::NONE ? gone : ErrorCode::REQUEST_TIMED_OUT);
@@ -123,7 +129,7 @@ class Deletion {
 
 void handle(CallPtr call, Decoded<DeleteTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,
             Loop& coordination, ZookeeperSession& session, ClientQuotas& quotas, const Access& access) {
-  const Parts parts{configuration.get(), view, controller, coordination, session, access};
+  const Parts parts{configuration.get(), view, controller, coordination, session, access, requester_of(*call)};
   const int16_t version = call->version();
   const std::vector<Topic> topics = topics_of(decoded.request, version);
   if (!parts.controller.is_active()) return refuse_all(std::move(call), topics, ErrorCode::NOT_CONTROLLER);

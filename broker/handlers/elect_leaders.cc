@@ -6,14 +6,18 @@
 // UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION (being deleted). NOT_CONTROLLER, elsewhere, stands at each partition too. Version 1 brought the
 // type; another one than 0 and 1 is UNKNOWN_SERVER_ERROR, as in Kafka.
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/audited_changes.h"
 #include "broker/topics/partition_outcomes.h"
 #include "coord/controller/runner.h"
+#include "coord/state_change/partition_ranges.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/log.h"
 #include "protocol/messages/elect_leaders.h"
 
 namespace quokka {
@@ -64,6 +68,15 @@ PartitionOutcomes all_with(const std::vector<TopicPartition>& partitions, ErrorC
   return outcomes;
 }
 
+// REQUEST_TIMED_OUT means that the leader was elected, but this broker's metadata lacks it.
+void audit_elections(int8_t type, const PartitionOutcomes& outcomes, const Requester& requester) {
+  std::set<TopicPartition> elected;
+  for (const auto& [tp, outcome] : outcomes)
+    if (outcome.error == ErrorCode::NONE || outcome.error == ErrorCode::REQUEST_TIMED_OUT) elected.insert(tp);
+  for (const PartitionList& list : partition_lists(elected))
+    audit_request(fmt::format("Leaders elected with election type {}: {}", type == 0 ? "PREFERRED" : "UNCLEAN", list.text), requester);
+}
+
 void respond_denied(CallPtr call, Decoded<ElectLeadersRequest> decoded, ErrorCode error) {
   refuse_all(std::move(call), decoded.request, error);
 }
@@ -84,8 +97,10 @@ void handle(CallPtr call, Decoded<ElectLeadersRequest> decoded, ViewHolder& view
     if (!memory.reserve(call, decoded.arena.bytes_used())) return;
     partitions = named_partitions(*request.topic_partitions, &Asked::topic, &Asked::partitions, names);
   }
+  const Requester requester = requester_of(*call);
   controller.elect_leaders(type == 0 ? ElectionType::preferred : ElectionType::unclean, partitions, Duration::millis(request.timeout_ms),
-                           [partitions, all, names = std::move(names), answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
+                           [partitions, all, type, requester, names = std::move(names), answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
+                             if (outcomes) audit_elections(type, *outcomes, requester);
                              PartitionOutcomes told = outcomes ? *std::move(outcomes) : all_with(partitions, outcomes.code());
                              if (all) std::erase_if(told, [](const auto& each) { return each.second.error == ErrorCode::ELECTION_NOT_NEEDED; });
                              answer(std::move(answered), told, names);

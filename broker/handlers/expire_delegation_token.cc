@@ -4,6 +4,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/delegation_token_requests.h"
 #include "broker/security/delegation_token_store.h"
 #include "protocol/base/loop.h"
@@ -27,8 +28,10 @@ void handle(CallPtr call, Decoded<ExpireDelegationTokenRequest> decoded,
   if (!store.enabled())
     return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED, ""});
   const Bytes hmac = decoded.request.hmac;
-  DelegationTokenStore::Extension extension{
-      {hmac.begin(), hmac.end()}, call->peer().principal, decoded.request.expiry_time_period_ms};
+  DelegationTokenStore::Extension extension{{hmac.begin(), hmac.end()},
+                                            call->peer().principal,
+                                            decoded.request.expiry_time_period_ms,
+                                            requester_of(*call)};
   coordination.post([&store, call = std::move(call), extension = std::move(extension)]() mutable {
     store.expire(extension, [call = std::move(call)](const Result<int64_t>& expiry_ms) mutable {
       answer(std::move(call), expiry_ms);

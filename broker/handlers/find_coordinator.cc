@@ -12,6 +12,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/security/audited_changes.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/view/cluster_view.h"
@@ -29,6 +30,7 @@ struct Parts {
   TransactionCoordinator& transactions;
   TopicCreator& topic_creator;
   const Access access;
+  const Requester requester;
 };
 
 constexpr int8_t kGroup = 0, kTransaction = 1, kShare = 2;
@@ -55,7 +57,7 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
   const TopicView* topic = view.topic(topic_name);
   if (topic == nullptr || topic->partitions.empty()) {
     // A broker that was told nothing yet does not know that it is missing.
-    if (!view.brokers().empty()) parts.topic_creator.create_for_coordinator(topic_name);
+    if (!view.brokers().empty()) parts.topic_creator.create_for_coordinator(topic_name, parts.requester);
     return {ErrorCode::COORDINATOR_NOT_AVAILABLE};
   }
   const std::optional<PartitionIndex> index = key_type == kGroup ? parts.groups.partition_of(key) : parts.transactions.partition_of(key);
@@ -67,7 +69,7 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
 
 void handle(CallPtr call, Decoded<FindCoordinatorRequest> decoded, ViewHolder& views, GroupCoordinator& groups, TransactionCoordinator& transactions,
             TopicCreator& topic_creator, const Access& access) {
-  const Parts parts{views, groups, transactions, topic_creator, access};
+  const Parts parts{views, groups, transactions, topic_creator, access, requester_of(*call)};
   const FindCoordinatorRequest& request = decoded.request;
   const int16_t version = call->version();
   const std::string listener = call->peer().listener;

@@ -428,6 +428,7 @@ TEST_F(OneMemberTest, IsDescribedAndItsGroupListed) {
 }
 
 TEST_F(OneMemberTest, KeepsItsGroupAndWhatItReadsFromBeingDeleted) {
+  LogCapture capture;
   OffsetDeleteRequest forget;
   forget.group_id = "g";
   std::vector<OffsetDeleteRequest::OffsetDeleteRequestTopic::OffsetDeleteRequestPartition> partitions{{PartitionIndex(0)}};
@@ -437,6 +438,20 @@ TEST_F(OneMemberTest, KeepsItsGroupAndWhatItReadsFromBeingDeleted) {
             ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC)
       << "what its members read is not known";
   EXPECT_EQ(remove_group()->response.results[0].error_code, ErrorCode::NON_EMPTY_GROUP);
+  EXPECT_FALSE(capture.contains("[audit]"));
+}
+
+TEST_F(OneMemberTest, LeavesOffsetsWhoseDeletionIsAudited) {
+  commit("g", 7, 9, 1, member_id_);
+  leave();
+  LogCapture capture;
+  OffsetDeleteRequest forget;
+  forget.group_id = "g";
+  std::vector<OffsetDeleteRequest::OffsetDeleteRequestTopic::OffsetDeleteRequestPartition> partitions{{PartitionIndex(0)}};
+  std::vector<OffsetDeleteRequest::OffsetDeleteRequestTopic> topics{{"t", partitions}};
+  forget.topics = topics;
+  broker_->ask<OffsetDeleteResponse>(handle_offset_delete, forget, 0);
+  EXPECT_TRUE(capture.contains(R"(Committed offsets of group "g" deleted: t-0. Requested by)"));
 }
 
 TEST_F(OneMemberTest, LeavesAGroupThatAnotherCoordinatorFindsAndDeletes) {
@@ -459,7 +474,9 @@ TEST_F(OneMemberTest, LeavesAGroupThatAnotherCoordinatorFindsAndDeletes) {
   }
   loop().run_ready();
   EXPECT_EQ(fetch("g", 5)->response.topics[0].partitions[0].committed_offset, Offset(7));
+  LogCapture capture;
   const auto deleted = remove_group();
+  EXPECT_TRUE(capture.contains(R"(Group "g" deleted. Requested by)"));
   ASSERT_EQ(deleted->response.results.size(), 1u);
   EXPECT_EQ(deleted->response.results[0].error_code, ErrorCode::NONE);
   EXPECT_EQ(list({}, {}), 0u);

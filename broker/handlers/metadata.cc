@@ -43,6 +43,7 @@ struct AutomaticTopics {
   TopicCreator& creator;
   size_t partitions;  // of each
   MutationQuota quota;
+  Requester requester;
 };
 
 // Creates what is missing, and answers when all names are settled. `answer` is not moved: names and response borrow from it.
@@ -61,7 +62,7 @@ void create_missing(AutomaticTopics topics, Loop& coordination, std::shared_ptr<
     const auto gathering = Gathering::begin(coordination, [answer] { answer->send(); });
     for (std::string_view name : names) {
       (void)topics.quota.admit(topics.partitions, coordination.now());
-      topics.creator.create_reserved(name, gathering->expect<Result<TopicId>>([answer, name](Result<TopicId> id) {
+      topics.creator.create_reserved(name, topics.requester, gathering->expect<Result<TopicId>>([answer, name](Result<TopicId> id) {
         const bool is_there = id.ok() || id.code() == ErrorCode::TOPIC_ALREADY_EXISTS;
         answer->add_topic(name, is_there ? ErrorCode::LEADER_NOT_AVAILABLE : id.code());
       }));
@@ -87,7 +88,8 @@ void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration&
         answer->add_topic(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
         return true;
       });
-      return create_missing({topics, static_cast<size_t>(settings->config.num_partitions), quota}, coordination, answer, missing);
+      return create_missing({topics, static_cast<size_t>(settings->config.num_partitions), quota, answer->requester()}, coordination,
+                            answer, missing);
     }
   }
   for (std::string_view name : missing) {

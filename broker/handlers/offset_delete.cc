@@ -1,5 +1,6 @@
 // OffsetDelete (key 47), version 0 (KIP-496): committed offsets of partitions go. Not those of topics that members of the group read
 // (GROUP_SUBSCRIBED_TO_TOPIC); a group that is no consumer group must be empty. Partitions that do not exist are UNKNOWN_TOPIC_OR_PARTITION.
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -8,6 +9,8 @@
 #include "broker/handlers/handlers.h"
 #include "broker/request/partition_answers.h"
 #include "broker/request/places.h"
+#include "broker/security/audited_changes.h"
+#include "coord/state_change/partition_ranges.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/offset_delete.h"
 
@@ -19,6 +22,15 @@ namespace {
 using TopicAnswer = OffsetDeleteResponse::OffsetDeleteResponseTopic;
 using PartitionAnswer = TopicAnswer::OffsetDeleteResponsePartition;
 using Answers = PartitionAnswers<TopicAnswer, PartitionAnswer>;
+
+void audit_deletions(const std::string& group, const std::vector<TopicPartition>& partitions, const std::vector<ErrorCode>& errors,
+                     const Requester& requester) {
+  std::set<TopicPartition> deleted;
+  for (size_t i = 0; i < partitions.size(); ++i)
+    if (errors[i] == ErrorCode::NONE) deleted.insert(partitions[i]);
+  for (const PartitionList& list : partition_lists(deleted))
+    audit_request("Committed offsets of group " + audit_quoted(group) + " deleted: " + list.text, requester);
+}
 
 void handle(CallPtr call, Decoded<OffsetDeleteRequest> decoded, ViewHolder& views, GroupCoordinator& groups, const Access& access) {
   const ClusterViewPtr view = views.get();
@@ -41,12 +53,15 @@ void handle(CallPtr call, Decoded<OffsetDeleteRequest> decoded, ViewHolder& view
     }
   }
   std::vector<TopicPartition> asked = partitions;
+  const std::string group(decoded.request.group_id);
+  const Requester requester = requester_of(*call);
   groups.delete_offsets(
-      std::string(decoded.request.group_id), std::move(asked),
-      [call = std::move(call), answers = std::move(answers), partitions = std::move(partitions)](GroupShard::Deleted deleted) mutable {
+      group, std::move(asked),
+      [group, requester, call = std::move(call), answers = std::move(answers), partitions = std::move(partitions)](GroupShard::Deleted deleted) mutable {
         OffsetDeleteResponse response;
         response.error_code = deleted.code();
         if (deleted) {
+          audit_deletions(group, partitions, *deleted, requester);
           for (size_t i = 0; i < partitions.size(); ++i) answers.add(partitions[i].topic, {partitions[i].partition, (*deleted)[i]});
           response.topics = answers.array();
         }

@@ -3,6 +3,7 @@
 
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/delete_records.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
@@ -629,8 +630,10 @@ TEST_F(RecordHandlersTest, DeleteRecordsRespondsWhenTheFollowerHasDeletedOrAtIts
   request.topics = topics;
   request.timeout_ms = 100;
   for (const bool times_out : {true, false}) {
+    LogCapture log;
     CallUnderTest call(cluster_.loop, request, 2);
     handle_delete_records(*broker_->services, call.take());
+    EXPECT_EQ(log.contains("Records of orders-0 deleted: log start offset from 0 to 1"), times_out) << "only the first request deletes";
     report_log_start(0);
     ASSERT_FALSE(call.outcome().is_done());
     if (times_out) {

@@ -7,6 +7,7 @@
 #include "broker/config/protocol_version.h"
 #include "broker/node/deleted_topics.h"
 #include "broker/node/listener_subsystem.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/stored_passwords.h"
 #include "coord/configs/config_writer.h"
 #include "protocol/base/log.h"
@@ -149,11 +150,37 @@ Status ConfigSubsystem::apply_at_start(const Properties& fixed) {
 void ConfigSubsystem::watch(StepDone done) {
   is_watching_ = true;
   if (const auto file = std::exchange(postponed_file_, std::nullopt)) reread(*file);
-  store_->start(*this, std::move(done));
+  store_->start(*this, [this, done = std::move(done)](Status status) mutable {
+    has_read_all_ = true;
+    done(std::move(status));
+  });
+}
+
+// A broker applies only its own and the cluster-wide broker configs, and the configs of topics of
+// which it has a replica. It is not notified of the configs that a topic is created with, so it may
+// not know the previous values of other topics.
+bool ConfigSubsystem::applies_here(const znodes::ConfigEntity& entity) const {
+  if (entity.type == znodes::ConfigType::brokers)
+    return entity.entity == znodes::kDefaultEntity ||
+           entity.entity == std::to_string(context_.self().value);
+  if (entity.type != znodes::ConfigType::topics) return true;
+  const TopicViewPtr topic = context_.view().get()->topic_ptr(entity.entity);
+  return topic != nullptr && std::ranges::any_of(topic->partitions, [&](const PartitionView& each) {
+           return context_.services().get<ReplicaTable>().find(topic->name, each.index) != nullptr;
+         });
+}
+
+// The store still has the previous config while it calls its listener.
+void ConfigSubsystem::audit_change(const znodes::ConfigEntity& entity,
+                                   const znodes::ConfigMap& config) const {
+  if (!has_read_all_ || !applies_here(entity)) return;
+  if (const auto change = describe_config_change(entity, store_->config(entity.path()), config))
+    audit_observation(*change);
 }
 
 void ConfigSubsystem::on_config(const znodes::ConfigEntity& entity,
                                 const znodes::ConfigMap& config) {
+  audit_change(entity, config);
   all_.on_entity_config(entity, config);
   if (entity.type == znodes::ConfigType::topics &&
       context_.topic_configs().set(entity.entity, config))
@@ -176,7 +203,10 @@ void ConfigSubsystem::reread(const Properties& file) {
   }
   ConfigSources known = context_.configuration().get()->sources;
   const RereadProperties changes = reread_properties(known.fixed, completed(file));
-  for (const std::string& name : changes.changed) log_info("{} changed in server.properties", name);
+  const znodes::ConfigEntity self{znodes::ConfigType::brokers,
+                                  std::to_string(context_.self().value), std::nullopt};
+  if (const auto change = describe_config_change(self, known.fixed, changes.in_force))
+    audit_observation(*change, "It was changed in server.properties");
   for (const std::string& name : changes.postponed)
     log_warn("The change of {} in server.properties takes effect when this broker starts again",
              name);
@@ -197,11 +227,8 @@ void ConfigSubsystem::apply_while_running(const ConfigSources& known) {
   const ConfigSnapshotPtr before = context_.configuration().get();
   // New listeners enter the snapshot only when they are open.
   const Listeners wanted = std::exchange(config->listeners, before->config.listeners);
-  if (merged.sources != before->sources) {
-    if (merged.sources.fixed == before->sources.fixed)
-      log_info("The settings of brokers that are stored in ZooKeeper changed");
+  if (merged.sources != before->sources)
     context_.configuration().set({std::move(merged.sources), *std::move(config)});
-  }
   // This runs even if nothing changed, because an address that was in use may be free by now.
   listeners_.follow(wanted);
 }

@@ -41,6 +41,8 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
 
  private:
   void on_config(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config) override;
+  bool applies_here(const znodes::ConfigEntity& entity) const;
+  void audit_change(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config) const;
   void load_topic_configs(StepDone done);
   void decode_own_configs(const std::optional<Properties>& stored);
   void reencode_passwords();
@@ -58,6 +60,7 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   std::string protocol_version_;
   znodes::ClusterVersion cluster_version_;
   bool is_watching_ = false;
+  bool has_read_all_ = false;  // from then on, on_config() reports changes
   std::optional<Properties> postponed_file_;
   std::vector<std::string> logged_remarks_;
   TickInterval deleted_topics_check_{Duration::seconds(30)};

@@ -10,6 +10,7 @@
 #include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
+#include "protocol/base/text_parts.h"
 #include "protocol/base/uuid.h"
 #include "protocol/security/crypto.h"
 
@@ -52,16 +53,41 @@ Error not_found() {
   return {ErrorCode::DELEGATION_TOKEN_NOT_FOUND, "there is no such delegation token"};
 }
 
+// Describes a change for the audit log, without the HMAC. `before` is nullptr for a new token, and
+// `after` for one that was removed.
+std::string describe_token_change(const DelegationTokens::TokenPtr& before,
+                                  const DelegationTokens::TokenPtr& after) {
+  const znodes::DelegationToken& token = (after ? after : before)->details;
+  const std::string subject =
+      "Delegation token " + token.token_id + " of " + audit_quoted(token.owner);
+  if (!after) return subject + " removed";
+  if (!before)
+    return fmt::format("{} created: expiry timestamp {}, renewers {}", subject,
+                       token.expiry_timestamp_ms, audit_quoted(joined(token.renewers, ",")));
+  return fmt::format("{} changed: expiry timestamp from {} to {}", subject,
+                     before->details.expiry_timestamp_ms, token.expiry_timestamp_ms);
+}
+
+void audit_token_change(const std::string& change, const std::optional<Requester>& requester) {
+  if (requester)
+    audit_request(change, *requester);
+  else
+    audit_observation(change, "It has expired");
+}
+
 }  // namespace
 
 struct DelegationTokenStore::Creation {
   TokenPtr token;
+  Requester requester;
   Function<void(Result<TokenPtr>)> done;
   int attempts = 0;
 };
 
 struct DelegationTokenStore::Change {
   std::string id, path;
+  std::optional<Requester> requester;
+  TokenPtr before;  // as the last attempt has read it
   Decision decide;
   ExpiryDone done;
   int attempts = 0;
@@ -115,14 +141,14 @@ void DelegationTokenStore::load() {
           [this, path](ZkOutcome outcome, const std::vector<std::string>& ids, const ZnodeStat&) {
             if (outcome == ZkOutcome::session_expired) return;
             if (outcome == ZkOutcome::no_node) {
-              tokens_.keep_only({});
+              forget_all_except({});
               return ensure_path(session_, path,
                                  guarded([this](const Status& status) { on_loaded(status); }));
             }
             if (outcome != ZkOutcome::ok) return on_loaded(zookeeper_error("list", path, outcome));
             // Tokens that this broker creates from now on are added after this call, which does not
             // remove them.
-            tokens_.keep_only(ids);
+            forget_all_except(ids);
             const auto left = std::make_shared<size_t>(ids.size() + 1);
             const auto finish_one = [this, left] {
               if (--*left == 0) on_loaded({});
@@ -164,7 +190,7 @@ void DelegationTokenStore::read(const std::string& id, Task done) {
                                                        const ZnodeStat&) mutable {
         if (outcome == ZkOutcome::session_expired) return;
         if (outcome == ZkOutcome::no_node) {
-          tokens_.remove(id);
+          forget(id);
         } else if (const Result<TokenPtr> token = outcome == ZkOutcome::ok
                                                       ? take(id, data)
                                                       : zookeeper_error("read", path, outcome);
@@ -185,8 +211,27 @@ Result<DelegationTokenStore::TokenPtr> DelegationTokenStore::take(const std::str
   if (!details) return details.error();
   details->token_id = id;
   TokenPtr token = with_hmac(*std::move(details));
+  const TokenPtr known = tokens_.find(id);
   tokens_.set(token);
+  const bool differs =
+      !known || known->details.expiry_timestamp_ms != token->details.expiry_timestamp_ms;
+  if (differs && !on_started_) audit_observation(describe_token_change(known, token));
   return token;
+}
+
+// Drops a token whose znode is gone.
+void DelegationTokenStore::forget(const std::string& id) {
+  const TokenPtr known = tokens_.find(id);
+  tokens_.remove(id);
+  if (known) audit_observation(describe_token_change(known, nullptr));
+}
+
+void DelegationTokenStore::forget_all_except(const std::vector<std::string>& ids) {
+  const std::vector<TokenPtr> before = tokens_.all();
+  tokens_.keep_only(ids);
+  for (const TokenPtr& token : before)
+    if (!tokens_.find(token->details.token_id))
+      audit_observation(describe_token_change(token, nullptr));
 }
 
 DelegationTokenStore::TokenPtr DelegationTokenStore::with_hmac(
@@ -225,7 +270,8 @@ void DelegationTokenStore::create(Wish wish, Function<void(Result<TokenPtr>)> do
   details.max_timestamp_ms = later(now, lifetime_ms);
   details.expiry_timestamp_ms =
       std::min(details.max_timestamp_ms, later(now, settings_.renewal_ms));
-  create(std::make_shared<Creation>(Creation{with_hmac(std::move(details)), std::move(done)}));
+  create(std::make_shared<Creation>(
+      Creation{with_hmac(std::move(details)), std::move(wish.audited_as), std::move(done)}));
 }
 
 void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
@@ -244,10 +290,8 @@ void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
         const bool is_there = outcome == ZkOutcome::ok ||
                               (outcome == ZkOutcome::node_exists && creation->attempts > 1);
         if (!is_there) return creation->done(zookeeper_error("create", path, outcome));
-        const znodes::DelegationToken& created = creation->token->details;
         tokens_.set(creation->token);
-        log_info("Created delegation token {} of {}, requested by {}", created.token_id,
-                 created.owner, created.requester);
+        audit_request(describe_token_change(nullptr, creation->token), creation->requester);
         creation->done(creation->token);
       });
 }
@@ -259,7 +303,7 @@ void DelegationTokenStore::renew(const Extension& extension, ExpiryDone done) {
   const int64_t expiry_ms =
       later(now.ms, extension.period_ms < 0 ? settings_.renewal_ms : extension.period_ms);
   change(
-      known->details.token_id,
+      known->details.token_id, extension.audited_as,
       [client = extension.client, now,
        expiry_ms](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
         if (const Status status = check_extension(token, client, now, false); !status)
@@ -274,7 +318,7 @@ void DelegationTokenStore::expire(const Extension& extension, ExpiryDone done) {
   if (!known) return done(not_found());
   const WallTime now = loop_.wall_now();
   change(
-      known->details.token_id,
+      known->details.token_id, extension.audited_as,
       [client = extension.client, period_ms = extension.period_ms,
        now](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
         if (const Status status = check_extension(token, client, now, period_ms < 0); !status)
@@ -296,7 +340,7 @@ void DelegationTokenStore::check_expiry(bool is_controller) {
     // Check the stored token again: another broker may have renewed it, and the notification may
     // still be pending.
     change(
-        each->details.token_id,
+        each->details.token_id, std::nullopt,
         [now](const DelegationTokens::Token& token) -> Result<std::optional<int64_t>> {
           return token.has_expired(now) ? std::nullopt
                                         : std::optional(token.details.expiry_timestamp_ms);
@@ -311,10 +355,12 @@ void DelegationTokenStore::check_expiry(bool is_controller) {
   }
 }
 
-void DelegationTokenStore::change(std::string id, Decision decide, ExpiryDone done) {
+void DelegationTokenStore::change(std::string id, std::optional<Requester> requester,
+                                  Decision decide, ExpiryDone done) {
   auto wanted = std::make_shared<Change>();
   wanted->path = znodes::delegation_token_path(id);
   wanted->id = std::move(id);
+  wanted->requester = std::move(requester);
   wanted->decide = std::move(decide);
   wanted->done = std::move(done);
   change(wanted);
@@ -326,26 +372,31 @@ void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
     return wanted->done(
         Error{ErrorCode::UNKNOWN_SERVER_ERROR,
               "Failed to update " + wanted->path + ": others change it all the time"});
-  session_.get(wanted->path, Watch::no,
-               [this, wanted](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-                 if (outcome == ZkOutcome::no_node) {
-                   tokens_.remove(wanted->id);
-                   if (!wanted->may_be_removed) return wanted->done(not_found());
-                   return wanted->done(loop_.wall_now().ms);
-                 }
-                 const Result<TokenPtr> token =
-                     outcome == ZkOutcome::ok ? take(wanted->id, data)
-                                              : zookeeper_error("read", wanted->path, outcome);
-                 if (!token) return wanted->done(token.error());
-                 const Result<std::optional<int64_t>> expiry_ms = wanted->decide(**token);
-                 if (!expiry_ms) return wanted->done(expiry_ms.error());
-                 if (!*expiry_ms) return remove(wanted, stat.version);
-                 if (**expiry_ms == (*token)->details.expiry_timestamp_ms)
-                   return wanted->done(**expiry_ms);
-                 znodes::DelegationToken changed = (*token)->details;
-                 changed.expiry_timestamp_ms = **expiry_ms;
-                 write(wanted, with_hmac(std::move(changed)), stat.version);
-               });
+  session_.get(
+      wanted->path, Watch::no,
+      [this, wanted](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
+        if (outcome == ZkOutcome::no_node) {
+          if (!wanted->may_be_removed) {
+            forget(wanted->id);
+            return wanted->done(not_found());
+          }
+          tokens_.remove(wanted->id);
+          audit_token_change(describe_token_change(wanted->before, nullptr), wanted->requester);
+          return wanted->done(loop_.wall_now().ms);
+        }
+        const Result<TokenPtr> token = outcome == ZkOutcome::ok
+                                           ? take(wanted->id, data)
+                                           : zookeeper_error("read", wanted->path, outcome);
+        if (!token) return wanted->done(token.error());
+        wanted->before = *token;
+        const Result<std::optional<int64_t>> expiry_ms = wanted->decide(**token);
+        if (!expiry_ms) return wanted->done(expiry_ms.error());
+        if (!*expiry_ms) return remove(wanted, stat.version);
+        if (**expiry_ms == (*token)->details.expiry_timestamp_ms) return wanted->done(**expiry_ms);
+        znodes::DelegationToken changed = (*token)->details;
+        changed.expiry_timestamp_ms = **expiry_ms;
+        write(wanted, with_hmac(std::move(changed)), stat.version);
+      });
 }
 
 void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const TokenPtr& token,
@@ -358,6 +409,8 @@ void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const To
                      if (outcome != ZkOutcome::ok)
                        return wanted->done(zookeeper_error("write", wanted->path, outcome));
                      tokens_.set(token);
+                     audit_token_change(describe_token_change(wanted->before, token),
+                                        wanted->requester);
                      wanted->done(token->details.expiry_timestamp_ms);
                    });
 }
@@ -371,7 +424,8 @@ void DelegationTokenStore::remove(const std::shared_ptr<Change>& wanted, int32_t
                      if (outcome != ZkOutcome::ok)
                        return wanted->done(zookeeper_error("remove", wanted->path, outcome));
                      tokens_.remove(wanted->id);
-                     log_info("Removed delegation token {}, which has expired", wanted->id);
+                     audit_token_change(describe_token_change(wanted->before, nullptr),
+                                        wanted->requester);
                      wanted->done(loop_.wall_now().ms);
                    });
 }

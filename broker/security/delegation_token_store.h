@@ -14,6 +14,7 @@
 
 #include "broker/config/broker_config.h"
 #include "broker/security/delegation_tokens.h"
+#include "coord/audit/change_audit.h"
 #include "coord/configs/change_notifications.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/loop.h"
@@ -59,6 +60,7 @@ class DelegationTokenStore final : public ZookeeperListener {
     std::string owner, requester;
     std::vector<std::string> renewers;
     int64_t lifetime_ms = 0;  // 0 or less stands for delegation.token.max.lifetime.ms
+    Requester audited_as{};
   };
   void create(Wish wish, Function<void(Result<TokenPtr>)> done);
 
@@ -70,6 +72,7 @@ class DelegationTokenStore final : public ZookeeperListener {
     // Counted from now. If it is negative, renew() uses the default period, and expire() removes
     // the token.
     int64_t period_ms = 0;
+    Requester audited_as{};
   };
   using ExpiryDone = Function<void(Result<int64_t> expiry_timestamp_ms)>;
   void renew(const Extension& extension, ExpiryDone done);
@@ -95,9 +98,12 @@ class DelegationTokenStore final : public ZookeeperListener {
   // `done` is not called if the session expires. The next session reloads all tokens.
   void read(const std::string& id, Task done);
   Result<TokenPtr> take(const std::string& id, const ZnodeData& data);
+  void forget(const std::string& id);
+  void forget_all_except(const std::vector<std::string>& ids);
   TokenPtr with_hmac(znodes::DelegationToken details) const;
   void create(const std::shared_ptr<Creation>& creation);
-  void change(std::string id, Decision decide, ExpiryDone done);
+  // `requester` is nullopt if the controller removes an expired token.
+  void change(std::string id, std::optional<Requester> requester, Decision decide, ExpiryDone done);
   void change(const std::shared_ptr<Change>& change);
   void write(const std::shared_ptr<Change>& change, const TokenPtr& token, int32_t version);
   void remove(const std::shared_ptr<Change>& change, int32_t version);

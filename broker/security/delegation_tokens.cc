@@ -39,6 +39,12 @@ std::vector<DelegationTokens::TokenPtr> DelegationTokens::all() const {
   return tokens;
 }
 
+DelegationTokens::TokenPtr DelegationTokens::find(std::string_view id) const {
+  MutexLock lock(mutex_);
+  const auto known = tokens_.find(id);
+  return known == tokens_.end() ? nullptr : known->second.token;
+}
+
 DelegationTokens::TokenPtr DelegationTokens::find_by_hmac(Bytes hmac) const {
   for (TokenPtr& token : all())
     if (token->hmac.size() == hmac.size() && are_equal_secrets(token->hmac, hmac))

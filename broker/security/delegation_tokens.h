@@ -43,7 +43,8 @@ class DelegationTokens {
 
   size_t size() const EXCLUDES(mutex_);
   std::vector<TokenPtr> all() const EXCLUDES(mutex_);
-  // Returns nullptr if there is no such token.
+  // These two return nullptr if there is no such token.
+  TokenPtr find(std::string_view id) const EXCLUDES(mutex_);
   TokenPtr find_by_hmac(Bytes hmac) const EXCLUDES(mutex_);
   // Returns the token and the SCRAM credential against which its client is verified, or nullopt if
   // there is no such token. The first call for a token and mechanism derives the credential, which

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/security/access_names.h"
+#include "broker/security/audited_changes.h"
 #include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
@@ -49,6 +50,21 @@ bool changes_anything(const AccessRules& current, const std::vector<Authorizer::
     std::sort(after.begin(), after.end());
     return before != after;
   });
+}
+
+// Describes how `changes` will alter `current`. Of several changes of a resource, the last counts.
+std::vector<std::string> describe_pending_acls(const AccessRules& current,
+                                               const std::vector<Authorizer::Change>& changes,
+                                               bool replaces_all) {
+  std::map<ResourcePattern, std::vector<AccessRule>> wanted;
+  if (replaces_all)
+    current.for_each([&](const ResourcePattern& resource, const AccessRule&) { wanted[resource]; });
+  for (const auto& [resource, rules] : changes) wanted[resource] = rules;
+  std::vector<std::string> descriptions;
+  for (const auto& [resource, rules] : wanted)
+    for (std::string& each : describe_acl_changes(resource, current.of(resource), rules))
+      descriptions.push_back(std::move(each));
+  return descriptions;
 }
 
 Notification acl_notification(const ResourcePattern& resource) {
@@ -245,6 +261,26 @@ void RuleStore::change(ResourcePattern resource, Edit edit, Function<void(Status
   if (is_idle) write_queued(resource);
 }
 
+void RuleStore::change_for(const Requester& requester, const ResourcePattern& resource, Edit edit,
+                           Function<void(Status)> done) {
+  const auto changes = std::make_shared<std::vector<std::string>>();
+  auto recording_edit = [resource, changes,
+                         edit = std::move(edit)](const std::vector<AccessRule>& now) mutable {
+    std::vector<AccessRule> wanted = edit(now);
+    // If the response to the write is lost, the edit runs again and finds nothing to change. The
+    // description of the earlier attempt then stays.
+    if (auto described = describe_acl_changes(resource, now, wanted); !described.empty())
+      *changes = std::move(described);
+    return wanted;
+  };
+  change(resource, std::move(recording_edit),
+         [requester, changes, done = std::move(done)](Status status) mutable {
+           if (status)
+             for (const std::string& each : *changes) audit_request(each, requester);
+           done(std::move(status));
+         });
+}
+
 void RuleStore::write_queued(const ResourcePattern& resource) {
   const auto queue = queued_.find(resource);
   if (queue->second.empty()) {
@@ -335,11 +371,17 @@ void RuleStore::apply_pending() {
   if (applying_ || pending_.done.empty()) return;
   applying_ = true;
   auto batch = std::make_shared<Pending>(std::exchange(pending_, {}));
-  pool_.run([this, batch, alive = std::weak_ptr<uint64_t>(round_)] {
+  const bool is_starting = static_cast<bool>(on_started_);
+  pool_.run([this, batch, is_starting, alive = std::weak_ptr<uint64_t>(round_)] {
+    std::vector<std::string> descriptions;
+    if (!is_starting)
+      descriptions =
+          describe_pending_acls(*authorizer_.rules(), batch->changes, batch->replaces_all);
     if (batch->replaces_all)
       authorizer_.replace_all(batch->changes);
     else if (changes_anything(*authorizer_.rules(), batch->changes))
       authorizer_.change(batch->changes);
+    for (const std::string& each : descriptions) audit_observation(each);
     loop_.post([this, batch, alive] {
       if (alive.expired()) return;
       applying_ = false;

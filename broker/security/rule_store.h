@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/security/authorizer.h"
+#include "coord/audit/change_audit.h"
 #include "coord/configs/change_notifications.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/loop.h"
@@ -35,6 +36,9 @@ class RuleStore final : public ZookeeperListener {
   // result. Edits that arrive during a write of the same resource are combined into the next write.
   using Edit = Function<std::vector<AccessRule>(std::vector<AccessRule> now)>;
   void change(ResourcePattern resource, Edit edit, Function<void(Status)> done);
+  // Calls change(), and logs the ACLs that the edit added or removed if they were written.
+  void change_for(const Requester& requester, const ResourcePattern& resource, Edit edit,
+                  Function<void(Status)> done);
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent, const std::string&) override {}

@@ -201,6 +201,25 @@ TEST_F(RuleStoreTest, AfterAnExpiredSessionAllIsReadAgain) {
   EXPECT_TRUE(broker.allows(Operation::read, ResourceType::topic, "orders"));
 }
 
+TEST_F(RuleStoreTest, LogsChangedAclsButNotThoseThatItFindsAtTheStart) {
+  const auto store = [&](const std::string& operation) {
+    server.put("/kafka-acl/Topic/orders",
+               R"({"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow",)"
+               R"("host":"*","operation":")" +
+                   operation + R"("}]})");
+  };
+  LogCapture log;
+  store("Read");
+  Broker broker(server, loop);
+  EXPECT_FALSE(log.contains("[audit]"));
+  store("Write");
+  server.expire(broker.zk.session_id());
+  loop.run_ready();
+  loop.advance(Duration::seconds(1));
+  EXPECT_TRUE(log.contains(R"(ACL removed: Allow Read for "User:alice")"));
+  EXPECT_TRUE(log.contains(R"(ACL added: Allow Write for "User:alice")"));
+}
+
 TEST_F(RuleStoreTest, TheStartOutlivesAnExpiredSession) {
   FakeSession zk(server, loop);
   loop.run_ready();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/request/reply.h"
+#include "broker/security/audited_changes.h"
 #include "broker/security/authorizer.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/metadata.h"
@@ -29,6 +30,8 @@ class MetadataAnswer {
   // A topic without partitions. The name lives as long as this.
   void add_topic(std::string_view name, ErrorCode error);
   bool may_create() const { return decoded_.request.allow_auto_topic_creation; }
+  // On the connection's loop.
+  Requester requester() const { return requester_of(*call_); }
 
   // Both once, at the end; nothing else may be called then.
   void send();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/security/audited_changes.h"
 #include "coord/topics/topic_writer.h"
 #include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
@@ -29,25 +30,32 @@ void warn_of_missing_brokers(std::string_view name, int replication_factor, size
                      name, key, replication_factor, live_brokers);
 }
 
+NewTopic new_topic_of(TopicPlan plan, TopicId id) { return {std::move(plan.name), id, std::move(plan.configs), std::move(plan.assignment)}; }
+
 }  // namespace
 
-void TopicCreator::create(TopicPlan plan, bool check_only, Function<void(Result<TopicId>)> done) {
-  NewTopic topic;
-  topic.name = std::move(plan.name);
-  topic.config = std::move(plan.configs);
-  topic.assignment = std::move(plan.assignment);
-  if (!check_only) topic.id = draw_topic_id(ports_.random);
-  auto finished = [id = topic.id, d = std::move(done)](Status status) mutable {
-    if (status) d(id);
+void TopicCreator::create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done) {
+  if (!check_only) return write(std::move(plan), "created", requester, std::move(done));
+  check_new_topic(ports_.session, new_topic_of(std::move(plan), TopicId()), [d = std::move(done)](Status status) mutable {
+    if (status) d(TopicId());
     else d(status.error());
-  };
-  if (check_only)
-    check_new_topic(ports_.session, topic, std::move(finished));
-  else
-    create_topic(ports_.session, std::move(topic), std::move(finished));
+  });
 }
 
-void TopicCreator::create_reserved(std::string_view name, Function<void(Result<TopicId>)> done) {
+void TopicCreator::write(TopicPlan plan, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done) {
+  const TopicId id = draw_topic_id(ports_.random);
+  std::string change = fmt::format("Topic {} {}: partition count {}, replication factor {}, topic id {}", plan.name, event, plan.partitions(),
+                                   plan.replication_factor(), id.str());
+  if (!plan.configs.empty()) change += ", " + config_differences(znodes::ConfigType::topics, {}, plan.configs);
+  auto finished = [id, change = std::move(change), requester, d = std::move(done)](Status status) mutable {
+    if (!status) return d(status.error());
+    audit_request(change, requester);
+    d(id);
+  };
+  create_topic(ports_.session, new_topic_of(std::move(plan), id), std::move(finished));
+}
+
+void TopicCreator::create_reserved(std::string_view name, const Requester& requester, Function<void(Result<TopicId>)> done) {
   auto finished = [this, topic = std::string(name), d = std::move(done)](Result<TopicId> id) mutable {
     automatic_.remove(topic);
     d(std::move(id));
@@ -73,15 +81,13 @@ void TopicCreator::create_reserved(std::string_view name, Function<void(Result<T
       warn_of_missing_brokers(name, replication_factor, view->brokers().size());
     return finished(plan.error());
   }
-  create(*std::move(plan), false, std::move(finished));
+  write(*std::move(plan), "created automatically", requester, std::move(finished));
 }
 
-void TopicCreator::create_for_coordinator(std::string_view name) {
+void TopicCreator::create_for_coordinator(std::string_view name, Requester requester) {
   if (!reserve(name)) return;
-  ports_.coordination.post([this, topic = std::string(name)] {
-    create_reserved(topic, [topic](Result<TopicId> id) {
-      if (id) log_info("Created internal topic {} because a client asked for its coordinator", topic);
-    });
+  ports_.coordination.post([this, topic = std::string(name), requester = std::move(requester)] {
+    create_reserved(topic, requester, [](const Result<TopicId>&) {});
   });
 }
 

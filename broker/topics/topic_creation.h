@@ -6,6 +6,7 @@
 #include "broker/topics/adaptive_replication.h"
 #include "broker/topics/names_in_flight.h"
 #include "broker/topics/topic_plans.h"
+#include "coord/audit/change_audit.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/result.h"
@@ -29,7 +30,7 @@ class TopicCreator {
 
   // On the loop of coordination, where `done` runs too. Gives the new topic's id; with `check_only` nothing is written and the id is zero. Errors:
   // TOPIC_ALREADY_EXISTS (also one that is being deleted), INVALID_TOPIC_EXCEPTION (collides), and what ZooKeeper is unable to do.
-  void create(TopicPlan plan, bool check_only, Function<void(Result<TopicId>)> done);
+  void create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done);
 
   // What places replicas. On the loop of coordination.
   Random& random() const { return ports_.random; }
@@ -37,11 +38,14 @@ class TopicCreator {
   // Any thread: a topic that somebody asked for by name, with the settings of automatic_topic. False if it is being created already.
   bool reserve(std::string_view name) { return automatic_.add(name); }
   // On the loop of coordination, for a name that was reserved. A log line says why an internal topic could not be made.
-  void create_reserved(std::string_view name, Function<void(Result<TopicId>)> done);
+  void create_reserved(std::string_view name, const Requester& requester, Function<void(Result<TopicId>)> done);
   // Both from any thread, without an answer; nothing if it is under way.
-  void create_for_coordinator(std::string_view name);
+  void create_for_coordinator(std::string_view name, Requester requester);
 
  private:
+  // `event` is the word for the audit log.
+  void write(TopicPlan plan, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done);
+
   const Ports ports_;
   NamesInFlight automatic_;  // that are being created because somebody asked for them
   AdaptiveReplication replication_;

@@ -72,6 +72,7 @@ TEST(SettingsTest, StoredSettingsOfBrokersAreInForceAndFollowed) {
   znodes.change_config("brokers/<default>", {{"message.max.bytes", "20000"}});
   EXPECT_TRUE(eventually(60'000, [&] { return produce(cluster, 100) == RdKafka::ERR_NO_ERROR; })) << cluster.broker(1).last_lines();
   EXPECT_EQ(describe_config(cluster, 1, "min.insync.replicas").value, "1");
+  EXPECT_NE(cluster.broker(1).output().find(R"(min.insync.replicas from "2" to (unset))"), std::string::npos);
   EXPECT_EQ(produce(cluster, 50'000), RdKafka::ERR_MSG_SIZE_TOO_LARGE);
 }
 
@@ -146,6 +147,7 @@ TEST(SettingsTest, SighupReadsThePropertiesFileAgain) {
   std::ofstream(path, std::ios::app) << "log.retention.ms=12345\n";
   ASSERT_EQ(kill(cluster.broker(1).pid(), SIGHUP), 0);
   EXPECT_TRUE(eventually(60'000, [&] { return describe_config(cluster, 1, "log.retention.ms").value == "12345"; })) << cluster.broker(1).last_lines();
+  EXPECT_NE(cluster.broker(1).output().find(R"(to "12345". It was changed in server.properties)"), std::string::npos);
   EXPECT_TRUE(cluster.is_ready(1)) << "the signal does not end the broker";
 }
 
