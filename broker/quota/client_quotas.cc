@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <span>
 
 namespace quokka {
 namespace {
@@ -11,7 +12,8 @@ constexpr Duration kThrottleMax = Duration::seconds(3600);
 constexpr size_t kAccountsMax = 10000;  // per kind of quota
 constexpr size_t kClientsMax = 10000;   // entries in the lookup cache
 constexpr size_t kShownMax = 1000;
-constexpr std::string_view kNobody = "%";  // never a valid escaped name
+constexpr Duration kShownIdleMax = Duration::seconds(3600);  // as in Kafka
+constexpr std::string_view kNobody = "%";                    // never a valid escaped name
 constexpr std::string_view kDefault = znodes::kDefaultEntity;
 
 constexpr std::string_view kKeys[] = {"producer_byte_rate", "consumer_byte_rate",
@@ -128,6 +130,7 @@ ClientQuotas::Client ClientQuotas::search_accounts(const Name& who, MonoTime now
     if (at == accounts.end()) {
       if (accounts.size() >= kAccountsMax) make_room(accounts, now);
       const auto account = std::make_shared<QuotaAccount>(rules_of(static_cast<QuotaKind>(kind)));
+      (void)account->charge(0, now);  // a new account does not count as idle
       at = accounts
                .emplace(
                    OwnedName{std::string(found->account.user), std::string(found->account.client)},
@@ -155,21 +158,16 @@ void ClientQuotas::make_room(ByName<AccountPtr>& accounts, MonoTime now) {
 }
 
 std::vector<std::pair<ClientQuotas::OwnedName, ClientQuotas::AccountPtr>> ClientQuotas::accounts_of(
-    size_t kind, size_t most) const {
-  std::vector<std::pair<OwnedName, AccountPtr>> some;
+    size_t kind) const {
   MutexLock lock(mutex_);
-  for (const auto& each : accounts_[kind]) {
-    if (some.size() == most) break;
-    some.emplace_back(each);
-  }
-  return some;
+  return {accounts_[kind].begin(), accounts_[kind].end()};
 }
 
 std::vector<ClientQuotas::Throttled> ClientQuotas::throttled(MonoTime now) {
   std::vector<Throttled> found;
   if (!any()) return found;
   for (size_t kind = 0; kind < kKinds; ++kind) {
-    for (const auto& [name, account] : accounts_of(kind, kAccountsMax)) {
+    for (const auto& [name, account] : accounts_of(kind)) {
       const QuotaAccount::Use use = account->use(now);
       if (use.throttled > Duration())
         found.push_back({static_cast<QuotaKind>(kind), name.user, name.client, use});
@@ -183,16 +181,25 @@ void ClientQuotas::collect(MetricSink& sink, MonoTime now) {
                                            "kafka_server_Request",
                                            "kafka_server_ControllerMutation"};
   for (size_t kind = 0; kind < kKinds; ++kind) {
-    for (const auto& [name, account] : accounts_of(kind, kShownMax)) {
-      const Labels labels{{"user", name.user}, {"client_id", name.client}};
+    std::vector<std::pair<OwnedName, QuotaAccount::Use>> shown;
+    for (auto& [name, account] : accounts_of(kind)) {
       const QuotaAccount::Use use = account->use(now);
+      if (use.idle < kShownIdleMax) shown.emplace_back(std::move(name), use);
+    }
+    // If there are too many clients, the throttled and then the busiest ones are reported.
+    std::ranges::sort(shown, std::greater(), [](const auto& each) {
+      return std::pair(each.second.throttled.us, each.second.measured_per_second);
+    });
+    for (const auto& [name, use] : std::span(shown).first(std::min(shown.size(), kShownMax))) {
+      const Labels labels{{"user", name.user}, {"client_id", name.client}};
       switch (static_cast<QuotaKind>(kind)) {
         case QuotaKind::produce:
         case QuotaKind::fetch:
-          sink.gauge(families[kind], "byte-rate", labels, use.per_second);
+          sink.gauge(families[kind], "byte-rate", labels, use.measured_per_second);
           break;
         case QuotaKind::request:
-          sink.gauge(families[kind], "request-time", labels, use.per_second / kMicrosPerPercent);
+          sink.gauge(families[kind], "request-time", labels,
+                     use.measured_per_second / kMicrosPerPercent);
           break;
         case QuotaKind::mutation:
           sink.gauge(families[kind], "tokens", labels, use.left);

@@ -146,8 +146,7 @@ class ClientQuotas {
   AccountPtr find_account(QuotaKind kind, const Name& who, MonoTime now) EXCLUDES(mutex_);
   Client search_accounts(const Name& who, MonoTime now) EXCLUDES(mutex_);
   std::optional<Found> find_limit(size_t kind, const Name& who) const REQUIRES(mutex_);
-  std::vector<std::pair<OwnedName, AccountPtr>> accounts_of(size_t kind, size_t most) const
-      EXCLUDES(mutex_);
+  std::vector<std::pair<OwnedName, AccountPtr>> accounts_of(size_t kind) const EXCLUDES(mutex_);
   void make_room(ByName<AccountPtr>& accounts, MonoTime now) REQUIRES(mutex_);
   QuotaAccount::Rules rules_of(QuotaKind kind) const;
 

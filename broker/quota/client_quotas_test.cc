@@ -119,6 +119,29 @@ TEST_F(ClientQuotasTest, NewClientIdsAllTheTimeTakeLittleMemory) {
   EXPECT_LE(counter.series, 2'000);
 }
 
+TEST_F(ClientQuotasTest, MetricsShowTheRateOfAClientBelowItsQuotaUntilItHasLeft) {
+  set({{"client-id", "c"}}, {{"producer_byte_rate", "1000000"}});
+  for (int second = 0; second < 30; ++second) {
+    (void)quotas_.charge(QuotaKind::produce, "u", "c", 500, now_);
+    now_ = now_ + Duration::seconds(1);
+  }
+  Registry registry;
+  registry.collect([this](MetricSink& sink) { quotas_.collect(sink, now_); });
+  EXPECT_NE(registry.render().find(R"("byte-rate",user="",client_id="c"} 500)"), std::string::npos)
+      << registry.render();
+  now_ = now_ + Duration::seconds(3600);
+  EXPECT_EQ(registry.render(), "");
+}
+
+TEST_F(ClientQuotasTest, MetricsShowAThrottledClientAmongManyOthers) {
+  set({{"client-id", std::nullopt}}, {{"producer_byte_rate", "1000"}});
+  for (int i = 0; i < 9000; ++i)
+    (void)quotas_.charge(QuotaKind::produce, "u", std::to_string(i), i == 4567 ? 20'000 : 1, now_);
+  Registry registry;
+  registry.collect([this](MetricSink& sink) { quotas_.collect(sink, now_); });
+  EXPECT_NE(registry.render().find(R"(client_id="4567")"), std::string::npos);
+}
+
 TEST_F(ClientQuotasTest, TimeIsAShareOfAThread) {
   set({{"client-id", "c"}}, {{"request_percentage", "50.0"}});
   EXPECT_EQ(quotas_.charge(QuotaKind::request, "u", "c", 5'000'000, now_), Duration());

@@ -14,6 +14,24 @@ double QuotaAccount::taken_at(MonoTime now) const {
   return std::max(0.0, taken_ - limit_ * seconds_of(now - counted_at_));
 }
 
+void QuotaAccount::measure(int64_t amount, MonoTime now) {
+  if (const Duration age = now - window_began_; age >= rules_.window) {
+    const bool is_next = age < rules_.window + rules_.window;
+    in_previous_window_ = is_next ? in_window_ : 0;
+    in_window_ = 0;
+    window_began_ = is_next ? window_began_ + rules_.window : now;
+  }
+  in_window_ += static_cast<double>(amount);
+}
+
+// Each of the two windows counts with the share that overlaps the window which ends now.
+double QuotaAccount::measured_rate(MonoTime now) const {
+  const double window = seconds_of(rules_.window), age = seconds_of(now - window_began_) / window;
+  return (in_previous_window_ * std::clamp(1 - age, 0.0, 1.0) +
+          in_window_ * std::clamp(2 - age, 0.0, 1.0)) /
+         window;
+}
+
 double QuotaAccount::allowed() const { return limit_ * seconds_of(rules_.window); }
 
 void QuotaAccount::set_limit(double limit) {
@@ -25,6 +43,7 @@ Duration QuotaAccount::charge(int64_t amount, MonoTime now) {
   MutexLock lock(mutex_);
   taken_ = taken_at(now) + static_cast<double>(amount);
   counted_at_ = now;
+  measure(amount, now);
   return throttle(taken_ - allowed(), now);
 }
 
@@ -34,6 +53,7 @@ Duration QuotaAccount::charge_if_within(int64_t amount, MonoTime now) {
   if (taken > allowed()) return throttle(taken - allowed(), now);
   taken_ = taken + static_cast<double>(amount);
   counted_at_ = now;
+  measure(amount, now);
   return {};
 }
 
@@ -58,8 +78,12 @@ int64_t QuotaAccount::left(MonoTime now) const {
 QuotaAccount::Use QuotaAccount::use(MonoTime now) const {
   MutexLock lock(mutex_);
   const double taken = taken_at(now);
-  return {taken / seconds_of(rules_.window), allowed() - taken,
-          std::max(Duration(), throttled_until_ - now), limit_};
+  return {taken / seconds_of(rules_.window),
+          allowed() - taken,
+          std::max(Duration(), throttled_until_ - now),
+          limit_,
+          measured_rate(now),
+          now - counted_at_};
 }
 
 }  // namespace quokka

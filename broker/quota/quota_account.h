@@ -33,15 +33,20 @@ class QuotaAccount {
   int64_t left(MonoTime now) const EXCLUDES(mutex_);
 
   struct Use {
-    double per_second;   // averaged over the window
+    double per_second;   // the content of the bucket, divided by the window
     double left;         // see left()
     Duration throttled;  // the remaining throttle time
     double limit;        // the quota per second
+    // The measured usage in the last window. A client below its quota has an almost empty bucket.
+    double measured_per_second;
+    Duration idle;  // the time since the last charge
   };
   Use use(MonoTime now) const EXCLUDES(mutex_);
 
  private:
   double taken_at(MonoTime now) const REQUIRES(mutex_);
+  void measure(int64_t amount, MonoTime now) REQUIRES(mutex_);
+  double measured_rate(MonoTime now) const REQUIRES(mutex_);
   double allowed() const REQUIRES(mutex_);
   Duration throttle(double above, MonoTime now) REQUIRES(mutex_);
 
@@ -51,6 +56,10 @@ class QuotaAccount {
   double taken_ GUARDED_BY(mutex_) = 0;  // at counted_at_
   MonoTime counted_at_ GUARDED_BY(mutex_){};
   MonoTime throttled_until_ GUARDED_BY(mutex_){};
+  // The usage in the window that began at window_began_, and in the one before it.
+  MonoTime window_began_ GUARDED_BY(mutex_){};
+  double in_window_ GUARDED_BY(mutex_) = 0;
+  double in_previous_window_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quokka
