@@ -1,9 +1,21 @@
 #include "broker/admin/metrics_page.h"
 
+#include <optional>
+
 #include "broker/metrics/jmx_names.h"
 #include "broker/metrics/process_metrics.h"
 
 namespace quokka {
+namespace {
+
+std::optional<ExporterRules> exporter_rules_named(std::string_view names) {
+  if (names == "jmx") return ExporterRules::example;
+  if (names == "strimzi") return ExporterRules::strimzi;
+  if (names == "confluent") return ExporterRules::confluent;
+  return std::nullopt;
+}
+
+}  // namespace
 
 AdminAnswer metrics_page(const Registry& metrics, const std::string& query) {
   constexpr std::string_view kNames = "names=";
@@ -13,11 +25,13 @@ AdminAnswer metrics_page(const Registry& metrics, const std::string& query) {
     if (parameter.starts_with(kNames)) names = parameter.substr(kNames.size());
     rest.remove_prefix(std::min(parameter.size() + 1, rest.size()));
   }
-  if (!names.empty() && names != "jmx")
-    return {.status = 400,
-            .body = "names is jmx, or left out for the names of the documentation\n"};
+  const std::optional<ExporterRules> rules = exporter_rules_named(names);
+  if (!names.empty() && !rules)
+    return {
+        .status = 400,
+        .body = "names must be jmx, strimzi or confluent, or be omitted for the default names\n"};
   std::string text = metrics.render();
-  if (!names.empty()) text = in_jmx_names(text);
+  if (rules) text = in_jmx_names(text, *rules);
   return {.status = 200,
           .content_type = "text/plain; version=0.0.4; charset=utf-8",
           .body = std::move(text += render_process_metrics())};

@@ -8,8 +8,9 @@
 
 namespace quokka {
 
-// With names=jmx in `query`, the metrics are renamed as jmx_names.h describes. Other values of
-// `names` are rejected, and other parameters are ignored.
+// With names=jmx, names=strimzi or names=confluent in `query`, the metrics are renamed as
+// exporter_rules.h describes. Other values of `names` are rejected, and other parameters are
+// ignored.
 AdminAnswer metrics_page(const Registry& metrics, const std::string& query);
 
 }  // namespace quokka

@@ -12,7 +12,7 @@ TEST(MetricsPage, TheQueryChoosesTheNames) {
                     jmx = "\nkafka_server_replicamanager_leadercount 3\n";
   for (const char* query : {"", "names=", "debug=1"})
     EXPECT_NE(metrics_page(registry, query).body.find(documented), std::string::npos) << query;
-  for (const char* query : {"names=jmx", "debug=1&names=jmx"})
+  for (const char* query : {"names=jmx", "debug=1&names=jmx", "names=strimzi", "names=confluent"})
     EXPECT_NE(metrics_page(registry, query).body.find(jmx), std::string::npos) << query;
   EXPECT_NE(metrics_page(registry, "names=jmx").body.find("\nprocess_open_fds "),
             std::string::npos);

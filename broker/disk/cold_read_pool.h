@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 
 #include "protocol/base/loop.h"
@@ -26,8 +27,10 @@ class ColdReadPool {
   [[nodiscard]] bool try_run(Task read) {
     if (pending_.fetch_add(1) >= pending_max_) {
       pending_.fetch_sub(1);
+      ++rejected_;
       return false;
     }
+    ++accepted_;
     threads_.run([this, read = std::move(read)]() mutable {
       read();
       pending_.fetch_sub(1);
@@ -35,10 +38,17 @@ class ColdReadPool {
     return true;
   }
 
+  // For metrics: the reads that are queued or running now, and the totals since the start.
+  size_t pending() const { return pending_; }
+  uint64_t accepted() const { return accepted_; }
+  uint64_t rejected() const { return rejected_; }
+
  private:
   Pool& threads_;
   const size_t pending_max_;
   std::atomic<size_t> pending_{0};
+  std::atomic<uint64_t> accepted_{0};
+  std::atomic<uint64_t> rejected_{0};
 };
 
 }  // namespace quokka

@@ -182,6 +182,11 @@ size_t FetchSessions::partitions() const {
   return partitions_;
 }
 
+uint64_t FetchSessions::evictions() const {
+  MutexLock lock(mutex_);
+  return evictions_;
+}
+
 bool FetchSessions::has_room(size_t partitions) const {
   return sessions_.size() < settings_.sessions_max && partitions_ + partitions <= settings_.partitions_max;
 }
@@ -197,7 +202,9 @@ bool FetchSessions::make_room(const Request& request, MonoTime now) {
     const bool settled = now - candidate.created_ > settings_.idle_before_eviction;
     const bool worth_less = (!candidate.privileged_ && request.from_follower) ||
                             (candidate.privileged_ == request.from_follower && settled && candidate.cached_size_ < wanted);
-    if (idle || worth_less) remove(id);
+    if (!idle && !worth_less) continue;
+    remove(id);
+    ++evictions_;
   }
   return has_room(wanted);
 }

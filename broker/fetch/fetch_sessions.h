@@ -83,6 +83,8 @@ class FetchSessions {
   size_t size() const;
   // Of all sessions together.
   size_t partitions() const;
+  // The number of sessions that were removed to make room for others.
+  uint64_t evictions() const;
 
  private:
   FetchSessionPtr create(const Request& request, MonoTime now) EXCLUDES(mutex_);
@@ -98,6 +100,7 @@ class FetchSessions {
   std::unordered_map<int32_t, FetchSessionPtr> sessions_ GUARDED_BY(mutex_);
   std::map<std::pair<MonoTime, int32_t>, int32_t> by_last_use_ GUARDED_BY(mutex_);
   size_t partitions_ GUARDED_BY(mutex_) = 0;
+  uint64_t evictions_ GUARDED_BY(mutex_) = 0;
 };
 
 // The partitions of one client. A client with one request in flight is the rule, but nothing breaks with more.

@@ -62,6 +62,27 @@ int place_in_answer(ErrorCode missing) {
   return missing == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION ? 2 : 0;
 }
 
+// As in Kafka, errors that only send the client to another broker or offset are no failed fetches. Unlike there, a storage error is one.
+bool is_failed_fetch(ErrorCode error) {
+  constexpr ErrorCode kExpected[] = {ErrorCode::NONE,
+                                     ErrorCode::NOT_LEADER_OR_FOLLOWER,
+                                     ErrorCode::FENCED_LEADER_EPOCH,
+                                     ErrorCode::UNKNOWN_LEADER_EPOCH,
+                                     ErrorCode::REPLICA_NOT_AVAILABLE,
+                                     ErrorCode::INCONSISTENT_TOPIC_ID,
+                                     ErrorCode::OFFSET_OUT_OF_RANGE,
+                                     ErrorCode::OFFSET_NOT_AVAILABLE};
+  return std::ranges::find(kExpected, error) == std::end(kExpected);
+}
+
+uint64_t count_records(Bytes batches) {
+  uint64_t records = 0;
+  BatchCursor cursor(batches);
+  while (const std::optional<BatchView> batch = cursor.next())
+    if (batch->is_v2()) records += static_cast<uint64_t>(std::max(0, batch->records_count()));
+  return records;
+}
+
 class FetchCall final : public FetchRequester, public std::enable_shared_from_this<FetchCall> {
  public:
   FetchCall(const Parts& parts, CallPtr call, Decoded<FetchRequest> decoded)
@@ -247,6 +268,7 @@ ErrorCode FetchCall::convert(const FetchWish& wish, const Partition& partition, 
   std::vector<uint8_t> converted;
   const ErrorCode error =
       convert_down(batches, version_ <= 1 ? 0 : 1, wish.fetch_offset, parts_.scratches.limits(), *scratch, converted).code();
+  if (!converted.empty()) parts_.traffic.on_fetch_converted(count_records(batches));
   records.buffer = std::make_unique<uint8_t[]>(converted.size());
   std::copy(converted.begin(), converted.end(), records.buffer.get());
   records.buffer_bytes = static_cast<int64_t>(converted.size());
@@ -316,7 +338,11 @@ void FetchCall::on_fetched(const FetchResult& result) {
     }
     if (fetched.is_unknown() || fetched.lookup_error == ErrorCode::TOPIC_AUTHORIZATION_FAILED)
       answer.aborted_transactions = Array<PartitionAnswer::AbortedTransaction>();
-    if (wish.topic && fetched.replica) parts_.traffic.on_fetched(*wish.topic, bytes, replica_.value >= 0);
+    // A replica in a failed log directory is not found any more, but its topic exists.
+    if (wish.topic && (fetched.replica || reading.error == ErrorCode::KAFKA_STORAGE_ERROR)) {
+      parts_.traffic.on_fetched(*wish.topic, bytes, replica_.value >= 0);
+      if (is_failed_fetch(reading.error)) parts_.traffic.on_fetch_failed(*wish.topic);
+    }
     if (wish.topic && (reading.error == ErrorCode::NOT_LEADER_OR_FOLLOWER || reading.error == ErrorCode::FENCED_LEADER_EPOCH))
       leaders.tell(*wish.topic, wish.partition, answer.current_leader);
     const std::string_view name = wish.topic ? std::string_view(*wish.topic) : std::string_view();

@@ -132,6 +132,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void fail(Outcome& outcome, ErrorCode error) {
     outcome.error = error;
     parts_.traffic.on_produce_failed(outcome.topic);
+    if (outcome.records && (error == ErrorCode::MESSAGE_TOO_LARGE || error == ErrorCode::RECORD_LIST_TOO_LARGE))
+      parts_.traffic.on_bytes_rejected(outcome.topic, outcome.records->size());
   }
   void on_committed(size_t index, ErrorCode error);
   void answer();
@@ -421,6 +423,7 @@ void Produce::append(size_t index, const ClusterView& view, Appends* appends) {
   }
   BatchToAppend batch = std::get<BatchToAppend>(std::move(validation));
   if (batch.is_empty()) return;
+  if (first && !first->is_v2()) parts_.traffic.on_produce_converted(static_cast<uint64_t>(std::max(0, batch.view().records_count())));
 
   Partition::OnCommitted committed;
   const bool for_sync = acks == 1 && permit->config->durable();

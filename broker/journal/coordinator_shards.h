@@ -113,6 +113,30 @@ class CoordinatorShards {
       done(error, std::move(all));
     });
   }
+  // `done` runs on any thread.
+  void loads(Function<void(CoordinatorLoads)> done) {
+    struct Gathered {
+      Mutex mutex;
+      CoordinatorLoads loads GUARDED_BY(mutex);
+    };
+    auto gathered = std::make_shared<Gathered>();
+    const auto gather = [gathered](Shard& shard) {
+      const ErrorCode readiness = shard.readiness();
+      const std::optional<Duration> took = shard.journal().recent_load();
+      MutexLock lock(gathered->mutex);
+      if (readiness == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) ++gathered->loads.loading;
+      if (readiness == ErrorCode::NONE) ++gathered->loads.active;
+      if (took) gathered->loads.recent.push_back(*took);
+    };
+    on_every(gather, [gathered, done = std::move(done)]() mutable {
+      CoordinatorLoads all;
+      {
+        MutexLock lock(gathered->mutex);
+        all = std::move(gathered->loads);
+      }
+      done(std::move(all));
+    });
+  }
   // `f(shard)` for every shard on its loop, ready or not; then `done` once, on any thread.
   template <class F>
   void on_every(F f, Task done) {

@@ -165,7 +165,8 @@ void Journal::finish_load(Offset log_end, Offset high_watermark) {
   phase_ = Phase::active;
   applied_end_ = log_end;
   committed_end_ = guard_on("A8") ? std::min(high_watermark, log_end) : log_end;
-  const Duration took = ports_.loop.now() - load_began_;
+  load_ended_ = ports_.loop.now();
+  const Duration took = load_ended_ - load_began_;
   if (records_loaded_ > 0)
     log_info("Finished loading {} as its coordinator: {} records in {} milliseconds for epoch {}", settings_.partition, records_loaded_,
              took.to_millis(), epoch_);
@@ -176,6 +177,11 @@ void Journal::finish_load(Offset log_end, Offset high_watermark) {
     }));
   }
   state_.on_loaded();
+}
+
+std::optional<Duration> Journal::recent_load() const {
+  if (phase_ != Phase::active || ports_.loop.now() - load_ended_ > CoordinatorLoads::kRecent) return std::nullopt;
+  return load_ended_ - load_began_;
 }
 
 void Journal::retry_load(const Error& error) {

@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/journal/coordinator_loads.h"
 #include "broker/journal/journal_log.h"
 #include "protocol/base/loop.h"
 #include "protocol/records/compression.h"
@@ -91,6 +92,8 @@ class Journal {
 
   Phase phase() const { return phase_; }
   LeaderEpoch epoch() const { return epoch_; }
+  // The duration of the load, if the journal is active and the load is recent.
+  std::optional<Duration> recent_load() const;
 
   // This broker leads the partition under `epoch`. While it leads already only the epoch changes: the log stayed its own.
   void lead(LeaderEpoch epoch);
@@ -154,6 +157,7 @@ class Journal {
   Offset applied_end_{0};
   Offset committed_end_{0};
   MonoTime load_began_;
+  MonoTime load_ended_;
   uint64_t records_loaded_ = 0;
 
   uint64_t next_number_ = 1;

@@ -1,5 +1,6 @@
 #include "broker/log/log_upkeep.h"
 
+#include "broker/metrics/registry.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -49,7 +50,9 @@ Result<Offset> LogUpkeep::flush(const PartitionLogPtr& log) {
       return Error{ErrorCode::KAFKA_STORAGE_ERROR, log->health()->reason()};
     return log->log->local().recovery_point();
   }
+  const MonoTime began = scheduler_.now();
   const Status status = begun->flush.run();
+  if (flush_times_ != nullptr) flush_times_->record(scheduler_.now() - began);
   const Offset recovery_point = end_flush(*std::move(begun), status);
   if (status) return recovery_point;
   report_failures();

@@ -19,6 +19,8 @@
 
 namespace quokka {
 
+class Timing;
+
 class LogUpkeep {
  public:
   enum class RecoveryPoints { with_flush, by_timer };  // when their checkpoint is written
@@ -38,6 +40,10 @@ class LogUpkeep {
   void set_on_offline(Function<void(const FailedDirectory&)> on_offline) {
     on_offline_ = std::move(on_offline);
   }
+
+  // Called before any log is loaded. `times` gets the duration of each flush of a single log, and
+  // must outlive this object.
+  void time_flushes(Timing& times) { flush_times_ = &times; }
 
   // --- Any thread.
   // Flushes the log on the pool.
@@ -95,6 +101,7 @@ class LogUpkeep {
   std::deque<LogDirectory>& directories_;
   LogTable& logs_;
   const RecoveryPoints recovery_points_;
+  Timing* flush_times_ = nullptr;
   Function<void(const FailedDirectory&)> on_offline_;  // only the loop accesses it
 };
 

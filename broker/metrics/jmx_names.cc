@@ -1,7 +1,5 @@
 #include "broker/metrics/jmx_names.h"
 
-#include <array>
-#include <cctype>
 #include <map>
 #include <utility>
 #include <vector>
@@ -9,69 +7,7 @@
 namespace quokka {
 namespace {
 
-constexpr std::string_view kPercentile = "thPercentile", kPercent = "Percent",
-                           kPerSecond = "PerSec", kNameLabel = "{name=\"";
-
-struct JmxName {
-  std::string metric;
-  std::string label;  // added to the labels of the series
-  std::string_view type;
-};
-
-// Applies the exporter's lowercaseOutputName option, and its replacement of characters that
-// Prometheus does not allow.
-std::string as_metric_name(std::string_view text) {
-  std::string out;
-  for (const char c : text)
-    out += std::isalnum(static_cast<unsigned char>(c))
-               ? static_cast<char>(std::tolower(static_cast<unsigned char>(c)))
-               : '_';
-  return out;
-}
-
-// Returns the quota type if `family` holds client quota metrics. In Kafka, the `name` label of
-// these metrics is a JMX attribute, and the exporter turns the quota type into a label.
-std::string_view quota_kind(std::string_view family) {
-  constexpr std::string_view kServer = "kafka_server_";
-  constexpr std::array<std::string_view, 4> kKinds{"Produce", "Fetch", "Request",
-                                                   "ControllerMutation"};
-  if (!family.starts_with(kServer)) return {};
-  family.remove_prefix(kServer.size());
-  for (const std::string_view kind : kKinds)
-    if (kind == family) return kind;
-  return {};
-}
-
-// Returns an empty list for attributes that the exporter omits.
-std::vector<JmxName> jmx_names(std::string_view family, std::string_view attribute,
-                               std::string_view name) {
-  const std::string prefix = std::string(family) + "_";
-  // Versions of the rules differ in whether "_" precedes "percent", and both names are in use.
-  const auto with_percent_set_off = [&] {
-    return as_metric_name(prefix + std::string(name.substr(0, name.size() - kPercent.size())) +
-                          "_percent");
-  };
-  const bool is_percent = name.ends_with(kPercent);
-  if (attribute == "Value") {
-    if (const std::string_view kind = quota_kind(family); !kind.empty())
-      return {{as_metric_name("kafka_server_quota_" + std::string(name)),
-               "resource=\"" + std::string(kind) + "\"", "gauge"}};
-    std::vector<JmxName> names{{as_metric_name(prefix + std::string(name)), "", "gauge"}};
-    if (is_percent) names.push_back({with_percent_set_off(), "", "gauge"});
-    return names;
-  }
-  if (attribute == "OneMinuteRate" && is_percent) return {{with_percent_set_off(), "", "gauge"}};
-  if (attribute == "Count") {
-    const size_t per_second = name.find(kPerSecond);
-    if (per_second == std::string_view::npos)
-      return {{as_metric_name(prefix + std::string(name) + "_count"), "", "counter"}};
-    return {{as_metric_name(prefix + std::string(name.substr(0, per_second)) + "_total"), "",
-             "counter"}};
-  }
-  if (!attribute.ends_with(kPercentile)) return {};
-  const std::string digits(attribute.substr(0, attribute.size() - kPercentile.size()));
-  return {{as_metric_name(prefix + std::string(name)), "quantile=\"0." + digits + "\"", "gauge"}};
-}
+constexpr std::string_view kNameLabel = "{name=\"";
 
 // Consecutive samples with the same metric and `name` label, and the replacement for that prefix.
 struct Run {
@@ -80,6 +16,8 @@ struct Run {
   std::string before_labels;   // the replacement: `metric{` or `metric{label,`
   std::string without_labels;  // the same if no label follows: `metric` or `metric{label`
   bool has_label;
+  std::string_view name;  // the value of the `name` label
+  bool renames_labels;
 };
 
 struct Metric {
@@ -92,12 +30,30 @@ std::string_view line_at(std::string_view text, size_t begin) {
   return text.substr(begin, end == std::string_view::npos ? end : end + 1 - begin);
 }
 
-void append_run(std::string& out, const Run& run) {
+// `rest` is the end of a sample, `,label="value",label="value"} value`, with any number of labels.
+std::string with_exported_labels(ExporterRules rules, std::string_view name,
+                                 std::string_view rest) {
+  std::string out;
+  while (rest.front() == ',') {
+    const size_t equals = rest.find('=');
+    size_t quote = equals + 2;
+    while (rest[quote] != '"') quote += rest[quote] == '\\' ? 2U : 1U;
+    out.append(1, ',')
+        .append(exported_label(rules, name, rest.substr(1, equals - 1)))
+        .append(rest.substr(equals, quote + 1 - equals));
+    rest.remove_prefix(quote + 1);
+  }
+  return out.append(rest);
+}
+
+void append_run(std::string& out, ExporterRules rules, const Run& run) {
+  std::string renamed;
   for (size_t at = 0; at < run.lines.size();) {
     std::string_view line = line_at(run.lines, at);
     at += line.size();
     // The rest of the line is `,labels} value` or `} value`.
     line.remove_prefix(run.head);
+    if (run.renames_labels) line = renamed = with_exported_labels(rules, run.name, line);
     const bool labelled = line.front() == ',';
     out.append(labelled ? run.before_labels : run.without_labels)
         .append(line.substr(labelled || !run.has_label ? 1 : 0));
@@ -108,7 +64,7 @@ void append_run(std::string& out, const Run& run) {
 // samples with the same new name may be scattered in the input.
 class Renamer {
  public:
-  explicit Renamer(std::string_view rendered) : rendered_(rendered) {
+  Renamer(std::string_view rendered, ExporterRules rules) : rendered_(rendered), rules_(rules) {
     for (size_t at = 0; at < rendered.size();) at += take(at);
   }
 
@@ -117,7 +73,7 @@ class Renamer {
     out.reserve(rendered_.size());
     for (const auto& [name, metric] : metrics_) {
       out += metric.heading;
-      for (const Run& run : metric.runs) append_run(out, run);
+      for (const Run& run : metric.runs) append_run(out, rules_, run);
     }
     return out += unchanged_;
   }
@@ -137,8 +93,13 @@ class Renamer {
     const std::string_view head = line.substr(0, line.find('"', name) + 1);
     size_t end = at + line.size();
     while (rendered_.substr(end).starts_with(head)) end += line_at(rendered_, end).size();
-    add_run(line.substr(0, open), head.substr(name, head.size() - name - 1),
-            {rendered_.substr(at, end - at), head.size(), {}, {}, false});
+    const std::string_view name_value = head.substr(name, head.size() - name - 1);
+    // The first sample decides for the run, so that the labels of partitions are not parsed.
+    const std::string_view rest = line.substr(head.size());
+    const bool renames_labels = with_exported_labels(rules_, name_value, rest) != rest;
+    add_run(
+        line.substr(0, open),
+        {rendered_.substr(at, end - at), head.size(), {}, {}, false, name_value, renames_labels});
     return end - at;
   }
 
@@ -160,10 +121,10 @@ class Renamer {
     }
   }
 
-  void add_run(std::string_view metric, std::string_view name, Run run) {
+  void add_run(std::string_view metric, Run run) {
     const size_t attribute = metric.rfind('_');
-    for (const JmxName& each :
-         jmx_names(metric.substr(0, attribute), metric.substr(attribute + 1), name)) {
+    for (const ExportedName& each : exported_names(rules_, metric.substr(0, attribute),
+                                                   metric.substr(attribute + 1), run.name)) {
       Metric& renamed = metrics_[each.metric];
       if (renamed.runs.empty()) {
         if (!help_.empty())
@@ -183,6 +144,7 @@ class Renamer {
   }
 
   const std::string_view rendered_;
+  const ExporterRules rules_;
   std::map<std::string, Metric> metrics_;  // by the new name
   std::string unchanged_;
   std::string heading_;    // the current family's HELP and TYPE lines, until they are written
@@ -191,6 +153,8 @@ class Renamer {
 
 }  // namespace
 
-std::string in_jmx_names(std::string_view rendered) { return Renamer(rendered).text(); }
+std::string in_jmx_names(std::string_view rendered, ExporterRules rules) {
+  return Renamer(rendered, rules).text();
+}
 
 }  // namespace quokka

@@ -5,12 +5,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <fstream>
 #include <optional>
 #include <sstream>
 #include <utility>
 
+#include "broker/metrics/registry.h"
 #include "protocol/base/version.h"
 
 namespace quokka {
@@ -59,6 +61,8 @@ Descriptors descriptors(const std::string& root) {
   constexpr rlim_t kLargest = INT64_MAX;  // instead of RLIM_INFINITY
   if (getrlimit(RLIMIT_NOFILE, &files) == 0) found.allowed = static_cast<int64_t>(std::min(files.rlim_cur, kLargest));
   DIR* folder = opendir((root + "/proc/self/fd").c_str());
+  // The count must not disappear when it reaches the limit.
+  if (folder == nullptr && errno == EMFILE) found.open = found.allowed;
   if (folder == nullptr) return found;
   int64_t count = 0;
   while (dirent* entry = readdir(folder))
@@ -66,6 +70,16 @@ Descriptors descriptors(const std::string& root) {
   closedir(folder);
   found.open = std::max<int64_t>(0, count - 1);  // not the one that lists them
   return found;
+}
+
+void collect_disk_bytes(MetricSink& sink, const std::string& root) {
+  std::ifstream io(root + "/proc/self/io");
+  std::string key;
+  double bytes = 0;
+  while (io >> key >> bytes) {
+    if (key == "read_bytes:") sink.gauge("kafka_server_KafkaServer", "linux-disk-read-bytes", {}, bytes);
+    if (key == "write_bytes:") sink.gauge("kafka_server_KafkaServer", "linux-disk-write-bytes", {}, bytes);
+  }
 }
 
 std::string render_process_metrics(const std::string& root) {

@@ -7,8 +7,13 @@
 
 namespace quokka {
 
+class MetricSink;
+
 // Lines in Prometheus' text format, read from /proc/self now; what cannot be read is left out. `root` stands before /proc, for tests.
 std::string render_process_metrics(const std::string& root = "");
+
+// Reports the bytes that this process has read from disks and written to them, under Kafka's names, unless /proc/self/io cannot be read.
+void collect_disk_bytes(MetricSink& sink, const std::string& root = "");
 
 struct CpuAndMemory {
   double cpu_seconds = 0;     // since the start, user and system

@@ -323,8 +323,13 @@ std::string Registry::render() const {
   }
   for (const Sample& sample : reads) sink.gauge_of_text(sample.family, sample.labels, (*sample.read)());
   for (const auto& collector : collectors) (*collector)(sink);
+  // The page can have tens of megabytes, so it is allocated once.
+  constexpr size_t kHeadingBytesMax = 512;
+  size_t bytes = out.size();
+  for (const auto& [metric, lines] : sink.metrics) bytes += kHeadingBytesMax + lines.size();
+  out.reserve(bytes);
   for (const auto& [metric, lines] : sink.metrics) {
-    append_heading(out, metric.first, metric.second, "gauge");
+    append_heading(out, metric.first, metric.second, metric.second == "Count" ? "counter" : "gauge");
     out += lines;
   }
   return out;

@@ -20,7 +20,12 @@ namespace quokka {
 // Any thread.
 class Traffic {
  public:
-  explicit Traffic(Registry& registry) : registry_(registry), all_(meters({})), history_(registry) {}
+  explicit Traffic(Registry& registry)
+      : registry_(registry),
+        all_(meters({})),
+        produce_conversions_(registry.meter(kFamily, "ProduceMessageConversionsPerSec")),
+        fetch_conversions_(registry.meter(kFamily, "FetchMessageConversionsPerSec")),
+        history_(registry) {}
 
   MetricHistory& history() { return history_; }
 
@@ -53,7 +58,21 @@ class Traffic {
     });
   }
   void on_produce_failed(std::string_view topic) {
-    mark(topic, [](const Meters& m) { m.failed_produce->mark(); });
+    mark(topic, [](const Meters& m) {
+      m.requests_produce->mark();
+      m.failed_produce->mark();
+    });
+  }
+  // The batch exceeds max.message.bytes or segment.bytes.
+  void on_bytes_rejected(std::string_view topic, uint64_t bytes) {
+    mark(topic, [&](const Meters& m) { m.bytes_rejected->mark(bytes); });
+  }
+  // Records were converted from or to the message formats that precede Kafka 0.11.
+  void on_produce_converted(uint64_t records) { produce_conversions_.mark(records); }
+  void on_fetch_converted(uint64_t records) { fetch_conversions_.mark(records); }
+  // In addition to on_fetched().
+  void on_fetch_failed(std::string_view topic) {
+    mark(topic, [](const Meters& m) { m.failed_fetch->mark(); });
   }
   void on_fetched(std::string_view topic, uint64_t bytes, bool by_follower) {
     mark(topic, [&](const Meters& m) {
@@ -83,7 +102,7 @@ class Traffic {
 
  private:
   struct Meters {
-    Meter *messages_in, *bytes_in, *bytes_out, *replication_out, *requests_produce, *requests_fetch, *failed_produce;
+    Meter *messages_in, *bytes_in, *bytes_out, *replication_out, *requests_produce, *requests_fetch, *failed_produce, *failed_fetch, *bytes_rejected;
   };
   static constexpr const char* kFamily = "kafka_server_BrokerTopicMetrics";
   static constexpr std::pair<const char*, Meter* Meters::*> kMeters[] = {{"MessagesInPerSec", &Meters::messages_in},
@@ -92,7 +111,9 @@ class Traffic {
                                                                          {"ReplicationBytesOutPerSec", &Meters::replication_out},
                                                                          {"TotalProduceRequestsPerSec", &Meters::requests_produce},
                                                                          {"TotalFetchRequestsPerSec", &Meters::requests_fetch},
-                                                                         {"FailedProduceRequestsPerSec", &Meters::failed_produce}};
+                                                                         {"FailedProduceRequestsPerSec", &Meters::failed_produce},
+                                                                         {"FailedFetchRequestsPerSec", &Meters::failed_fetch},
+                                                                         {"BytesRejectedPerSec", &Meters::bytes_rejected}};
 
   Meters meters(const Labels& labels) {
     Meters made{};
@@ -119,6 +140,8 @@ class Traffic {
 
   Registry& registry_;
   const Meters all_;
+  Meter& produce_conversions_;
+  Meter& fetch_conversions_;
   MetricHistory history_;
   Mutex mutex_;
   std::map<std::string, Meters, std::less<>> topics_ GUARDED_BY(mutex_);

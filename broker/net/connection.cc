@@ -38,7 +38,9 @@ Connection::Connection(Lane& lane, Accepted accepted)
       authentication_(std::move(accepted.authentication)),
       accepted_at_(lane.loop.now()),
       last_active_(lane.loop.now()),
-      writer_(*transport_) {}
+      writer_(*transport_) {
+  lane_.server.connections->on_opened(peer_->listener, accepted_at_);
+}
 
 Connection::~Connection() = default;
 
@@ -51,6 +53,7 @@ void Connection::close(const std::string& why) {
   state_.on_closed();
   log_debug("Connection from {} closed: {}", name(), why);
   auto self = shared_from_this();
+  lane_.server.connections->on_closed(peer_->listener, software_, lane_.loop.now());
   transport_->close();
   tell_parked(Departure::closed);
   slots_.clear();
@@ -237,6 +240,7 @@ void Connection::on_failed_read(int error) {
   const std::string problem = transport_->problem();
   if (problem.empty()) return close(strerror(error));
   if (is_first_frame_) {
+    lane_.server.connections->on_authentication_failed(peer_->listener);
     log_warn_every_for(peer_->address, kLogInterval, "Failed authentication with {} on listener {} (SSL handshake failed): {}", peer_->address,
                        peer_->listener, problem);
     lane_.server.note_refusal({peer_->address, "", "", "Its TLS handshake on listener " + peer_->listener + " failed: " + problem + ".", ""});
@@ -506,6 +510,10 @@ void Connection::depart() {
     Slot slot = std::move(slots_.front());
     slots_.pop_front();
     Exchange& exchange = *slot.exchange;
+    exchange.times.dequeued = lane_.loop.now();
+    if (exchange.head.api_key == static_cast<int16_t>(ApiKey::API_VERSIONS))
+      software_ = lane_.server.connections->on_software_named(peer_->listener, software_, ClientSoftware::of(*peer_));
+    lane_.response_meters.on_response(exchange.head.api_key, slot.outcome->response.body.error_counts());
     if (exchange.throttle > Duration()) {
       lane_.meters.on_throttled();
       mute(exchange.throttle);
@@ -590,6 +598,7 @@ void Connection::on_sent() {
 
 void Connection::on_all_sent() {
   if (state_.is_closing()) {
+    if (authentication_ && !authentication_->is_complete()) lane_.server.connections->on_authentication_failed(peer_->listener);
     lane_.server.note_refusal({peer_->address, peer_->principal, "", "Its connection was closed: " + close_reason_ + ".", ""});
     close(close_reason_);
   } else if (order_.size() == 0 && !state_.reads_requests()) {
@@ -617,7 +626,8 @@ void Connection::mute(Duration duration) {
 void Connection::forget(const Exchange& exchange) {
   request_bytes_ -= exchange.frame.capacity();
   RequestTimes times = exchange.times;
-  times.sent = last_active_ < times.answered ? times.answered : last_active_;
+  times.sent = std::max(last_active_, times.dequeued);
+  lane_.response_meters.on_request(exchange.head.api_key, exchange.head.version, software_);
   lane_.meters.on_sent(exchange.head.api_key, exchange.follower, times, exchange.frame.size() + 4);
 }
 

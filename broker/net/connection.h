@@ -158,6 +158,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::unique_ptr<Authentication> authentication_;
   const MonoTime accepted_at_;
   std::shared_ptr<void> login_place_;
+  ClientSoftware software_;  // under which ConnectionMetrics counts this connection
 
   ConnectionState state_;
   std::string close_reason_;                // while state_.is_closing()

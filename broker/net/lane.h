@@ -8,9 +8,11 @@
 #include <utility>
 #include <vector>
 
+#include "broker/net/connection_metrics.h"
 #include "broker/net/event_loop.h"
 #include "broker/net/request_budget.h"
 #include "broker/net/request_meters.h"
+#include "broker/net/response_meters.h"
 #include "broker/net/server_settings.h"
 #include "broker/request/call.h"
 #include "broker/request/refusals.h"
@@ -30,6 +32,7 @@ struct ServerContext {
   Registry& metrics;
   std::shared_ptr<RequestBudget> budget;
   Refusals* refusals = nullptr;  // of Server::Ports
+  std::shared_ptr<ConnectionMetrics> connections = std::make_shared<ConnectionMetrics>();
 
   void note_refusal(Refusal refusal) const {
     if (refusals != nullptr) refusals->note(std::move(refusal));
@@ -54,12 +57,14 @@ class Lane {
   void drain(Task emptied);
   // Closes the connections that are left.
   void close_all(const std::string& why);
+  // Any thread. The share of the last minute in which the loop had nothing to do. A loop that is blocked uses no CPU, but is not idle.
+  double idle_share(MonoTime now) const;
 
   EventLoop& loop;
   const ServerContext& server;
   RequestMeters meters;
+  ResponseMeters response_meters;
   // Any thread. Measured about once a second.
-  std::atomic<double> idle{1};               // share of the last minute in which the loop had nothing to do
   std::atomic<size_t> requests_waiting{0};   // arrived, but no handler has them yet
   std::atomic<size_t> responses_waiting{0};  // not sent completely
   // All connections read into this buffer first, so that an idle connection needs none of its own.
@@ -77,7 +82,9 @@ class Lane {
   std::vector<std::shared_ptr<Connection>> connections_;
   Duration sweep_interval_;
   Task emptied_;
-  MonoTime measured_at_{};
+  // Only the loop writes these two.
+  std::atomic<double> idle_{1};
+  std::atomic<int64_t> measured_at_us_{0};
   int64_t cpu_measured_us_ = 0;
 };
 

@@ -140,6 +140,11 @@ void Listener::try_again_later(Socket& socket, Duration pause) {
   });
 }
 
+void Listener::pause_for_limit(Socket& socket, Duration pause) {
+  home_.server.connections->on_accept_paused(settings_.name, pause);
+  try_again_later(socket, pause);
+}
+
 bool Listener::has_room() const { return !limits_->is_full(settings_.name) && !logins_->is_full(settings_.name); }
 
 // Closes a connection that has not logged in, to make room for a new one. The old one may still be open for a moment when the new one is accepted.
@@ -165,10 +170,10 @@ void Listener::accept_some(Socket& socket) {
     if (!has_room()) {
       pollfd waiting{socket.acceptor.native_handle(), POLLIN, 0};
       if (::poll(&waiting, 1, 0) == 0) return wait(socket);
-      if (!make_room()) return try_again_later(socket, kRetry);
+      if (!make_room()) return pause_for_limit(socket, kRetry);
     }
     if (accepts_again_at_ > MonoTime())
-      if (const Duration pause = accepts_again_at_ - home_.loop.now(); pause > Duration()) return try_again_later(socket, pause);
+      if (const Duration pause = accepts_again_at_ - home_.loop.now(); pause > Duration()) return pause_for_limit(socket, pause);
     const int failed = accept_one(socket);
     if (failed == 0) continue;
     switch (judge_accept(failed)) {

@@ -54,6 +54,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   bool is_beyond_share(int fd) const;
   void warn_of_redirect(int fd, const std::string& client);
   void try_again_later(Socket& socket, Duration pause);
+  void pause_for_limit(Socket& socket, Duration pause);
 
   const ListenerSettings settings_;
   const ServerSettings& server_;

@@ -46,9 +46,11 @@ void PendingLogins::leave(std::list<Waiting>::iterator place) {
   left.splice(left.begin(), waiting_, place);
 }
 
-void PendingLogins::collect(MetricSink& sink) const {
+void PendingLogins::collect(MetricSink& sink, const std::vector<std::string>& listeners) const {
   MutexLock lock(mutex_);
-  for (const auto& [name, listener] : listeners_) {
+  for (const std::string& name : listeners) {
+    const auto found = listeners_.find(name);
+    const OfListener listener = found == listeners_.end() ? OfListener() : found->second;
     sink.gauge("kafka_server_socket_server_metrics", "unauthenticated-connection-count",
                {{"listener", name}}, static_cast<double>(listener.waiting));
     sink.gauge("kafka_server_socket_server_metrics", "unauthenticated-connections-closed",

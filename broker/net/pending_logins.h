@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/metrics/registry.h"
 #include "protocol/base/function.h"
@@ -37,7 +38,8 @@ class PendingLogins : public std::enable_shared_from_this<PendingLogins> {
   std::shared_ptr<void> add(const std::string& listener, std::string address, MonoTime now,
                             Function<void()> close) EXCLUDES(mutex_);
 
-  void collect(MetricSink& sink) const EXCLUDES(mutex_);
+  // Reports the secure listeners that are open now, also those without a connection so far.
+  void collect(MetricSink& sink, const std::vector<std::string>& listeners) const EXCLUDES(mutex_);
 
  private:
   struct Waiting {

@@ -5,16 +5,16 @@
 #include <array>
 #include <cstdint>
 #include <memory>
-#include <string>
+#include <string_view>
 
 #include "broker/metrics/registry.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
 
-// The life of a request: arrived, handed to its handler, handler returned, answered, sent.
+// The life of a request: arrived, handed to its handler, handler returned, answered, next in line to be sent, sent.
 struct RequestTimes {
-  MonoTime arrived, delivered, handled, answered, sent;
+  MonoTime arrived, delivered, handled, answered, dequeued, sent;
 };
 
 class RequestMeters {
@@ -29,7 +29,7 @@ class RequestMeters {
 
  private:
   struct Meters;
-  Meters& meters(size_t index, const std::string& request);
+  Meters& meters(size_t index, std::string_view request);
   static void record(Meters& meters, const RequestTimes& times, size_t request_bytes);
 
   static constexpr size_t kKeysMax = 128;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "broker/metrics/process_metrics.h"
 #include "broker/net/advertised_address.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_limits.h"
@@ -57,10 +58,11 @@ struct Server::Core {
   ~Core() { context.metrics.remove_collector(collector); }
 
   void collect(MetricSink& sink) EXCLUDES(mutex) {
+    const MonoTime now = loops.at(0).now();
     double idle = 0, requests = 0, responses = 0;
     const std::vector<Lane*> all = every_lane();
     for (const Lane* lane : all) {
-      idle += lane->idle / static_cast<double>(all.size());
+      idle += lane->idle_share(now) / static_cast<double>(all.size());
       requests += static_cast<double>(lane->requests_waiting);
       responses += static_cast<double>(lane->responses_waiting);
     }
@@ -69,8 +71,21 @@ struct Server::Core {
     sink.gauge("kafka_network_SocketServer", "NetworkProcessorAvgIdlePercent", {}, idle);
     sink.gauge("kafka_network_RequestChannel", "RequestQueueSize", {}, requests);
     sink.gauge("kafka_network_RequestChannel", "ResponseQueueSize", {}, responses);
-    limits->collect(sink, loops.at(0).now());
-    logins->collect(sink);
+    std::vector<std::string> names, secure_names;
+    {
+      MutexLock lock(mutex);
+      for (const auto& listener : listeners) {
+        const ListenerSettings& of = listener->settings();
+        if (std::ranges::count(names, of.name) > 0) continue;  // a listener may have an IPv4 and an IPv6 entry
+        names.push_back(of.name);
+        if (of.tls || of.sasl) secure_names.push_back(of.name);
+      }
+    }
+    limits->collect(sink, now);
+    logins->collect(sink, secure_names);
+    context.connections->collect(sink, names, now);
+    // The node cannot report these, because it also runs in the simulation, which has no process of its own.
+    collect_disk_bytes(sink);
   }
 
   std::vector<Lane*> every_lane() EXCLUDES(mutex) {

@@ -15,6 +15,27 @@ void ControllerMetrics::set(const ControllerCounts& counts) {
   counts_ = counts;
 }
 
+void ControllerMetrics::set_while_loading(ControllerCounts counts, const ClusterView& view) {
+  counts.active_brokers = view.brokers().size();
+  counts.topics = view.topic_count();
+  counts.partitions = view.partition_count();
+  view.for_each_topic([&](const TopicView& topic) {
+    for (const PartitionView& partition : topic.partitions) {
+      if (!view.is_live(partition.leader)) ++counts.offline_partitions;
+      if (!partition.replicas.empty() && partition.leader != partition.replicas.front()) ++counts.preferred_replica_imbalance;
+    }
+  });
+  set(counts);
+}
+
+void ControllerMetrics::set_without_session(ControllerCounts counts) {
+  {
+    MutexLock lock(mutex_);
+    counts.offline_partitions = counts_.offline_partitions;
+  }
+  set(counts);
+}
+
 void ControllerMetrics::collect(MetricSink& sink) const {
   MutexLock lock(mutex_);
   const auto show = [&sink](const char* name, size_t value) { sink.gauge("kafka_controller_KafkaController", name, {}, static_cast<double>(value)); };

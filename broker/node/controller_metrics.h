@@ -3,6 +3,7 @@
 
 #include "broker/metrics/registry.h"
 #include "coord/controller/core.h"
+#include "coord/view/cluster_view.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -18,6 +19,12 @@ class ControllerMetrics {
 
   // What the controller counts now. One caller at a time.
   void set(const ControllerCounts& counts);
+  // The next two replace set() while the controller's zeros would make an outage seem to be over.
+  // This broker was elected and is still reading ZooKeeper, so it counts from its last metadata.
+  void set_while_loading(ControllerCounts counts, const ClusterView& view);
+  // This broker has no ZooKeeper session, and there may be no controller at all. If it was the
+  // controller, it keeps its count of offline partitions.
+  void set_without_session(ControllerCounts counts);
   void on_brokers_dealt_with(Duration took) { elections_.record(took); }
 
  private:

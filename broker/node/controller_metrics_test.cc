@@ -31,6 +31,27 @@ TEST(ControllerMetrics, ShowsWhatTheControllerCounts) {
   }
 }
 
+TEST(ControllerMetrics, ANewControllerCountsFromItsMetadataWhileItLoads) {
+  ClusterUpdate update;
+  update.brokers.emplace_back().id = BrokerId(1);
+  TopicView& topic = update.topics.emplace_back();
+  topic.name = "t";
+  for (const int32_t leader : {1, 2, -1}) {
+    PartitionView partition;
+    partition.index = PartitionIndex(static_cast<int32_t>(topic.partitions.size()));
+    partition.leader = BrokerId(leader);
+    topic.partitions.push_back(partition);
+  }
+  ViewHolder view;
+  (void)view.apply(update);
+  Registry registry;
+  ControllerMetrics metrics(registry);
+  metrics.set_while_loading({}, *view.get());
+  const std::string page = registry.render();
+  EXPECT_NE(page.find("{name=\"OfflinePartitionsCount\"} 2\n"), std::string::npos) << page;
+  EXPECT_NE(page.find("{name=\"GlobalPartitionCount\"} 3\n"), std::string::npos) << page;
+}
+
 TEST(ControllerMetrics, WhoIsDeposedShowsZerosAndWhatItDid) {
   Registry registry;
   ControllerMetrics metrics(registry);

@@ -2,6 +2,7 @@
 
 #include "broker/config/protocol_version.h"
 #include "broker/replica/replica_table.h"
+#include "coord/session/zookeeper_session.h"
 #include "protocol/base/text_parts.h"
 
 namespace quokka {
@@ -51,7 +52,8 @@ RunnerDefaults runner_defaults(const Configuration& configuration, ReplicaTable&
 }  // namespace
 
 ControllerSubsystem::ControllerSubsystem(NodeContext& context)
-    : metrics_(context.metrics()),
+    : context_(context),
+      metrics_(context.metrics()),
       peers_(context.loop(), context.streams(), context.control_plane_streams(),
              controller_peer_settings(context)),
       runner_(runner_config(context.config()),
@@ -66,7 +68,14 @@ ControllerSubsystem::ControllerSubsystem(NodeContext& context)
 }
 
 void ControllerSubsystem::tick() {
-  runner_.counts([this](ControllerCounts counts) { metrics_.set(counts); });
+  runner_.counts([this](ControllerCounts counts) {
+    if (context_.services().get<ZookeeperSession>().session_id() == 0)
+      return metrics_.set_without_session(counts);
+    // A controller that has read ZooKeeper counts at least itself.
+    if (runner_.is_active() && counts.active_brokers == 0)
+      return metrics_.set_while_loading(counts, *context_.view().get());
+    metrics_.set(counts);
+  });
 }
 
 void ControllerSubsystem::reconfigure(const BrokerConfig& config) {

@@ -26,6 +26,7 @@ class ControllerSubsystem final : public Subsystem {
   void on_registered() override { runner_.on_registered(); }
 
  private:
+  NodeContext& context_;
   ControllerMetrics metrics_;
   ControllerPeers peers_;
   ControllerRunner runner_;

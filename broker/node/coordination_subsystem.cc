@@ -82,6 +82,7 @@ void CoordinationSubsystem::connect(const LogDirectories::Identity& on_disk, Ste
   SessionFile file;
   if (on_disk.first_place) file = {config.log_dirs.front() + kSessionFile, *on_disk.first_place};
   session_ = context_.ports().open_session(config.zookeeper_connect, file);
+  metrics_ = std::make_unique<ZookeeperMetrics>(context_.metrics(), *session_);
   context_.services().provide(*session_);
   // The first operation that completes shows that the session is established.
   ensure_persistent_paths(

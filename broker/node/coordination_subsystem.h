@@ -8,6 +8,7 @@
 
 #include "broker/log/log_directories.h"
 #include "broker/node/feature_epoch.h"
+#include "broker/node/zookeeper_metrics.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/registration/broker_registration.h"
 #include "coord/registration/registered_brokers.h"
@@ -30,6 +31,8 @@ class CoordinationSubsystem final : public Subsystem {
   // Waits up to a second for /feature, which the controller of a new cluster creates at about this
   // time, so that the first ApiVersions response already has its version.
   void await_features(StepDone done);
+
+  void tick() override { metrics_->tick(); }
 
   // Replaces the listeners in the registration. Does nothing unless there is a registration.
   void advertise(const std::vector<ListenerEndpoint>& advertised, Function<void(Status)> done);
@@ -62,6 +65,7 @@ class CoordinationSubsystem final : public Subsystem {
 
   std::unique_ptr<ZookeeperSession> root_session_;  // exists only while the chroot is created
   std::unique_ptr<ZookeeperSession> session_;
+  std::unique_ptr<ZookeeperMetrics> metrics_;
   std::unique_ptr<BrokerRegistration> registration_;
   std::unique_ptr<FeatureEpoch> features_;
   std::unique_ptr<RegisteredBrokers> registered_brokers_;

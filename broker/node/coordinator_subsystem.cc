@@ -94,6 +94,11 @@ CoordinatorTopic::Read assignment_reader(NodeContext& context) {
 CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
     : context_(context),
       group_metrics_(context.metrics()),
+      group_loads_(context.metrics(), "kafka_server_group_coordinator_metrics"),
+      transaction_loads_(context.metrics(), "kafka_server_transaction_coordinator_metrics"),
+      delayed_markers_(
+          context.metrics().gauge("kafka_coordinator_transaction_TransactionMarkerChannelManager",
+                                  "UnknownDestinationQueueSize")),
       producer_ids_(
           [this](BlockAllocated done) {
             context_.loop().post([this, done = std::move(done)]() mutable {
@@ -134,7 +139,11 @@ void CoordinatorSubsystem::start() {
 }
 
 void CoordinatorSubsystem::tick() {
+  delayed_markers_.set(static_cast<int64_t>(marker_sender_.delayed()));
   if (!group_count_.is_due(context_.loop().now())) return;
+  // The loads are read together with the groups, because they show whether those are complete.
+  groups_.loads([this](CoordinatorLoads loads) { group_loads_.set(std::move(loads)); });
+  transactions_.loads([this](CoordinatorLoads loads) { transaction_loads_.set(std::move(loads)); });
   groups_.list(
       [this](ErrorCode, std::vector<GroupOverview> all) { group_metrics_.set(std::move(all)); });
 }

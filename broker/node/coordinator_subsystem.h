@@ -3,6 +3,7 @@
 
 #include "broker/group/group_coordinator.h"
 #include "broker/journal/partition_journal_log.h"
+#include "broker/node/coordinator_metrics.h"
 #include "broker/node/group_metrics.h"
 #include "broker/subsystem/node_context.h"
 #include "broker/txn/transaction_coordinator.h"
@@ -30,6 +31,9 @@ class CoordinatorSubsystem final : public Subsystem {
 
   NodeContext& context_;
   GroupMetrics group_metrics_;
+  CoordinatorMetrics group_loads_;
+  CoordinatorMetrics transaction_loads_;
+  Gauge& delayed_markers_;
   ProducerIds producer_ids_;
   PartitionJournalLogs journal_logs_;
   CoordinatorTopic group_topic_;

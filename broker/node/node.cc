@@ -17,6 +17,22 @@
 #include "broker/node/subsystem_list.h"
 
 namespace quokka {
+namespace {
+
+// The values of Kafka's BrokerState metric.
+enum class BrokerState : int8_t {
+  starting = 1,
+  recovery = 2,
+  running = 3,
+  pending_controlled_shutdown = 6,
+  shutting_down = 7,
+};
+
+void report_broker_state(Registry& registry, BrokerState state) {
+  registry.gauge("kafka_server_KafkaServer", "BrokerState").set(static_cast<int64_t>(state));
+}
+
+}  // namespace
 
 // These subsystems exist from the beginning, because the early steps of the start are theirs.
 Node::Node(LoadedConfig config, NodePorts ports)
@@ -29,6 +45,7 @@ Node::Node(LoadedConfig config, NodePorts ports)
       protocol_version_(subsystems_->add<ProtocolVersionSubsystem>(configs_)),
       security_(subsystems_->add<SecuritySubsystem>()) {
   subsystems_->add<QuotaSubsystem>();
+  report_broker_state(metrics(), BrokerState::starting);
 }
 
 Node::~Node() = default;
@@ -61,7 +78,10 @@ void Node::run_start(StepDone started) {
           [this](StepDone done) { configs_.load(std::move(done)); },
           [this](StepDone done) { protocol_version_.settle(std::move(done)); },
           [this](StepDone done) { security_.load(std::move(done)); },
-          [this](StepDone done) { storage_.load(std::move(done)); },
+          [this](StepDone done) {
+            report_broker_state(metrics(), BrokerState::recovery);
+            storage_.load(std::move(done));
+          },
           [this](StepDone done) {
             add_serving_subsystems();
             subsystems_->prepare(std::move(done));
@@ -84,6 +104,10 @@ void Node::run_start(StepDone started) {
             tick();
           },
           [this](StepDone done) { listeners_.admit_clients(std::move(done)); },
+          [this](StepDone done) {
+            report_broker_state(metrics(), BrokerState::running);
+            done({});
+          },
       },
       std::move(started));
 }
@@ -97,6 +121,7 @@ void Node::tick() {
 void Node::stop(Task stopped) {
   context_->loop().post([this, stopped = std::move(stopped)]() mutable {
     context_->begin_stop();
+    report_broker_state(metrics(), BrokerState::pending_controlled_shutdown);
     stop_serving(
         [this, stopped = std::move(stopped)]() mutable { stop_and_close(std::move(stopped)); });
   });
@@ -109,6 +134,7 @@ void Node::stop_serving(Task done) {
 }
 
 void Node::stop_and_close(Task done) {
+  report_broker_state(metrics(), BrokerState::shutting_down);
   subsystems_->stop([this, done = std::move(done)]() mutable {
     storage_.close([this, done = std::move(done)]() mutable {
       if (controller_ != nullptr) controller_->resign();

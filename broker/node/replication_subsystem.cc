@@ -69,12 +69,13 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
           inter_broker_versions(context.config().inter_broker_protocol_version).alter_partition),
       fetchers_(fetcher_settings(context),
                 {fetcher_lanes(context.ports()), context.pool(), context.view(),
-                 context.broker_epoch(), throttles_.follower()}),
+                 context.broker_epoch(), throttles_.follower(), context.metrics()}),
       replicas_(
           context.self(), Duration::millis(context.config().replica_lag_time_max_ms),
           {context.services().get<LogDirectories>(), isr_proposer_, fetchers_, context.loop(),
            context.metrics()},
           [this](const std::string& topic) { return context_.topic_configs().settings_of(topic); }),
+      partition_metrics_(replicas_, context.services().get<LogDirectories>().logs()),
       lag_check_(Duration::millis(context.config().replica_lag_time_max_ms / 2)) {
   if (const auto link = context.on_control_plane(controller_link(context)))
     controller_channel_.use_control_plane(context.control_plane_streams(), *link);
@@ -83,6 +84,8 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
   context.metrics().collect([this](MetricSink& sink) {
     throttles_.collect(sink, context_.loop().now());
     replicas_.collect(sink);
+    partition_metrics_.collect(sink);
+    fetchers_.collect(sink, context_.loop().now());
   });
 }
 
@@ -116,7 +119,10 @@ void ReplicationSubsystem::on_registration_lost(BrokerEpoch epoch) {
 }
 
 void ReplicationSubsystem::on_replicas_offline(const std::vector<TopicPartition>& partitions) {
+  const std::vector<PartitionMetrics::FailedReplica> failed =
+      partition_metrics_.last_values(partitions);
   replicas_.on_directory_offline(partitions);
+  partition_metrics_.keep(failed);
 }
 
 // controlled.shutdown.max.retries and controlled.shutdown.retry.backoff.ms only set the deadline.

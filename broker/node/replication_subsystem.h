@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/control/control_requests.h"
+#include "broker/node/partition_metrics.h"
 #include "broker/peers/controller_channel.h"
 #include "broker/peers/isr_proposer.h"
 #include "broker/peers/replica_fetchers.h"
@@ -40,6 +41,7 @@ class ReplicationSubsystem final : public Subsystem {
   IsrProposer isr_proposer_;
   ReplicaFetchers fetchers_;
   ReplicaTable replicas_;
+  PartitionMetrics partition_metrics_;
   TickInterval lag_check_;
 };
 

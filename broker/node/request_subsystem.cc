@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/disk/cold_read_pool.h"
 #include "broker/fetch/segment_source.h"
 #include "broker/node/deleted_topics.h"
 
@@ -31,9 +32,31 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
                       context.configuration(), context.view(), context.ports().random}) {
   fetch_reader_.add_source(std::make_unique<SegmentSource>());
   context.services().provide(traffic_, fetch_reader_, scratches_, topic_creator_);
+  update_metrics();
+}
+
+void RequestSubsystem::update_metrics() {
+  Registry& metrics = context_.metrics();
+  const auto set = [&](const char* family, const char* name, size_t value) {
+    metrics.gauge(family, name).set(static_cast<int64_t>(value));
+  };
+  const auto advance = [&](const char* family, const char* name, uint64_t total) {
+    Meter& meter = metrics.meter(family, name);
+    meter.mark(total - meter.count());
+  };
+  const char* const sessions = "kafka_server_FetchSessionCache";
+  set(sessions, "NumIncrementalFetchSessions", fetch_sessions_.size());
+  set(sessions, "NumIncrementalFetchPartitionsCached", fetch_sessions_.partitions());
+  advance(sessions, "IncrementalFetchSessionEvictionsPerSec", fetch_sessions_.evictions());
+  const char* const pool = "kafka_server_ColdReadPool";
+  const ColdReadPool& cold_reads = context_.ports().cold_reads;
+  set(pool, "PendingReads", cold_reads.pending());
+  advance(pool, "ReadsPerSec", cold_reads.accepted());
+  advance(pool, "RejectedReadsPerSec", cold_reads.rejected());
 }
 
 void RequestSubsystem::tick() {
+  update_metrics();
   if (deleted_topics_check_.is_due(context_.loop().now()))
     forget_meters_of_deleted_topics(*context_.view().get(), traffic_);
 }

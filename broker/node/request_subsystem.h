@@ -19,6 +19,8 @@ class RequestSubsystem final : public Subsystem {
   void tick() override;
 
  private:
+  void update_metrics();
+
   NodeContext& context_;
   Traffic traffic_;
   FetchSessions fetch_sessions_;

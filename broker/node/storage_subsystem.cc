@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "broker/control/control_requests.h"
-#include "broker/log/log_metrics.h"
 #include "coord/registration/sole_replicas.h"
 #include "coord/znodes/admin.h"
 #include "coord/znodes/paths.h"
@@ -68,6 +67,8 @@ StorageSubsystem::StorageSubsystem(NodeContext& context, Subsystem& all)
       all_(all),
       directories_(context.ports().disk, context.pool(), context.loop(), context.ports().random,
                    log_settings(context.config())) {
+  directories_.upkeep().time_flushes(
+      context.metrics().timing("kafka_log_LogFlushStats", "LogFlushRateAndTimeMs"));
   context.services().provide(directories_);
 }
 
@@ -138,7 +139,6 @@ void StorageSubsystem::on_loaded(const LogDirectories::LoadReport& report) {
 void StorageSubsystem::collect(MetricSink& sink) {
   if (cleaner_) cleaner_->collect(sink);
   directories_.moves().collect(sink);
-  collect_log_metrics(directories_.logs(), sink);
   double offline = 0;
   for (const DirectoryHealthPtr& directory : directories_.directories()) {
     offline += directory->offline() ? 1 : 0;

@@ -8,6 +8,7 @@
 
 #include "broker/peers/fetch_retry.h"
 #include "broker/peers/refused_broker.h"
+#include "broker/quota/byte_rate.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/client/typed_call.h"
@@ -73,6 +74,12 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
     changed_.clear();
   }
   void on_resized() { wake(); }
+
+  // Any thread. Successful fetch responses a second.
+  double response_rate(MonoTime now) EXCLUDES(rate_mutex_) {
+    MutexLock lock(rate_mutex_);
+    return responses_.per_second(now);
+  }
 
  private:
   struct Followed {
@@ -170,6 +177,8 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   bool reports_progress_ = false;  // the last request has a higher fetch offset for some partition than the one before
   Loop::TimerId timer_ = 0;
   MonoTime timer_at_;
+  Mutex rate_mutex_;
+  ByteRate responses_ GUARDED_BY(rate_mutex_){6, Duration::seconds(5)};
 
   // Memory of the request under way.
   std::vector<FetchRequest::FetchTopic> topics_;
@@ -372,6 +381,11 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
                    answer ? std::string(name(error)) : answer.error().message);
     return wake_at(loop_.now() + settings_.backoff);
   }
+  {
+    const MonoTime now = loop_.now();
+    MutexLock lock(rate_mutex_);
+    responses_.record(1, now);
+  }
   const FetchResponse& response = answer->message;
   if (session_epoch_ == 0) {
     session_id_ = response.session_id;
@@ -447,6 +461,7 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   if (status && (!records.empty() || !followed.answered)) {
     followed.answered = true;
     followed.caught_up = followed.partition->follower().log_end() >= data.high_watermark;
+    fetchers_.bytes_in_.mark(records.size());
     ports_.throttle.record(name.topic, name.partition, records.size(), loop_.now());
   }
   await_sync(followed.partition);
@@ -543,7 +558,10 @@ void ReplicaFetchers::Fetcher::ask_offset(const TopicPartition& name, LeaderEpoc
 }
 
 ReplicaFetchers::ReplicaFetchers(Settings settings, Ports ports)
-    : settings_(std::move(settings)), ports_(std::move(ports)), per_source_(settings_.fetchers_per_source) {}
+    : settings_(std::move(settings)),
+      ports_(std::move(ports)),
+      per_source_(settings_.fetchers_per_source),
+      bytes_in_(ports_.metrics.meter("kafka_server_BrokerTopicMetrics", "ReplicationBytesInPerSec")) {}
 
 ReplicaFetchers::~ReplicaFetchers() = default;
 
@@ -617,6 +635,21 @@ void ReplicaFetchers::resize(int32_t fetchers_per_source) {
     for (const auto& [key, fetcher] : fetchers_) all.push_back(fetcher);
   }
   for (const FetcherPtr& fetcher : all) fetcher->loop().post([fetcher] { fetcher->on_resized(); });
+}
+
+void ReplicaFetchers::collect(MetricSink& sink, MonoTime now) {
+  std::map<Key, FetcherPtr> in_use;
+  {
+    MutexLock lock(mutex_);
+    for (const auto& [name, assignment] : assigned_)
+      if (FetcherPtr& fetcher = in_use[assignment.key]; !fetcher) fetcher = fetchers_.at(assignment.key);
+  }
+  std::optional<double> slowest;
+  for (const auto& [key, fetcher] : in_use) {
+    const double rate = fetcher->response_rate(now);
+    slowest = std::min(slowest.value_or(rate), rate);
+  }
+  sink.gauge("kafka_server_ReplicaFetcherManager", "MinFetchRate", {{"clientId", "Replica"}}, slowest.value_or(0));
 }
 
 void ReplicaFetchers::stop(Task stopped) {

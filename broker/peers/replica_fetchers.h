@@ -43,6 +43,7 @@ class ReplicaFetchers final : public Fetchers {
     const ViewHolder& view;
     std::atomic<int64_t>& broker_epoch;  // of this broker's registration; -1 while it has none, then nothing is fetched
     ReplicationThrottle& throttle;  // of what is copied
+    Registry& metrics;
   };
 
   ReplicaFetchers(Settings settings, Ports ports);
@@ -58,6 +59,8 @@ class ReplicaFetchers final : public Fetchers {
   static size_t fetcher_of(const TopicPartition& partition, int32_t fetchers_per_source);
   // Once. Follows nothing any more and appends nothing once `stopped` runs, on a thread of one of the loops or the caller's.
   void stop(Task stopped);
+  // Any thread. Reports MinFetchRate: the responses a second of the slowest fetcher that has partitions, or 0 if there is no such fetcher.
+  void collect(MetricSink& sink, MonoTime now) EXCLUDES(mutex_);
 
  private:
   class Fetcher;
@@ -78,6 +81,7 @@ class ReplicaFetchers final : public Fetchers {
   const Settings settings_;
   const Ports ports_;
   std::atomic<int32_t> per_source_;
+  Meter& bytes_in_;
 
   Mutex mutex_;
   std::map<Key, FetcherPtr> fetchers_ GUARDED_BY(mutex_);

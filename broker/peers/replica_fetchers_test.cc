@@ -49,7 +49,8 @@ class ReplicaFetchersTest : public ::testing::Test {
     settings.versions = versions;
     settings.link.listener = "PLAINTEXT";
     settings.backoff = kBackoff;
-    fetchers_ = std::make_unique<ReplicaFetchers>(settings, ReplicaFetchers::Ports{{{broker_.loop, leader_}}, broker_.pool, view_, broker_epoch_, throttle_});
+    fetchers_ = std::make_unique<ReplicaFetchers>(settings, ReplicaFetchers::Ports{{{broker_.loop, leader_}}, broker_.pool, view_, broker_epoch_, throttle_,
+                                                                                   broker_.metrics});
   }
 
   void know_leader(bool known) {

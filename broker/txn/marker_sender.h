@@ -37,6 +37,8 @@ class MarkerSender {
 
   // `coordinating` expires when the sender of the order leads no more: what is left is dropped then.
   void send(MarkerOrder order, LeaderEpoch coordinator_epoch, std::weak_ptr<const void> coordinating, OnWritten on_written);
+  // On the loop. The number of markers whose partition has no known leader, or that wait for a retry.
+  size_t delayed() const { return later_.size(); }
 
  private:
   struct Job {

@@ -55,6 +55,7 @@ class TransactionCoordinator {
   void describe(std::string id, Function<void(Result<TransactionRecord>)> done);
   // All of this broker; COORDINATOR_LOAD_IN_PROGRESS if a shard is being loaded.
   void list(Function<void(ErrorCode, std::vector<TransactionOverview>)> done);
+  void loads(Function<void(CoordinatorLoads)> done) { shards_.loads(std::move(done)); }
 
  private:
   const Settings settings_;

@@ -23,6 +23,7 @@ using Completion = std::variant<ZookeeperSession::CreateDone, ZookeeperSession::
 struct Operation {
   ZkRequest request;
   Completion done;
+  MonoTime called_at;
 };
 
 // The same types serve different operations; which one it is, the request says.
@@ -162,6 +163,8 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   std::unique_ptr<EarlierSession> earlier;
   std::map<WatchKey, WatchPlace> watches;
   std::vector<ZookeeperListener*> listeners;
+  Function<void(Duration)> latency_observer = [](Duration) {};
+  uint64_t authentication_failures = 0;
   std::set<int64_t> own_ids;
   uint64_t next_call = 1;
   int64_t id = 0;
@@ -292,6 +295,7 @@ void ZookeeperClient::Core::call(ZkRequest::Kind kind, std::vector<ZkOp> ops, st
   operation.request.path = std::move(path);
   operation.request.watch = watch;
   operation.done = std::move(done);
+  operation.called_at = loop.now();
   if (closed) return;
   if (!has_valid_paths(operation.request)) return fail_later(std::move(operation), ZkOutcome::invalid_argument);
   if (const size_t bytes = bytes_of(operation.request, connect.chroot.size()); bytes > settings.request_bytes_max) {
@@ -378,6 +382,7 @@ void ZookeeperClient::Core::on_answer(size_t index, uint64_t call, ZkAnswer answ
     forget_watch_read({operation.request.kind == ZkRequest::Kind::get_children, operation.request.path}, is_set);
   }
   const auto keep = shared_from_this();
+  latency_observer(loop.now() - operation.called_at);
   complete(operation, std::move(answer));
   if (!closed && index < sessions.size()) pump(*sessions[index]);
 }
@@ -402,6 +407,7 @@ void ZookeeperClient::Core::on_state(size_t index, ZookeeperHandle::State state,
       retire(session);
       return reopen_later(index);
     case ZookeeperHandle::State::auth_failed:
+      ++authentication_failures;
       log_error("Auth failed: ZooKeeper at '{}' refuses this broker's authentication", settings.servers);
       break;
     case ZookeeperHandle::State::expired: break;
@@ -487,6 +493,7 @@ void ZookeeperClient::Core::lose_first_session() {
     sessions.pop_back();
   }
   for (auto& [call, each] : lost) {
+    latency_observer(loop.now() - each.second.called_at);
     fail(each.second, each.first);
     if (closed) return;
   }
@@ -615,6 +622,11 @@ std::string ZookeeperClient::connection_problem() const {
   if (is_connected() || !core_->ensemble) return core_->connect_problem;
   const std::string names = core_->ensemble->problem();
   return names.empty() ? names : "cannot resolve " + names;
+}
+void ZookeeperClient::observe_latency(Function<void(Duration)> observer) { core_->latency_observer = std::move(observer); }
+uint64_t ZookeeperClient::authentication_failures() const {
+  const ZookeeperTunnel* tunnel = core_->settings.security.tunnel;
+  return core_->authentication_failures + (tunnel != nullptr ? tunnel->authentication_failures() : 0);
 }
 int64_t ZookeeperClient::session_id() const { return core_->id; }
 bool ZookeeperClient::is_own_session(int64_t session_id) const { return core_->own_ids.count(session_id) != 0; }

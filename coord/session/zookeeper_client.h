@@ -66,6 +66,8 @@ class ZookeeperClient final : public ZookeeperSession {
   int32_t session_timeout_ms() const override;
   bool is_connected() const override;
   std::string connection_problem() const override;
+  void observe_latency(Function<void(Duration)> observer) override;
+  uint64_t authentication_failures() const override;
   void create(std::string path, ZnodeData data, CreateMode mode, CreateDone done) override;
   void remove(std::string path, int32_t version, RemoveDone done) override;
   void set(std::string path, ZnodeData data, int32_t version, StatDone done) override;

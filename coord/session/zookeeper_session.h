@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "protocol/base/function.h"
+#include "protocol/base/time.h"
 
 namespace quokka {
 
@@ -138,6 +139,11 @@ class ZookeeperSession {
   virtual bool is_connected() const = 0;
   // What is known to keep it from connecting, for a person ("cannot resolve zk-1 (...)"); empty if nothing is.
   virtual std::string connection_problem() const { return {}; }
+
+  // For metrics. `observer` gets the time from the call of each operation to its completion, also if the session ends before the response.
+  virtual void observe_latency(Function<void(Duration)> /*observer*/) {}
+  // For metrics. The number of connections on which this process has failed to authenticate.
+  virtual uint64_t authentication_failures() const { return 0; }
 
   // Paths are below the chroot and begin with '/'. While disconnected, operations are held and sent when the connection is back. A read that
   // loses its connection is sent again; a write is not, and ends in connection_loss: look before doing it again.

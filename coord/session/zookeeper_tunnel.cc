@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <map>
 #include <optional>
 #include <set>
@@ -85,6 +86,7 @@ struct ZookeeperTunnel::Core {
   std::vector<std::unique_ptr<LoopbackListener>> listeners;
   mutable Mutex mutex;
   std::string problem GUARDED_BY(mutex);
+  std::atomic<uint64_t> authentication_failures{0};
 };
 
 // One connection of the C client. It ends when either side closes, and the C client then
@@ -300,6 +302,7 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   // Closes the connection after a delay, because the C client would otherwise retry many times a
   // second.
   void refuse(const std::string& why) {
+    ++core.authentication_failures;
     report(why);
     if (timer != 0) core.loop.cancel(timer);
     timer = core.loop.call_after(kRefusedFor, [weak = weak_from_this()] {
@@ -368,5 +371,7 @@ std::string ZookeeperTunnel::problem() const {
   MutexLock lock(core_->mutex);
   return core_->problem;
 }
+
+uint64_t ZookeeperTunnel::authentication_failures() const { return core_->authentication_failures; }
 
 }  // namespace quokka

@@ -60,6 +60,8 @@ class ZookeeperTunnel {
   const std::vector<HostPort>& entrances() const;
   // Any thread. Returns why the last connection attempt failed, or an empty string if it succeeded.
   std::string problem() const;
+  // Any thread. Returns the number of connections on which SASL authentication has failed.
+  uint64_t authentication_failures() const;
 
  private:
   struct Core;

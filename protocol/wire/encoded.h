@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "protocol/base/bytes.h"
+#include "protocol/wire/error_counts.h"
 
 namespace quokka {
 
@@ -27,6 +28,8 @@ class Encoded {
 
   std::span<const Chunk> chunks() const { return chunks_.empty() ? std::span<const Chunk>(&only_, has_only_ ? 1 : 0) : chunks_; }
   size_t size() const { return size_; }  // in bytes, holes included
+  const ErrorCounts& error_counts() const { return error_counts_; }
+  void count_error_code(ErrorCode code) { error_counts_.add(code); }
 
   // `block` becomes a chunk of `length` bytes owned by this.
   void append_owned(std::unique_ptr<uint8_t[]> block, size_t length) {
@@ -65,6 +68,7 @@ class Encoded {
   bool has_only_ = false;
   std::vector<Chunk> chunks_;  // all chunks, when there are several
   size_t size_ = 0;
+  ErrorCounts error_counts_;
 };
 
 }  // namespace quokka

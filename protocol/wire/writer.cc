@@ -134,7 +134,9 @@ void Writer::field(Uuid& v, Name name, Versions present, Versions) {
   number(v.low);
 }
 void Writer::field(ErrorCode& v, Name name, Versions present, Versions) {
-  if (here(name, present, has_default(v))) number(static_cast<int16_t>(v));
+  if (!here(name, present, has_default(v))) return;
+  number(static_cast<int16_t>(v));
+  if (!counting_) encoded_.count_error_code(v);
 }
 
 void Writer::field(std::string_view& v, Name name, Versions present, Versions) {
