@@ -47,6 +47,7 @@ void ControllerMetrics::collect(MetricSink& sink) const {
   show("TopicsIneligibleToDeleteCount", counts_.topics_ineligible_to_delete);
   show("ActiveBrokerCount", counts_.active_brokers);
   show("FencedBrokerCount", 0);  // with ZooKeeper a broker is registered or is not
+  sink.gauge("kafka_controller_ControllerEventManager", "EventQueueSize", {}, static_cast<double>(counts_.queued_events));
 }
 
 }  // namespace quokka

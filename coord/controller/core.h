@@ -59,6 +59,7 @@ struct ControllerCounts {
   size_t topics_to_delete = 0;
   size_t topics_ineligible_to_delete = 0;  // deletions that wait for an offline broker
   size_t unclean_leader_elections = 0;     // since this controller was elected
+  size_t queued_events = 0;                // requests and timers that wait; set by the runner
 };
 
 class ControllerCore {

@@ -159,6 +159,7 @@ ControllerCounts ControllerRunner::Shell::counts() {
   if (core_ && !counts_) counts_ = core_->counts();
   ControllerCounts counts = counts_.value_or(ControllerCounts());
   counts.unclean_leader_elections += unclean_leader_elections_;
+  counts.queued_events = waiting_.size();
   return counts;
 }
 
