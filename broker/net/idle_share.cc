@@ -7,6 +7,13 @@
 #include <fstream>
 
 namespace quokka {
+namespace {
+
+double weight_left_after(int64_t elapsed_us) {
+  return std::exp(-static_cast<double>(elapsed_us) / 60e6);
+}
+
+}  // namespace
 
 ThreadTimes thread_times(const std::string& schedstat) {
   timespec used{};
@@ -19,19 +26,25 @@ ThreadTimes thread_times(const std::string& schedstat) {
   return times;
 }
 
-double IdleShare::measure(MonoTime now, const ThreadTimes& times) {
-  if (measured_at_ && now > *measured_at_) {
-    const auto elapsed_us = static_cast<double>((now - *measured_at_).us);
+void IdleShare::measure(MonoTime now, const ThreadTimes& times) {
+  const int64_t elapsed_us = now.us - measured_at_us_;
+  if (measured_at_us_ >= 0 && elapsed_us > 0) {
     int64_t busy_us = times.running.us - previous_.running.us;
     if (times.waiting && previous_.waiting) busy_us += times.waiting->us - previous_.waiting->us;
-    const double idle = std::clamp(1 - static_cast<double>(busy_us) / elapsed_us, 0.0, 1.0);
-    const double added = 1 - std::exp(-elapsed_us / 60e6);
+    busy_us = std::clamp<int64_t>(std::max(busy_us, elapsed_us - interval_.us), 0, elapsed_us);
+    const double idle = 1 - static_cast<double>(busy_us) / static_cast<double>(elapsed_us);
+    const double added = 1 - weight_left_after(elapsed_us);
     weight_ += (1 - weight_) * added;
-    mean_ += (idle - mean_) * added / weight_;
+    mean_ = mean_ + (idle - mean_) * added / weight_;
   }
-  measured_at_ = now;
+  measured_at_us_ = now.us;
   previous_ = times;
-  return mean_;
+}
+
+double IdleShare::mean(MonoTime now) const {
+  const int64_t measured_at_us = measured_at_us_;
+  if (measured_at_us < 0) return mean_;
+  return mean_ * weight_left_after(std::max<int64_t>(now.us - measured_at_us - interval_.us, 0));
 }
 
 }  // namespace quokka

@@ -9,21 +9,20 @@ namespace {
 
 class IdleShareTest : public ::testing::Test {
  protected:
-  IdleShareTest() { EXPECT_EQ(share.measure(now, times), 1); }
+  IdleShareTest() { share.measure(now, times); }
 
   // Lets seconds pass, in each of which the thread runs and waits for these times.
   double after(int seconds, int running_ms, int waiting_ms) {
-    double mean = -1;
     for (int i = 0; i < seconds; ++i) {
       now = now + Duration::seconds(1);
       times.running = times.running + Duration::millis(running_ms);
       times.waiting = *times.waiting + Duration::millis(waiting_ms);
-      mean = share.measure(now, times);
+      share.measure(now, times);
     }
-    return mean;
+    return share.mean(now);
   }
 
-  IdleShare share;
+  IdleShare share{Duration::seconds(1)};
   MonoTime now{1'000'000};
   ThreadTimes times{Duration::seconds(5), Duration::seconds(7)};
 };
@@ -39,11 +38,20 @@ TEST_F(IdleShareTest, OlderTimeFadesWithinMinutes) {
   EXPECT_NEAR(after(60, 1000, 0), std::exp(-1.0), 1e-6);
 }
 
+TEST_F(IdleShareTest, ABlockedLoopIsNotIdle) {
+  after(3600, 0, 0);
+  now = now + Duration::seconds(61);
+  EXPECT_NEAR(share.mean(now), std::exp(-1.0), 1e-6) << "while it is blocked";
+  share.measure(now, times);
+  EXPECT_NEAR(share.mean(now), std::exp(-1.0), 0.01) << "afterwards";
+}
+
 TEST_F(IdleShareTest, OnlyCpuTimeCountsWhileTheStatisticsCannotBeRead) {
   EXPECT_FALSE(thread_times("/nonexistent/schedstat").waiting);
   now = now + Duration::seconds(1);
   times.running = times.running + Duration::millis(250);
-  EXPECT_NEAR(share.measure(now, {times.running, std::nullopt}), 0.75, 1e-6);
+  share.measure(now, {times.running, std::nullopt});
+  EXPECT_NEAR(share.mean(now), 0.75, 1e-6);
   EXPECT_NEAR(after(1, 250, 700), 0.75, 1e-6);
 }
 

@@ -1,21 +1,24 @@
 #include "broker/net/lane.h"
 
-#include <time.h>
-
 #include <algorithm>
-#include <cmath>
 
 #include "broker/net/connection.h"
 
 namespace quokka {
+namespace {
+
+// A deadline is seen at most a fifth late.
+Duration sweep_interval_of(const ServerSettings& settings) {
+  int64_t shortest = std::min(settings.admission_wait_max.us, settings.frame_timeout.us);
+  if (settings.connections_max_idle >= Duration()) shortest = std::min(shortest, settings.connections_max_idle.us);
+  return Duration::micros(std::clamp<int64_t>(shortest / 5, 10000, 1000000));
+}
+
+}  // namespace
 
 Lane::Lane(EventLoop& on_loop, const ServerContext& of_server)
-    : loop(on_loop), server(of_server), meters(of_server.metrics), response_meters(of_server.metrics), scratch(new uint8_t[kScratchBytes]) {
-  // A deadline is seen at most a fifth late.
-  int64_t shortest = std::min(server.settings.admission_wait_max.us, server.settings.frame_timeout.us);
-  if (server.settings.connections_max_idle >= Duration()) shortest = std::min(shortest, server.settings.connections_max_idle.us);
-  sweep_interval_ = Duration::micros(std::clamp<int64_t>(shortest / 5, 10000, 1000000));
-}
+    : loop(on_loop), server(of_server), meters(of_server.metrics), response_meters(of_server.metrics), scratch(new uint8_t[kScratchBytes]),
+      sweep_interval_(sweep_interval_of(of_server.settings)), idle_share_(sweep_interval_) {}
 
 Lane::~Lane() = default;
 
@@ -57,7 +60,7 @@ void Lane::remove(Connection& connection) {
 
 void Lane::sweep() {
   MonoTime now = loop.now();
-  measure_idle(now);
+  idle_share_.measure(now);
   size_t requests = 0, responses = 0;
   for_each([&](Connection& connection) {
     connection.check_deadlines(now);
@@ -68,30 +71,6 @@ void Lane::sweep() {
   responses_waiting.store(responses, std::memory_order_relaxed);
   server.budget->nudge();
   loop.call_after(sweep_interval_, [this] { sweep(); });
-}
-
-// An exponentially weighted mean over a minute, as Kafka's RequestHandlerAvgIdlePercent.
-void Lane::measure_idle(MonoTime now) {
-  timespec used{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  int64_t cpu_us = static_cast<int64_t>(used.tv_sec) * 1000000 + used.tv_nsec / 1000;
-  const int64_t elapsed_us = now.us - measured_at_us_;
-  if (measured_at_us_ != 0 && elapsed_us > 0) {
-    const auto elapsed = static_cast<double>(elapsed_us);
-    // The loop was not idle while this sweep was overdue, even if it used no CPU.
-    const int64_t busy_us = std::max(cpu_us - cpu_measured_us_, elapsed_us - sweep_interval_.us);
-    double now_idle = std::clamp(1.0 - static_cast<double>(busy_us) / elapsed, 0.0, 1.0);
-    double weight = 1.0 - std::exp(-elapsed / 60e6);
-    idle_.store(idle_.load(std::memory_order_relaxed) * (1 - weight) + now_idle * weight, std::memory_order_relaxed);
-  }
-  measured_at_us_ = now.us;
-  cpu_measured_us_ = cpu_us;
-}
-
-double Lane::idle_share(MonoTime now) const {
-  const int64_t measured_at_us = measured_at_us_;
-  const int64_t overdue_us = measured_at_us == 0 ? 0 : std::max<int64_t>(0, now.us - measured_at_us - sweep_interval_.us);
-  return idle_ * std::exp(-static_cast<double>(overdue_us) / 60e6);
 }
 
 void Lane::drain_listener(const std::string& name, Duration deadline) {

@@ -10,6 +10,7 @@
 
 #include "broker/net/connection_metrics.h"
 #include "broker/net/event_loop.h"
+#include "broker/net/idle_share.h"
 #include "broker/net/request_budget.h"
 #include "broker/net/request_meters.h"
 #include "broker/net/response_meters.h"
@@ -57,8 +58,8 @@ class Lane {
   void drain(Task emptied);
   // Closes the connections that are left.
   void close_all(const std::string& why);
-  // Any thread. The share of the last minute in which the loop had nothing to do. A loop that is blocked uses no CPU, but is not idle.
-  double idle_share(MonoTime now) const;
+  // Any thread. The share of the last minute in which the loop had nothing to do.
+  double idle_share(MonoTime now) const { return idle_share_.mean(now); }
 
   EventLoop& loop;
   const ServerContext& server;
@@ -77,15 +78,11 @@ class Lane {
   template <class Action>
   void for_each(Action action);
   void sweep();
-  void measure_idle(MonoTime now);
 
   std::vector<std::shared_ptr<Connection>> connections_;
   Duration sweep_interval_;
   Task emptied_;
-  // Only the loop writes these two.
-  std::atomic<double> idle_{1};
-  std::atomic<int64_t> measured_at_us_{0};
-  int64_t cpu_measured_us_ = 0;
+  IdleShare idle_share_;
 };
 
 }  // namespace quokka
