@@ -2,9 +2,15 @@
 
 #include <algorithm>
 
+#include "protocol/client/port_probe.h"
 #include "protocol/messages/find_coordinator.h"
 
 namespace quokka {
+namespace {
+
+constexpr Duration kProbeInterval = Duration::seconds(2);
+
+}  // namespace
 
 Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPort& address) {
   ClientSettings settings;
@@ -14,7 +20,14 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
   settings.connect_timeout = std::min(settings_.connect_timeout, settings_.request_timeout);
   settings.request_timeout = settings_.request_timeout;
   Streams& streams = sasl_streams_ ? static_cast<Streams&>(*sasl_streams_) : plain_streams_;
-  return BlockingConnection::open(loop_, streams, std::move(settings));
+  auto connection = BlockingConnection::open(loop_, streams, std::move(settings));
+  if (!connection.ok() || sasl_streams_ || !(*connection)->serves(ApiKey::SASL_HANDSHAKE)) return connection;
+  // A SASL listener responds to ApiVersions, and closes the connection at any other request.
+  (*connection)->check_first_loss_with([this, address]() -> Status {
+    const auto mistake = PortProbe(loop_, plain_streams_, settings_.tls != nullptr, address).explain_closed_connection();
+    return mistake ? Status(invalid_config(*mistake)) : Status();
+  });
+  return connection;
 }
 
 LoginSource login_source(const BlockingClientSettings& settings) {
@@ -40,15 +53,39 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
   }
   std::vector<HostPort> candidates = settings_.servers;
   for (const auto& [id, address] : addresses_) candidates.push_back(address);
-  std::string tried;
+  std::vector<std::pair<HostPort, Error>> failures;
   for (const HostPort& address : candidates) {
     auto connection = connect(address);
     if (connection.ok()) return (bootstrap_ = std::move(*connection)).get();
     // The other brokers have the same users and would refuse this login as well, and their certificates are usually of the same authority.
     const ErrorCode code = connection.code();
-    if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM) return connection.error();
-    tried += (tried.empty() ? "" : "; ") + connection.error().message;
+    if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)
+      return connection.error();
+    failures.emplace_back(address, connection.error());
   }
+  return explain_failures(failures);
+}
+
+Error BlockingClient::explain_failures(const std::vector<std::pair<HostPort, Error>>& failures) {
+  // A client that has had metadata was configured correctly, so its brokers are only down.
+  if (!addresses_.empty()) {
+    port_mistakes_.clear();
+  } else if (now() >= next_probe_) {
+    port_mistakes_.clear();
+    for (const auto& [address, error] : failures) {
+      if (auto mistake = PortProbe(loop_, plain_streams_, settings_.tls != nullptr, address).explain_failed_connection(error))
+        port_mistakes_[address.str()] = std::move(*mistake);
+    }
+    next_probe_ = now() + kProbeInterval;
+  }
+  std::string tried;
+  bool may_pass = failures.empty();
+  for (const auto& [address, error] : failures) {
+    const auto mistake = port_mistakes_.find(address.str());
+    may_pass = may_pass || mistake == port_mistakes_.end();
+    tried += (tried.empty() ? "" : "; ") + (mistake == port_mistakes_.end() ? error.message : mistake->second);
+  }
+  if (!may_pass) return invalid_config(port_mistakes_.at(failures.front().first.str()));
   return Error{ErrorCode::NETWORK_EXCEPTION, "no broker can be reached: " + tried};
 }
 

@@ -54,7 +54,7 @@ class BlockingClient {
   const BlockingClientSettings& settings() const { return settings_; }
 
   // Connections stay valid until the next call for the same broker finds them broken. Errors: NETWORK_EXCEPTION naming what was tried, and those of
-  // a refused login.
+  // a refused login. INVALID_CONFIG if the certificate is rejected, or if no bootstrap server fits the client's security.protocol.
   Result<BlockingConnection*> any_broker();
   // By the address that the last metadata gave. BROKER_NOT_AVAILABLE if it gave none.
   Result<BlockingConnection*> broker(BrokerId id);
@@ -122,12 +122,16 @@ class BlockingClient {
   void wait(const std::function<bool()>& condition) { loop_.run_until(condition); }
   // The same; false when `patience` ended first.
   bool wait(const std::function<bool()>& condition, Duration patience) { return loop_.run_until(condition, patience); }
+  // Handles the responses that have arrived, without waiting.
+  void run_ready() { loop_.run_ready(); }
   void pause(Duration duration) {
     wait([] { return false; }, duration);
   }
 
  private:
   Result<std::unique_ptr<BlockingConnection>> connect(const HostPort& address);
+  // Returns the error for a round in which no server could be reached.
+  Error explain_failures(const std::vector<std::pair<HostPort, Error>>& failures);
   void warn_once(const std::string& text);
 
   const BlockingClientSettings settings_;
@@ -137,6 +141,8 @@ class BlockingClient {
   TcpStreams plain_streams_{loop_.io_context(), loop_, NameLookups::shared(), -1, settings_.tls};
   std::optional<SaslStreams> sasl_streams_;  // above the plain ones, if the user logs in
   std::map<BrokerId, HostPort> addresses_;
+  std::map<std::string, std::string> port_mistakes_;  // by address, from the last probes
+  MonoTime next_probe_{};
   std::unique_ptr<BlockingConnection> bootstrap_;
   std::map<BrokerId, std::unique_ptr<BlockingConnection>> connections_;
   std::map<std::string, Coordinator> coordinators_;  // by group, as its connection

@@ -5,6 +5,7 @@
 
 #include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/init_producer_id.h"
+#include "protocol/messages/sasl_handshake.h"
 
 namespace quokka {
 namespace {
@@ -171,6 +172,25 @@ TEST(BlockingClient, WaitsForTheAddressOfAControllerThatStarts) {
   BlockingClient client(cluster.settings(), [](const std::string&) {});
   EXPECT_EQ(client.controller().code(), ErrorCode::LEADER_NOT_AVAILABLE);
   EXPECT_TRUE(client.call_controller<InitProducerIdResponse>(InitProducerIdRequest{}, [](const InitProducerIdResponse&) { return false; }).ok());
+}
+
+TEST(BlockingClient, AClosedConnectionIsAMistakeOnlyIfTheListenerHasSasl) {
+  for (const bool has_sasl : {true, false}) {
+    ScriptedBroker broker({ApiKey::METADATA, ApiKey::SASL_HANDSHAKE}, [has_sasl](const ScriptedRequest& request) -> std::optional<std::vector<uint8_t>> {
+      if (request.key != ApiKey::SASL_HANDSHAKE) return std::nullopt;
+      std::vector<std::string_view> mechanisms{"PLAIN", "GSSAPI"};
+      SaslHandshakeResponse response;
+      response.error_code = has_sasl ? ErrorCode::UNSUPPORTED_SASL_MECHANISM : ErrorCode::ILLEGAL_SASL_STATE;
+      response.mechanisms = mechanisms;
+      return ScriptedBroker::body_of(response, request.version);
+    });
+    broker.start();
+    BlockingClient client({.servers = {{"127.0.0.1", broker.port()}}}, [](const std::string&) {});
+    const auto answer = client.metadata(std::nullopt, false);
+    ASSERT_FALSE(answer.ok());
+    EXPECT_EQ(is_retriable(answer.code()), !has_sasl);
+    EXPECT_EQ(answer.error().message.find("the broker offers PLAIN, GSSAPI") != std::string::npos, has_sasl);
+  }
 }
 
 TEST(ParseServers, Addresses) {

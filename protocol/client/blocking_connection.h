@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "protocol/client/host_port.h"
@@ -29,6 +31,9 @@ class BlockingConnection {
   // False once a loss was noticed: open another one, the broker may serve other versions by now.
   bool is_open() const { return connection_.connected(); }
 
+  // If the connection is lost during the first call(), an error of `check` replaces that of the call.
+  void check_first_loss_with(std::function<Status()> check) { first_loss_check_ = std::move(check); }
+
   bool serves(ApiKey key) const;
   // The highest version that both sides know, at most `version_max`. Errors: UNSUPPORTED_VERSION.
   Result<int16_t> version_of(ApiKey key, int16_t version_min, int16_t version_max) const;
@@ -42,6 +47,9 @@ class BlockingConnection {
     std::optional<Result<Answer<Response>>> answer;
     start<Response>(request, *version, timeout, [&answer](Result<Answer<Response>> came) { answer.emplace(std::move(came)); });
     loop_.run_until([&answer] { return answer.has_value(); });
+    if (const auto check = std::exchange(first_loss_check_, nullptr); check && answer->code() == ErrorCode::NETWORK_EXCEPTION) {
+      if (const Status checked = check(); !checked.ok()) return checked.error();
+    }
     return std::move(*answer);
   }
 
@@ -82,6 +90,7 @@ class BlockingConnection {
   WaitingLoop& loop_;
   ClientConnection connection_;
   std::vector<ServedVersions> served_;
+  std::function<Status()> first_loss_check_;
 };
 
 }  // namespace quokka

@@ -179,7 +179,8 @@ class HttpTransfer {
     if (code != CURLE_PEER_FAILED_VERIFICATION)
       return {ErrorCode::NETWORK_EXCEPTION, origin_.name() + ": " + reason};
     return {ErrorCode::SASL_AUTHENTICATION_FAILED,
-            origin_.name() + ": the server's certificate is rejected (" + reason +
+            origin_.name() + ": SSL handshake failed: the server's certificate is rejected (" +
+                reason +
                 "); check ssl.truststore.location and the certificate's subject alternative names"};
   }
 

@@ -75,6 +75,8 @@ struct Login : std::enable_shared_from_this<Login> {
     request.mechanism = login->mechanism;
     ask<SaslHandshakeResponse>(request, [](Login& self, const SaslHandshakeResponse& answer) {
       if (answer.error_code == ErrorCode::NONE) return self.say(self.client->begin());
+      if (answer.error_code == ErrorCode::ILLEGAL_SASL_STATE)
+        return self.fail({answer.error_code, self.name + " is a listener without SASL"});
       std::string offered;
       for (const std::string_view mechanism : answer.mechanisms)
         offered += (offered.empty() ? "" : ", ") + std::string(mechanism);

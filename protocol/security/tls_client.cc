@@ -50,21 +50,22 @@ Error explain_failed_handshake(const ssl_st* session, const std::string& error) 
   const long verified = SSL_get_verify_result(session);
   if (verified == X509_V_OK)
     return {ErrorCode::NETWORK_EXCEPTION,
-            "the TLS handshake failed: " + error + ". Is this the port of a listener with SSL?"};
+            "SSL handshake failed: " + error + ". Is this the port of a listener with SSL?"};
   const std::string why = explain_certificate_error(verified);
   if (verified == X509_V_ERR_HOSTNAME_MISMATCH) {
-    std::string text = "the server's certificate is for another name (" + why +
-                       "); its subject alternative names must have the address by which it is "
-                       "connected";
+    std::string text = "SSL handshake failed: the server's certificate is for another name (" +
+                       why +
+                       "). Connect by one of its subject alternative names, or issue a "
+                       "certificate for this address";
     const ExpectedServer* const server = expected_server(session);
     if (server != nullptr && !server->zookeeper_address.empty() && is_ip_address(server->host))
       text +=
           ". ZooKeeper's Java client also accepts a name from reverse DNS, which is insecure. "
           "Write that name into zookeeper.connect";
-    return {ErrorCode::SASL_AUTHENTICATION_FAILED, text};
+    return invalid_config(text);
   }
-  return {ErrorCode::SASL_AUTHENTICATION_FAILED,
-          "the server's certificate is not trusted (" + why + "); check ssl.truststore.location"};
+  return invalid_config("SSL handshake failed: the server's certificate is not trusted (" + why +
+                        "). Check that it is valid, and that ssl.truststore.location has its CA");
 }
 
 void stop_session(ssl_st* session) {

@@ -22,8 +22,8 @@ ssl_st* new_client_session(const TlsContext& context, const std::string& host,
 bool is_expected_server(const ssl_st* session, x509_st* certificate);
 
 // Explains a failed handshake, with advice. `error` is the transport's error message. The code is
-// SASL_AUTHENTICATION_FAILED if the server's certificate was rejected, because a retry would not
-// help and Kafka has no other code for a failed authentication. Otherwise it is NETWORK_EXCEPTION.
+// INVALID_CONFIG if the server's certificate was rejected, because a retry would not help.
+// Otherwise it is NETWORK_EXCEPTION.
 Error explain_failed_handshake(const ssl_st* session, const std::string& error);
 
 // Makes all further reads and writes of the session fail without touching their buffers.
