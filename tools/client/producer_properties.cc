@@ -34,9 +34,12 @@ Result<ProducerSettings> pipelined_producer_settings(const Properties& propertie
         std::tuple{"max.in.flight.requests.per.connection", 1, &in_flight},
         std::tuple{"retries", 0, &retries}})
     if (const Status set = set_number(properties, key, least, *number); !set) return set.error();
-  for (const auto& [key, duration] : {std::pair{"linger.ms", &settings.linger},
-                                      std::pair{"request.timeout.ms", &settings.request_timeout},
-                                      std::pair{"delivery.timeout.ms", &settings.delivery_timeout}})
+  for (const auto& [key, duration] :
+       {std::pair{"linger.ms", &settings.linger},
+        std::pair{"request.timeout.ms", &settings.request_timeout},
+        std::pair{"retry.backoff.ms", &settings.retry_backoff},
+        std::pair{"retry.backoff.max.ms", &settings.retry_backoff_max},
+        std::pair{"delivery.timeout.ms", &settings.delivery_timeout}})
     if (const Status set = set_millis(properties, key, *duration); !set) return set.error();
   settings.retries = retries > 0 ? INT64_MAX : 0;
   settings.max_block = settings.delivery_timeout;

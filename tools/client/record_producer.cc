@@ -1,6 +1,7 @@
 #include "tools/client/record_producer.h"
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 #include <utility>
 
@@ -24,6 +25,16 @@ bool needs_new_producer_id(ErrorCode code) {
 }
 
 }  // namespace
+
+Duration retry_delay(const ProducerSettings& settings, int64_t failures, double jitter) {
+  const Duration longest = settings.retry_backoff_max;
+  if (settings.retry_backoff >= longest) return longest;
+  constexpr int64_t kDoublingsMax = 40;
+  const double doubled = std::ldexp(static_cast<double>(settings.retry_backoff.us),
+                                    static_cast<int>(std::min(failures - 1, kDoublingsMax)));
+  const double delay_us = std::min(doubled, static_cast<double>(longest.us)) * jitter;
+  return std::min(Duration::micros(std::llround(delay_us)), longest);
+}
 
 RecordProducer::RecordProducer(BlockingClient& client, std::string topic,
                                const ProducerSettings& settings, OnDone on_done,
@@ -124,6 +135,9 @@ Status RecordProducer::refresh_leaders(Duration timeout) {
   std::erase_if(requests_in_flight_, [](const auto& entry) { return entry.second == 0; });
   for (size_t i = 0; i < partitions_.size(); ++i) {
     partitions_[i].leader = i < leaders->size() ? (*leaders)[i] : BrokerId();
+    // The backoff protects the leader that failed, so a new leader is tried at once.
+    if (partitions_[i].retry && partitions_[i].retry->leader != partitions_[i].leader)
+      partitions_[i].retry.reset();
     if (partitions_[i].leader.value >= 0)
       requests_in_flight_.try_emplace(partitions_[i].leader, 0);
     else
@@ -148,8 +162,11 @@ void RecordProducer::recover() {
   if (status && needs_identity_) status = renew_identity();
   if (status && !is_refresh_due) return;
   for (ClosedBatch& batch : std::exchange(waiting_, {})) {
+    const std::optional<Retry>& retry = state_of(batch.partition).retry;
     if (!status)
       finish(batch, status.error());
+    else if (retry && client_.now() >= batch.deadline)
+      finish(batch, retry->cause);
     else if (state_of(batch.partition).leader.value >= 0)
       waiting_.push_back(std::move(batch));
     else
@@ -161,8 +178,11 @@ void RecordProducer::recover() {
 void RecordProducer::send_and_wait(Duration timeout) {
   const int64_t before = results_seen_;
   recover();
-  for (Batches batches = take_request(); !batches.empty(); batches = take_request())
+  const MonoTime now = client_.now();
+  for (Batches batches = take_request(now); !batches.empty(); batches = take_request(now))
     send(std::move(batches));
+  retry_times_.erase(retry_times_.begin(), retry_times_.upper_bound(now));
+  if (!retry_times_.empty()) timeout = std::min(timeout, *retry_times_.begin() - client_.now());
   if (refresh_at_ && !waiting_.empty()) timeout = std::min(timeout, *refresh_at_ - client_.now());
   client_.wait([this, before] { return results_seen_ != before; }, timeout);
 }
@@ -172,7 +192,7 @@ bool RecordProducer::has_room(BrokerId leader) const {
   return found != requests_in_flight_.end() && found->second < settings_.requests_in_flight;
 }
 
-RecordProducer::Batches RecordProducer::take_request() {
+RecordProducer::Batches RecordProducer::take_request(MonoTime now) {
   Batches taken;
   const auto is_full = [this](const auto& entry) { return !has_room(entry.first); };
   if (needs_identity_ || std::ranges::all_of(requests_in_flight_, is_full)) return taken;
@@ -183,8 +203,10 @@ RecordProducer::Batches RecordProducer::take_request() {
     const PartitionState& partition = state_of(batch->partition);
     const bool fits = taken.empty() ? has_room(partition.leader)
                                     : partition.leader == state_of(taken.front().partition).leader;
-    if (fits && (!identity_ || partition.batches_in_flight == 0) &&
-        included.insert(batch->partition).second)
+    const bool is_due = partition.retry
+                            ? now >= partition.retry->at && partition.batches_in_flight == 0
+                            : !identity_ || partition.batches_in_flight == 0;
+    if (fits && is_due && included.insert(batch->partition).second)
       taken.splice(taken.end(), waiting_, batch);
   }
   return taken;
@@ -212,6 +234,7 @@ void RecordProducer::send(Batches batches) {
   ProduceRequestBuilder builder(topic_, settings_.acks, settings_.request_timeout);
   for (ClosedBatch& batch : batches) {
     if (identity_ && !batch.has_sequence) assign_sequence(batch);
+    batch.sent_to = leader;
     builder.add(batch.partition, batch.bytes);
   }
   const Duration timeout = settings_.request_timeout + kResponseGrace;
@@ -250,6 +273,9 @@ void RecordProducer::assign_sequence(ClosedBatch& batch) {
 }
 
 void RecordProducer::on_result(ClosedBatch batch, Result<Offset> result, bool was_sent) {
+  PartitionState& partition = state_of(batch.partition);
+  // A success that was in flight behind a failure does not end the backoff.
+  if (result && partition.retry && client_.now() >= partition.retry->at) partition.retry.reset();
   if (result) return finish(batch, std::move(result));
   const ErrorCode code = result.code();
   // An earlier attempt wrote the batch, and its response was lost.
@@ -257,12 +283,13 @@ void RecordProducer::on_result(ClosedBatch batch, Result<Offset> result, bool wa
   const bool is_fenced = identity_ && needs_new_producer_id(code);
   if (!is_fenced && !is_retriable(code)) return finish(batch, std::move(result));
 
-  // Forgetting the leader holds the partition's batches back until the backoff has passed.
+  // Forgetting the leader holds the partition's batches back until the metadata is refreshed.
   const MonoTime now = client_.now();
-  state_of(batch.partition).leader = BrokerId();
+  partition.leader = BrokerId();
   if (!refresh_at_) refresh_at_ = now + settings_.retry_backoff;
   if (now >= batch.deadline || (was_sent && batch.attempts++ >= settings_.retries))
     return finish(batch, std::move(result));
+  if (was_sent) back_off(partition, batch.sent_to, batch.attempts, result.error());
   warnings_.add(now, "sending again: " + TopicPartition{topic_, batch.partition}.str() + ": " +
                          result.error().message);
   if (is_fenced) {
@@ -271,6 +298,14 @@ void RecordProducer::on_result(ClosedBatch batch, Result<Offset> result, bool wa
   }
   put_back(std::move(batch));
   ++results_seen_;
+}
+
+void RecordProducer::back_off(PartitionState& partition, BrokerId leader, int64_t failures,
+                              const Error& cause) {
+  const double jitter = std::uniform_real_distribution(0.8, 1.2)(jitter_);
+  const MonoTime at = client_.now() + retry_delay(settings_, failures, jitter);
+  partition.retry = Retry{at, leader, cause};
+  retry_times_.insert(at);
 }
 
 void RecordProducer::put_back(ClosedBatch batch) {

@@ -10,6 +10,8 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <random>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -36,8 +38,13 @@ struct ProducerSettings {
   Duration max_block = Duration::seconds(60);          // For metadata and a producer id.
   int64_t retries = INT64_MAX;  // An attempt that reaches no leader does not count.
   Duration retry_backoff = Duration::millis(100);
+  Duration retry_backoff_max = Duration::seconds(1);
   Duration warn_interval = Duration::seconds(10);
 };
+
+// The wait after a batch has failed `failures` times (KIP-580). It doubles from retry_backoff, is
+// multiplied by `jitter`, and never exceeds retry_backoff_max.
+Duration retry_delay(const ProducerSettings& settings, int64_t failures, double jitter);
 
 struct ProducedRecord {
   int64_t number;  // Counts the records that add() accepted, from 0.
@@ -85,12 +92,21 @@ class RecordProducer {
     MonoTime deadline;
     int64_t attempts = 0;
     bool has_sequence = false;
+    BrokerId sent_to{};
   };
   using Batches = std::list<ClosedBatch>;
+  struct Retry {
+    MonoTime at;
+    BrokerId leader;
+    Error cause;
+  };
   struct PartitionState {
     BrokerId leader;  // Negative if unknown. The partition's batches then wait for a refresh.
     int32_t next_sequence = 0;
     int32_t batches_in_flight = 0;
+    // Set from a failed request until a batch succeeds or the leader changes. Meanwhile the
+    // partition has at most one batch in flight.
+    std::optional<Retry> retry;
   };
 
   PartitionState& state_of(PartitionIndex index) {
@@ -109,10 +125,11 @@ class RecordProducer {
   void send_and_wait(Duration timeout);
   bool has_room(BrokerId leader) const;
   // Removes the batches of the next request from the queue. Empty if no request can start.
-  Batches take_request();
+  Batches take_request(MonoTime now);
   void send(Batches batches);
   void assign_sequence(ClosedBatch& batch);
   void on_result(ClosedBatch batch, Result<Offset> result, bool was_sent);
+  void back_off(PartitionState& partition, BrokerId leader, int64_t failures, const Error& cause);
   void put_back(ClosedBatch batch);
   void finish(const ClosedBatch& batch, Result<Offset> result);
 
@@ -127,6 +144,8 @@ class RecordProducer {
   std::optional<MonoTime> refresh_at_;        // Set while any leader is unknown.
   std::optional<ProducerIdentity> identity_;  // nullopt without idempotence.
   bool needs_identity_ = false;
+  std::set<MonoTime> retry_times_;
+  std::minstd_rand jitter_{std::random_device()()};
 
   std::map<PartitionIndex, OpenBatch> open_;
   PartitionIndex sticky_{-1};  // The partition of records without a key.

@@ -8,6 +8,7 @@
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/produce.h"
 #include "tools/client/partitioner.h"
+#include "tools/client/producer_properties.h"
 
 namespace quokka {
 namespace {
@@ -130,7 +131,7 @@ struct Producing {
 
 ProducerSettings quick() {
   ProducerSettings settings;
-  settings.retry_backoff = Duration::millis(1);
+  settings.retry_backoff = settings.retry_backoff_max = Duration::millis(1);
   return settings;
 }
 
@@ -328,6 +329,42 @@ TEST(RecordProducer, a_record_above_the_limit_is_refused_alone) {
   producing.add({}, "1");
   producing.producer.flush();
   EXPECT_EQ(broker.written.size(), 1u);
+}
+
+TEST(RecordProducer, the_backoff_doubles_up_to_its_maximum) {
+  ProducerSettings settings = *pipelined_producer_settings({{"retry.backoff.ms", "50"}, {"retry.backoff.max.ms", "300"}});
+  EXPECT_EQ(retry_delay(settings, 1, 1).to_millis(), 50);
+  EXPECT_EQ(retry_delay(settings, 3, 0.8).to_millis(), 160);
+  EXPECT_EQ(retry_delay(settings, INT64_MAX, 1.2).to_millis(), 300);
+  settings.retry_backoff = Duration::seconds(5);
+  EXPECT_EQ(retry_delay(settings, 1, 0.8).to_millis(), 300);
+}
+
+TEST(RecordProducer, a_failing_partition_gets_one_request_after_each_backoff) {
+  OneBroker broker(1);
+  ProducerSettings settings = pipelined(false);
+  settings.retry_backoff = Duration::millis(10);
+  settings.retry_backoff_max = Duration::seconds(1);
+  Producing producing(broker, settings);
+  // The first five requests are pipelined. The oldest batch then fails three more times.
+  broker.script.assign(8, ErrorCode::NOT_ENOUGH_REPLICAS);
+  for (int i = 0; i < 5; ++i) producing.add({}, "v");
+  const MonoTime begin = producing.client.now();
+  producing.producer.flush();
+  EXPECT_GE((producing.client.now() - begin).to_millis(), 8 + 16 + 32 + 64);
+  EXPECT_EQ(producing.acknowledged, (std::vector<int64_t>{0, 1, 2, 3, 4}));
+}
+
+TEST(RecordProducer, batches_expire_behind_one_that_is_retried) {
+  OneBroker broker(1);
+  ProducerSettings settings = pipelined(false);
+  settings.retry_backoff_max = Duration::millis(50);
+  settings.delivery_timeout = Duration::millis(100);
+  Producing producing(broker, settings);
+  broker.script.assign(1000, ErrorCode::NOT_ENOUGH_REPLICAS);
+  for (int i = 0; i < 20; ++i) producing.add({}, "v");
+  producing.producer.flush();
+  EXPECT_EQ(producing.failures, (std::vector<std::pair<ErrorCode, int32_t>>(20, {ErrorCode::NOT_ENOUGH_REPLICAS, 1})));
 }
 
 }  // namespace
