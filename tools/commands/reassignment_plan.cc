@@ -1,102 +1,72 @@
 #include "tools/commands/reassignment_plan.h"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 #include "protocol/base/text_parts.h"
+#include "tools/cli/json_file.h"
 
 namespace quokka {
 namespace {
 
 constexpr std::string_view kAnyDirectory = "any";
 
-Result<boost::json::object> object_of(const std::string& json) {
-  boost::system::error_code wrong;
-  boost::json::value whole = boost::json::parse(json, wrong);
-  if (wrong || !whole.is_object())
-    return invalid_request("The input string is not a valid JSON" +
-                           (wrong ? ": " + wrong.message() : std::string()));
-  const boost::json::value* const version = whole.as_object().if_contains("version");
-  if (version != nullptr && *version != 1)
-    return invalid_request("Not supported version field value " + boost::json::serialize(*version));
-  return std::move(whole.as_object());
-}
-
-// Returns an empty array if the key is missing. Sets `is_wrong` if the value is not an array.
-const boost::json::array& array_in(const boost::json::object& object, const char* key,
-                                   bool& is_wrong) {
-  static const boost::json::array none;
-  const boost::json::value* const value = object.if_contains(key);
-  is_wrong = value != nullptr && !value->is_array();
-  return value != nullptr && value->is_array() ? value->as_array() : none;
-}
-
-struct Entry {
-  TopicPartition partition;
+Result<std::vector<BrokerId>> replicas_in(const JsonFile& file, const boost::json::value& entry,
+                                          const TopicPartition& partition) {
+  const auto list = file.array(entry, "replicas");
+  if (!list) return list.error();
   std::vector<BrokerId> replicas;
-  std::vector<std::string> directories;
-};
+  for (const boost::json::value& each : **list) {
+    const Result<int64_t> id = file.integer(each, 0, INT32_MAX);
+    if (!id) return id.error();
+    const BrokerId broker(static_cast<int32_t>(*id));
+    if (std::ranges::count(replicas, broker) > 0)
+      return file.mistake_at(
+          each, "Partition replica lists may not contain duplicate entries: " + partition.str() +
+                    " contains multiple entries for " + std::to_string(broker.value));
+    replicas.push_back(broker);
+  }
+  if (replicas.empty())
+    return file.mistake_at(entry, "Partition replica list cannot be empty: " + partition.str());
+  return replicas;
+}
 
-Result<Entry> entry_of(const boost::json::value& value, const std::string& place) {
-  const Error wrong = invalid_request(
-      place + " needs the form {\"topic\":\"orders\",\"partition\":0,\"replicas\":[1,2]}");
-  if (!value.is_object()) return wrong;
-  const boost::json::object& object = value.as_object();
-  const boost::json::value *const topic = object.if_contains("topic"), *const partition =
-                                                                           object.if_contains(
-                                                                               "partition");
-  if (topic == nullptr || !topic->is_string() || partition == nullptr || !partition->is_int64())
-    return wrong;
-  Entry entry{{std::string(topic->as_string()),
-               PartitionIndex(static_cast<int32_t>(partition->as_int64()))},
-              {},
-              {}};
-  bool is_wrong = false;
-  for (const boost::json::value& each : array_in(object, "replicas", is_wrong)) {
-    if (!each.is_int64()) return wrong;
-    entry.replicas.push_back(BrokerId(static_cast<int32_t>(each.as_int64())));
+Status add_plan_entry(const JsonFile& file, const boost::json::value& entry,
+                      ReassignmentPlan& plan) {
+  const Result<TopicPartition> partition = file.partition(entry);
+  if (!partition) return partition.error();
+  const Result<std::vector<BrokerId>> replicas = replicas_in(file, entry, *partition);
+  if (!replicas) return replicas.error();
+  if (!plan.replicas.emplace(*partition, *replicas).second)
+    return file.mistake_at(
+        entry, "Partition reassignment contains duplicate topic partitions: " + partition->str());
+  if (!entry.get_object().contains("log_dirs")) return {};
+  const auto directories = file.array(entry, "log_dirs");
+  if (!directories) return directories.error();
+  if ((*directories)->size() != replicas->size())
+    return file.mistake_at(
+        entry, "Size of replicas list is different from size of log dirs list for partition " +
+                   partition->str());
+  for (size_t i = 0; i < replicas->size(); ++i) {
+    const Result<std::string> directory = file.text((**directories)[i]);
+    if (!directory) return directory.error();
+    if (*directory != kAnyDirectory) plan.directories[{(*replicas)[i], *partition}] = *directory;
   }
-  if (is_wrong) return wrong;
-  if (entry.replicas.empty())
-    return invalid_request("Partition replica list cannot be empty: " + entry.partition.str());
-  for (const BrokerId broker : entry.replicas)
-    if (std::count(entry.replicas.begin(), entry.replicas.end(), broker) > 1)
-      return invalid_request(
-          "Partition replica lists may not contain duplicate entries: " + entry.partition.str() +
-          " contains multiple entries for " + std::to_string(broker.value));
-  for (const boost::json::value& each : array_in(object, "log_dirs", is_wrong)) {
-    if (!each.is_string()) return wrong;
-    entry.directories.emplace_back(each.as_string());
-  }
-  if (is_wrong ||
-      (object.contains("log_dirs") && entry.directories.size() != entry.replicas.size()))
-    return invalid_request(
-        "Size of replicas list is different from size of log dirs list for partition " +
-        entry.partition.str());
-  return entry;
+  return {};
 }
 
 }  // namespace
 
 Result<ReassignmentPlan> parse_reassignment_plan(const std::string& json) {
-  const Result<boost::json::object> object = object_of(json);
-  if (!object) return object.error();
+  const Result<JsonFile> file = JsonFile::parse(json);
+  if (!file) return file.error();
+  const auto entries = file->array(file->root(), "partitions");
+  if (!entries) return entries.error();
+  if ((*entries)->empty())
+    return file->mistake_at(file->root(), "Partition reassignment list cannot be empty");
   ReassignmentPlan plan;
-  bool is_wrong = false;
-  const boost::json::array& partitions = array_in(*object, "partitions", is_wrong);
-  if (is_wrong || partitions.empty())
-    return invalid_request("Partition reassignment list cannot be empty");
-  for (size_t i = 0; i < partitions.size(); ++i) {
-    Result<Entry> entry = entry_of(partitions[i], "partitions[" + std::to_string(i) + "]");
-    if (!entry) return entry.error();
-    for (size_t at = 0; at < entry->directories.size(); ++at)
-      if (entry->directories[at] != kAnyDirectory)
-        plan.directories[{entry->replicas[at], entry->partition}] = entry->directories[at];
-    if (!plan.replicas.emplace(entry->partition, std::move(entry->replicas)).second)
-      return invalid_request("Partition reassignment contains duplicate topic partitions: " +
-                             entry->partition.str());
-  }
+  for (const boost::json::value& entry : **entries)
+    if (const Status added = add_plan_entry(*file, entry, plan); !added) return added.error();
   return plan;
 }
 
@@ -118,22 +88,21 @@ std::string text_of(const ReplicaAssignments& assignments) {
 }
 
 Result<std::set<std::string>> parse_topics_to_move(const std::string& json) {
-  const Result<boost::json::object> object = object_of(json);
-  if (!object) return object.error();
+  const Result<JsonFile> file = JsonFile::parse(json);
+  if (!file) return file.error();
+  const auto entries = file->array(file->root(), "topics");
+  if (!entries) return entries.error();
   std::set<std::string> topics;
-  bool is_wrong = false;
-  for (const boost::json::value& each : array_in(*object, "topics", is_wrong)) {
-    const boost::json::value* const topic =
-        each.is_object() ? each.as_object().if_contains("topic") : nullptr;
-    if (topic == nullptr || !topic->is_string())
-      return invalid_request("\"topics\" needs the form [{\"topic\":\"orders\"}]");
-    if (!topics.emplace(topic->as_string()).second)
-      return invalid_request("List of topics to reassign contains duplicate entries: " +
-                             std::string(topic->as_string()));
+  for (const boost::json::value& entry : **entries) {
+    const Result<std::string> topic = file->text(entry, "topic");
+    if (!topic) return topic.error();
+    if (!topics.insert(*topic).second)
+      return file->mistake_at(entry,
+                              "List of topics to reassign contains duplicate entries: " + *topic);
   }
   if (topics.empty())
-    return invalid_request(
-        "The file names no topics: {\"topics\":[{\"topic\":\"orders\"}],\"version\":1}");
+    return file->mistake_at(
+        file->root(), R"(The file names no topics: {"topics":[{"topic":"orders"}],"version":1})");
   return topics;
 }
 

@@ -49,6 +49,8 @@ TEST(ReassignmentPlan, MistakesAreNamed) {
                     R"("partition":0,"replicas":[2]}])")
                 .find("duplicate"),
             std::string::npos);
+  EXPECT_EQ(mistake("[{\"topic\":\"a\",\"partition\":0,\n\"replicas\":[1,\"2\"]}]"),
+            "line 2, column 15: partitions[0].replicas[1] must be an integer, not \"2\"");
   EXPECT_FALSE(parse_reassignment_plan("{"));
   EXPECT_FALSE(parse_reassignment_plan(R"({"version":2})"));
   EXPECT_FALSE(parse_topics_to_move(R"({"version":1})"));
