@@ -48,42 +48,6 @@ std::optional<int> zone_minutes(std::string_view text) {
   return (is_east ? 1 : -1) * (*hours * 60 + minutes);
 }
 
-// Fields of one line. Quotes around a field are dropped, two inside stand for one.
-std::optional<std::vector<std::string>> csv_fields(std::string_view line) {
-  std::vector<std::string> fields;
-  while (true) {
-    std::string field;
-    while (!line.empty() && line.front() == ' ') line.remove_prefix(1);
-    if (take(line, '"')) {
-      while (true) {
-        const size_t quote = line.find('"');
-        if (quote == std::string_view::npos) return std::nullopt;
-        field += line.substr(0, quote);
-        line.remove_prefix(quote + 1);
-        if (!take(line, '"')) break;
-        field += '"';
-      }
-      line = trimmed(line);
-      if (!line.empty() && line.front() != ',') return std::nullopt;
-    } else {
-      const size_t comma = line.find(',');
-      field = trimmed(line.substr(0, comma));
-      line.remove_prefix(comma == std::string_view::npos ? line.size() : comma);
-    }
-    fields.push_back(std::move(field));
-    if (!take(line, ',')) return fields;
-  }
-}
-
-// Spreadsheets also separate by semicolons or tabs, which no topic name has.
-std::string with_commas(std::string_view line) {
-  std::string text(line);
-  if (text.find_first_of(",\"") == std::string::npos)
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return c == ';' || c == '\t'; }, ',');
-  return text;
-}
-
 std::string csv_field(const std::string& text) {
   if (text.find_first_of(",\"\n\r") == std::string::npos) return text;
   std::string quoted = "\"";
@@ -194,28 +158,6 @@ Result<int64_t> parse_duration(const std::string& text) {
   }
   if (!has_part) return refused;
   return is_negative ? -total : total;
-}
-
-Result<ResetPlan> parse_plan(std::string_view csv, const std::optional<std::string>& only_group) {
-  ResetPlan plan;
-  for (size_t number = 1; const auto line = next_line(csv); ++number) {
-    const std::string text = with_commas(*line);
-    if (text.find_first_not_of(", \t") == std::string::npos) continue;  // spreadsheets also save rows and columns in which nothing is
-    auto fields = csv_fields(text);
-    while (fields && fields->size() > 3 && fields->back().empty()) fields->pop_back();
-    const bool names_group = fields && fields->size() == 4;
-    if (!fields || (!names_group && (fields->size() != 3 || !only_group))) {
-      return invalid_request("line " + std::to_string(number) + ": '" + std::string(*line) + "' is not " +
-                             (only_group ? "topic,partition,offset" : "group,topic,partition,offset"));
-    }
-    const size_t at = names_group ? 1 : 0;
-    const auto partition = number_in<int32_t>((*fields)[at + 1]);
-    const auto offset = number_in((*fields)[at + 2]);
-    if (!partition || *partition < 0 || !offset)
-      return invalid_request("line " + std::to_string(number) + ": '" + std::string(*line) + "' has a partition or an offset that is no number");
-    plan[names_group ? (*fields)[0] : *only_group][{(*fields)[at], PartitionIndex(*partition)}] = Offset(*offset);
-  }
-  return plan;
 }
 
 std::string plan_text(const ResetPlan& plan, bool with_group) {

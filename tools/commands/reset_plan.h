@@ -28,6 +28,7 @@ Result<int64_t> parse_datetime(const std::string& text);
 Result<int64_t> parse_duration(const std::string& text);
 
 // Lines of `topic,partition,offset`, or with more than one group, or where the group is named, `group,topic,partition,offset`; words may be quoted.
+// A header row may name the columns, and semicolons or tabs may separate them.
 // `only_group` is the group that is meant where none is named. An error says which line.
 Result<ResetPlan> parse_plan(std::string_view csv, const std::optional<std::string>& only_group);
 // The same form.

@@ -73,5 +73,18 @@ TEST(ResetPlan, a_wrong_line_is_named) {
   EXPECT_NE(mistake("t,-1,1\n", "g"), "");
 }
 
+TEST(ResetPlan, a_header_names_the_columns) {
+  const ResetPlan plan{{"g", {{{"t", PartitionIndex(1)}, Offset(4)}}}};
+  for (const char* csv : {"topic,partition,offset\r\nt,1,4\r\n", "\"Topic\";\"Partition\";\"Offset\"\r\"t\";\"1\";\"4\"\r",
+                          "Offset, Note, Topic, Partition\n4.0, \"a, b\", t, 1\n", "sep=;\nThe plan;;\n\n;TOPIC;PARTITION;NEW-OFFSET\n;t;1;4\n",
+                          "group\ttopic\tpartition\toffset\ng\tt\t1\t4"}) {
+    const auto parsed = parse_plan(csv, "g");
+    ASSERT_TRUE(parsed.ok()) << parsed.error().message;
+    EXPECT_EQ(*parsed, plan) << csv;
+  }
+  for (const char* csv : {"topic,partition,offset\nt,1,4,000\n", "t;1;4.000\n", "t;1;4,000,000\n", "t,1,1.2E+11\n", "title\nt,1,4\n", "t,one,four\n"})
+    EXPECT_FALSE(parse_plan(csv, "g").ok()) << csv;
+}
+
 }  // namespace
 }  // namespace quokka
