@@ -18,6 +18,7 @@
 #include "tools/cli/tool_properties.h"
 #include "tools/cli/topic_filter.h"
 #include "tools/commands/tools.h"
+#include "tools/commands/topic_error.h"
 #include "tools/commands/topic_text.h"
 
 namespace quokka {
@@ -432,10 +433,10 @@ std::optional<std::string> mistake_in(const Options& options) {
   return conflict_in(options);
 }
 
-// Kafka's tool writes to both; to who sees both it is said once.
 int failed(const Error& error) {
-  std::cout << "Error while executing topic command : " << error.message << "\n" << std::flush;
-  if (::isatty(STDOUT_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) std::cerr << "ERROR " << name(error.code) << ": " << error.message << "\n";
+  const TopicErrorText text = topic_error_text(error, error_reader_of(STDOUT_FILENO, STDERR_FILENO));
+  std::cout << text.out << std::flush;
+  std::cerr << text.error;
   return 1;
 }
 
