@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "protocol/base/text_encoding.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/client/waiting_loop.h"
 #include "protocol/security/base64_url.h"
@@ -169,7 +170,10 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
   if (!file_.empty()) {
     std::ifstream file(file_, std::ios::binary);
     if (!file) return invalid_config("the file " + file_ + " cannot be read");
-    token.text = trimmed(std::string(std::istreambuf_iterator<char>(file), {}));
+    const Result<std::string> text =
+        utf8_of_file(std::string(std::istreambuf_iterator<char>(file), {}));
+    if (!text) return invalid_config(file_ + ": " + text.error().message);
+    token.text = trimmed(*text);
   } else {
     const Result<std::string> page = successful_body(request_with_retries());
     if (!page) return page.error();

@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "protocol/base/text_encoding.h"
+
 namespace quokka {
 namespace {
 
@@ -106,6 +108,12 @@ Result<JaasSections> read_jaas_file(const std::string& path, const Properties& j
   if (!file.is_open() || file.bad()) return invalid_config("the file cannot be read");
   if (text.size() > kJaasFileBytesMax) return invalid_config("the file has more than 16 MiB");
   if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+  // Only UTF-16 is converted, so that the bytes of all other passwords stay as they are.
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
+    Result<std::string> converted = utf8_of_file(text);
+    if (!converted) return converted.error();
+    text = *std::move(converted);
+  }
   Result<JaasSections> sections = parse_jaas_file(text);
   if (!sections) return sections;
   if (const Status expanded = expand_properties(*sections, java_properties); !expanded)

@@ -138,6 +138,8 @@ constexpr std::string_view kPrefixes[] = {"key.deserializer.", "key.serializer."
 
 }  // namespace
 
+std::span<const std::string_view> client_keys() { return kKeys; }
+
 bool is_client_key(std::string_view key) {
   return std::binary_search(std::begin(kKeys), std::end(kKeys), key) ||
          std::any_of(std::begin(kPrefixes), std::end(kPrefixes),

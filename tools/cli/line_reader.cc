@@ -7,6 +7,12 @@ Error bad(std::string message) { return Error{ErrorCode::INVALID_RECORD, std::mo
 
 }  // namespace
 
+std::span<const std::string_view> LineReader::keys() {
+  static constexpr std::string_view kReaderKeys[] = {"parse.key",         "parse.headers",     "ignore.error",          "key.separator",
+                                                     "headers.delimiter", "headers.separator", "headers.key.separator", "null.marker"};
+  return kReaderKeys;
+}
+
 Result<LineReader> LineReader::configured(const Properties& properties) {
   LineReader reader;
   set_all(properties, {{"parse.key", &reader.parse_key_},

@@ -26,6 +26,7 @@ class LineReader {
   // Reader properties: parse.key parse.headers ignore.error key.separator headers.delimiter headers.separator
   // headers.key.separator null.marker. An error says which two separators are equal.
   static Result<LineReader> configured(const Properties& properties);
+  static std::span<const std::string_view> keys();
 
   // One line without its end. An error names the line's number.
   Result<LineRecord> parse(const std::string& line);

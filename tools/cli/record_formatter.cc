@@ -56,6 +56,13 @@ Result<RecordFormatter::Reading> RecordFormatter::reading_of(const Properties& p
                         "{String,ByteArray,Short,Integer,Long,Float,Double,UUID}Deserializer are built in");
 }
 
+std::span<const std::string_view> RecordFormatter::keys() {
+  static constexpr std::string_view kFormatterKeys[] = {
+      "print.timestamp", "print.key",         "print.offset", "print.partition",  "print.headers",      "print.value",         "key.separator",
+      "line.separator",  "headers.separator", "null.literal", "key.deserializer", "value.deserializer", "headers.deserializer"};
+  return kFormatterKeys;
+}
+
 Result<RecordFormatter> RecordFormatter::configured(const std::string& formatter, const Properties& properties) {
   RecordFormatter result;
   const std::string_view name = last_part(formatter);

@@ -27,6 +27,8 @@ class RecordFormatter {
   // print.timestamp print.key print.offset print.partition print.headers print.value key.separator line.separator
   // headers.separator null.literal key.deserializer value.deserializer headers.deserializer.
   static Result<RecordFormatter> configured(const std::string& formatter, const Properties& properties);
+  // The properties that configured() reads.
+  static std::span<const std::string_view> keys();
 
   // Appends the text to `out`. An error says why a key, value or header cannot be read by its deserializer.
   Status format(const ConsumedRecord& record, std::string& out) const;

@@ -20,6 +20,19 @@ TEST(LineReader, a_line_is_a_value) {
   EXPECT_EQ(*lines.parse(""), (LineRecord{{}, "", {}}));
 }
 
+TEST(LineReader, unknown_properties_cause_a_warning) {
+  const auto warnings = [](const Properties& properties, std::span<const std::string_view> known) {
+    ::testing::internal::CaptureStderr();
+    warn_of_unknown_properties(properties, known, "producer-property");
+    EXPECT_TRUE(LineReader::configured(properties).ok());
+    return ::testing::internal::GetCapturedStderr();
+  };
+  EXPECT_EQ(warnings({{"parse.keys", "true"}}, LineReader::keys()), "WARN the property parse.keys has no effect; did you mean parse.key?\n");
+  EXPECT_TRUE(warnings({{"acks", "1"}}, LineReader::keys()).ends_with("pass it with --producer-property\n"));
+  EXPECT_EQ(warnings({{"parse.key", "yes"}}, LineReader::keys()), "WARN parse.key=yes is taken as false: write true or false\n");
+  EXPECT_EQ(warnings({{"print.key", "true"}, {"key.deserializer.encoding", "UTF-8"}}, RecordFormatter::keys()), "");
+}
+
 TEST(LineReader, keys_and_headers) {
   LineReader lines = reader({{"parse.key", "true"}, {"parse.headers", " TRUE "}});
   EXPECT_EQ(*lines.parse("h1:v1,h2:v2\tk\tvalue"), (LineRecord{"k", "value", {{"h1", "v1"}, {"h2", "v2"}}}));

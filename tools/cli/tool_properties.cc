@@ -10,6 +10,7 @@
 #include "protocol/base/text_parts.h"
 #include "tools/cli/client_keys.h"
 #include "tools/cli/client_providers.h"
+#include "tools/cli/spelling.h"
 
 namespace quokka {
 namespace {
@@ -18,7 +19,7 @@ constexpr size_t kFileBytesMax = 256 << 20;
 
 }  // namespace
 
-Result<std::string> text_of_file(const std::string& option, const std::string& path) {
+Result<std::string> bytes_of_file(const std::string& option, const std::string& path) {
   const std::string place = "--" + option + ": ";
   std::ifstream file(path, std::ios::binary);
   file.peek();  // a directory opens, and cannot be read
@@ -27,8 +28,14 @@ Result<std::string> text_of_file(const std::string& option, const std::string& p
   while (bytes.size() <= kFileBytesMax && (file.read(piece.data(), static_cast<std::streamsize>(piece.size())), file.gcount() > 0))
     bytes.append(piece, 0, static_cast<size_t>(file.gcount()));
   if (bytes.size() > kFileBytesMax) return invalid_config(place + path + " is larger than " + std::to_string(kFileBytesMax) + " bytes");
-  Result<std::string> text = utf8_of_file(bytes);
-  if (!text.ok()) return invalid_config(place + path + ": " + text.error().message);
+  return bytes;
+}
+
+Result<std::string> text_of_file(const std::string& option, const std::string& path) {
+  const Result<std::string> bytes = bytes_of_file(option, path);
+  if (!bytes.ok()) return bytes.error();
+  Result<std::string> text = utf8_of_file(*bytes);
+  if (!text.ok()) return invalid_config("--" + option + ": " + path + ": " + text.error().message);
   return text;
 }
 
@@ -52,9 +59,9 @@ Result<Properties> client_properties_of(const Options& options, const std::strin
   for (auto& [key, value] : *properties) {
     value = std::string(trimmed(value));
     if (std::any_of(key.begin(), key.end(), [](char c) { return c >= 'A' && c <= 'Z'; }))
-      warn("the setting " + without_secret(key) + " has no effect: keys are written in small letters");
+      warn("the setting " + without_secret(key) + " has no effect: keys are written in small letters" + did_you_mean(key, client_keys()));
     else if (!is_client_key(key))
-      warn("the setting " + without_secret(key) + " has no effect: Kafka's clients have no such setting, so check its spelling");
+      warn("the setting " + without_secret(key) + " has no effect: Kafka's clients have no such setting" + did_you_mean(key, client_keys()));
     if (value.size() > 1 && value.front() == '"' && value.back() == '"')
       warn("the quotes in " + without_secret(key + "=" + value) + " are taken as part of the value");
   }
@@ -69,6 +76,18 @@ void add_arguments(Properties& properties, const std::vector<std::string>& argum
   }
 }
 
+void warn_of_unknown_properties(const Properties& properties, std::span<const std::string_view> known, const std::string& client_option) {
+  for (const auto& property : properties) {
+    const std::string& key = property.first;
+    // A deserializer gets the keys that begin with its own, such as key.deserializer.encoding.
+    const auto covers = [&key](std::string_view each) { return key == each || (each.ends_with("deserializer") && key.starts_with(std::string(each) + ".")); };
+    if (std::ranges::any_of(known, covers)) continue;
+    std::string advice = is_client_key(key) ? "; it is a client config, so pass it with --" + client_option : did_you_mean(key, known);
+    if (advice.empty()) advice = "; the properties are " + joined(known, ", ");
+    warn("the property " + without_secret(key) + " has no effect" + advice);
+  }
+}
+
 bool is_true(std::string_view text) {
   std::string lower(trimmed(text));
   for (char& c : lower) c = static_cast<char>(c | 0x20);
@@ -80,7 +99,10 @@ void set_text(const Properties& properties, const std::string& key, std::string&
 }
 
 void set_flag(const Properties& properties, const std::string& key, bool& value) {
-  if (const auto at = properties.find(key); at != properties.end()) value = is_true(at->second);
+  const auto at = properties.find(key);
+  if (at == properties.end()) return;
+  value = is_true(at->second);
+  if (!boolean_in(at->second)) warn(key + "=" + at->second + " is taken as false: write true or false");
 }
 
 void set_all(const Properties& properties, const std::vector<NamedSetting>& settings) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,8 @@
 
 namespace quokka {
 
+// The bytes of the file that an option names. An error names the option and the file.
+Result<std::string> bytes_of_file(const std::string& option, const std::string& path);
 // The text of the file that an option names, whatever editor saved it. An error names the option and the file.
 Result<std::string> text_of_file(const std::string& option, const std::string& path);
 
@@ -26,6 +29,8 @@ Result<Properties> properties_of(const Options& options, const std::string& file
 Result<Properties> client_properties_of(const Options& options, const std::string& file_option, const std::string& words_option);
 // `key=value` words on top of `properties`. A word without value sets an empty one, with a warning.
 void add_arguments(Properties& properties, const std::vector<std::string>& arguments);
+// Warns of the keys of --property that are not `known`. Kafka ignores them, so they are no error. `client_option` is the option for client configs.
+void warn_of_unknown_properties(const Properties& properties, std::span<const std::string_view> known, const std::string& client_option);
 
 // "true" in any case, blanks around it ignored.
 bool is_true(std::string_view text);

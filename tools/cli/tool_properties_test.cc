@@ -53,6 +53,7 @@ TEST_F(ToolPropertiesTest, AMisspeltClientSettingCausesAWarning) {
     return ::testing::internal::GetCapturedStderr();
   };
   EXPECT_NE(warnings("linger.sm=5").find("the setting linger.sm has no effect"), std::string::npos);
+  for (const char* typed : {"linger.sm=5", "LINGER_MS=5"}) EXPECT_TRUE(warnings(typed).ends_with("; did you mean linger.ms?\n")) << typed;
   EXPECT_NE(warnings("Acks=1").find("the setting Acks has no effect: keys are written in small letters"), std::string::npos);
   EXPECT_EQ(warnings("acks=1\nvalue.serializer=x\nvalue.deserializer.encoding=UTF-8\nssl.truststore.type=PEM\nbootstrap.servers=h:1"), "");
 }

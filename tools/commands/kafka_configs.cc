@@ -17,6 +17,7 @@
 #include "tools/cli/client_settings.h"
 #include "tools/cli/client_tool.h"
 #include "tools/cli/options.h"
+#include "tools/cli/spelling.h"
 #include "tools/cli/tool_properties.h"
 #include "tools/commands/config_entities.h"
 #include "tools/commands/new_credential.h"
@@ -219,9 +220,9 @@ class ConfigsTool {
   using Entries =
       std::vector<DescribeConfigsResponse::DescribeConfigsResult::DescribeConfigsResourceResult>;
 
-  // Calls `see` with the configs to show, by name.
+  // Calls `see` with all configs of the entity or with its own, by name.
   template <class See>
-  Status with_configs(const ResourceKind& kind, const std::string& name, See see) {
+  Status with_configs(const ResourceKind& kind, const std::string& name, bool wants_all, See see) {
     DescribeConfigsRequest::DescribeConfigsResource resource{kind.code, name, std::nullopt};
     DescribeConfigsRequest request;
     request.resources = {&resource, 1};
@@ -236,7 +237,7 @@ class ConfigsTool {
         type_ == "brokers" && name.empty() ? kOwnSourceOfBrokerDefaults : kind.own_source;
     Entries entries;
     for (const auto& each : result.configs)
-      if (options_.has("all") || own == 0 || each.config_source == own) entries.push_back(each);
+      if (wants_all || own == 0 || each.config_source == own) entries.push_back(each);
     std::sort(entries.begin(), entries.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
     see(entries);
@@ -244,7 +245,7 @@ class ConfigsTool {
   }
 
   Status describe_resource(const ResourceKind& kind, const std::string& name) {
-    return with_configs(kind, name, [&](const Entries& entries) {
+    return with_configs(kind, name, options_.has("all"), [&](const Entries& entries) {
       if (name.empty())
         std::cout << "Default configs for " << type_ << " in the cluster are:\n";
       else
@@ -265,17 +266,42 @@ class ConfigsTool {
     });
   }
 
+  // Brokers store unknown keys without an error, because they may be those of a plugin. The warning
+  // is only advice, so a failure to describe a broker is ignored.
+  void warn_of_mistyped_broker_keys(const ResourceKind& kind, std::string broker,
+                                    const Configs& added) {
+    if (broker.empty()) {
+      const Result<std::vector<std::string>> brokers = all_names();
+      if (!brokers) return;
+      broker = brokers->front();
+    }
+    (void)with_configs(kind, broker, true, [&](const Entries& entries) {
+      std::set<std::string_view> known;
+      for (const auto& entry : entries) known.insert(entry.name);
+      for (const auto& [key, value] : added) {
+        if (known.contains(key) || key.starts_with("listener.name.")) continue;
+        if (const std::string advice = did_you_mean(key, known); !advice.empty())
+          warn("broker " + broker + " does not list the config " + key + advice);
+      }
+    });
+  }
+
   Status alter_resource(const ResourceKind& kind, const std::string& name, const Configs& added,
                         const std::set<std::string>& removed) {
     std::vector<std::string> unknown;
-    const Status described = with_configs(kind, name, [&](const Entries& entries) {
-      for (const std::string& each : removed)
-        if (std::none_of(entries.begin(), entries.end(),
-                         [&](const auto& entry) { return entry.name == each; }))
-          unknown.push_back(each);
-    });
+    std::string advice;
+    const Status described =
+        with_configs(kind, name, options_.has("all"), [&](const Entries& entries) {
+          std::set<std::string_view> present;
+          for (const auto& entry : entries) present.insert(entry.name);
+          for (const std::string& each : removed)
+            if (!present.contains(each)) unknown.push_back(each);
+          if (!unknown.empty()) advice = did_you_mean(unknown.front(), present);
+        });
     if (!described) return described;
-    if (!unknown.empty()) return invalid_request("Invalid config(s): " + joined(unknown, ","));
+    if (!unknown.empty())
+      return invalid_request("Invalid config(s): " + joined(unknown, ",") + advice);
+    if (type_ == "brokers" && !added.empty()) warn_of_mistyped_broker_keys(kind, name, added);
     constexpr int8_t kSet = 0, kDelete = 1;
     std::vector<IncrementalAlterConfigsRequest::AlterConfigsResource::AlterableConfig> changes;
     for (const auto& [key, value] : added) changes.push_back({key, kSet, value});
@@ -367,16 +393,16 @@ class ConfigsTool {
 
   // The error shows no values, because the value of a mistyped SCRAM mechanism contains a password.
   Status check_quotas(const std::vector<std::string>& keys) const {
-    constexpr std::string_view kKnown[] = {"producer_byte_rate", "consumer_byte_rate",
+    std::vector<std::string_view> known = {"producer_byte_rate", "consumer_byte_rate",
                                            "request_percentage", "controller_mutation_rate",
                                            "connection_creation_rate"};
+    if (type_ == "users") known.insert(known.end(), {"SCRAM-SHA-256", "SCRAM-SHA-512"});
     for (const std::string& key : keys)
-      if (std::find(std::begin(kKnown), std::end(kKnown), key) == std::end(kKnown))
+      if (std::ranges::count(known, key) == 0)
         return invalid_request(
             "Only quota" + std::string(type_ == "users" ? " and SCRAM credential" : "") +
             " configs can be changed for '" + type_ + "'. Unexpected config names: " + key +
-            ". There are " + joined(kKnown, ", ") +
-            (type_ == "users" ? ", SCRAM-SHA-256 and SCRAM-SHA-512" : ""));
+            ". There are " + joined(known, ", ") + did_you_mean(key, known));
     return {};
   }
 
@@ -417,7 +443,8 @@ class ConfigsTool {
       changes.push_back({key, *number, false});
     }
     for (const std::string& key : removed) {
-      if (!there.contains(key)) return invalid_request("Invalid config(s): " + key);
+      if (!there.contains(key))
+        return invalid_request("Invalid config(s): " + key + did_you_mean(key, there));
       changes.push_back({key, 0, true});
     }
     std::vector<AlterClientQuotasRequest::EntryData::EntityData> parts;

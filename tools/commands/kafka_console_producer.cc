@@ -8,6 +8,7 @@
 #include <iostream>
 
 #include "tools/cli/client_settings.h"
+#include "tools/cli/input_decoder.h"
 #include "tools/cli/line_reader.h"
 #include "tools/cli/old_zookeeper.h"
 #include "tools/cli/options.h"
@@ -89,6 +90,7 @@ Result<ProducerSettings> producer_settings(const Properties& properties) {
   auto batch_bytes = static_cast<int64_t>(settings.batch_bytes), request_bytes_max = static_cast<int64_t>(settings.request_bytes_max);
   for (const Status& status : {set_number(properties, "batch.size", 0, batch_bytes), set_number(properties, "max.request.size", 1, request_bytes_max),
                                set_number(properties, "retries", 0, settings.retries), set_millis(properties, "retry.backoff.ms", settings.retry_backoff),
+                               set_millis(properties, "retry.backoff.max.ms", settings.retry_backoff_max),
                                set_millis(properties, "request.timeout.ms", settings.request_timeout), set_millis(properties, "max.block.ms", settings.max_block),
                                set_millis(properties, "delivery.timeout.ms", settings.delivery_timeout), set_millis(properties, "linger.ms", settings.linger)}) {
     if (!status.ok()) return status.error();
@@ -117,6 +119,7 @@ class Input {
         after_return_ = false;
       }
       const size_t end = buffer_.find_first_of("\r\n", searched_);
+      if (end == std::string::npos && !decoded_.ok()) return decoded_.error();
       if (end != std::string::npos || (ended_ && at_ < buffer_.size())) {
         const size_t stop = std::min(end, buffer_.size());
         line.assign(buffer_, at_, stop - at_);
@@ -137,11 +140,13 @@ class Input {
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) return invalid_config(std::string("standard input: ") + std::strerror(errno));
       ended_ = got == 0;
-      buffer_.append(chunk, static_cast<size_t>(got));
+      decoded_ = decoder_.decode({chunk, static_cast<size_t>(got)}, ended_, buffer_);
     }
   }
 
  private:
+  InputDecoder decoder_{"standard input", warn};
+  Status decoded_;  // A failure is reported after the complete lines before it.
   std::string buffer_;
   size_t at_ = 0;        // where the next line begins
   size_t searched_ = 0;  // up to here there is no end of a line
@@ -186,6 +191,7 @@ Status run(const Options& options, int64_t& failed_records) {
   if (!properties.ok()) return properties.error();
   const auto reader_properties = properties_of(options, "reader-config", "property");
   if (!reader_properties.ok()) return reader_properties.error();
+  warn_of_unknown_properties(*reader_properties, LineReader::keys(), "producer-property");
   auto reader = LineReader::configured(*reader_properties);
   if (!reader.ok()) return reader.error();
   const auto settings = producer_settings(*properties);

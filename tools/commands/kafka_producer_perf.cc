@@ -7,6 +7,7 @@
 #include "protocol/base/text_parts.h"
 #include "tools/bench/latencies.h"
 #include "tools/cli/client_settings.h"
+#include "tools/cli/input_decoder.h"
 #include "tools/cli/options.h"
 #include "tools/cli/tool_properties.h"
 #include "tools/client/producer_properties.h"
@@ -78,6 +79,15 @@ std::vector<std::string> with_repeated_option(const std::vector<std::string>& ar
   return words;
 }
 
+Result<std::string> text_of_payloads(const std::string& path) {
+  const Result<std::string> bytes = bytes_of_file("payload-file", path);
+  if (!bytes) return bytes.error();
+  std::string text;
+  const Status decoded = InputDecoder("--payload-file " + path, warn).decode(*bytes, true, text);
+  if (!decoded) return decoded.error();
+  return text;
+}
+
 // Generates the values of the records.
 class Payloads {
  public:
@@ -88,7 +98,7 @@ class Payloads {
       payloads.is_random_ = true;
     }
     if (const auto path = options.text("payload-file")) {
-      const Result<std::string> text = text_of_file("payload-file", *path);
+      const Result<std::string> text = text_of_payloads(*path);
       if (!text) return text.error();
       const std::string given = options.text_or("payload-delimiter", "\\n"),
                         delimiter = given == "\\n" ? "\n" : given;

@@ -12,6 +12,7 @@
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
 #include "protocol/security/scram.h"
+#include "tools/cli/spelling.h"
 #include "tools/cli/zookeeper_session.h"
 #include "tools/commands/broker_passwords.h"
 #include "tools/commands/new_credential.h"
@@ -101,8 +102,11 @@ class Zookeeper {
     const auto edit = [&](const Result<Configs>& now) -> Result<Configs> {
       if (!now) return now.error();
       Configs wanted = *now;
+      std::vector<std::string_view> present;
+      for (const auto& [key, value] : *now) present.push_back(key);
       for (const std::string& key : removed)
-        if (wanted.erase(key) == 0) return invalid_request("Invalid config(s): " + key);
+        if (wanted.erase(key) == 0)
+          return invalid_request("Invalid config(s): " + key + did_you_mean(key, present));
       for (const auto& [key, value] : added) wanted[key] = value;
       return wanted;
     };
