@@ -1,5 +1,11 @@
 // The tools of groups as a user runs them: kafka-console-consumer.sh --group and kafka-consumer-groups.sh.
+#include <fcntl.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <csignal>
 #include <sstream>
 
 #include "integration-tests/clients/cluster_fixture.h"
@@ -152,6 +158,30 @@ TEST_F(GroupToolsTest, OffsetsAreResetExportedReadBackAndDeleted) {
   EXPECT_EQ(deleted.output, "Deletion of requested consumer groups ('reset') was successful.\n");
   EXPECT_EQ(groups({"--list"}).output.find("reset\n"), std::string::npos);
   EXPECT_EQ(groups({"--describe", "--group", "reset"}).exit, 1);
+}
+
+TEST_F(GroupToolsTest, AConsumerWithBlockedOutputCommitsExactlyWhatItHasWritten) {
+  constexpr int kRecords = 20'000;  // Their lines do not fit into a pipe of one page, even of 64 KiB.
+  make_topic("blocked", kRecords);
+  const std::string fifo = cluster().directory() + "/blocked.fifo";
+  ASSERT_EQ(::mkfifo(fifo.c_str(), 0600), 0);
+  const int reader = ::open(fifo.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC);
+  ASSERT_GT(::fcntl(reader, F_SETPIPE_SZ, 4096), 0);
+  Child blocked;
+  blocked.start({"/bin/sh", "-c", "exec scripts/kafka-console-consumer.sh --bootstrap-server $0 --topic blocked --group blocked --from-beginning > $1", bootstrap(), fifo},
+                fifo + ".log");
+  int bytes = 0;
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return ::ioctl(reader, FIONREAD, &bytes) == 0 && bytes > 0; })) << blocked.output();
+  blocked.terminate();
+  ASSERT_EQ(blocked.wait(client_timeout_ms), 128 + SIGTERM) << blocked.output();
+  std::string written(1 << 16, '\0');
+  written.resize(static_cast<size_t>(std::max<ssize_t>(0, ::read(reader, written.data(), written.size()))));
+  ::close(reader);
+
+  const size_t left = kRecords - numbers(written).size();
+  const Ran rest = run_tool("kafka-console-consumer", {"--topic", "blocked", "--group", "blocked", "--from-beginning", "--max-messages", std::to_string(left)});
+  const std::vector<int> all = numbers(written + rest.output);
+  EXPECT_EQ(std::set<int>(all.begin(), all.end()).size(), size_t{kRecords});
 }
 
 }  // namespace

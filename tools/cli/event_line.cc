@@ -6,10 +6,14 @@
 
 namespace quokka {
 
-void print_event(WallTime now, const char* name, const boost::json::object& fields) {
+std::string event_line(WallTime now, const char* name, const boost::json::object& fields) {
   boost::json::object event{{"timestamp", now.ms}, {"name", name}};
   for (const auto& [key, value] : fields) event[key] = value;
-  std::cout << boost::json::serialize(event) << "\n";
+  return boost::json::serialize(event) + "\n";
+}
+
+void print_event(WallTime now, const char* name, const boost::json::object& fields) {
+  std::cout << event_line(now, name, fields);
 }
 
 void print_event(WallTime now, const char* name) { print_event(now, name, {}); }

@@ -18,8 +18,10 @@ bool ends_membership(ErrorCode code) {
   return code == ErrorCode::FENCED_INSTANCE_ID || code == ErrorCode::GROUP_AUTHORIZATION_FAILED || code == ErrorCode::INCONSISTENT_GROUP_PROTOCOL ||
          code == ErrorCode::GROUP_MAX_SIZE_REACHED || code == ErrorCode::INVALID_SESSION_TIMEOUT || code == ErrorCode::INVALID_GROUP_ID ||
          code == ErrorCode::UNSUPPORTED_VERSION || code == ErrorCode::TOPIC_AUTHORIZATION_FAILED || code == ErrorCode::SASL_AUTHENTICATION_FAILED ||
-         code == ErrorCode::UNSUPPORTED_SASL_MECHANISM;
+         code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG;
 }
+
+bool loses_partitions(ErrorCode code) { return code == ErrorCode::UNKNOWN_MEMBER_ID || code == ErrorCode::ILLEGAL_GENERATION || ends_membership(code); }
 
 }  // namespace
 
@@ -51,6 +53,10 @@ void GroupMembership::subscribe(std::set<std::string> topics) {
 
 Status GroupMembership::poll(Duration wait) {
   const MonoTime end = client_.now() + wait;
+  if (const auto cause = std::exchange(rejoin_, std::nullopt)) {
+    if (Status status = cause->code == ErrorCode::REBALANCE_IN_PROGRESS ? commit() : Status(); !status.ok()) return status;
+    if (Status status = join_again(*cause); !status.ok()) return status;
+  }
   while (true) {
     if (Status status = step(); !status.ok()) return status;
     const MonoTime now = client_.now();
@@ -60,6 +66,34 @@ Status GroupMembership::poll(Duration wait) {
     const MonoTime until = std::min(end, is_to_join ? std::max(retry_at_, now) : now + kTurn);
     client_.wait([this] { return has_answer(); }, until - now);
   }
+}
+
+void GroupMembership::keep_alive(Duration blocked_for) {
+  // During a rebalance the coordinator waits for this member, which must therefore go on sending heartbeats.
+  if (rejoin_ && rejoin_->code != ErrorCode::REBALANCE_IN_PROGRESS) return;
+  client_.run_ready();
+  if (blocked_for >= settings_.rebalance_timeout) {
+    if (is_member() && settings_.auto_commit) (void)commit_positions();  // A failure only means that records are read again.
+    send_leave("consumer poll timeout has expired");
+    rejoin_ = Error{ErrorCode::UNKNOWN_MEMBER_ID, "group " + settings_.group + ": the output accepts records again"};
+    warn_("group " + settings_.group + ": consumer poll timeout has expired. Leaving the group, because the output has been blocked for " +
+          std::to_string(settings_.rebalance_timeout.to_millis()) + " ms (max.poll.interval.ms)");
+    return;
+  }
+  Status status;
+  if (!is_member()) {
+    status = step();  // The reader has no partitions that this could take away.
+  } else if (const auto heartbeat = std::exchange(answers_->heartbeat, std::nullopt)) {
+    const ErrorCode code = heartbeat->ok() ? (*heartbeat)->message.error_code : heartbeat->code();
+    heartbeat_under_way_ = false;
+    status = code == ErrorCode::REBALANCE_IN_PROGRESS || loses_partitions(code) ? Status(failure("heartbeat", code)) : on_heartbeat(*heartbeat);
+  } else if (client_.now() >= heartbeat_due_ && !heartbeat_under_way_) {
+    status = start_heartbeat();
+  } else if (settings_.auto_commit && client_.now() >= commit_due_) {
+    commit_due_ = client_.now() + settings_.auto_commit_interval;
+    if (const Status committed = commit_positions(); loses_partitions(committed.code())) status = committed;
+  }
+  if (!status.ok()) rejoin_ = status.error();
 }
 
 Status GroupMembership::step() {
@@ -236,7 +270,7 @@ Status GroupMembership::on_heartbeat(const Result<Answer<HeartbeatResponse>>& an
     const Status status = commit();
     return status.ok() && member_.state() == State::MEMBER ? join_again(failure("heartbeat", code)) : status;
   }
-  if (code == ErrorCode::UNKNOWN_MEMBER_ID || code == ErrorCode::ILLEGAL_GENERATION || ends_membership(code)) return join_again(failure("heartbeat", code));
+  if (loses_partitions(code)) return join_again(failure("heartbeat", code));
   client_.lost_coordinator(settings_.group, code);
   heartbeat_due_ = client_.now() + client_.settings().retry_backoff;
   return {};
@@ -256,20 +290,24 @@ Status GroupMembership::look_at_topics() {
   return status.ok() && member_.state() == State::MEMBER ? join_again(failure(reason_, ErrorCode::REBALANCE_IN_PROGRESS)) : status;
 }
 
-Status GroupMembership::commit() {
-  if (!settings_.auto_commit) return {};
+Status GroupMembership::commit_positions() {
   OffsetsByPartition moved = reader_.positions();
   std::erase_if(moved, [this](const auto& each) {
     const auto known = committed_.find(each.first);
     return known != committed_.end() && known->second == each.second;
   });
   const Status status = commit_offsets(client_, settings_.group, moved, committer());
-  if (status.ok()) {
-    for (const auto& [partition, offset] : moved) committed_[partition] = offset;
-    return {};
-  }
+  if (!status.ok()) return status;
+  for (const auto& [partition, offset] : moved) committed_[partition] = offset;
+  return {};
+}
+
+Status GroupMembership::commit() {
+  if (!settings_.auto_commit) return {};
+  const Status status = commit_positions();
+  if (status.ok()) return {};
   const ErrorCode code = status.code();
-  if (code == ErrorCode::UNKNOWN_MEMBER_ID || code == ErrorCode::ILLEGAL_GENERATION || ends_membership(code)) return join_again(status.error());
+  if (loses_partitions(code)) return join_again(status.error());
   if (code != ErrorCode::REBALANCE_IN_PROGRESS) warn_once(status.error().message);  // that one a heartbeat hears, too
   return {};
 }
@@ -277,16 +315,22 @@ Status GroupMembership::commit() {
 Status GroupMembership::leave(bool commits) {
   Status status;
   if (member_.state() == State::MEMBER && commits) status = commit();
-  if (member_.state() != State::MEMBER) client_.disconnect_coordinator(settings_.group);  // a JoinGroup that waits there would hold this up
+  send_leave("the consumer is being closed");
   let_go();
-  if (settings_.instance_id || member_.id().empty()) return status;
-  const auto connection = client_.coordinating_broker(settings_.group);
-  if (!connection.ok()) return status;  // the session's end says it, too
-  const auto version = (*connection)->version_of(ApiKey::LEAVE_GROUP, 0, LeaveGroupRequest::kVersionMax);
-  if (!version.ok()) return status;
-  const LeaveGroupRequest request = member_.leave(*version, "the consumer is being closed");
-  (void)(*connection)->call<LeaveGroupResponse>(request, client_.settings().request_timeout, *version, *version);
+  topics_.clear();  // Otherwise keep_alive() would join again.
   return status;
+}
+
+void GroupMembership::send_leave(std::string_view reason) {
+  if (member_.state() != State::MEMBER) client_.disconnect_coordinator(settings_.group);  // a JoinGroup that waits there would hold this up
+  member_.reset();
+  if (settings_.instance_id || member_.id().empty()) return;
+  const auto connection = client_.coordinating_broker(settings_.group);
+  if (!connection.ok()) return;  // the session's end says it, too
+  const auto version = (*connection)->version_of(ApiKey::LEAVE_GROUP, 0, LeaveGroupRequest::kVersionMax);
+  if (!version.ok()) return;
+  const LeaveGroupRequest request = member_.leave(*version, reason);
+  (void)(*connection)->call<LeaveGroupResponse>(request, client_.settings().request_timeout, *version, *version);
 }
 
 }  // namespace quokka

@@ -3,7 +3,7 @@
 // GroupMemberCore keeps the state of the protocol. This class sends its requests over a BlockingClient.
 //
 // Before it joins again it lets go of all its partitions and commits (the eager way of rebalancing), beside members that keep theirs, too. There is no
-// thread behind it: whoever owns it calls poll() often enough for a heartbeat within the session time-out.
+// thread behind it: whoever owns it calls poll() or keep_alive() often enough for a heartbeat within the session time-out.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +44,11 @@ class GroupMembership {
   void subscribe(std::set<std::string> topics);
   // Does what is to be done now, and waits for a rebalance under way, at most `wait`. Errors end the membership.
   Status poll(Duration wait);
+  // Replaces poll() while the owner cannot take records, which has lasted `blocked_for`. It sends heartbeats and commits, and leaves the group after
+  // max.poll.interval.ms. It never takes partitions from the reader, so the reader may call it while it hands out records.
+  void keep_alive(Duration blocked_for);
+  // Whether keep_alive() found that the member must join again. The owner should stop reading, and call poll().
+  bool must_rejoin() const { return rejoin_.has_value(); }
   // Commits if all was dealt with that was read, and leaves unless it is static.
   Status leave(bool commits);
 
@@ -76,6 +81,8 @@ class GroupMembership {
   Result<PartitionCounts> count_partitions(const std::set<std::string>& topics);
   Status look_at_topics();
   Status commit();
+  Status commit_positions();
+  void send_leave(std::string_view reason);
   // What to do about an error: ok if the member joins again.
   Status join_again(const Error& error);
   // "group g: what: NAME_OF_CODE"
@@ -94,6 +101,7 @@ class GroupMembership {
 
   GroupMemberCore member_{settings_};
   std::string reason_;  // of joining again
+  std::optional<Error> rejoin_;  // Set by keep_alive() for the next poll().
   bool heartbeat_under_way_ = false;
   MonoTime retry_at_{}, heartbeat_due_{}, session_ends_{}, commit_due_{}, topics_due_{};
   PartitionCounts counts_;  // as leader: what was assigned

@@ -272,5 +272,39 @@ TEST(GroupMembership, AssignorsGoByTheNamesOfJava) {
   EXPECT_FALSE(parse_assignors("").ok());
 }
 
+// Calls only keep_alive(), as a tool does whose output is blocked.
+bool keep_alive_until(Joined& one, const std::function<bool()>& condition) {
+  const MonoTime end = one.client.now() + Duration::seconds(20);
+  while (!condition() && one.client.now() < end) {
+    one.member.keep_alive(Duration::seconds(1));
+    one.client.pause(Duration::millis(1));
+  }
+  return condition();
+}
+
+TEST(GroupMembership, ABlockedMemberSendsHeartbeatsAndRejoinsOnlyWhenItPolls) {
+  Joined one;
+  one.group.heartbeat_errors = {ErrorCode::NONE, ErrorCode::NONE, ErrorCode::REBALANCE_IN_PROGRESS};
+  ASSERT_TRUE(one.join());
+  one.reader.positions[{"t", PartitionIndex(1)}] = Offset(60);
+  ASSERT_TRUE(keep_alive_until(one, [&] { return one.member.must_rejoin(); }));
+  EXPECT_EQ(one.reader.told.back(), "t-0@- t-1@50");
+  EXPECT_EQ(one.group.generation, 1);
+  ASSERT_TRUE(one.poll_until([&] { return one.group.generation == 2 && one.member.is_member(); }));
+  EXPECT_EQ(one.reader.told.back(), "t-0@- t-1@60");
+}
+
+TEST(GroupMembership, ABlockedMemberLeavesAfterThePollInterval) {
+  Joined one;
+  ASSERT_TRUE(one.join());
+  one.reader.positions[{"t", PartitionIndex(1)}] = Offset(60);
+  one.group.asked.clear();
+  one.member.keep_alive(GroupMembershipSettings().rebalance_timeout);
+  one.member.keep_alive(GroupMembershipSettings().rebalance_timeout);
+  EXPECT_EQ(one.group.asked, (std::vector<std::string>{"commit 1 1@60", "leave m-1"}));
+  ASSERT_TRUE(one.join());
+  EXPECT_EQ(one.group.generation, 2);
+}
+
 }  // namespace
 }  // namespace quokka

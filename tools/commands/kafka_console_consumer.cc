@@ -2,8 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <iostream>
 
 #include "protocol/base/text_parts.h"
@@ -13,6 +11,7 @@
 #include "tools/cli/record_formatter.h"
 #include "tools/cli/tool_properties.h"
 #include "tools/cli/topic_filter.h"
+#include "tools/client/consumer_output.h"
 #include "tools/client/consumer_properties.h"
 #include "tools/client/group_membership.h"
 #include "tools/client/record_consumer.h"
@@ -22,7 +21,6 @@ namespace quokka {
 namespace kafka_console_consumer_tool {
 namespace {
 
-constexpr size_t kOutputBytes = 1 << 16;
 constexpr Duration kTopicsAge = Duration::seconds(30);
 constexpr int64_t kMillisMax = INT64_MAX / 4000;  // what the clock's microseconds have room for
 
@@ -129,28 +127,9 @@ Result<RecordFormatter> formatter_of(const Options& options) {
     if (const auto value = options.text(option); value && !value->empty()) (*properties)[key] = *value;
   }
   add_arguments(*properties, options.texts("property"));
+  warn_of_unknown_properties(*properties, RecordFormatter::keys(), "consumer-property");
   return RecordFormatter::configured(options.text_or("formatter", "org.apache.kafka.tools.consumer.DefaultMessageFormatter"), *properties);
 }
-
-// Standard output in large pieces.
-class Output {
- public:
-  std::string text;
-
-  Status flush() {
-    const char* at = text.data();
-    size_t left = text.size();
-    while (left > 0) {
-      const ssize_t written = ::write(STDOUT_FILENO, at, left);
-      if (written < 0 && errno == EINTR) continue;
-      if (written < 0) return invalid_config(std::string("Unable to write to standard out, closing consumer: ") + std::strerror(errno));
-      at += written;
-      left -= static_cast<size_t>(written);
-    }
-    text.clear();
-    return {};
-  }
-};
 
 // Which topics are read, when they are not named one by one.
 struct Include {
@@ -161,16 +140,19 @@ struct Include {
 class ConsoleConsumer {
  public:
   // `member`: nullptr without a group.
-  ConsoleConsumer(const Options& options, RecordFormatter formatter, BlockingClient& client, RecordConsumer& consumer, GroupMembership* member)
+  ConsoleConsumer(const Options& options, RecordFormatter formatter, BlockingClient& client, RecordConsumer& consumer, GroupMembership* member,
+                  ConsumerOutput& output)
       : limit_(options.number("max-messages").value_or(-1)),
         timeout_ms_(options.number("timeout-ms").value_or(-1)),
         skips_errors_(options.has("skip-message-on-error")),
         formatter_(std::move(formatter)),
         client_(client),
         consumer_(consumer),
-        member_(member) {}
+        member_(member),
+        output_(output) {}
 
-  int64_t count() const { return count_; }
+  // The records that were written. After a failure, it also counts those that could not be written.
+  int64_t count(const Status& outcome) const { return count_ - (outcome.ok() ? static_cast<int64_t>(output_.unwritten_records()) : 0); }
 
   Status run(const std::optional<Include>& include) {
     MonoTime give_up = end_of_patience(), look_again = client_.now();
@@ -185,7 +167,7 @@ class ConsoleConsumer {
       if (Status joined = member_ != nullptr ? member_->poll(wait) : Status(); !joined.ok()) return joined;
       const Status status = consumer_.poll(wait, [&](const TopicPartition& partition, const FetchedRecord& record) {
         failure = on_record(partition, record);
-        return failure.ok() && interrupted == 0 && !has_all();
+        return failure.ok() && interrupted == 0 && !has_all() && (member_ == nullptr || !member_->must_rejoin());
       });
       if (Status written = output_.flush(); !written.ok()) return written;
       if (!failure.ok()) return failure;
@@ -219,14 +201,18 @@ class ConsoleConsumer {
 
   Status on_record(const TopicPartition& partition, const FetchedRecord& record) {
     ++count_;
-    const size_t before = output_.text.size();
-    if (Status status = formatter_.format({partition.topic, partition.partition, record.timestamp_type, record.record}, output_.text); !status.ok()) {
-      output_.text.resize(before);
+    const size_t before = output_.text().size();
+    if (Status status = formatter_.format({partition.topic, partition.partition, record.timestamp_type, record.record}, output_.text()); !status.ok()) {
+      output_.text().resize(before);
       const std::string what = partition.str() + " offset " + std::to_string(record.record.offset.value) + ": " + status.error().message;
-      if (!skips_errors_) return Error{status.code(), what};
+      if (!skips_errors_) {
+        output_.end_record(partition, record.record.offset);  // The last flush must not commit it.
+        return Error{status.code(), what};
+      }
       std::cerr << "ERROR Error processing message, skipping this message: " << what << "\n";
     }
-    return output_.text.size() < kOutputBytes ? Status() : output_.flush();
+    output_.end_record(partition, record.record.offset);
+    return output_.is_full() ? output_.flush() : Status();
   }
 
   const int64_t limit_;
@@ -236,7 +222,7 @@ class ConsoleConsumer {
   BlockingClient& client_;
   RecordConsumer& consumer_;
   GroupMembership* const member_;
-  Output output_;
+  ConsumerOutput& output_;
   int64_t count_ = 0;
 };
 
@@ -288,23 +274,26 @@ int run(const std::vector<std::string>& arguments) {
   BlockingClient client(std::move(plan->cluster), warn);
   RecordConsumer consumer(client, plan->settings, warn);
   std::optional<GroupMembership> member;
+  ConsumerOutput output(STDOUT_FILENO, [&member](Duration blocked_for) {
+    if (member) member->keep_alive(blocked_for);
+  });
   if (plan->group) {
     member.emplace(client, *plan->group,
-                   GroupMembership::Reader{[&consumer] { return consumer.positions(); }, [&consumer](const auto& partitions) { consumer.read_only(partitions); }}, warn);
+                   GroupMembership::Reader{[&] { return output.written(consumer.positions()); }, [&consumer](const auto& partitions) { consumer.read_only(partitions); }}, warn);
     if (options.has("topic")) member->subscribe({*options.text("topic")});
   } else if (const auto partition = options.number("partition")) {
     consumer.assign({*options.text("topic"), PartitionIndex(static_cast<int32_t>(*partition))}, plan->begin, plan->offset);
   } else if (options.has("topic")) {
     consumer.subscribe(*options.text("topic"));
   }
-  ConsoleConsumer console(options, std::move(plan->formatter), client, consumer, member ? &*member : nullptr);
+  ConsoleConsumer console(options, std::move(plan->formatter), client, consumer, member ? &*member : nullptr, output);
   Status status = console.run(plan->include);
   if (member) {
     const Status left = member->leave(status.ok());  // only what was written out is committed
     if (status.ok()) status = left;
   }
   const int code = status.ok() ? 0 : refuse(status.error());
-  std::cerr << "Processed a total of " << console.count() << " messages\n";
+  std::cerr << "Processed a total of " << console.count(status) << " messages\n";
   if (options.has("enable-systest-events")) std::cout << "shutdown_complete\n" << std::flush;
   return exit_code_after(code);
 }

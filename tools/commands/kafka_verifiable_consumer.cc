@@ -1,8 +1,9 @@
 // kafka-verifiable-consumer: consumes as a member of a group and prints events, for programs that
 // test clusters.
+#include <unistd.h>
+
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <iostream>
 #include <map>
 #include <set>
 
@@ -13,6 +14,7 @@
 #include "tools/cli/old_zookeeper.h"
 #include "tools/cli/options.h"
 #include "tools/cli/tool_properties.h"
+#include "tools/client/consumer_output.h"
 #include "tools/client/consumer_properties.h"
 #include "tools/client/group_membership.h"
 #include "tools/client/group_offsets.h"
@@ -84,8 +86,9 @@ class VerifiableConsumer {
         commits_(!membership.auto_commit),
         client_(client),
         consumer_(client, reading, warn),
+        output_(STDOUT_FILENO, [this](Duration blocked_for) { member_.keep_alive(blocked_for); }),
         member_(client, membership,
-                {[this] { return consumer_.positions(); },
+                {[this] { return output_.written(consumer_.positions()); },
                  [this](const auto& partitions) {
                    consumer_.read_only(partitions);
                    partitions_.clear();
@@ -97,19 +100,19 @@ class VerifiableConsumer {
   }
 
   Status run(int64_t count) {
-    print_event(client_.wall_now(), "startup_complete");
+    print("startup_complete");
     Status status;
     while (status && interrupted == 0 && consumed_ < count) {
-      std::cout << std::flush;
       status = member_.poll(kInterruptDelay);
       print_changes();
-      if (status) status = read(count);
+      if (status) status = output_.flush();
+      if (status && !member_.must_rejoin()) status = read(count);
     }
     const Status left = member_.leave(status.ok());
     print_changes();
-    print_event(client_.wall_now(), "shutdown_complete");
-    std::cout << std::flush;
-    return status ? left : status;
+    print("shutdown_complete");
+    const Status written = output_.flush();
+    return !status ? status : !left ? left : written;
   }
 
  private:
@@ -117,6 +120,10 @@ class VerifiableConsumer {
     int64_t count = 0;
     Offset first, last;
   };
+
+  void print(const char* event, const boost::json::object& fields = {}) {
+    output_.text() += event_line(client_.wall_now(), event, fields);
+  }
 
   // Every rebalance changes the generation, even if the assignment stays the same.
   void print_changes() {
@@ -127,23 +134,26 @@ class VerifiableConsumer {
     told_generation_ = generation;
     told_ = partitions_;
   }
-  void print_partitions(const char* event, const std::set<TopicPartition>& partitions) const {
+  void print_partitions(const char* event, const std::set<TopicPartition>& partitions) {
     boost::json::array all;
     for (const TopicPartition& each : partitions) all.push_back(json_of(each));
-    print_event(client_.wall_now(), event, {{"partitions", std::move(all)}});
+    print(event, {{"partitions", std::move(all)}});
   }
 
   Status read(int64_t count) {
     std::map<TopicPartition, Range> ranges;
     const int64_t before = consumed_;
+    Status written;
     const Status polled = consumer_.poll(
         kInterruptDelay, [&](const TopicPartition& partition, const FetchedRecord& fetched) {
           Range& range = ranges[partition];
           if (range.count++ == 0) range.first = fetched.record.offset;
           range.last = fetched.record.offset;
           if (is_verbose_) print_record(partition, fetched.record);
-          return ++consumed_ < count;
+          if (output_.is_full()) written = output_.flush();
+          return ++consumed_ < count && written && interrupted == 0 && !member_.must_rejoin();
         });
+    if (!written) return written;
     if (!polled || ranges.empty()) return polled;
     boost::json::array summaries;
     OffsetsByPartition offsets;
@@ -155,19 +165,24 @@ class VerifiableConsumer {
       summaries.push_back(std::move(summary));
       offsets[partition] = Offset(range.last.value + 1);
     }
-    print_event(client_.wall_now(), "records_consumed",
-                {{"count", consumed_ - before}, {"partitions", std::move(summaries)}});
-    if (commits_) commit(offsets);
-    return {};
+    print("records_consumed",
+          {{"count", consumed_ - before}, {"partitions", std::move(summaries)}});
+    // Without record_data events, this event is the only report of the records.
+    if (!is_verbose_)
+      for (const auto& [partition, range] : ranges) output_.end_record(partition, range.first);
+    written = output_.flush();
+    if (!written || !commits_ || output_.unwritten_records() > 0) return written;
+    commit(offsets);
+    return output_.flush();
   }
 
-  void print_record(const TopicPartition& partition, const RecordView& record) const {
-    print_event(client_.wall_now(), "record_data",
-                {{"key", json_of(record.key)},
-                 {"value", json_of(record.value)},
-                 {"topic", partition.topic},
-                 {"partition", partition.partition.value},
-                 {"offset", record.offset.value}});
+  void print_record(const TopicPartition& partition, const RecordView& record) {
+    print("record_data", {{"key", json_of(record.key)},
+                          {"value", json_of(record.value)},
+                          {"topic", partition.topic},
+                          {"partition", partition.partition.value},
+                          {"offset", record.offset.value}});
+    output_.end_record(partition, record.offset);
   }
 
   // A failed commit is only reported. If the member must rejoin, its heartbeats detect that too.
@@ -182,7 +197,7 @@ class VerifiableConsumer {
     boost::json::object event{{"offsets", std::move(all)}};
     if (!committed) event["error"] = committed.error().message;
     event["success"] = committed.ok();
-    print_event(client_.wall_now(), "offsets_committed", event);
+    print("offsets_committed", event);
   }
 
   const std::string group_;
@@ -191,6 +206,7 @@ class VerifiableConsumer {
   RecordConsumer consumer_;
   std::set<TopicPartition> partitions_, told_;  // the current and the last reported assignment
   int32_t told_generation_ = -1;                // -1 unless the last event was an assignment
+  ConsumerOutput output_;
   GroupMembership member_;
   int64_t consumed_ = 0;
 };
