@@ -110,10 +110,10 @@ Result<JsonFile> JsonFile::parse(std::string text) {
   if (failure)
     return invalid_request(line_and_column(text, at) + "The input string is not a valid JSON: " +
                            failure.message() + syntax_advice(text, at));
-  JsonFile file(std::move(text), parser.release());
-  if (!file.root_.is_object())
-    return file.wrong(file.root_, "must be an object, not " + shown_json(file.root_));
-  const boost::json::value* const version = file.root_.get_object().if_contains("version");
+  JsonFile file(std::move(text), std::make_shared<const boost::json::value>(parser.release()));
+  if (!file.root().is_object())
+    return file.wrong(file.root(), "must be an object, not " + shown_json(file.root()));
+  const boost::json::value* const version = file.root().get_object().if_contains("version");
   if (version != nullptr && *version != 1)
     return file.mistake_at(
         *version, "Not supported version field value " + shown_json(*version) + ": it must be 1");
@@ -173,7 +173,7 @@ Result<int64_t> JsonFile::integer(const boost::json::value& value, int64_t min, 
 
 Error JsonFile::mistake_at(const boost::json::value& value, const std::string& message) const {
   std::vector<JsonStep> path;
-  find_json_path(root_, value, path);
+  find_json_path(root(), value, path);
   size_t at = text_.find_first_not_of(kJsonBlanks);
   for (const JsonStep& step : path) {
     const size_t child = start_of_json_child(text_, at, step);
@@ -184,7 +184,7 @@ Error JsonFile::mistake_at(const boost::json::value& value, const std::string& m
 
 Error JsonFile::wrong(const boost::json::value& value, const std::string& predicate) const {
   std::vector<JsonStep> path;
-  find_json_path(root_, value, path);
+  find_json_path(root(), value, path);
   std::string subject;
   for (const JsonStep& step : path)
     subject += step.key ? (subject.empty() ? "" : ".") + std::string(*step.key)

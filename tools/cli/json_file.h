@@ -2,14 +2,18 @@
 // column of the mistake. The caller adds the name of the file.
 #pragma once
 
-#include <boost/json/value.hpp>
 #include <cstdint>
+#include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+
+namespace boost::json {
+class array;
+class value;
+}  // namespace boost::json
 
 namespace quokka {
 
@@ -19,7 +23,7 @@ class JsonFile {
   // The text must be an object whose "version", if it has one, is 1, as in all of Kafka's tools.
   static Result<JsonFile> parse(std::string text);
 
-  const boost::json::value& root() const { return root_; }
+  const boost::json::value& root() const { return *root_; }
 
   // These fail if `object` is not an object, or if the field is missing or of another type.
   Result<const boost::json::array*> array(const boost::json::value& object, const char* key) const;
@@ -36,7 +40,7 @@ class JsonFile {
   Error mistake_at(const boost::json::value& value, const std::string& message) const;
 
  private:
-  JsonFile(std::string text, boost::json::value root)
+  JsonFile(std::string text, std::shared_ptr<const boost::json::value> root)
       : text_(std::move(text)), root_(std::move(root)) {}
 
   Result<const boost::json::value*> field(const boost::json::value& object, const char* key) const;
@@ -44,7 +48,7 @@ class JsonFile {
   Error wrong(const boost::json::value& value, const std::string& predicate) const;
 
   std::string text_;
-  boost::json::value root_;
+  std::shared_ptr<const boost::json::value> root_;
 };
 
 }  // namespace quokka

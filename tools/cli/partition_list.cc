@@ -1,5 +1,7 @@
 #include "tools/cli/partition_list.h"
 
+#include <boost/json/value.hpp>
+
 #include "tools/cli/json_file.h"
 
 namespace quokka {
