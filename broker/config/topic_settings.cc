@@ -4,6 +4,7 @@
 #include "broker/config/protocol_version.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/nearest_name.h"
 #include "protocol/client/kafka_release.h"
 
 namespace quokka {
@@ -65,11 +66,18 @@ Status check_together(const Properties& settings) {
   return {};
 }
 
+Error unknown_topic_key(const std::string& name) {
+  NearestName nearest(name);
+  for (const ConfigKey& key : topic_keys()) nearest.look_at(key.name);
+  const std::string meant(nearest.found());
+  return invalid_config("Unknown topic config name: " + name + (meant.empty() ? "" : "; did you mean " + meant + "?"));
+}
+
 }  // namespace
 
 Status check_topic_overrides(const Properties& overrides, const ConfigSources& broker) {
   for (const auto& [name, value] : overrides)
-    if (!find_topic_key(name)) return invalid_config("Unknown topic config name: " + name);
+    if (!find_topic_key(name)) return unknown_topic_key(name);
   for (const auto& [name, value] : overrides) {
     Status status = check_value(*find_topic_key(name), value);
     if (!status) return status;

@@ -137,6 +137,7 @@ TEST(TopicSettingsTest, OverridesAreChecked) {
   EXPECT_EQ(check({{"retention.ms", "1"}}), "ok");
   EXPECT_EQ(check({{"retention.ms", "-2"}}), "INVALID_CONFIG: Invalid value -2 for configuration retention.ms: Value must be at least -1");
   EXPECT_EQ(check({{"retention", "1"}}), "INVALID_CONFIG: Unknown topic config name: retention");
+  EXPECT_EQ(check({{"retention.sm", "1"}}), "INVALID_CONFIG: Unknown topic config name: retention.sm; did you mean retention.ms?");
   EXPECT_EQ(check({{"min.compaction.lag.ms", "5"}, {"max.compaction.lag.ms", "4"}}),
             "INVALID_CONFIG: conflict topic config setting min.compaction.lag.ms (5) > max.compaction.lag.ms (4)");
   EXPECT_EQ(check({{"remote.log.copy.disable", "true"}}),

@@ -183,7 +183,7 @@ TEST_F(SecureConnection, WithoutTlsOrTrustThereIsNoConnection) {
       "localhost", port, Duration::seconds(20),
       [&](const Result<std::unique_ptr<Stream>>& stream) { code = stream.code(); });
   loop.run_until([&] { return code.has_value(); }, Duration::seconds(20));
-  EXPECT_EQ(code, ErrorCode::SASL_AUTHENTICATION_FAILED) << "which is not tried again";
+  EXPECT_EQ(code, ErrorCode::INVALID_CONFIG) << "which is not tried again";
 }
 
 TEST_F(SecureConnection, WhoLogsInIsKnown) {

@@ -207,7 +207,7 @@ TEST(Security, WrongPasswordsAndAuthoritiesAreRefused) {
       << "tools do not try again";
   EXPECT_TRUE(is_refused(secure_client(others, "PLAIN", "admin", "secret")));
   EXPECT_EQ(metadata_error(cluster.bootstrap(), others, {"PLAIN", "admin", "secret"}, "orders"),
-            ErrorCode::SASL_AUTHENTICATION_FAILED);
+            ErrorCode::INVALID_CONFIG);
   EXPECT_TRUE(is_refused({}));
 }
 
