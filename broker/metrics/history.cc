@@ -5,6 +5,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <cmath>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -39,7 +40,7 @@ MedianAndTail times_of(const Timing& timing) {
 
 // Rounds to three significant digits, which is enough for a chart and cuts the JSON to a third.
 boost::json::value rounded(double value) {
-  if (std::isnan(value)) return nullptr;
+  if (!std::isfinite(value)) return nullptr;
   if (value == 0) return 0;
   const double last_digit = std::floor(std::log10(std::abs(value))) - 2;
   const double scale = std::pow(10, std::abs(last_digit));
@@ -47,6 +48,13 @@ boost::json::value rounded(double value) {
       last_digit < 0 ? std::round(value * scale) / scale : std::round(value / scale) * scale;
   return near == std::trunc(near) ? boost::json::value(static_cast<int64_t>(near))
                                   : boost::json::value(near);
+}
+
+MetricHistory::Samples samples_after(const MetricHistory::Samples& samples, WallTime after) {
+  MetricHistory::Samples later;
+  std::ranges::copy_if(samples, std::back_inserter(later),
+                       [after](const MetricHistory::Sample& each) { return each.at > after; });
+  return later;
 }
 
 }  // namespace
@@ -89,26 +97,62 @@ void MetricHistory::sample(MonoTime now, WallTime wall, const MachineUse& use) {
   std::ranges::copy(rest, made.values.begin() + kRates);
   cpu_seconds_ = use.process.cpu_seconds;
   counted_at_ = now;
-  if (!std::exchange(has_begun_, true)) return;
+  if (!has_begun_.exchange(true)) return;
   MutexLock lock(mutex_);
   samples_.push_back(made);
-  if (samples_.size() > kSamplesMax) samples_.pop_front();
+  if (samples_.size() > kSamplesMax) samples_.erase(samples_.begin());
+  const WallTime expired{wall.ms - kInterval.to_millis() * static_cast<int64_t>(kSamplesMax)};
+  for (auto& [broker, copy] : copies_) copy = samples_after(copy, expired);
+  std::erase_if(copies_, [](const auto& each) { return each.second.empty(); });
 }
 
-std::string MetricHistory::json(WallTime after) const {
-  boost::json::array samples;
-  {
-    MutexLock lock(mutex_);
-    for (const Sample& sample : samples_) {
-      if (sample.at <= after) continue;
-      boost::json::array values{sample.at.ms};
-      for (const float value : sample.values) values.push_back(rounded(value));
-      samples.push_back(std::move(values));
-    }
+std::string MetricHistory::json(WallTime after) const { return json_of(samples(after)); }
+
+std::string MetricHistory::json_of(const Samples& samples) {
+  boost::json::array rows;
+  for (const Sample& sample : samples) {
+    boost::json::array values{sample.at.ms};
+    for (const float value : sample.values) values.push_back(rounded(value));
+    rows.push_back(std::move(values));
   }
   return boost::json::serialize(
       boost::json::object{{"columns", boost::json::array(kColumnNames.begin(), kColumnNames.end())},
-                          {"samples", std::move(samples)}});
+                          {"samples", std::move(rows)}});
+}
+
+void MetricHistory::merge(Samples& samples, const Samples& more) {
+  samples.insert(samples.end(), more.begin(), more.end());
+  std::ranges::stable_sort(samples, {}, &Sample::at);
+  const auto is_same = [](const Sample& a, const Sample& b) { return a.at == b.at; };
+  samples.erase(std::unique(samples.begin(), samples.end(), is_same), samples.end());
+  if (samples.size() > kSamplesMax) samples = Samples(samples.end() - kSamplesMax, samples.end());
+}
+
+MetricHistory::Samples MetricHistory::samples(WallTime after) const {
+  MutexLock lock(mutex_);
+  return samples_after(samples_, after);
+}
+
+MetricHistory::ByBroker MetricHistory::copies(WallTime after) const {
+  ByBroker found;
+  MutexLock lock(mutex_);
+  for (const auto& [broker, copy] : copies_) found[broker] = samples_after(copy, after);
+  return found;
+}
+
+void MetricHistory::keep_copy(BrokerId broker, const Samples& samples) {
+  if (samples.empty()) return;
+  MutexLock lock(mutex_);
+  merge(copies_[broker], samples);
+  if (copies_.size() <= kCopiesMax) return;
+  copies_.erase(std::ranges::min_element(
+      copies_, {}, [](const auto& each) { return each.second.back().at.ms; }));
+}
+
+void MetricHistory::restore(const Samples& samples) {
+  MutexLock lock(mutex_);
+  merge(samples_, samples);
+  is_restored_ = true;
 }
 
 }  // namespace quokka

@@ -3,7 +3,8 @@
 // 1: brokers or controllers (KIP-919).
 //
 // Not in Kafka: tagged fields 30 and 31 ask for the problems of the cluster and list them. Brokers of Kafka ignore them, and clients get them only if
-// they ask.
+// they ask. Tagged fields 26 to 29 request and return the dashboard's metric samples. They travel
+// in this API because a broker that does not know them responds without checking an ACL.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -17,6 +18,10 @@ struct DescribeClusterRequest {
   static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
   bool include_cluster_authorized_operations = false;
   int8_t endpoint_type = 1;
+  int64_t history_after_ms = -1;  // 0 or above requests the broker's samples since then
+  bool include_busiest_topics = false;
+  bool include_history_copies = false;  // the samples that the broker keeps for other brokers
+  Array<BrokerId> history_copies_except;
   bool explain_alone = false;                // the broker tells what it knows itself, and asks no other
   std::optional<std::string_view> question;  // "topic=orders&partition=3"; "" asks for whatever is wrong
 };
@@ -24,6 +29,10 @@ struct DescribeClusterRequest {
 inline void fields(Codec& c, DescribeClusterRequest& m) {
   c.field(m.include_cluster_authorized_operations, "include_cluster_authorized_operations");
   c.field(m.endpoint_type, "endpoint_type", since(1));
+  c.tag(m.history_after_ms, 26, "history_after_ms", always().or_dropped());
+  c.tag(m.include_busiest_topics, 27, "include_busiest_topics", always().or_dropped());
+  c.tag(m.include_history_copies, 28, "include_history_copies", always().or_dropped());
+  c.tag(m.history_copies_except, 29, "history_copies_except", always().or_dropped());
   c.tag(m.explain_alone, 30, "explain_alone", always().or_dropped());
   c.tag(m.question, 31, "question", always().or_dropped(), always());
 }
@@ -46,6 +55,17 @@ struct DescribeClusterResponse {
     std::string_view cause;
     std::string_view advice;
   };
+  // samples := (at_ms:int64 value:float32{columns})*. A later release may append columns.
+  struct BrokerHistory {
+    BrokerId broker_id{0};
+    int16_t columns = 0;
+    Bytes samples;
+  };
+  struct BusyTopic {
+    std::string_view topic;
+    double records = 0;  // per second
+    double bytes = 0;
+  };
   int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::NONE;
   std::optional<std::string_view> error_message;
@@ -54,6 +74,10 @@ struct DescribeClusterResponse {
   BrokerId controller_id;
   Array<DescribeClusterBroker> brokers;
   int32_t cluster_authorized_operations = INT32_MIN;
+  int64_t history_wall_ms = -1;  // the broker's clock; -1 if it returns no samples
+  bool is_history_restored = false;  // it has fetched its samples from before its last start
+  Array<BrokerHistory> histories;
+  Array<BusyTopic> busiest_topics;
   int64_t wall_ms = -1;  // the clock of a broker that was asked to explain; -1: it does not explain
   Array<Problem> problems;
 };
@@ -72,6 +96,16 @@ inline void fields(Codec& c, DescribeClusterResponse::Problem& m) {
   c.field(m.cause, "cause");
   c.field(m.advice, "advice");
 }
+inline void fields(Codec& c, DescribeClusterResponse::BrokerHistory& m) {
+  c.field(m.broker_id, "broker_id");
+  c.field(m.columns, "columns");
+  c.field(m.samples, "samples");
+}
+inline void fields(Codec& c, DescribeClusterResponse::BusyTopic& m) {
+  c.field(m.topic, "topic");
+  c.field(m.records, "records");
+  c.field(m.bytes, "bytes");
+}
 inline void fields(Codec& c, DescribeClusterResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms");
   c.field(m.error_code, "error_code");
@@ -81,6 +115,10 @@ inline void fields(Codec& c, DescribeClusterResponse& m) {
   c.field(m.controller_id, "controller_id");
   c.field(m.brokers, "brokers");
   c.field(m.cluster_authorized_operations, "cluster_authorized_operations");
+  c.tag(m.history_wall_ms, 26, "history_wall_ms", always().or_dropped());
+  c.tag(m.is_history_restored, 27, "is_history_restored", always().or_dropped());
+  c.tag(m.histories, 28, "histories", always().or_dropped());
+  c.tag(m.busiest_topics, 29, "busiest_topics", always().or_dropped());
   c.tag(m.wall_ms, 30, "wall_ms", always().or_dropped());
   c.tag(m.problems, 31, "problems", always().or_dropped());
 }
