@@ -54,6 +54,7 @@ struct DescribeGroupsResponse {
   };
   int32_t throttle_time_ms = 0;
   Array<DescribedGroup> groups;
+  bool reports_rebalances = false;  // distinguishes an empty list from a broker that keeps none
 };
 
 inline void fields(Codec& c, DescribeGroupsResponse::DescribedGroup::DescribedGroupMember& m) {
@@ -84,6 +85,7 @@ inline void fields(Codec& c, DescribeGroupsResponse::DescribedGroup& m) {
 inline void fields(Codec& c, DescribeGroupsResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms", since(1).or_dropped());
   c.field(m.groups, "groups");
+  c.tag(m.reports_rebalances, 31, "reports_rebalances", since(5).or_dropped());
 }
 
 }  // namespace quokka
