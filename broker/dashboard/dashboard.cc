@@ -5,14 +5,16 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <cstdlib>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
 
 #include "broker/dashboard/assets.h"
+#include "broker/dashboard/query_values.h"
 #include "broker/replica/replica_table.h"
-#include "coord/znodes/config.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/version.h"
 
@@ -21,31 +23,15 @@ namespace {
 
 namespace json = boost::json;
 
+// The dashboard requests /api/history more often than this, which also refreshes the rates.
+constexpr Duration kRatesRefreshed = Duration::seconds(15), kRatesOutdated = Duration::seconds(60);
+
 AdminAnswer json_answer(const json::object& answer) {
   return {200, "application/json", json::serialize(answer)};
 }
 
 AdminAnswer refusal(int status, const std::string& sentence) {
   return {status, "text/plain; charset=utf-8", sentence + "\n"};
-}
-
-// Decodes a query parameter, such as "b c" from "a=1&name=b%20c". Returns nullopt if it is missing
-// or its percent-encoding is invalid.
-std::optional<std::string> value_in(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const size_t end = query.find('&');
-    const std::string_view part = query.substr(0, end);
-    query.remove_prefix(end == std::string_view::npos ? query.size() : end + 1);
-    if (const size_t equals = part.find('=');
-        part.substr(0, equals) == name && equals != std::string_view::npos)
-      return znodes::desanitize(part.substr(equals + 1));
-  }
-  return std::nullopt;
-}
-
-size_t rows_in(std::string_view query) {
-  const auto asked = number_in<size_t>(value_in(query, "limit").value_or(""));
-  return std::min(asked.value_or(Dashboard::kRowsShown), Dashboard::kRowsMax);
 }
 
 json::array ids_of(const std::vector<BrokerId>& brokers) {
@@ -132,6 +118,7 @@ AdminAnswer Dashboard::cluster(const std::string&) {
 AdminAnswer Dashboard::topics(const std::string& query) {
   const size_t rows = rows_in(query);
   if (const auto name = value_in(query, "topic")) return partitions_of(*name, rows);
+  const bool rates_are_current = refresh_rates();
   const std::shared_ptr<const TopicRates> rates = [this] {
     MutexLock lock(mutex_);
     return rates_;
@@ -144,8 +131,10 @@ AdminAnswer Dashboard::topics(const std::string& query) {
     const auto rate = rates->find(found[i]->topic->name);
     topics.push_back(object_of(*found[i], rate == rates->end() ? nullptr : &rate->second));
   }
-  return json_answer(
-      {{"total", now.topics.size()}, {"found", found.size()}, {"topics", std::move(topics)}});
+  return json_answer({{"total", now.topics.size()},
+                      {"found", found.size()},
+                      {"rates_are_incomplete", !rates_are_current},
+                      {"topics", std::move(topics)}});
 }
 
 AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_max) const {
@@ -182,28 +171,58 @@ AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_
                       {"partitions", std::move(partitions)}});
 }
 
+bool Dashboard::refresh_rates() {
+  const WallTime now = ports_.wall_now();
+  if (!rates_asked_at_ || std::abs(now.ms - rates_asked_at_->ms) > kRatesRefreshed.to_millis()) {
+    rates_asked_at_ = now;
+    ports_.ask_figures(now, [this](const std::vector<BrokerFigures>& told) { keep_rates(told); });
+  }
+  MutexLock lock(mutex_);
+  return complete_rates_at_ && now.ms - complete_rates_at_->ms < kRatesOutdated.to_millis();
+}
+
+void Dashboard::keep_rates(const std::vector<BrokerFigures>& told) {
+  const auto rates = std::make_shared<TopicRates>();
+  std::set<BrokerId> complete;
+  for (const BrokerFigures& each : told) {
+    if (each.is_responding && each.busiest_topics.size() < Traffic::kBusiestMax)
+      complete.insert(each.broker);
+    for (const Traffic::TopicRate& rate : each.busiest_topics) {
+      Traffic::TopicRate& sum = (*rates)[rate.topic];
+      sum.records += rate.records;
+      sum.bytes += rate.bytes;
+    }
+  }
+  const ClusterViewPtr view = ports_.view.get();
+  const bool is_complete = std::ranges::all_of(
+      view->brokers(), [&](const BrokerView& each) { return complete.contains(each.id); });
+  const WallTime now = ports_.wall_now();
+  MutexLock lock(mutex_);
+  rates_ = rates;
+  complete_rates_at_ = is_complete ? std::optional(now) : std::nullopt;
+}
+
 AdminAnswer Dashboard::history(const std::string& query) {
   const WallTime after{number_in(value_in(query, "after").value_or("")).value_or(0)};
+  std::vector<BrokerId> missing;
+  for (const auto& [id, broker] : summary().brokers) missing.push_back(id);
+  rates_asked_at_ = ports_.wall_now();
   const auto late = std::make_shared<LateAnswer>();
-  ports_.ask_figures(after, [this, late](const std::vector<BrokerFigures>& told) {
-    const auto rates = std::make_shared<TopicRates>();
+  ports_.ask_figures(after, [this, late, missing](const std::vector<BrokerFigures>& told) mutable {
+    keep_rates(told);
     json::array brokers;
     for (const BrokerFigures& each : told) {
-      for (const Traffic::TopicRate& rate : each.busiest_topics) {
-        Traffic::TopicRate& sum = (*rates)[rate.topic];
-        sum.records += rate.records;
-        sum.bytes += rate.bytes;
-      }
       boost::system::error_code error;
       json::value history = json::parse(each.history, error);
       if (error || !history.is_object()) continue;
       history.as_object()["broker"] = each.broker.value;
+      history.as_object()["is_responding"] = each.is_responding;
       brokers.push_back(std::move(history));
+      std::erase(missing, each.broker);
     }
-    late->set(json_answer(
-        {{"interval_ms", MetricHistory::kInterval.to_millis()}, {"brokers", std::move(brokers)}}));
-    MutexLock lock(mutex_);
-    rates_ = rates;
+    late->set(json_answer({{"interval_ms", MetricHistory::kInterval.to_millis()},
+                           {"brokers", std::move(brokers)},
+                           {"missing_brokers", ids_of(missing)}}));
   });
   return {.body = "", .late = late};
 }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,15 +49,21 @@ class Dashboard {
   AdminAnswer topics(const std::string& query);
   AdminAnswer partitions_of(const std::string& topic_name, size_t rows_max) const;
   AdminAnswer history(const std::string& query);
+  // Requests new topic rates if they are due, without waiting for them. Returns true if the present
+  // ones are recent and cover all topics of all live brokers.
+  bool refresh_rates() EXCLUDES(mutex_);
+  void keep_rates(const std::vector<BrokerFigures>& told) EXCLUDES(mutex_);
   // The summary of a healthy cluster is recomputed only after the metadata has changed. With many
   // topics that takes milliseconds, and every open page polls every few seconds.
   const ClusterSummary& summary();
 
   const Ports ports_;
   std::unique_ptr<const ClusterSummary> summary_;
+  std::optional<WallTime> rates_asked_at_;
   Mutex mutex_;
   std::shared_ptr<const TopicRates> rates_ GUARDED_BY(mutex_) =
-      std::make_shared<const TopicRates>();  // updated by each request for /api/history
+      std::make_shared<const TopicRates>();
+  std::optional<WallTime> complete_rates_at_ GUARDED_BY(mutex_);  // nullopt if some are missing
 };
 
 }  // namespace quokka

@@ -122,11 +122,21 @@ TEST_F(DashboardPagesTest, BusyTopicsComeBeforeIdleOnes) {
               {BrokerId(4), "no JSON", {}}};
   EXPECT_EQ(json::serialize(json_of("/api/history", "after=5")),
             R"({"interval_ms":10000,"brokers":[{"columns":["at_ms"],"samples":[[5]],)"
-            R"("broker":1},{"broker":3}]})");
+            R"("broker":1,"is_responding":true},{"broker":3,"is_responding":true}],)"
+            R"("missing_brokers":[2]})");
   EXPECT_EQ(asked_after_.ms, 5);
   EXPECT_EQ(topics(), "lost behind b A __consumer_offsets ");
   EXPECT_EQ(json_of("/api/topics", "search=b").at("topics").at(1).at("records_per_second"), 3.0)
       << "of both brokers";
+}
+
+TEST_F(DashboardPagesTest, TopicRatesNeedNoHistoryRequestAndAreMarkedIfABrokerIsSilent) {
+  figures_ = {{BrokerId(1), "{}", {{"b", 2, 20}}}, {BrokerId(3), "{}", {}}};
+  EXPECT_EQ(topics(), "lost behind b A __consumer_offsets ");
+  EXPECT_EQ(json_of("/api/topics").at("rates_are_incomplete"), false);
+  figures_[1].is_responding = false;
+  EXPECT_EQ(json_of("/api/history").at("brokers").at(1).at("is_responding"), false);
+  EXPECT_EQ(json_of("/api/topics").at("rates_are_incomplete"), true);
 }
 
 TEST_F(DashboardPagesTest, AnswersAreLimitedAndSayHowMuchThereIs) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/dashboard/group_pages.h"
 #include "broker/insight/insight.h"
 #include "coord/causes/problem_text.h"
 #include "protocol/base/untrusted_text.h"
@@ -23,11 +24,6 @@ AdminAnswer text_answer(int status, std::string body) {
 }
 AdminAnswer json_line_answer(const json::object& body) {
   return {200, "application/json", json::serialize(body) + "\n"};
-}
-
-template <class T>
-json::value value_or_null(const std::optional<T>& value) {
-  return value ? json::value(*value) : json::value(nullptr);
 }
 
 json::object json_of(const Consequence& consequence) {
@@ -74,24 +70,6 @@ json::object json_of(const Problems& problems, const std::vector<Incident>& inci
   return {{"problems", std::move(all)}, {"incidents", std::move(by_cause)}};
 }
 
-json::object json_of(const GroupLag& group) {
-  json::array topics;
-  for (const TopicLag& each : group.topics)
-    topics.push_back(json::object{{"topic", each.topic},
-                                  {"lag", value_or_null(each.records)},
-                                  {"lag_seconds", value_or_null(each.seconds)}});
-  json::object told;
-  told["group"] = group.group;
-  told["state"] = group.state;
-  told["protocol"] = group.protocol;
-  told["members"] = group.members;
-  told["coordinator"] = group.coordinator.value;
-  told["lag"] = value_or_null(group.records());
-  told["lag_seconds"] = value_or_null(group.seconds());
-  told["topics"] = std::move(topics);
-  return told;
-}
-
 AdminAnswer explain(Insight& insight, const std::string& query) {
   Result<Question> question = parse_question(query);
   if (!question) return text_answer(400, escape_controls(question.error().message) + "\n");
@@ -132,15 +110,7 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
     });
     return AdminAnswer{.body = "", .late = late};
   };
-  pages["/api/groups"] = [&insight](const std::string&) {
-    const auto late = std::make_shared<LateAnswer>();
-    insight.groups([late](const std::vector<GroupLag>& groups, Duration age) {
-      json::array all;
-      for (const GroupLag& each : groups) all.push_back(json_of(each));
-      late->set(json_line_answer({{"groups", std::move(all)}, {"age_ms", age.to_millis()}}));
-    });
-    return AdminAnswer{.body = "", .late = late};
-  };
+  add_group_pages(pages, insight.lags());
   pages["/explain"] = [&insight](const std::string& query) { return explain(insight, query); };
   pages["/health/safe-to-stop"] = [&insight, has_password](const std::string& query) {
     return safe_to_stop(insight, query, has_password);

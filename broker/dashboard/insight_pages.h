@@ -1,5 +1,5 @@
-// The pages of the HTTP endpoint that report problems and their causes: /api/problems, /api/groups,
-// /explain and /health/safe-to-stop.
+// The pages of the HTTP endpoint that report problems and their causes: /api/problems, /explain
+// and /health/safe-to-stop. It also adds those of group_pages.h.
 #pragma once
 
 #include <map>

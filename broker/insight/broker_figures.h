@@ -1,26 +1,57 @@
-// Collects the last hour's metrics of all brokers. Each broker keeps its own history, which is
-// requested on demand over the Kafka protocol.
+// Collects the last hour's metrics of all brokers, on demand and over the Kafka protocol. A broker
+// that does not respond is represented by the copies that other brokers keep of its samples.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "broker/insight/history_copier.h"
 #include "broker/metrics/traffic.h"
 #include "broker/peers/broker_link.h"
 #include "protocol/base/function.h"
 
 namespace quokka {
 
+class Gathering;
+
 struct BrokerFigures {
   BrokerId broker;
   std::string history;  // the output of MetricHistory::json
   std::vector<Traffic::TopicRate> busiest_topics;
+  bool is_responding = true;  // if not, `history` is a copy and the rates are unknown
 };
 
-// Call this on the loop of `links`. `done` runs there too, with `own` and the figures that arrived
-// within `patience`. Apache Kafka brokers send no figures.
-void ask_figures(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& others,
-                 BrokerFigures own, WallTime after, Duration patience,
-                 Function<void(const std::vector<BrokerFigures>&)> done);
+// Insight owns it. It is used only on the thread of its loop.
+class ClusterFigures {
+ public:
+  // All references must outlive this object. `patience` is the timeout of each request.
+  ClusterFigures(BrokerId self, Loop& loop, BrokerLinks& links, const ViewHolder& view,
+                 Traffic& traffic, Duration patience);
+
+  // `done` gets the brokers whose samples can be had, sorted by id. Apache Kafka brokers have none.
+  void ask(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
+  // Called once a second.
+  void tick();
+
+ private:
+  struct Collected;
+  using CollectedPtr = std::shared_ptr<Collected>;
+
+  // Requests the broker's samples, and its copies of the brokers that are not in `except`.
+  void ask_samples(BrokerId broker, const std::vector<BrokerId>& except,
+                   const CollectedPtr& collected, const std::shared_ptr<Gathering>& gathering);
+  void ask_older_release(BrokerId broker, const CollectedPtr& collected, Gathering& gathering);
+  void ask_missing_copies(const CollectedPtr& collected, Task done);
+
+  const BrokerId self_;
+  Loop& loop_;
+  BrokerLinks& links_;
+  const ViewHolder& view_;
+  Traffic& traffic_;
+  const Duration patience_;
+  HistoryCopier copier_;
+  SkippedBrokers without_figures_;
+};
 
 }  // namespace quokka

@@ -28,7 +28,7 @@ DiagnosisSubsystem::DiagnosisSubsystem(NodeContext& context, const LogCleaner* c
                 context.services().get<Traffic>()},
                local_fact_sources(context, cleaner)) {
   context.services().provide(insight_);
-  context.metrics().collect([this](MetricSink& sink) { insight_.collect(sink); });
+  context.metrics().collect([this](MetricSink& sink) { insight_.lags().collect(sink); });
 }
 
 }  // namespace quokka

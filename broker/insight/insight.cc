@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/insight/ask_broker.h"
+#include "broker/insight/group_placement.h"
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/lag_causes.h"
 #include "coord/causes/partition_causes.h"
@@ -17,12 +18,11 @@ namespace quokka {
 namespace {
 
 constexpr int16_t kDescribeCluster = 0;  // supported since Apache Kafka 2.8
-constexpr Duration kProblemsKept = Duration::seconds(2), kGroupsKept = Duration::seconds(5);
-constexpr Duration kOwnGroupsEvery = Duration::seconds(15), kScrapedWithin = Duration::seconds(180);
+constexpr Duration kProblemsKept = Duration::seconds(2);
 // The timeout for reading topic configs, and the times when partitions went offline, from
 // ZooKeeper.
 constexpr Duration kTimesPatience = Duration::millis(400);
-constexpr size_t kTimesReadMax = 100, kSeriesMax = 10'000;
+constexpr size_t kTimesReadMax = 100;
 
 Problems the_worst_of(Problems problems) {
   put_in_order(problems);
@@ -37,15 +37,13 @@ Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports,
     : self_(self),
       ports_(ports),
       links_(ports.loop, ports.streams, ports.view, link),
-      own_(self, own, links_),
+      lags_(self, ports.loop, links_, ports.view, kPatience,
+            [&session = ports.session] { return !session.is_connected(); }),
+      figures_(self, ports.loop, links_, ports.view, ports.traffic, kPatience),
+      own_(self, own, links_, lags_.memory()),
       min_insync_(self, ports.topic_configs, ports.session),
       problems_(ports.loop, kProblemsKept,
-                [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }),
-      groups_(ports.loop, kGroupsKept, [this](Function<void(std::vector<GroupLag>)> done) {
-        std::vector<BrokerId> all = live_brokers();
-        all.push_back(self_);
-        GroupLags::look({ports_.loop, links_, ports_.view}, all, kPatience, std::move(done));
-      }) {}
+                [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {}
 
 std::vector<BrokerId> Insight::live_brokers() const {
   std::vector<BrokerId> others;
@@ -68,21 +66,14 @@ void Insight::explain(Question question, ExplainScope scope, Function<void(Probl
   });
 }
 
-void Insight::groups(Function<void(const std::vector<GroupLag>&, Duration age)> done) {
-  ports_.loop.post([this, done = std::move(done)]() mutable {
-    groups_.ask([this, done = std::move(done)](
-                    const Lookup<std::vector<GroupLag>>::FoundPtr& found) mutable {
-      done(found->value, ports_.loop.now() - found->at);
-    });
-  });
+void Insight::figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
+  ports_.loop.post(
+      [this, after, done = std::move(done)]() mutable { figures_.ask(after, std::move(done)); });
 }
 
-void Insight::figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
-  ports_.loop.post([this, after, done = std::move(done)]() mutable {
-    BrokerFigures own{self_, ports_.traffic.history().json(after), ports_.traffic.busiest_topics()};
-    ask_figures(ports_.loop, links_, live_brokers(), std::move(own), after, kPatience,
-                std::move(done));
-  });
+void Insight::tick() {
+  lags_.tick();
+  figures_.tick();
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
@@ -133,9 +124,8 @@ void Insight::find_all_problems(Function<void(Problems)> done) {
   });
   const auto take = [found](Problems some) { std::ranges::move(some, std::back_inserter(*found)); };
   explain_all({}, gathering->expect<Problems>(take));
-  groups_.ask([told = gathering->expect<Problems>(take)](
-                  const Lookup<std::vector<GroupLag>>::FoundPtr& groups) mutable {
-    told(find_late_groups(groups->value));
+  lags_.groups([told = gathering->expect<Problems>(take)](const LagReport& lags, Duration) mutable {
+    told(find_late_groups(lags.groups));
   });
   gathering->all_are_asked();
 }
@@ -168,6 +158,9 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
                             const Gathered& found, const std::shared_ptr<Gathering>& gathering) {
   const ClusterViewPtr view = ports_.view.get();
   if (!told.contains(view->controller())) own_.add_deletions(question, found, gathering);
+  if (question.group)
+    if (auto missing = explain_missing_coordinator(*view, *question.group))
+      found->push_back(*std::move(missing));
   if (question.group || question.client) return;
   min_insync_.refresh(*view, ports_.loop.now(), *gathering);
   size_t times_read = 0;
@@ -202,39 +195,6 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
       if (!question.partition || *question.partition == each.index)
         look_at({topic.name, each.index}, each);
   });
-}
-
-// --- Metrics
-
-void Insight::tick() {
-  const MonoTime now = ports_.loop.now();
-  const int64_t scraped_at_us = scraped_at_us_.load(std::memory_order_relaxed);
-  const bool is_wanted = scraped_at_us >= 0 && now - MonoTime{scraped_at_us} < kScrapedWithin;
-  if (!is_wanted || (own_groups_asked_at_ && now - *own_groups_asked_at_ < kOwnGroupsEvery)) return;
-  own_groups_asked_at_ = now;
-  GroupLags::look({ports_.loop, links_, ports_.view}, {self_}, kPatience,
-                  [this](std::vector<GroupLag> groups) {
-                    MutexLock lock(mutex_);
-                    own_groups_ = std::move(groups);
-                  });
-}
-
-void Insight::collect(MetricSink& sink) {
-  scraped_at_us_.store(ports_.loop.now().us, std::memory_order_relaxed);
-  MutexLock lock(mutex_);
-  const std::string family = "kafka_consumergroup";
-  size_t series = 0;
-  for (const GroupLag& group : own_groups_) {
-    sink.sample(family, "members", label_text("", {{"consumergroup", group.group}}),
-                static_cast<double>(group.members));
-    for (const TopicLag& topic : group.topics) {
-      if (++series > kSeriesMax) return;
-      const std::string labels =
-          label_text("", {{"consumergroup", group.group}, {"topic", topic.topic}});
-      if (topic.records) sink.sample(family, "lag", labels, static_cast<double>(*topic.records));
-      if (topic.seconds) sink.sample(family, "lag_seconds", labels, *topic.seconds);
-    }
-  }
 }
 
 }  // namespace quokka

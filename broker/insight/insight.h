@@ -1,29 +1,26 @@
-// Gathers facts about problems and groups from this broker and the others, on demand. It serves the
-// pages /api/problems, /api/groups, /explain and /health/safe-to-stop, `quokka explain`, and the
-// group lag metrics. The code in coord/causes derives the causes from the facts.
+// Gathers facts about problems from this broker and the others, on demand. It serves the pages
+// /api/problems, /explain and /health/safe-to-stop, and `quokka explain`. The code in coord/causes
+// derives the causes from the facts. It also owns LagMonitor and ClusterFigures, which share its
+// connections.
 //
 // The node owns it. Results are cached for a few seconds, so that many callers cost as much as one.
 #pragma once
 
-#include <atomic>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "broker/insight/broker_figures.h"
-#include "broker/insight/group_lags.h"
+#include "broker/insight/lag_monitor.h"
 #include "broker/insight/lookup.h"
 #include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
-#include "broker/metrics/registry.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
 #include "coord/causes/incidents.h"
 #include "coord/causes/problem.h"
 #include "coord/causes/stop_safety.h"
-#include "protocol/base/mutex.h"
 
 namespace quokka {
 
@@ -50,18 +47,14 @@ class Insight final : public Explainer {
 
   // --- These may be called on any thread. `done` runs on the loop.
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
-  // Reports the lag of all groups in the cluster, and the age of that result.
-  void groups(Function<void(const std::vector<GroupLag>&, Duration age)> done);
-  // Reports the metrics since `after` of all brokers that respond.
+  LagMonitor& lags() { return lags_; }
+  // Reports the metrics since `after` of all brokers whose samples can be had.
   void figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
   // Groups the result of explain() by root cause.
   std::vector<Incident> incidents(const Problems& problems) const;
   std::vector<EndangeredPartition> endangered_by_stop() const;
   MinInsyncReplicasOf min_insync_replicas() const;
   WallTime wall_now() const { return ports_.loop.wall_now(); }
-  // Writes the most recently computed lag of the groups that this broker coordinates. tick() keeps
-  // refreshing it for as long as the metrics are being scraped.
-  void collect(MetricSink& sink) EXCLUDES(mutex_);
 
   // Called on the loop once a second.
   void tick();
@@ -87,15 +80,11 @@ class Insight final : public Explainer {
   const BrokerId self_;
   const Ports ports_;
   BrokerLinks links_;
+  LagMonitor lags_;
+  ClusterFigures figures_;
   OwnCauses own_;
   MinInsyncLookup min_insync_;
   Lookup<Problems> problems_;
-  Lookup<std::vector<GroupLag>> groups_;
-
-  std::atomic<int64_t> scraped_at_us_{-1};  // -1 before the first scrape
-  std::optional<MonoTime> own_groups_asked_at_;
-  Mutex mutex_;
-  std::vector<GroupLag> own_groups_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

@@ -202,6 +202,7 @@ void OwnCauses::add_groups(const Question& question, const Found& found,
                                 : is_rebalancing(each) || each.rebalances >= kRebalancesMany;
         };
         std::erase_if(all, [&](const GroupOverview& each) { return !is_interesting(each); });
+        if (question.group && all.empty()) add_loading_group(*question.group, found, *gathering);
         std::stable_partition(all.begin(), all.end(), is_rebalancing);
         all.resize(std::min(all.size(), kGroupsDescribedMax));
         for (const GroupOverview& each : all)
@@ -210,6 +211,17 @@ void OwnCauses::add_groups(const Question& question, const Found& found,
   ports_.groups.list([take = std::move(take)](ErrorCode, std::vector<GroupOverview> all) mutable {
     take(std::move(all));
   });
+}
+
+// A coordinator does not list the groups that it is loading, but they exist.
+void OwnCauses::add_loading_group(const std::string& group, const Found& found,
+                                  Gathering& gathering) {
+  auto take = [this, group, found](const Result<GroupDescription>& described) {
+    if (described.code() != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) return;
+    found->push_back(explain_unavailable_group(
+        group, "Its coordinator, broker " + std::to_string(self_.value) + ", is still loading."));
+  };
+  ports_.groups.describe(group, gathering.expect<Result<GroupDescription>>(std::move(take)));
 }
 
 void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found& found,
@@ -283,14 +295,15 @@ void OwnCauses::add_lag(GroupReading reading, const Found& found,
     }
     std::vector<ReadPosition> positions;
     for (const auto& [name, lag] : known->partitions)
-      positions.push_back({known->group, name, lag.committed.value_or(Offset(-1)), {}, {}, {}});
+      positions.push_back({known->group, name, lag.committed.value_or(Offset(-1))});
     UnreadRecords::look(
-        {ports_.loop, links_, ports_.view}, std::move(positions), kLeaderPatience,
+        {ports_.loop, links_, ports_.view, lag_memory_}, std::move(positions), kLeaderPatience, {},
         [known, tell = std::move(tell)](const std::vector<ReadPosition>& bounds) mutable {
           for (const ReadPosition& each : bounds) {
-            if (!each.start || !each.end) continue;
             PartitionLag& lag = known->partitions[each.partition];
-            lag.start = *each.start;
+            lag.is_incomplete = !each.is_end_current;
+            if (!each.end) continue;
+            lag.start = each.start.value_or(Offset(0));
             lag.end = *each.end;
             lag.oldest_s = each.seconds;
           }

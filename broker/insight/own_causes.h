@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/group/group_values.h"
+#include "broker/insight/lag_memory.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
 #include "coord/causes/lag_causes.h"
@@ -46,8 +47,8 @@ class OwnCauses {
     const Refusals& refusals;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
-  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links)
-      : self_(self), ports_(ports), links_(links) {}
+  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links, LagMemory& lag_memory)
+      : self_(self), ports_(ports), links_(links), lag_memory_(lag_memory) {}
 
   void explain(const Question& question, Function<void(Problems)> done);
 
@@ -71,6 +72,7 @@ class OwnCauses {
                         Gathering& gathering);
   void add_groups(const Question& question, const Found& found,
                   const std::shared_ptr<Gathering>& gathering);
+  void add_loading_group(const std::string& group, const Found& found, Gathering& gathering);
   void add_group(const GroupOverview& group, bool is_asked, const Found& found,
                  const std::shared_ptr<Gathering>& gathering);
   void add_readers(const GroupDescription& description, GroupReading& reading) const;
@@ -86,6 +88,7 @@ class OwnCauses {
   const BrokerId self_;
   const Ports ports_;
   BrokerLinks& links_;
+  LagMemory& lag_memory_;
 };
 
 }  // namespace quokka

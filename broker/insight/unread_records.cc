@@ -16,6 +16,9 @@ namespace {
 // Apache Kafka 3.0 and later support these versions.
 constexpr int16_t kListOffsets = 5, kFetch = 11;
 constexpr int64_t kLatest = -1, kEarliest = -2;
+// Any replica answers Kafka's debugging replica id with its log end offset, even a new leader that
+// answers consumers with OFFSET_NOT_AVAILABLE.
+constexpr BrokerId kAsConsumer{-1}, kAsDebugger{-2};
 // A group that has read all records may still be positioned before transaction markers, which do
 // not count as unread. At most this many are skipped.
 constexpr int kMarkersPassedMax = 5;
@@ -41,45 +44,63 @@ std::optional<UnreadBatch> unread_batch(const FetchResponse& response) {
                      has_base ? batch->base_timestamp_ms() : batch->max_timestamp_ms()};
 }
 
+// Of several replicas, the one with the most records counts.
+void take_end_offset(ReadPosition& position, Offset end, BrokerId broker, bool is_current) {
+  if (position.end && *position.end >= end) return;
+  position.end = end;
+  position.source = broker;
+  position.is_end_current = is_current;
+}
+
 }  // namespace
 
 void UnreadRecords::look(Ports ports, std::vector<ReadPosition> positions, Duration patience,
-                         Done done) {
-  std::make_shared<UnreadRecords>(ports, std::move(positions), patience, std::move(done))
-      ->find_bounds();
-}
-
-BrokerId UnreadRecords::leader_of(const TopicPartition& partition) const {
-  const ClusterViewPtr view = ports_.view.get();
-  const PartitionView* found = view->partition(partition);
-  return found == nullptr ? kNoLeader : found->leader;
+                         std::set<BrokerId> silent, Done done) {
+  std::make_shared<UnreadRecords>(ports, std::move(positions), patience, std::move(silent),
+                                  std::move(done))
+      ->ask_leaders();
 }
 
 // --- Start and end offsets
 
-void UnreadRecords::find_bounds() {
+void UnreadRecords::ask_leaders() {
   // A deleted topic has no unread records.
-  std::erase_if(positions_, [view = ports_.view.get()](const ReadPosition& each) {
-    return view->partition(each.partition) == nullptr;
+  std::erase_if(positions_, [this](const ReadPosition& each) {
+    return view_->partition(each.partition) == nullptr;
   });
   std::ranges::sort(positions_, {}, &ReadPosition::partition);
-  std::map<BrokerId, std::vector<size_t>> by_leader;
+  ByBroker wanted;
   for (size_t i = 0; i < positions_.size(); ++i)
-    if (const BrokerId leader = leader_of(positions_[i].partition); leader.value >= 0)
-      by_leader[leader].push_back(i);
+    wanted[view_->partition(positions_[i].partition)->leader].push_back(i);
+  ask_bounds(wanted, kAsConsumer, &UnreadRecords::ask_replicas);
+}
+
+void UnreadRecords::ask_replicas() {
+  ByBroker wanted;
+  for (size_t i = 0; i < positions_.size(); ++i) {
+    const ReadPosition& position = positions_[i];
+    if (position.end || denied_topics_.contains(position.partition.topic)) continue;
+    for (const BrokerId each : view_->partition(position.partition)->replicas)
+      wanted[each].push_back(i);
+  }
+  ask_bounds(wanted, kAsDebugger, &UnreadRecords::find_ages);
+}
+
+void UnreadRecords::ask_bounds(const ByBroker& wanted, BrokerId replica_id,
+                               void (UnreadRecords::*next)()) {
   const auto gathering =
-      Gathering::begin(ports_.loop, [self = shared_from_this()] { self->find_ages(); });
-  for (const auto& [leader, positions] : by_leader) {
-    ask_offsets(leader, positions, kEarliest, &ReadPosition::start, *gathering);
-    ask_offsets(leader, positions, kLatest, &ReadPosition::end, *gathering);
+      Gathering::begin(ports_.loop, [self = shared_from_this(), next] { ((*self).*next)(); });
+  for (const auto& [broker, positions] : wanted) {
+    if (!view_->is_live(broker) || silent_.contains(broker)) continue;
+    ask_offsets(broker, positions, replica_id, kEarliest, *gathering);
+    ask_offsets(broker, positions, replica_id, kLatest, *gathering);
   }
   gathering->all_are_asked();
 }
 
 // `positions` are sorted by partition, and several groups may have a position in the same one.
-void UnreadRecords::ask_offsets(BrokerId leader, const std::vector<size_t>& positions,
-                                int64_t timestamp, std::optional<Offset> ReadPosition::*bound,
-                                Gathering& gathering) {
+void UnreadRecords::ask_offsets(BrokerId broker, const std::vector<size_t>& positions,
+                                BrokerId replica_id, int64_t timestamp, Gathering& gathering) {
   using Topic = ListOffsetsRequest::ListOffsetsTopic;
   std::vector<std::pair<std::string_view, std::vector<Topic::ListOffsetsPartition>>> wanted;
   const TopicPartition* last = nullptr;
@@ -94,43 +115,64 @@ void UnreadRecords::ask_offsets(BrokerId leader, const std::vector<size_t>& posi
   std::vector<Topic> topics;
   for (const auto& [name, partitions] : wanted) topics.push_back({name, partitions});
   ListOffsetsRequest request;
-  request.replica_id = BrokerId();
+  request.replica_id = replica_id;
   request.topics = topics;
-  const auto take = [self = shared_from_this(),
-                     bound](const Result<Answer<ListOffsetsResponse>>& answer) {
-    if (!answer) return;
-    std::vector<ReadPosition>& all = self->positions_;
+  const auto take = [this, broker, replica_id,
+                     timestamp](const Result<Answer<ListOffsetsResponse>>& answer) {
+    if (!answer) {
+      silent_.insert(broker);
+      return;
+    }
     for (const auto& topic : answer->message.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::NONE) continue;
+        if (partition.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED)
+          denied_topics_.emplace(topic.name);
+        if (partition.error_code != ErrorCode::NONE || partition.offset.value < 0) continue;
         const TopicPartition name{std::string(topic.name), partition.partition_index};
-        for (auto at = std::ranges::lower_bound(all, name, {}, &ReadPosition::partition);
-             at != all.end() && at->partition == name; ++at)
-          (*at).*bound = partition.offset;
+        for (auto at = std::ranges::lower_bound(positions_, name, {}, &ReadPosition::partition);
+             at != positions_.end() && at->partition == name; ++at) {
+          if (timestamp == kLatest)
+            take_end_offset(*at, partition.offset, broker, replica_id == kAsConsumer);
+          else if (!at->start)
+            at->start = partition.offset;
+        }
       }
     }
   };
-  ask_broker<ListOffsetsResponse>(ports_.links, leader, request, kListOffsets, patience_, gathering,
+  ask_broker<ListOffsetsResponse>(ports_.links, broker, request, kListOffsets, patience_, gathering,
                                   take);
 }
 
 // --- Ages of records
 
 void UnreadRecords::find_ages() {
-  const auto gathering = Gathering::begin(
-      ports_.loop, [self = shared_from_this()] { self->done_(std::move(self->positions_)); });
+  for (ReadPosition& each : positions_)
+    ports_.memory.complete_offsets(each, view_->topic(each.partition.topic)->id, ports_.loop.now());
+  const auto gathering =
+      Gathering::begin(ports_.loop, [self = shared_from_this()] { self->finish(); });
   size_t read = 0;
-  for (size_t i = 0; i < positions_.size(); ++i) {
-    ReadPosition& position = positions_[i];
-    if (!position.end) continue;
-    const Offset first_unread =
-        std::max(position.committed, position.start.value_or(position.committed));
-    if (first_unread >= *position.end)
-      position.seconds = 0;
-    else if (++read <= kRecordsReadMax)
-      read_record(i, first_unread, kMarkersPassedMax, gathering);
+  for (const auto wanted : {ReadPosition::AgeWanted::first, ReadPosition::AgeWanted::second}) {
+    for (size_t i = 0; i < positions_.size(); ++i) {
+      ReadPosition& position = positions_[i];
+      if (position.age_wanted != wanted || !position.end) continue;
+      const Offset first_unread =
+          std::max(position.committed, position.start.value_or(position.committed));
+      if (first_unread >= *position.end) {
+        position.seconds = 0;
+        position.is_age_current = true;
+      } else if (position.source.value >= 0 && ++read <= kRecordsReadMax) {
+        read_record(i, first_unread, kMarkersPassedMax, gathering);
+      }
+    }
   }
   gathering->all_are_asked();
+}
+
+void UnreadRecords::finish() {
+  for (ReadPosition& each : positions_)
+    if (each.age_wanted != ReadPosition::AgeWanted::no)
+      ports_.memory.complete_age(each, ports_.loop.now());
+  done_(std::move(positions_));
 }
 
 // A fetch with a limit of one byte returns one whole batch.
@@ -153,6 +195,7 @@ void UnreadRecords::read_record(size_t position, Offset offset, int tries,
     if (!batch) return;
     ReadPosition& asked = self->positions_[position];
     const int64_t now_ms = self->ports_.loop.wall_now().ms;
+    asked.is_age_current = !batch->is_control || batch->next >= *asked.end;
     if (!batch->is_control) {
       if (batch->timestamp_ms >= 0)
         asked.seconds =
@@ -163,8 +206,8 @@ void UnreadRecords::read_record(size_t position, Offset offset, int tries,
       self->read_record(position, batch->next, tries - 1, gathering);
     }
   };
-  ask_broker<FetchResponse>(ports_.links, leader_of(name), request, kFetch, patience_, *gathering,
-                            take);
+  ask_broker<FetchResponse>(ports_.links, positions_[position].source, request, kFetch, patience_,
+                            *gathering, take);
 }
 
 }  // namespace quokka

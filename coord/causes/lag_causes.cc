@@ -96,9 +96,10 @@ std::optional<Problem> explain_idle(const GroupReading& reading) {
 
 Problems explain_lag(const GroupReading& reading, WallTime now) {
   Problems problems;
-  std::vector<std::string> deleted, unassigned, silent, slow, catching_up;
+  std::vector<std::string> deleted, unassigned, silent, slow, catching_up, incomplete;
   for (const auto& [name, lag] : reading.partitions) {
     if (auto text = deleted_text(name, lag)) deleted.push_back(*std::move(text));
+    if (lag.is_incomplete) incomplete.push_back(name.str());
     if (records_left(lag) == 0) continue;
     if (lag.member.empty())
       unassigned.push_back(left_text(name, lag));
@@ -107,6 +108,9 @@ Problems explain_lag(const GroupReading& reading, WallTime now) {
     else
       (is_read_too_slowly(lag) ? slow : catching_up).push_back(pace_text(name, lag));
   }
+  if (!incomplete.empty())
+    problems.push_back(make(reading, "group-lag-incomplete", missing_end_offsets_text(incomplete),
+                            "Run quokka explain without --group to find the cause."));
   if (!deleted.empty())
     problems.push_back(make(reading, "group-lost-unread-records",
                             "Records were deleted before the group had read them: " +
@@ -147,24 +151,38 @@ Problems explain_lag(const GroupReading& reading, WallTime now) {
   return problems;
 }
 
+std::string missing_end_offsets_text(const std::vector<std::string>& partitions) {
+  return "No leader reports the end offset of " + list_text(partitions, kPartitionsShown) +
+         ", so the lag is based on replicas and last known offsets, and may be higher.";
+}
+
+Problem explain_unavailable_group(const std::string& group, const std::string& cause) {
+  return {"group-unavailable",
+          Severity::warning,
+          "group " + group,
+          std::nullopt,
+          cause + " Consumers cannot join the group or commit offsets meanwhile.",
+          "If this lasts, run quokka explain without --group to find the cause."};
+}
+
 std::optional<int64_t> GroupLag::records() const {
-  if (is_unknown()) return std::nullopt;
-  int64_t sum = 0;
-  for (const TopicLag& each : topics) {
-    if (!each.records) return std::nullopt;
-    sum += *each.records;
-  }
+  if (topics.empty() && members == 0 && !is_incomplete()) return 0;
+  std::optional<int64_t> sum;
+  for (const TopicLag& each : topics)
+    if (each.records) sum = sum.value_or(0) + *each.records;
   return sum;
 }
 
 std::optional<double> GroupLag::seconds() const {
-  if (is_unknown()) return std::nullopt;
+  if (!records()) return std::nullopt;
   double longest = 0;
+  bool has_unknown_age = false;
   for (const TopicLag& each : topics) {
-    if (!each.seconds) return std::nullopt;
-    longest = std::max(longest, *each.seconds);
+    longest = std::max(longest, each.seconds.value_or(0));
+    has_unknown_age = has_unknown_age || (!each.seconds && each.records > 0);
   }
-  return longest;
+  // An age of 0 would claim that the group has caught up.
+  return longest == 0 && has_unknown_age ? std::nullopt : std::optional(longest);
 }
 
 Problems find_late_groups(const std::vector<GroupLag>& groups) {
@@ -181,7 +199,8 @@ Problems find_late_groups(const std::vector<GroupLag>& groups) {
     problems.push_back({"group-behind", Severity::notice, "group " + group->group, std::nullopt,
                         "It has " + records_text(group->records().value_or(1)) +
                             " to read. The oldest one is " + duration_text(of_seconds(seconds)) +
-                            " old." + (group->members == 0 ? " The group has no members." : ""),
+                            " old." + (group->members == 0 ? " The group has no members." : "") +
+                            (group->is_incomplete() ? " " + group->incomplete_reason : ""),
                         "quokka explain shows the cause if you name the group with --group."});
   return problems;
 }

@@ -20,6 +20,7 @@ struct PartitionLag {
   std::optional<double> read_per_second;  // derived from recent commits; nullopt if unknown
   Offset start{0}, end{0};                // log start and end offsets; equal if unknown
   std::optional<double> oldest_s;  // age of the first unread record in seconds; nullopt: not known
+  bool is_incomplete = false;      // the leader reported no end offset, so `end` may be too low
 };
 
 struct GroupReading {
@@ -36,11 +37,19 @@ inline constexpr Duration kCommitsExpected = Duration::seconds(30);
 // Returns one problem for each cause, or none if the group has no lag.
 Problems explain_lag(const GroupReading& reading, WallTime now);
 
+// "No leader reports the end offset of orders-3, so ..."
+std::string missing_end_offsets_text(const std::vector<std::string>& partitions);
+// Reports that nothing can be said about a group. `cause` is a sentence about its coordinator.
+Problem explain_unavailable_group(const std::string& group, const std::string& cause);
+
+// The sums cover the partitions that have a committed offset and whose figures are known.
 struct TopicLag {
   std::string topic;
-  std::optional<int64_t> records;  // nullopt if a leader did not report a partition's end offset
+  std::optional<int64_t> records;  // nullopt if there is no such partition
   // The age of the oldest unread record. 0 if there is none, nullopt if it is unknown.
   std::optional<double> seconds;
+  bool is_incomplete = false;     // the figures are lower bounds or last known values
+  size_t unknown_partitions = 0;  // those whose leader reported no end offset
 };
 
 struct GroupLag {
@@ -49,11 +58,13 @@ struct GroupLag {
   std::string protocol;  // the assignor that the members agreed on
   size_t members = 0;
   BrokerId coordinator;
-  std::vector<TopicLag> topics;  // the topics with committed offsets, sorted by name
+  std::vector<TopicLag> topics;     // those with committed offsets or assignments, sorted by name
+  std::string incomplete_reason{};  // a sentence, or "" if all figures are current
+  bool is_stale = false;  // the coordinator did not respond, so its facts are the last known ones
 
-  // True if the group has members, but none of them has committed an offset yet.
-  bool is_unknown() const { return topics.empty() && members > 0; }
-  // The total lag and the age of the oldest unread record over all topics. nullopt if unknown.
+  bool is_incomplete() const { return !incomplete_reason.empty(); }
+  // The total lag and the age of the oldest unread record over all topics for which they are
+  // known. nullopt if nothing is known, as for a group whose members have not committed yet.
   std::optional<int64_t> records() const;
   std::optional<double> seconds() const;
 };

@@ -84,6 +84,14 @@ TEST(LagCauses, NothingIsLeftOrNotKnownYet) {
       << "the group is rebalancing";
 }
 
+TEST(LagCauses, APartitionWithoutEndOffsetIsNamed) {
+  PartitionLag lag = lag_of("c-1");
+  lag.start = lag.end = Offset(0);
+  lag.is_incomplete = true;
+  EXPECT_NE(the_cause(lag, "group-lag-incomplete").cause.find("end offset of orders-3"),
+            std::string::npos);
+}
+
 TEST(LagCauses, LateGroupsAreNamed) {
   const auto group = [](const char* name, size_t members, std::optional<double> oldest_s) {
     return GroupLag{name, "Stable", "range", members, BrokerId(1), {{"orders", 40, oldest_s}}};

@@ -56,7 +56,8 @@ std::optional<ToldGroup> group_told_by(const LocalCluster& cluster, int broker,
   for (const boost::json::value& each :
        elements_told_by(cluster, broker, "/api/groups", "groups")) {
     if (text(each, "group") != group) continue;
-    ToldGroup told{text(each, "state"), each.at("members").to_number<int64_t>(), {}, {}};
+    ToldGroup told{text(each, "state"), 0, {}, {}};
+    if (!each.at("members").is_null()) told.members = each.at("members").to_number<int64_t>();
     if (!each.at("lag").is_null()) told.lag = each.at("lag").to_number<int64_t>();
     if (!each.at("lag_seconds").is_null())
       told.lag_seconds = each.at("lag_seconds").to_number<double>();

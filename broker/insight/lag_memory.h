@@ -1,0 +1,52 @@
+// Remembers the last known groups, end offsets and record ages, which stand in while a coordinator
+// or a leader does not respond.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/insight/group_snapshot.h"
+#include "protocol/base/uuid.h"
+
+namespace quokka {
+
+// Each `complete` method remembers its argument if that is current, and otherwise fills in what it
+// remembers. LagMonitor owns the object and uses it on its loop. It performs no I/O.
+class LagMemory {
+ public:
+  // An entry lasts as long as lookups keep using it, and this long afterwards.
+  static constexpr Duration kUnusedKept = Duration::seconds(600);
+
+  void complete_group(GroupSnapshot& snapshot, MonoTime now);
+  // `topic` distinguishes a topic from a deleted one of the same name.
+  void complete_offsets(ReadPosition& position, const TopicId& topic, MonoTime now);
+  void complete_age(ReadPosition& position, MonoTime now);
+
+  std::vector<std::string> group_names() const;
+  void forget_group(const std::string& group) { groups_.erase(group); }
+  void forget_unused(MonoTime now);
+
+ private:
+  struct Age {
+    Offset committed;
+    double seconds = 0;
+    MonoTime measured_at;
+  };
+  struct KnownGroup {
+    std::optional<GroupSnapshot> snapshot;
+    MonoTime described_at, used_at;
+    std::map<TopicPartition, Age> ages;
+  };
+  struct KnownLog {
+    TopicId topic;
+    std::optional<Offset> start, end;
+    MonoTime used_at;
+  };
+
+  std::map<std::string, KnownGroup> groups_;
+  std::map<TopicPartition, KnownLog> logs_;
+};
+
+}  // namespace quokka
