@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/group/consumer_rebalances.h"
 #include "broker/group/group_conversion.h"
 #include "protocol/base/guard.h"
 
@@ -191,6 +192,7 @@ ConsumerCore::Beat ConsumerCore::admit(Group& group, ConsumerChange& change, con
   if (beat.member_epoch == kJoinEpoch)
     made.effects.notes.push_back("Member " + sender.id + " joins group " + group.id + " with the consumer protocol, group epoch " +
                                  std::to_string(change.group().epoch()));
+  note_member_change(group, change, sender.id, now.wall);
   write(group, change, made.effects);
   return made;
 }
@@ -233,6 +235,7 @@ void ConsumerCore::remove_members(Group& group, const std::map<std::string, std:
   if (may_downgrade(change.group())) return downgrade(group, change.group(), now, effects);
   if (topics_.revision() != 0) (void)change.refresh_topics();
   change.begin_epoch();
+  note_removals(group, change, why, now.wall);
   write(group, change, effects);
 }
 

@@ -179,7 +179,12 @@ std::vector<GroupOverview> GroupCore::list() const {
 
 GroupDescription GroupCore::describe(const std::string& group_id) const {
   const Group* group = groups_.find(group_id);
-  return group == nullptr || group->consumer ? GroupDescription() : group->describe();
+  if (group == nullptr) return {};
+  if (!group->consumer) return group->describe();
+  // A group of the consumer protocol is Dead here, as in Kafka. Only Quokka's own clients ask for the rebalances.
+  GroupDescription dead;
+  dead.rebalances.assign(group->rebalances.begin(), group->rebalances.end());
+  return dead;
 }
 
 Result<ConsumerGroupDescription> GroupCore::describe_consumer_group(const std::string& group_id) const {

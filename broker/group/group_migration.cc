@@ -4,6 +4,7 @@
 
 #include "broker/group/consumer/classic_words.h"
 #include "broker/group/consumer/consumer_change.h"
+#include "broker/group/consumer_rebalances.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -86,6 +87,7 @@ void GroupMigration::on_join(Group& group, GroupRequestId request, const JoinGro
   made.protocol = join.protocols.front().name;
   effects.joins.emplace_back(request, std::move(made));
   effects.answers_what_is_written = true;
+  note_member_change(group, change, member_id, now.wall);
   consumers_.write(group, change, effects);
 }
 

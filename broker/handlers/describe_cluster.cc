@@ -4,12 +4,13 @@
 // type (KIP-919): only brokers (1) are here.
 //
 // Not in Kafka: the answer lists the problems of the cluster and their causes if the request has tagged field 31 and the client has Describe or
-// ClusterAction on the cluster.
+// ClusterAction on the cluster. With the same permission, tagged field 26 gets the samples for the dashboard's charts instead of the brokers.
 #include <string>
 #include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/metrics/history_messages.h"
 #include "broker/security/authorized_operations.h"
 #include "coord/causes/problem_messages.h"
 #include "coord/view/cluster_view.h"
@@ -80,9 +81,13 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
 }
 
 void handle(CallPtr call, Decoded<DescribeClusterRequest> decoded, const BrokerIdentity& identity, ViewHolder& views, const Access& access,
-            Explainer& explainer) {
+            Explainer& explainer, Traffic& traffic) {
   const DescribeClusterRequest& request = decoded.request;
   if (request.endpoint_type != kBrokers) return refuse_endpoint_type(std::move(call), request.endpoint_type);
+  if (request.history_after_ms >= 0 && may_ask_why(access)) {
+    const HistoryResponse history(request, identity.id, call->loop().wall_now(), traffic);
+    return reply(std::move(call), history.message());
+  }
   const Parts parts{identity, views, access};
   if (!request.question || !may_ask_why(access)) return answer(std::move(call), request, parts, nullptr);
   Result<Question> question = parse_question(*request.question);

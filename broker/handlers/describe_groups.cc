@@ -78,6 +78,7 @@ void answer(CallPtr call, const Gathered::Groups& groups, Wanted wanted, const A
   }
   DescribeGroupsResponse response;
   response.groups = told;
+  response.reports_rebalances = wanted.rebalances;
   reply(std::move(call), response);
 }
 

@@ -91,6 +91,10 @@ TEST(SettingsTest, TheNumberOfReplicaFetchersChangesWhileRecordsAreCopied) {
   };
   const auto connections = [&] { return cluster.metric(1, "kafka_server_socket_server_metrics_Value{name=\"connection_count\"}").value_or(0); };
   ASSERT_TRUE(copies());
+  // Broker 2 also keeps a connection open to copy the dashboard's samples.
+  ASSERT_TRUE(eventually(30'000, [&] {
+    return cluster.metric(1, "kafka_network_RequestMetrics_Count{name=\"RequestsPerSec\",request=\"DescribeCluster\"}") > 0;
+  }));
   const double before = connections();
   // Broker 2 may open one more connection at any time, to tell the controller of a changed in-sync set. That cannot be taken for a fetcher, because
   // the numbers of fetchers differ by at least two.

@@ -44,6 +44,21 @@ TEST_F(ConsumerCore, WhoLeavesFreesWhatItHadAtOnce) {
   EXPECT_EQ(h.leave("A").error, ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
+TEST_F(ConsumerCore, EachNewEpochIsRecordedWithItsCause) {
+  join("A");
+  join("B");
+  settle({"A", "B"});
+  h.topics.set("t", 5);
+  settle({"A", "B"});
+  h.leave("A");
+  const GroupDescription described = h.core.describe("g");
+  EXPECT_EQ(described.state, GroupState::DEAD);
+  ASSERT_EQ(described.rebalances.size(), 4u);
+  EXPECT_TRUE(described.rebalances[1].reason.starts_with("member m2 (client id "));
+  EXPECT_TRUE(described.rebalances[2].reason.ends_with("got more partitions"));
+  EXPECT_EQ(described.rebalances[3].reason, "member m1 was removed: it left");
+}
+
 TEST_F(ConsumerCore, AnInstanceIdThatItsMemberChangedIsFree) {
   const auto joins = [&](const std::string& who, const std::string& member_id, const std::string& instance) {
     ConsumerHeartbeat asked;
