@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/page_format.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/paths.h"
@@ -159,7 +158,7 @@ void serve_broker_page(ClusterQueries& queries, const std::string& query,
                        const std::shared_ptr<LateAnswer>& response) {
   PageQuery parameters(query);
   const BrokerId id(parameters.required_id("broker"));
-  const size_t rows_max = parameters.limit(Dashboard::kRowsShown, Dashboard::kRowsMax);
+  const size_t rows_max = parameters.limit();
   if (!parameters.error().empty()) return response->set(error_page(400, parameters.error()));
   const PagePorts& ports = queries.ports();
   const ClusterViewPtr view = ports.view.get();

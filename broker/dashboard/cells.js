@@ -32,14 +32,14 @@ export const behindOf = (of) =>
   lagFigure(of.lag_seconds, (seconds) => (seconds ? duration(seconds) : '0'), of.is_incomplete);
 
 export function groupState({state, is_stale: isStale}) {
-  if (isStale || !state) return {text: 'no coordinator', kind: 'bad'};
+  if (isStale || state === 'Unknown') return {text: 'no coordinator', kind: 'bad'};
   return {text: state, kind: ['Stable', 'Empty'].includes(state) ? '' : 'poor'};
 }
 
 // A cell with a group's link. `group` is an entry of /api/groups.
 export function groupCell(group) {
   const state = groupState(group);
-  const text = `${state.text}, ${counted(group.members, 'member')}`;
+  const text = state.text + (group.members === null ? '' : `, ${counted(group.members, 'member')}`);
   return [groupLink(group.group), {text, kind: `narrow ${state.kind || 'quiet'}`}];
 }
 

@@ -13,9 +13,8 @@
 #include <utility>
 
 #include "broker/dashboard/assets.h"
-#include "broker/dashboard/query_values.h"
+#include "broker/dashboard/page_format.h"
 #include "broker/replica/replica_table.h"
-#include "protocol/base/text_parts.h"
 #include "protocol/base/version.h"
 
 namespace quokka {
@@ -26,13 +25,7 @@ namespace json = boost::json;
 // The dashboard requests /api/history more often than this, which also refreshes the rates.
 constexpr Duration kRatesRefreshed = Duration::seconds(15), kRatesOutdated = Duration::seconds(60);
 
-AdminAnswer json_answer(const json::object& answer) {
-  return {200, "application/json", json::serialize(answer)};
-}
-
-AdminAnswer refusal(int status, const std::string& sentence) {
-  return {status, "text/plain; charset=utf-8", sentence + "\n"};
-}
+AdminAnswer json_answer(const json::object& answer) { return json_page(json::serialize(answer)); }
 
 json::array ids_of(const std::vector<BrokerId>& brokers) {
   json::array ids;
@@ -116,8 +109,9 @@ AdminAnswer Dashboard::cluster(const std::string&) {
 }
 
 AdminAnswer Dashboard::topics(const std::string& query) {
-  const size_t rows = rows_in(query);
-  if (const auto name = value_in(query, "topic")) return partitions_of(*name, rows);
+  PageQuery parameters(query);
+  const size_t rows = parameters.limit();
+  if (const auto name = parameters.text("topic")) return partitions_of(*name, rows);
   const bool rates_are_current = refresh_rates();
   const std::shared_ptr<const TopicRates> rates = [this] {
     MutexLock lock(mutex_);
@@ -125,7 +119,7 @@ AdminAnswer Dashboard::topics(const std::string& query) {
   }();
   const ClusterSummary& now = summary();
   const std::vector<const TopicSummary*> found =
-      find_topics(now, value_in(query, "search").value_or(""), *rates);
+      find_topics(now, parameters.text("search").value_or(""), *rates);
   json::array topics;
   for (size_t i = 0; i < std::min(found.size(), rows); ++i) {
     const auto rate = rates->find(found[i]->topic->name);
@@ -140,7 +134,7 @@ AdminAnswer Dashboard::topics(const std::string& query) {
 AdminAnswer Dashboard::partitions_of(const std::string& topic_name, size_t rows_max) const {
   const ClusterViewPtr view = ports_.view.get();
   const TopicView* topic = view->topic(topic_name);
-  if (topic == nullptr) return refusal(404, "This broker knows no topic of that name.");
+  if (topic == nullptr) return error_page(404, "This broker knows no topic of that name.");
   std::vector<const PartitionView*> ordered;
   for (const PartitionView& each : topic->partitions) ordered.push_back(&each);
   std::ranges::stable_sort(ordered, {}, [&view](const PartitionView* each) {
@@ -203,7 +197,7 @@ void Dashboard::keep_rates(const std::vector<BrokerFigures>& told) {
 }
 
 AdminAnswer Dashboard::history(const std::string& query) {
-  const WallTime after{number_in(value_in(query, "after").value_or("")).value_or(0)};
+  const WallTime after{PageQuery(query).number("after").value_or(0)};
   std::vector<BrokerId> missing;
   for (const auto& [id, broker] : summary().brokers) missing.push_back(id);
   rates_asked_at_ = ports_.wall_now();

@@ -25,9 +25,6 @@ using TopicRates = std::map<std::string, Traffic::TopicRate, std::less<>>;
 // The broker owns it. The pages run on the thread of the admin endpoint.
 class Dashboard {
  public:
-  static constexpr size_t kRowsShown = 50,
-                          kRowsMax = 1000;  // topics or partitions in one response
-
   struct Ports {
     BrokerId self;
     std::string cluster_id;

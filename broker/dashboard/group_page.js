@@ -84,7 +84,7 @@ function showGroup(described) {
   const facts = [
     groupState(described),
     ['lag: ', lagOf(described)],
-    coordinator >= 0 && ['coordinator: ', brokerLink(coordinator, `broker ${coordinator}`)],
+    coordinator !== null && ['coordinator: ', brokerLink(coordinator, `broker ${coordinator}`)],
     `${described.type} protocol`,
     protocol && ['assignor: ', name(protocol)],
     {text: 'Explain', link: withQuery('explain', {group})},

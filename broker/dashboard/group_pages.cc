@@ -4,13 +4,13 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <charconv>
+#include <boost/json/value_from.hpp>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "broker/dashboard/query_values.h"
+#include "broker/dashboard/page_format.h"
 #include "broker/insight/lag_monitor.h"
 
 namespace quokka {
@@ -19,15 +19,6 @@ namespace {
 
 namespace json = boost::json;
 
-template <class T>
-json::value or_null(const std::optional<T>& value) {
-  return value ? json::value(*value) : json::value(nullptr);
-}
-
-AdminAnswer sentence(int status, const std::string& text) {
-  return {status, "text/plain; charset=utf-8", text + "\n"};
-}
-
 // The fields that both pages have.
 json::object summary_of(const GroupLag& group) {
   return {{"group", group.group},
@@ -35,8 +26,8 @@ json::object summary_of(const GroupLag& group) {
           {"protocol", group.protocol},
           {"coordinator",
            group.coordinator.value < 0 ? json::value() : json::value(group.coordinator.value)},
-          {"lag", or_null(group.records())},
-          {"lag_seconds", or_null(group.seconds())},
+          {"lag", json::value_from(group.records())},
+          {"lag_seconds", json::value_from(group.seconds())},
           {"is_incomplete", group.is_incomplete()},
           {"incomplete_reason", group.incomplete_reason},
           {"is_stale", group.is_stale}};
@@ -46,8 +37,8 @@ json::object row_of(const GroupLag& group) {
   json::array topics;
   for (const TopicLag& each : group.topics)
     topics.push_back(json::object{{"topic", each.topic},
-                                  {"lag", or_null(each.records)},
-                                  {"lag_seconds", or_null(each.seconds)},
+                                  {"lag", json::value_from(each.records)},
+                                  {"lag_seconds", json::value_from(each.seconds)},
                                   {"is_incomplete", each.is_incomplete},
                                   {"unknown_partitions", each.unknown_partitions}});
   json::object row = summary_of(group);
@@ -69,7 +60,7 @@ json::array members_of(const GroupSnapshot& group, size_t rows_max) {
           {"topic", topic}, {"partitions", json::array(numbers.begin(), numbers.end())}});
     }
     rows.push_back(json::object{{"member_id", member.id},
-                                {"instance_id", or_null(member.instance_id)},
+                                {"instance_id", json::value_from(member.instance_id)},
                                 {"client_id", member.client_id},
                                 {"host", member.host},
                                 {"assignment", std::move(assignment)}});
@@ -98,8 +89,8 @@ json::array partitions_of(const MeasuredGroup& group, size_t rows_max) {
         {"committed",
          each->committed.value < 0 ? json::value() : json::value(each->committed.value)},
         {"log_end", each->end ? json::value(each->end->value) : json::value()},
-        {"lag", or_null(unread_count(*each))},
-        {"lag_seconds", or_null(each->seconds)},
+        {"lag", json::value_from(unread_count(*each))},
+        {"lag_seconds", json::value_from(each->seconds)},
         {"is_incomplete", is_incomplete(*each) || !group.snapshot.failure.empty()}});
   }
   return rows;
@@ -122,22 +113,22 @@ AdminAnswer all_groups(LagMonitor& lags) {
                             {"age_ms", age.to_millis()},
                             {"is_incomplete", !report.incomplete_reason.empty()},
                             {"incomplete_reason", report.incomplete_reason}};
-    late->set({200, "application/json", json::serialize(page) + "\n"});
+    late->set(json_page(json::serialize(page) + "\n"));
   });
   return {.body = "", .late = late};
 }
 
 AdminAnswer one_group(LagMonitor& lags, const std::string& query) {
-  const std::optional<std::string> name = value_in(query, "group");
-  if (!name) return sentence(400, "Name the group, percent-encoded: /api/group?group=billing");
+  PageQuery parameters(query);
+  const std::optional<std::string> name = parameters.text("group");
+  if (!name) return error_page(400, "Name the group, percent-encoded: /api/group?group=billing");
   const auto late = std::make_shared<LateAnswer>();
-  lags.group(name_from_unambiguous_utf8(*name),
-             [late, rows = rows_in(query)](const MeasuredGroup* group, const std::string& reason) {
-               if (group != nullptr)
-                 return late->set({200, "application/json", group_page_json(*group, rows) + "\n"});
-               late->set(reason.empty() ? sentence(404, "There is no group of that name.")
-                                        : sentence(503, reason));
-             });
+  lags.group(*name, [late, rows = parameters.limit()](const MeasuredGroup* group,
+                                                      const std::string& reason) {
+    if (group != nullptr) return late->set(json_page(group_page_json(*group, rows)));
+    late->set(reason.empty() ? error_page(404, "There is no group of that name.")
+                             : error_page(503, reason));
+  });
   return {.body = "", .late = late};
 }
 
@@ -153,22 +144,6 @@ std::string group_page_json(const MeasuredGroup& group, size_t rows_max) {
   page["partitions_total"] = group.positions.size();
   page["rebalances"] = group_pages::rebalances_of(group.snapshot);
   return boost::json::serialize(page);
-}
-
-std::string name_from_unambiguous_utf8(std::string_view text) {
-  constexpr std::string_view kEscape = "\xEF\xBF\xBD";  // U+FFFD
-  constexpr size_t kEscapedBytes = kEscape.size() + 2;
-  std::string name;
-  while (!text.empty()) {
-    uint8_t byte = 0;
-    const bool is_escaped =
-        text.size() >= kEscapedBytes && text.starts_with(kEscape) &&
-        std::from_chars(text.data() + kEscape.size(), text.data() + kEscapedBytes, byte, 16).ptr ==
-            text.data() + kEscapedBytes;
-    name += is_escaped ? static_cast<char>(byte) : text.front();
-    text.remove_prefix(is_escaped ? kEscapedBytes : 1);
-  }
-  return name;
 }
 
 void add_group_pages(std::map<std::string, AdminEndpoint::Page>& pages, LagMonitor& lags) {

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "broker/admin/admin_endpoint.h"
 #include "broker/insight/group_lags.h"
@@ -18,8 +17,5 @@ void add_group_pages(std::map<std::string, AdminEndpoint::Page>& pages, LagMonit
 
 // The body of /api/group, with at most `rows_max` members and as many partitions.
 std::string group_page_json(const MeasuredGroup& group, size_t rows_max);
-
-// Reverses unambiguous_utf8(), so that a name from a JSON page can be used in a query.
-std::string name_from_unambiguous_utf8(std::string_view text);
 
 }  // namespace quokka

@@ -5,8 +5,6 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "protocol/base/untrusted_text.h"
-
 namespace quokka::group_pages_test {
 namespace {
 
@@ -33,18 +31,6 @@ TEST(GroupPage, ListsIncompletePartitionsFirstAndThenThoseFurthestBehind) {
   page = boost::json::parse(group_page_json(group, 2));
   EXPECT_EQ(boost::json::serialize(page.at("rebalances")),
             R"([{"at_ms":2,"cause":"new"},{"at_ms":1,"cause":"old"}])");
-}
-
-TEST(GroupPage, FindsAGroupByTheNameThatJsonShows) {
-  for (const char* name : {"plain", "caf\xe9",
-                           "\xef\xbf\xbd"
-                           "E9",
-                           "\x7f\xe2\x80\xae", ""})
-    EXPECT_EQ(name_from_unambiguous_utf8(unambiguous_utf8(name)), name);
-  for (const char* raw : {"caf\xe9", "\xef\xbf\xbd",
-                          "\xef\xbf\xbd"
-                          "4z"})
-    EXPECT_EQ(name_from_unambiguous_utf8(raw), raw);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@ import {
   groupState,
   lagOf,
   name,
+  orUnknown,
   quiet,
   topicLink,
   topicState,
@@ -139,7 +140,13 @@ function showGroups() {
   );
   const rows = found.map((each) => ({
     key: each.group,
-    cells: [groupCell(each), groupState(each), count(each.members), lagOf(each), behindOf(each)],
+    cells: [
+      groupCell(each),
+      groupState(each),
+      orUnknown(each.members, count),
+      lagOf(each),
+      behindOf(each),
+    ],
   }));
   const warnings = [
     groups.incomplete_reason,

@@ -13,7 +13,7 @@ void PageQuery::reject(std::string_view name, const std::string& reason) {
   if (error_.empty()) error_ = "The parameter " + std::string(name) + " " + reason + ".";
 }
 
-std::optional<std::string> PageQuery::find(std::string_view name) {
+std::optional<std::string> PageQuery::text(std::string_view name) {
   for (std::string_view left = query_; !left.empty();) {
     const std::string_view part = left.substr(0, left.find('&'));
     left.remove_prefix(std::min(left.size(), part.size() + 1));
@@ -26,15 +26,15 @@ std::optional<std::string> PageQuery::find(std::string_view name) {
 }
 
 std::string PageQuery::required_text(std::string_view name) {
-  std::string value = find(name).value_or("");
+  std::string value = text(name).value_or("");
   if (value.empty()) reject(name, "is missing");
   return value;
 }
 
 std::optional<int64_t> PageQuery::number(std::string_view name, int64_t max) {
-  const std::string text = find(name).value_or("");
-  if (text.empty()) return std::nullopt;
-  const std::optional<int64_t> value = number_in(trimmed(text));
+  const std::string digits = text(name).value_or("");
+  if (digits.empty()) return std::nullopt;
+  const std::optional<int64_t> value = number_in(trimmed(digits));
   if (value && *value >= 0 && *value <= max) return value;
   reject(name, "must be a whole number from 0 to " + std::to_string(max));
   return std::nullopt;

@@ -1,4 +1,4 @@
-// Parses the queries of the detail pages, and formats their responses.
+// Parses the queries of the dashboard's JSON pages, and formats their responses.
 #pragma once
 
 #include <cstdint>
@@ -15,20 +15,24 @@ namespace quokka {
 // one, so that the caller checks only once. The query must outlive it.
 class PageQuery {
  public:
+  // The default and the maximum number of topics, partitions or members in one response.
+  static constexpr size_t kRowsShown = 50, kRowsMax = 1000;
+
   explicit PageQuery(std::string_view query) : query_(query) {}
 
+  // Returns nullopt if the parameter is missing or its percent-encoding is invalid.
+  std::optional<std::string> text(std::string_view name);
   std::string required_text(std::string_view name);
   // Numbers are never negative.
   std::optional<int64_t> number(std::string_view name, int64_t max = INT64_MAX);
   int32_t required_id(std::string_view name);
   // The parameter `limit`, reduced to `max`.
-  size_t limit(size_t fallback, size_t max);
+  size_t limit(size_t fallback = kRowsShown, size_t max = kRowsMax);
 
   // A sentence about the first invalid parameter, or "".
   const std::string& error() const { return error_; }
 
  private:
-  std::optional<std::string> find(std::string_view name);
   void reject(std::string_view name, const std::string& reason);
 
   const std::string_view query_;

@@ -13,7 +13,6 @@
 #include "broker/config/topic_keys.h"
 #include "broker/config/topic_settings.h"
 #include "broker/dashboard/cluster_security.h"
-#include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/page_format.h"
 #include "coord/causes/cluster_summary.h"
 #include "coord/causes/partition_state.h"
@@ -246,7 +245,7 @@ void serve_topic_page(ClusterQueries& queries, RecordsGate::Access records_acces
                       const std::string& query, const std::shared_ptr<LateAnswer>& response) {
   PageQuery parameters(query);
   const std::string name = parameters.required_text("topic");
-  const size_t rows_max = parameters.limit(Dashboard::kRowsShown, Dashboard::kRowsMax);
+  const size_t rows_max = parameters.limit();
   if (!parameters.error().empty()) return response->set(error_page(400, parameters.error()));
   const PagePorts& ports = queries.ports();
   const ClusterViewPtr view = ports.view.get();

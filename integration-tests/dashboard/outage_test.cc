@@ -10,8 +10,6 @@
 namespace quokka {
 namespace {
 
-using ::testing::HasSubstr;
-
 // Produces a few hundred records a second to the three partitions of "clicks".
 class ClickTraffic {
  public:
@@ -84,13 +82,23 @@ class OutageTest : public BrowserFixture<OutageTest> {
 TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   create_topics_and_a_group();
   const ClickTraffic traffic(bootstrap());
-  EXPECT_TRUE(log_has("AUDIT"));
+  EXPECT_TRUE(log_has("Topic payments created"));
   EXPECT_TRUE(scrape_has(kLag));
   EXPECT_TRUE(scrape_has(kIncomplete + std::string("0")));
   open(1);
   EXPECT_TRUE(shows_no_outage());
 
-  PAST
+  // A sample that is 20 seconds old has been copied to the neighbours of its broker.
+  std::string until_ms;
+  ASSERT_TRUE(eventually(4 * client_timeout_ms, [&] {
+    until_ms = browser().run(R"(return import('/dashboard/known.js').then(({known}) => {
+      const lists = [...known.histories.values()];
+      const isReady = lists.length === 3 && lists.every((samples) => samples.length >= 3);
+      return isReady ? Math.min(...lists.map((samples) => samples.at(-3).at_ms)) : null;
+    }))");
+    return until_ms != "null" && plotted_rates(until_ms) != "[]";
+  }));
+  const std::string past = plotted_rates(until_ms);
   cluster().kill_broker(3);
 
   open(2);
@@ -101,12 +109,18 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   EXPECT_TRUE(shows("#topics tr.broken", "3 rejecting acks=all"));
   EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 down"));
   EXPECT_TRUE(shows("#groups", "≥ 270"));
+  EXPECT_TRUE(shows("#plots-note", "slowest broker"));
   EXPECT_EQ(plotted_rates(until_ms), past) << "the past must not be redrawn";
 
   EXPECT_TRUE(scrape_has(kIncomplete + std::string("1")));
   EXPECT_TRUE(scrape_has(kLag));
-  EXPECT_TRUE(scrape_has(R"(kafka_cluster_partition_underminisr{topic="payments",partition="0"} 1)"));
-  EXPECT_TRUE(log_has("Shrinking ISR"));
+  EXPECT_TRUE(
+      scrape_has(R"(kafka_cluster_partition_underminisr{topic="payments",partition="0"} 1)"));
+  EXPECT_TRUE(log_has("Partition payments-0: "));
+  EXPECT_TRUE(log_has("Shrinking ISR from "));
+  EXPECT_TRUE(log_has("Leader changed from 3 to "));
+  EXPECT_TRUE(log_has("Went offline and has no leader"));
+  EXPECT_TRUE(log_has("Cause: the ZooKeeper session of broker 3 ended"));
 
   browser().follow_link("scratch");
   EXPECT_TRUE(shows("#topic-partitions tr.broken", "offline"));

@@ -434,7 +434,7 @@ std::optional<std::string> mistake_in(const Options& options) {
 }
 
 int failed(const Error& error) {
-  const TopicErrorText text = topic_error_text(error, error_reader_of(STDOUT_FILENO, STDERR_FILENO));
+  const TopicErrorText text = topic_error_text(error, have_same_destination(STDOUT_FILENO, STDERR_FILENO));
   std::cout << text.out << std::flush;
   std::cerr << text.error;
   return 1;

@@ -1,7 +1,6 @@
 #include "tools/commands/topic_error.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <string_view>
 #include <utility>
@@ -40,24 +39,18 @@ std::string error_names(const Error& error) {
 
 }  // namespace
 
-ErrorReader error_reader_of(int out_fd, int error_fd) {
+bool have_same_destination(int out_fd, int error_fd) {
   struct stat out {};
   struct stat error {};
-  if (::fstat(out_fd, &out) != 0 || ::fstat(error_fd, &error) != 0)
-    return ErrorReader::standard_error;
-  if (out.st_dev == error.st_dev && out.st_ino == error.st_ino) return ErrorReader::one_stream;
-  const bool is_discarded = S_ISCHR(out.st_mode) && ::isatty(out_fd) == 0;
-  return is_discarded || ::isatty(error_fd) != 0 ? ErrorReader::standard_error
-                                                 : ErrorReader::both_streams;
+  return ::fstat(out_fd, &out) == 0 && ::fstat(error_fd, &error) == 0 &&
+         out.st_dev == error.st_dev && out.st_ino == error.st_ino;
 }
 
-TopicErrorText topic_error_text(const Error& error, ErrorReader reader) {
+TopicErrorText topic_error_text(const Error& error, bool is_one_stream) {
   const std::string message = escape_controls(error.message), names = error_names(error);
   const std::string line = "Error while executing topic command : " + message;
-  if (reader == ErrorReader::one_stream) return {line + " (" + names + ")\n", ""};
-  const std::string detail =
-      reader == ErrorReader::standard_error ? message : "see standard output";
-  return {line + "\n", "ERROR " + names + ": " + detail + "\n"};
+  if (is_one_stream) return {line + " (" + names + ")\n", ""};
+  return {line + "\n", "ERROR " + names + ": " + message + "\n"};
 }
 
 }  // namespace quokka

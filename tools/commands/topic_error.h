@@ -1,6 +1,6 @@
 // Formats the error with which kafka-topics exits. Kafka's tool prints the message to standard
 // output, and a stack trace to standard error. Scripts search these for the message and for the
-// name of the exception, so both are printed, but a person sees each only once.
+// name of the exception, so each stream has the message unless both go to the same place.
 #pragma once
 
 #include <string>
@@ -9,17 +9,12 @@
 
 namespace quokka {
 
-enum class ErrorReader {
-  one_stream,      // Standard output and standard error go to the same place.
-  both_streams,    // They are captured separately.
-  standard_error,  // Standard output is discarded, or only standard error is a terminal.
-};
-
-ErrorReader error_reader_of(int out_fd, int error_fd);
+// Returns true if both file descriptors write to the same terminal, pipe or file.
+bool have_same_destination(int out_fd, int error_fd);
 
 struct TopicErrorText {
   std::string out, error;
 };
-TopicErrorText topic_error_text(const Error& error, ErrorReader reader);
+TopicErrorText topic_error_text(const Error& error, bool is_one_stream);
 
 }  // namespace quokka
