@@ -1,7 +1,7 @@
 // The page of one broker: its plots, its replicas by topic, its log directories and its listeners.
 import {diskUsage, name, orUnknown, topicLink} from './cells.js';
 import {HistoryPlots} from './history_plots.js';
-import {isSilent} from './known.js';
+import {hasFailedDisk, isSilent} from './known.js';
 import {Loader, ask} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
 import {bytes, count, dateAndTime} from './words.js';
@@ -74,6 +74,7 @@ function showBroker() {
   const failure = !isLive ? 'down' : isSilent(described.broker) && 'not responding';
   const facts = [
     failure ? {text: failure, kind: 'bad'} : 'up',
+    hasFailedDisk(described.broker) && {text: 'a log directory has failed', kind: 'bad'},
     isLive && since !== null && `registered at ${dateAndTime(since)}`,
     described.is_controller && 'controller',
     described.is_quokka === false && 'runs Apache Kafka',

@@ -46,7 +46,7 @@ export function groupCell(group) {
 // The words and the CSS class for the state of a partition, the worst state first.
 export const PARTITION_STATES = {
   offline: {text: 'offline', kind: 'bad'},
-  'leader-silent': {text: 'leader not responding', kind: 'bad'},
+  'leader-silent': {text: 'unreachable', kind: 'bad'},
   'under-min-isr': {text: 'rejecting acks=all', kind: 'bad'},
   'under-replicated': {text: 'under-replicated', kind: 'poor'},
   'in-sync': quiet('in sync'),

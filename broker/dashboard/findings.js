@@ -46,7 +46,7 @@ function ofIncident({kind, brokers, consequences, advice, ...rest}) {
   return {
     ...rest,
     key: kind,
-    advice: [advice, links.map((link) => [' ', {...link, kind: 'nowrap spaced'}])],
+    advice: [advice, links.map((link) => [' · ', {...link, kind: 'nowrap'}])],
     effects: consequences.map((each) => ({
       key: each.kind,
       severity: each.severity,

@@ -57,7 +57,7 @@ function fillDetails(place, {key, cause, advice, effects}) {
 function titleOf({title, since_ms: since}) {
   if (since === null) return title;
   const age = duration(Math.max(0, known.cluster.now_ms - since) / 1000);
-  return [title, ' ', {text: `since ${clockWithSeconds(since)} (${age})`, kind: 'age'}];
+  return [title, '\u2002', {text: `since ${clockWithSeconds(since)} (${age})`, kind: 'age'}];
 }
 
 function fillFinding(item, finding) {
@@ -107,7 +107,10 @@ export function showHealth(state) {
   at('health').hidden = isBrief && !isBad;
   const further = others.filter(({severity}) => severity !== 'notice').length;
   const link = further ? `Details and ${counted(further, 'more problem')}` : 'Details';
-  show(at('verdict'), [titleOf(first), isBrief ? [' ', {text: link, link: '#', kind: 'age'}] : '']);
+  show(at('verdict'), [
+    titleOf(first),
+    isBrief ? ['\u2002', {text: link, link: '#', kind: 'age'}] : '',
+  ]);
   at('headline-details').hidden = isBrief;
   fillDetails(at('headline-details'), first);
   document.title = [isBad && first.title, state.pageTitle, 'Quokka'].filter(Boolean).join(' – ');

@@ -87,7 +87,7 @@ export class HistoryPlots {
         text: `The plots are incomplete: there are no figures of ${brokersText(missing)}.`,
         kind: 'poor',
       },
-      absent.length > 0 && `In shaded periods, ${brokersText(absent)} reported nothing.`,
+      absent.length > 0 && `In the grey periods, ${brokersText(absent)} reported nothing.`,
       samples.length === 0 && missing.length === 0 && 'The first figures come within 20 seconds.',
       histories.size > 1 && 'Times are those of the slowest broker, and CPU that of the busiest.',
     ];

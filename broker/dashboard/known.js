@@ -12,11 +12,12 @@ export const known = {
   interval: 10000, // between samples
 };
 
-// Returns true if the broker is registered, but does not respond to other brokers.
-export const isSilent = (broker) =>
-  known.report?.incidents.some(
-    ({kind, brokers}) => kind === 'broker-silent' && brokers.includes(broker),
-  ) ?? false;
+const hasIncident = (wanted, broker) =>
+  known.report?.incidents.some(({kind, brokers}) => kind === wanted && brokers.includes(broker));
+
+// A silent broker is registered, but does not respond to other brokers.
+export const isSilent = (broker) => hasIncident('broker-silent', broker);
+export const hasFailedDisk = (broker) => hasIncident('disk-failed', broker);
 
 // Requests the samples that `known.histories` lacks, and adds them.
 export async function updateHistories() {

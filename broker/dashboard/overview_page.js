@@ -14,7 +14,7 @@ import {
   topicState,
 } from './cells.js';
 import {HistoryPlots} from './history_plots.js';
-import {isSilent, known} from './known.js';
+import {hasFailedDisk, isSilent, known} from './known.js';
 import {Loader, ask} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
 import {bytesPerSecond, count, counted, perSecond} from './words.js';
@@ -87,6 +87,9 @@ function silentLeaders() {
 function showTopics() {
   if (!topics) return;
   const silent = silentLeaders();
+  const isIncomplete = topics.rates_are_incomplete;
+  const rate = (value, format) =>
+    value === 0 ? quiet(isIncomplete ? '–' : '0') : atLeast(value, format, isIncomplete);
   const rows = topics.topics.map((each) => {
     const state = topicState({
       offline: each.leaderless,
@@ -94,9 +97,6 @@ function showTopics() {
       'under-min-isr': each.under_min_isr,
       'under-replicated': each.under_replicated - each.under_min_isr,
     });
-    const isIncomplete = topics.rates_are_incomplete && silent.has(each.topic);
-    const rate = (value, format) =>
-      value === 0 && !isIncomplete ? quiet('0') : atLeast(value, format, isIncomplete);
     return {
       key: each.topic,
       kind: state[0].kind === 'bad' ? 'broken' : '',
@@ -112,8 +112,8 @@ function showTopics() {
   topicTable.show(rows, {
     total: topics.found,
     empty: topics.total === 0 ? 'There are no topics yet.' : 'No topic matches the search.',
-    note: topics.rates_are_incomplete && {
-      text: 'The rates are incomplete: not all brokers have reported theirs.',
+    note: isIncomplete && {
+      text: 'The rates are incomplete, because some brokers have not reported all of theirs.',
       kind: 'poor',
     },
   });
@@ -169,7 +169,7 @@ function brokerRow({broker, is_live: isLive, addresses = [], rack, ...counts}) {
   ];
   return {
     key: broker,
-    kind: failure ? 'broken' : '',
+    kind: failure || hasFailedDisk(broker) ? 'broken' : '',
     cells: [
       [{...brokerLink(broker, `Broker ${broker}`), kind: 'nowrap'}, ' ', separated(remarks)],
       [
@@ -179,7 +179,7 @@ function brokerRow({broker, is_live: isLive, addresses = [], rack, ...counts}) {
       count(counts.leaders),
       count(counts.replicas),
       counts.out_of_sync ? {text: count(counts.out_of_sync), kind: 'poor'} : '0',
-      failure ? '–' : diskUsage(all, free),
+      failure ? '–' : hasFailedDisk(broker) ? {text: 'failed', kind: 'bad'} : diskUsage(all, free),
     ],
   };
 }
@@ -218,7 +218,8 @@ export const overviewPage = {
     this.reportChanged();
     await Promise.all([
       plots.refresh(histories).then(showBrokers),
-      loadTopics(),
+      // The request for the histories also updates the broker's topic rates.
+      Promise.allSettled([histories]).then(loadTopics),
       groupLoader.load(ask('api/groups'), (response) => {
         groups = response;
         showGroups();

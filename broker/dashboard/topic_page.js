@@ -98,11 +98,14 @@ function showFacts() {
   for (const each of partitions) counts[stateOf(each)] = (counts[stateOf(each)] ?? 0) + 1;
   // Unhealthy partitions come first, so more of them may follow if the last one is unhealthy.
   const isCut = partitions.length < total && partitions.at(-1).state !== 'in-sync';
+  // Configs that could not be read make the page incomplete, but not the totals.
+  const lacksPartitions =
+    isIncomplete && (described.configs !== null || partitions.some((each) => each.bytes === null));
   const facts = [
     [counted(total, 'partition'), ': ', isCut ? 'at least ' : '', topicState(counts)],
     ['min.insync.replicas: ', orUnknown(described.min_insync_replicas, count)],
-    ['records: ', atLeast(described.records, count, isIncomplete)],
-    ['size: ', atLeast(described.bytes, bytes, isIncomplete)],
+    ['records: ', atLeast(described.records, count, lacksPartitions)],
+    ['size: ', atLeast(described.bytes, bytes, lacksPartitions)],
     {text: 'Explain', link: withQuery('explain', {topic})},
   ];
   show(at('topic-facts'), separated(facts, ' · '));

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,7 +30,7 @@ class Traffic {
 
   MetricHistory& history() { return history_; }
 
-  // Average records and bytes that clients produced per second, over the last minute.
+  // Average records and bytes that clients produced per second, between the last two calls of measure_rates().
   struct TopicRate {
     std::string topic;
     double records = 0, bytes = 0;
@@ -37,17 +38,28 @@ class Traffic {
   static constexpr size_t kBusiestMax = 500;
   // Of topics that this broker leads partitions of, the busiest first.
   std::vector<TopicRate> busiest_topics() EXCLUDES(mutex_) {
-    constexpr double kIdle = 0.001;
+    MutexLock lock(mutex_);
+    return busiest_;
+  }
+  // Called at regular intervals. The meters' moving averages would show traffic for minutes after a topic has begun to reject all writes.
+  void measure_rates(MonoTime now) EXCLUDES(mutex_) {
     std::vector<TopicRate> rates;
     {
       MutexLock lock(mutex_);
-      for (const auto& [topic, meters] : topics_)
-        if (const double records = meters.messages_in->one_minute_rate(); records > kIdle)
-          rates.push_back({topic, records, meters.bytes_in->one_minute_rate()});
+      const double seconds = static_cast<double>((now - measured_at_.value_or(now)).us) / 1e6;
+      measured_at_ = now;
+      for (auto& [topic, meters] : topics_) {
+        const uint64_t records = meters.messages_in->count(), bytes = meters.bytes_in->count();
+        if (seconds > 0 && records > meters.records_measured)
+          rates.push_back({topic, static_cast<double>(records - meters.records_measured) / seconds, static_cast<double>(bytes - meters.bytes_measured) / seconds});
+        meters.records_measured = records;
+        meters.bytes_measured = bytes;
+      }
     }
     std::ranges::stable_sort(rates, std::greater(), &TopicRate::records);
     rates.resize(std::min(rates.size(), kBusiestMax));
-    return rates;
+    MutexLock lock(mutex_);
+    busiest_ = std::move(rates);
   }
 
   void on_produced(std::string_view topic, uint64_t bytes, uint64_t records) {
@@ -103,6 +115,7 @@ class Traffic {
  private:
   struct Meters {
     Meter *messages_in, *bytes_in, *bytes_out, *replication_out, *requests_produce, *requests_fetch, *failed_produce, *failed_fetch, *bytes_rejected;
+    uint64_t records_measured, bytes_measured;  // the counts at the last call of measure_rates()
   };
   static constexpr const char* kFamily = "kafka_server_BrokerTopicMetrics";
   static constexpr std::pair<const char*, Meter* Meters::*> kMeters[] = {{"MessagesInPerSec", &Meters::messages_in},
@@ -145,6 +158,8 @@ class Traffic {
   MetricHistory history_;
   Mutex mutex_;
   std::map<std::string, Meters, std::less<>> topics_ GUARDED_BY(mutex_);
+  std::optional<MonoTime> measured_at_ GUARDED_BY(mutex_);
+  std::vector<TopicRate> busiest_ GUARDED_BY(mutex_);
   uint64_t removals_begun_ GUARDED_BY(mutex_) = 0;
   uint64_t removals_ended_ GUARDED_BY(mutex_) = 0;
 };

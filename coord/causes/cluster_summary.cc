@@ -32,7 +32,7 @@ ClusterSummary::ClusterSummary(ClusterViewPtr of, const MinInsyncReplicasOf& min
         BrokerSummary& broker = brokers[replica];
         ++broker.replicas;
         if (std::ranges::find(partition.isr, replica) == partition.isr.end() ||
-            broker.live == nullptr)
+            std::ranges::count(partition.offline_replicas, replica) > 0 || broker.live == nullptr)
           ++broker.out_of_sync;
       }
       const PartitionState state = state_of(*view, partition, required);

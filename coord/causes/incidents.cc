@@ -236,7 +236,8 @@ std::optional<Incident> zookeeper_incident(const ClusterView& view, const Proble
   incident.cause =
       "Without ZooKeeper, leaders keep serving clients, but failed brokers are not replaced and "
       "topics and configs cannot be changed. The leaders and ISRs shown here may be outdated.";
-  incident.advice = problem->advice;
+  incident.advice =
+      "Check the ZooKeeper servers and the network. The brokers reconnect by themselves.";
   return incident;
 }
 
