@@ -46,8 +46,13 @@ Browser::Browser(const std::string& directory) {
   if (!eventually(60'000, answers))
     throw std::runtime_error("chromedriver does not answer: " + driver_.last_lines());
   // Root may not use Chromium's sandbox, and containers have little shared memory.
-  const json::object options{{"args", json::array{"--headless=new", "--no-sandbox", "--disable-gpu",
-                                                  "--disable-dev-shm-usage", "--disable-background-networking", "--disable-component-update"}}};
+  const json::array arguments{"--headless=new",
+                              "--no-sandbox",
+                              "--disable-gpu",
+                              "--disable-dev-shm-usage",
+                              "--disable-background-networking",
+                              "--disable-component-update"};
+  const json::object options{{"args", arguments}};
   const json::object wanted{{"browserName", "chrome"},
                             {"goog:chromeOptions", options},
                             {"goog:loggingPrefs", json::object{{"browser", "ALL"}}}};
@@ -88,8 +93,8 @@ std::string Browser::text(const std::string& selector) {
 }
 
 void Browser::follow_link(const std::string& text) {
-  run(visible_elements("a") + ".find((each) => each.textContent === " +
-      json::serialize(json::string(text)) + ").click()");
+  run(visible_elements("a") +
+      ".find((each) => each.textContent === " + json::serialize(json::string(text)) + ").click()");
 }
 
 std::vector<std::string> Browser::errors() {

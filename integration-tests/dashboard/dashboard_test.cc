@@ -40,9 +40,8 @@ class DashboardTest : public BrowserFixture<DashboardTest> {
     EXPECT_EQ(browser().run("return document.documentElement.scrollWidth"), "360");
     EXPECT_EQ(browser().run("return document.images.length"), "0");
   }
-  // Runs `body` with the exports of one of the page's modules as `m`.
+  // Runs `body` with the exports of one of the page's modules as `m`. A page must be open.
   static std::string call(const std::string& module, const std::string& body) {
-    open(1);
     return browser().run("return import('/dashboard/" + module + ".js').then((m) => {" + body +
                          "})");
   }
@@ -145,6 +144,7 @@ TEST_F(DashboardTest, DoesNotCallTheClusterHealthyWhileItsBrokerHangs) {
 }
 
 TEST_F(DashboardTest, FormatsNumbersSizesAndTimes) {
+  open(1);
   EXPECT_EQ(call("words", R"(return [
     m.amount(0), m.amount(999.7), m.amount(12345), m.bytes(1536), m.bytesPerSecond(2.5e9),
     m.percent(12.34), m.milliseconds(0.04), m.milliseconds(1500), m.count(1234567),
@@ -156,6 +156,7 @@ TEST_F(DashboardTest, FormatsNumbersSizesAndTimes) {
 }
 
 TEST_F(DashboardTest, FormatsRecordsWithoutChangingThem) {
+  open(1);
   const auto formatted = [](const std::string& arguments) {
     return call("record_formats",
                 "const format = (bytes, as, size = bytes.length) => "
@@ -172,6 +173,7 @@ TEST_F(DashboardTest, FormatsRecordsWithoutChangingThem) {
 }
 
 TEST_F(DashboardTest, AddsUpBrokersAndKeepsThePastWhenOneStops) {
+  open(1);
   const std::string sums = call("figures", R"(
     const samples = (from, count, records, time) => Array.from({length: count},
       (_, i) => ({at_ms: from + 10000 * i, records_in: records, produce_ms_p99: time}));
@@ -184,6 +186,7 @@ TEST_F(DashboardTest, AddsUpBrokersAndKeepsThePastWhenOneStops) {
 }
 
 TEST_F(DashboardTest, PutsErrorsFirstAndWarnsOfAFullDisk) {
+  open(1);
   EXPECT_EQ(call("findings", R"(
     const problem = (kind, severity, subject) => ({kind, severity, subject, cause: '', advice: ''});
     const disk = (free) => [{disk_bytes: 100, disk_free_bytes: free}];

@@ -1,30 +1,14 @@
 // Kills one of three brokers under traffic, and checks what an operator then finds in the logs, the
 // metrics and the dashboard.
-#include <atomic>
+#include <algorithm>
 #include <string>
-#include <thread>
 
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/dashboard/browser_fixture.h"
+#include "integration-tests/faults/workload.h"
 
 namespace quokka {
 namespace {
-
-// Produces a few hundred records a second to the three partitions of "clicks".
-class ClickTraffic {
- public:
-  explicit ClickTraffic(const std::string& bootstrap)
-      : thread_([bootstrap](const std::stop_token& stop) {
-          KafkaProducer producer(bootstrap, {{"linger.ms", "100"}});
-          for (int32_t i = 0; !stop.stop_requested(); ++i) {
-            producer.send("clicks", i % 3, "click");
-            std::this_thread::sleep_for(std::chrono::milliseconds(5));
-          }
-        }) {}
-
- private:
-  std::jthread thread_;
-};
 
 class OutageTest : public BrowserFixture<OutageTest> {
  public:
@@ -81,7 +65,12 @@ class OutageTest : public BrowserFixture<OutageTest> {
 
 TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   create_topics_and_a_group();
-  const ClickTraffic traffic(bootstrap());
+  WorkloadOptions load;
+  load.bootstrap = bootstrap();
+  load.topic = "clicks";
+  load.partitions = 3;
+  load.producers = 1;
+  const Workload traffic(load);
   EXPECT_TRUE(log_has("Topic payments created"));
   EXPECT_TRUE(scrape_has(kLag));
   EXPECT_TRUE(scrape_has(kIncomplete + std::string("0")));

@@ -75,7 +75,8 @@ class ThrottleTest : public ClusterFixture<ThrottleTest> {
     EXPECT_FALSE(is_reassigned(znodes(), slow, {{0, {to}}}));
 
     znodes().change_config("brokers/" + std::to_string(broker), {});
-    EXPECT_TRUE(eventually(client_timeout_ms, [&] { return is_reassigned(znodes(), slow, {{0, {to}}}); })) << "it does not end without the throttle";
+    // The rest takes over a thousand fetches, and 100 s if the throttle stays.
+    EXPECT_TRUE(eventually(2 * client_timeout_ms, [&] { return is_reassigned(znodes(), slow, {{0, {to}}}); })) << "it does not end without the throttle";
     const Findings findings = check_history(workload.stop());
     EXPECT_TRUE(findings.empty()) << findings.str();
   }
