@@ -212,7 +212,6 @@ void Broker::Parts::sample_history() {
     use.disk_bytes = static_cast<double>(*all);
     use.disk_free_bytes = static_cast<double>(*free);
   }
-  node.traffic()->measure_rates(coordination.now());
   node.traffic()->history().sample(coordination.now(), coordination.wall_now(), use);
   coordination.post([this] { coordination.call_after(MetricHistory::kInterval, [this] { pool.run([this] { sample_history(); }); }); });
 }

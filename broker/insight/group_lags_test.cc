@@ -93,6 +93,22 @@ TEST(LagMemory, AnUnreadRecordKeepsAging) {
   EXPECT_EQ(moved.seconds, 7);
 }
 
+TEST(LagMemory, ARecordThatStaysUnreadIsReadOnlyEveryFewMinutes) {
+  LagMemory memory;
+  ReadPosition stuck = measured(0, 10, 150, 7), caught_up = measured(1, 10, 10, 0);
+  EXPECT_EQ(memory.recent_age(stuck, kStart), std::nullopt);
+  memory.complete_age(stuck, kStart);
+  memory.complete_age(caught_up, kStart);
+  const MonoTime later = kStart + Duration::seconds(30);
+  EXPECT_EQ(memory.recent_age(stuck, later), 37);
+  EXPECT_EQ(memory.recent_age(caught_up, later), std::nullopt);
+  EXPECT_EQ(memory.recent_age(measured(0, 11, 150, 7), later), std::nullopt);
+  memory.complete_age(stuck, later);
+  EXPECT_EQ(memory.recent_age(stuck, kStart + LagMemory::kAgeReused), std::nullopt);
+  stuck.start = Offset(20);
+  EXPECT_EQ(memory.recent_age(stuck, later), std::nullopt) << "retention has deleted the record";
+}
+
 TEST(LagMemory, KeepsAGroupWhileLookupsUseIt) {
   LagMemory memory;
   GroupSnapshot group = billing();

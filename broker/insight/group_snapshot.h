@@ -2,6 +2,7 @@
 // its partitions reach.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -61,6 +62,9 @@ struct ReadPosition {
   // The age of the first unread record. 0 if there is none, and nullopt if it is unknown.
   std::optional<double> seconds{};
   bool is_age_current = false;  // nothing prevented the lookup of `seconds`
+
+  // Retention may have deleted the records after the committed offset.
+  Offset first_unread() const { return std::max(committed, start.value_or(committed)); }
 };
 
 }  // namespace quokka

@@ -80,6 +80,7 @@ class Insight final : public Explainer {
   const BrokerId self_;
   const Ports ports_;
   BrokerLinks links_;
+  BrokerLinks fetch_links_;  // see UnreadRecords::Ports
   LagMonitor lags_;
   ClusterFigures figures_;
   OwnCauses own_;

@@ -39,8 +39,9 @@ void LagMemory::complete_age(ReadPosition& position, MonoTime now) {
   KnownGroup& known = groups_[position.group];
   known.used_at = now;
   if (position.is_age_current) {
-    if (position.seconds)
-      known.ages[position.partition] = {position.committed, *position.seconds, now};
+    const bool is_reused = position.seconds > 0.0 && recent_age(position, now);
+    if (position.seconds && !is_reused)
+      known.ages[position.partition] = {position.first_unread(), *position.seconds, now};
     return;
   }
   const auto found = known.ages.find(position.partition);
@@ -48,8 +49,21 @@ void LagMemory::complete_age(ReadPosition& position, MonoTime now) {
   const Age& age = found->second;
   position.seconds = age.seconds;
   // The same record is still unread, and it has grown older.
-  if (age.seconds > 0 && age.committed == position.committed)
-    *position.seconds += static_cast<double>((now - age.measured_at).to_millis()) / 1000;
+  if (age.seconds > 0 && age.first_unread == position.first_unread())
+    position.seconds = age.seconds_at(now);
+}
+
+std::optional<double> LagMemory::recent_age(const ReadPosition& position, MonoTime now) const {
+  const auto group = groups_.find(position.group);
+  if (group == groups_.end()) return std::nullopt;
+  const auto found = group->second.ages.find(position.partition);
+  if (found == group->second.ages.end()) return std::nullopt;
+  const Age& age = found->second;
+  // An age of 0 means that there was no unread record.
+  if (age.seconds <= 0 || age.first_unread != position.first_unread() ||
+      now - age.measured_at >= kAgeReused)
+    return std::nullopt;
+  return age.seconds_at(now);
 }
 
 std::vector<std::string> LagMemory::group_names() const {

@@ -18,11 +18,16 @@ class LagMemory {
  public:
   // An entry lasts as long as lookups keep using it, and this long afterwards.
   static constexpr Duration kUnusedKept = Duration::seconds(600);
+  // Compaction can remove a record, so its age is read again after this time.
+  static constexpr Duration kAgeReused = Duration::seconds(300);
 
   void complete_group(GroupSnapshot& snapshot, MonoTime now);
   // `topic` distinguishes a topic from a deleted one of the same name.
   void complete_offsets(ReadPosition& position, const TopicId& topic, MonoTime now);
   void complete_age(ReadPosition& position, MonoTime now);
+  // Returns the age of the first unread record if that record was read recently. This saves
+  // fetching a batch for each partition of each stopped group at every refresh.
+  std::optional<double> recent_age(const ReadPosition& position, MonoTime now) const;
 
   std::vector<std::string> group_names() const;
   void forget_group(const std::string& group) { groups_.erase(group); }
@@ -30,9 +35,13 @@ class LagMemory {
 
  private:
   struct Age {
-    Offset committed;
+    Offset first_unread;
     double seconds = 0;
     MonoTime measured_at;
+
+    double seconds_at(MonoTime now) const {
+      return seconds + static_cast<double>((now - measured_at).to_millis()) / 1000;
+    }
   };
   struct KnownGroup {
     std::optional<GroupSnapshot> snapshot;

@@ -32,12 +32,12 @@ GroupSurvey::Scope offsets_partitions_where(const ClusterView& view, Predicate i
 
 }  // namespace
 
-LagMonitor::LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, const ViewHolder& view,
-                       Duration patience, std::function<bool()> is_cut_off)
+LagMonitor::LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, BrokerLinks& fetch_links,
+                       const ViewHolder& view, Duration patience, std::function<bool()> is_cut_off)
     : self_(self),
       patience_(patience),
       is_cut_off_(std::move(is_cut_off)),
-      ports_{loop, links, view, memory_},
+      ports_{loop, links, fetch_links, view, memory_},
       all_groups_(loop, kGroupsKept, [this](Function<void(LagReport)> done) {
         const auto all = [](const PartitionView&) { return true; };
         report(offsets_partitions_where(*ports_.view.get(), all), std::move(done));

@@ -26,8 +26,8 @@ class LagMonitor {
  public:
   // All references must outlive this object. `patience` is the timeout of each request.
   // `is_cut_off` is called on the loop, and is true while the broker has no ZooKeeper session.
-  LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, const ViewHolder& view,
-             Duration patience, std::function<bool()> is_cut_off);
+  LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, BrokerLinks& fetch_links,
+             const ViewHolder& view, Duration patience, std::function<bool()> is_cut_off);
 
   // --- These may be called on any thread. `done` runs on the loop.
   // Reports the lag of all groups in the cluster, and the age of that result.
@@ -43,7 +43,7 @@ class LagMonitor {
   // --- These are called on the loop.
   // Called once a second.
   void tick();
-  LagMemory& memory() { return memory_; }
+  const UnreadRecords::Ports& lookup_ports() const { return ports_; }
 
  private:
   struct Scraped {

@@ -183,7 +183,7 @@ void OwnCauses::add_transactions(std::vector<OpenTransaction> open, const Found&
   std::vector<BrokerId> brokers;
   const ClusterViewPtr view = ports_.view.get();
   for (const BrokerView& each : view->brokers()) brokers.push_back(each.id);
-  TransactionNames::look(ports_.loop, links_, brokers, std::move(open),
+  TransactionNames::look(ports_.loop, lookups_.links, brokers, std::move(open),
                          gathering.expect<std::vector<OpenTransaction>>(
                              [this, found](const std::vector<OpenTransaction>& named) {
                                for (const OpenTransaction& each : named)
@@ -297,7 +297,7 @@ void OwnCauses::add_lag(GroupReading reading, const Found& found,
     for (const auto& [name, lag] : known->partitions)
       positions.push_back({known->group, name, lag.committed.value_or(Offset(-1))});
     UnreadRecords::look(
-        {ports_.loop, links_, ports_.view, lag_memory_}, std::move(positions), kLeaderPatience, {},
+        lookups_, std::move(positions), kLeaderPatience, {},
         [known, tell = std::move(tell)](const std::vector<ReadPosition>& bounds) mutable {
           for (const ReadPosition& each : bounds) {
             PartitionLag& lag = known->partitions[each.partition];

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/group/group_values.h"
-#include "broker/insight/lag_memory.h"
+#include "broker/insight/unread_records.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
 #include "coord/causes/lag_causes.h"
@@ -47,8 +47,8 @@ class OwnCauses {
     const Refusals& refusals;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
-  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links, LagMemory& lag_memory)
-      : self_(self), ports_(ports), links_(links), lag_memory_(lag_memory) {}
+  OwnCauses(BrokerId self, const Ports& ports, const UnreadRecords::Ports& lookups)
+      : self_(self), ports_(ports), lookups_(lookups) {}
 
   void explain(const Question& question, Function<void(Problems)> done);
 
@@ -87,8 +87,7 @@ class OwnCauses {
 
   const BrokerId self_;
   const Ports ports_;
-  BrokerLinks& links_;
-  LagMemory& lag_memory_;
+  const UnreadRecords::Ports lookups_;
 };
 
 }  // namespace quokka

@@ -155,10 +155,12 @@ void UnreadRecords::find_ages() {
     for (size_t i = 0; i < positions_.size(); ++i) {
       ReadPosition& position = positions_[i];
       if (position.age_wanted != wanted || !position.end) continue;
-      const Offset first_unread =
-          std::max(position.committed, position.start.value_or(position.committed));
+      const Offset first_unread = position.first_unread();
       if (first_unread >= *position.end) {
         position.seconds = 0;
+        position.is_age_current = true;
+      } else if (const auto age = ports_.memory.recent_age(position, ports_.loop.now())) {
+        position.seconds = age;
         position.is_age_current = true;
       } else if (position.source.value >= 0 && ++read <= kRecordsReadMax) {
         read_record(i, first_unread, kMarkersPassedMax, gathering);
@@ -206,8 +208,8 @@ void UnreadRecords::read_record(size_t position, Offset offset, int tries,
       self->read_record(position, batch->next, tries - 1, gathering);
     }
   };
-  ask_broker<FetchResponse>(ports_.links, positions_[position].source, request, kFetch, patience_,
-                            *gathering, take);
+  ask_broker<FetchResponse>(ports_.fetch_links, positions_[position].source, request, kFetch,
+                            patience_, *gathering, take);
 }
 
 }  // namespace quokka

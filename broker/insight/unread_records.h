@@ -30,6 +30,9 @@ class UnreadRecords : public std::enable_shared_from_this<UnreadRecords> {
   struct Ports {
     Loop& loop;
     BrokerLinks& links;
+    // Fetches can be throttled or wait for a disk. On `links` they would delay the other requests,
+    // and their timeouts would make a healthy broker look silent.
+    BrokerLinks& fetch_links;
     const ViewHolder& view;
     LagMemory& memory;
   };

@@ -57,7 +57,9 @@ void RequestSubsystem::update_metrics() {
 
 void RequestSubsystem::tick() {
   update_metrics();
-  if (deleted_topics_check_.is_due(context_.loop().now()))
+  const MonoTime now = context_.loop().now();
+  if (rate_measurement_.is_due(now)) traffic_.measure_rates(now);
+  if (deleted_topics_check_.is_due(now))
     forget_meters_of_deleted_topics(*context_.view().get(), traffic_);
 }
 

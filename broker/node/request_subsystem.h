@@ -27,6 +27,7 @@ class RequestSubsystem final : public Subsystem {
   FetchReader fetch_reader_;
   ScratchPool scratches_;
   TopicCreator topic_creator_;
+  TickInterval rate_measurement_{MetricHistory::kInterval};
   TickInterval deleted_topics_check_{Duration::seconds(30)};
 };
 

@@ -2,7 +2,6 @@
 // Prometheus reports. The name of each such test begins with the name of its alert.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <poll.h>
 #include <sched.h>
 
 #include <atomic>
@@ -31,13 +30,8 @@ using AlertNames = std::set<std::string>;
 constexpr int kAlertTimeoutMs = 90'000;
 constexpr int kOpenFilesMax = 512;  // of broker 2
 
-// Like eventually(), but polls slowly enough to leave the CPUs to other tests.
 bool prometheus_shows(const std::function<bool()>& condition) {
-  return eventually(kAlertTimeoutMs, [&] {
-    if (condition()) return true;
-    ::poll(nullptr, 0, 100);
-    return false;
-  });
+  return eventually_slowly(kAlertTimeoutMs, condition);
 }
 
 // Returns the PromQL queries of the Grafana dashboard by the titles of their panels and variables.
@@ -164,6 +158,8 @@ class AlertsTest : public PrometheusTest {
   static void start_servers() {
     ClusterOptions options;
     options.start_brokers = false;
+    // The expected summaries assume that no session expires by accident.
+    options.session_timeout_ms = 10'000;
     options.keys = {{"offsets.topic.num.partitions", "1"},
                     {"log.cleaner.backoff.ms", "500"},
                     {"socket.listen.backlog.size", std::to_string(kOpenFilesMax)},

@@ -112,6 +112,14 @@ bool eventually(int timeout_ms, const std::function<bool()>& condition) {
   return true;
 }
 
+bool eventually_slowly(int timeout_ms, const std::function<bool()>& condition) {
+  return eventually(timeout_ms, [&] {
+    if (condition()) return true;
+    ::poll(nullptr, 0, 100);
+    return false;
+  });
+}
+
 std::string page_body(const std::string& page) {
   const size_t end = page.find("\r\n\r\n");
   return end == std::string::npos ? "" : page.substr(end + 4);

@@ -21,6 +21,8 @@ namespace quokka {
 
 // Looks every few milliseconds until the condition holds; false if it does not within `timeout_ms`.
 bool eventually(int timeout_ms, const std::function<bool()>& condition);
+// The same for a condition that is expensive to check, such as a scrape. It leaves the CPUs to other tests.
+bool eventually_slowly(int timeout_ms, const std::function<bool()>& condition);
 
 // A port of the loopback address that nobody listens on, below those the kernel gives to clients. Not given twice by one process.
 int free_port();

@@ -81,6 +81,8 @@ void Browser::resize(int width, int height) {
 
 void Browser::open(const std::string& url) { call(address_, "/url", json::object{{"url", url}}); }
 
+void Browser::reload() { call(address_, "/refresh", json::object()); }
+
 std::string Browser::run(const std::string& script) {
   return json::serialize(
       call(address_, "/execute/sync", json::object{{"script", script}, {"args", json::array{}}}));
@@ -93,8 +95,12 @@ std::string Browser::text(const std::string& selector) {
 }
 
 void Browser::follow_link(const std::string& text) {
-  run(visible_elements("a") +
-      ".find((each) => each.textContent === " + json::serialize(json::string(text)) + ").click()");
+  const std::string script =
+      "const link = " + visible_elements("a") +
+      ".find((each) => each.textContent === " + json::serialize(json::string(text)) +
+      "); link?.click(); return Boolean(link)";
+  if (!eventually_slowly(60'000, [&] { return run(script) == "true"; }))
+    throw std::runtime_error("the page has no link " + text);
 }
 
 std::vector<std::string> Browser::errors() {

@@ -21,12 +21,13 @@ class Browser {
 
   void resize(int width, int height);
   void open(const std::string& url);
+  void reload();
   // Runs `script` as a function body in the page and returns its result as JSON. A returned promise
   // is awaited.
   std::string run(const std::string& script);
   // Returns the text of the visible elements that match a CSS selector, joined by line breaks.
   std::string text(const std::string& selector);
-  // Clicks the first visible link with exactly this text.
+  // Waits for a visible link with exactly this text, and clicks the first one.
   void follow_link(const std::string& text);
   // Returns the console errors since the last call: uncaught exceptions, blocked scripts and files
   // that failed to load. Failed requests below /api/ are left out, because the page reports them.

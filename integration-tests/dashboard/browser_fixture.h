@@ -52,7 +52,7 @@ class BrowserFixture : public ClusterFixture<Suite> {
   // Waits until an element that matches the CSS selector shows `text`.
   static ::testing::AssertionResult shows(const std::string& selector, const std::string& text) {
     const auto is_shown = [&] { return browser().text(selector).find(text) != std::string::npos; };
-    if (eventually(2 * client_timeout_ms, is_shown)) return ::testing::AssertionSuccess();
+    if (eventually_slowly(2 * client_timeout_ms, is_shown)) return ::testing::AssertionSuccess();
     return ::testing::AssertionFailure() << "The page shows:\n" << browser().text("body");
   }
   // Waits until the page finds nothing wrong. The disk of the test machine may be nearly full.
@@ -61,7 +61,7 @@ class BrowserFixture : public ClusterFixture<Suite> {
       const std::string headline = browser().text("#verdict");
       return headline.starts_with("The cluster is healthy") || headline.starts_with("A disk of");
     };
-    if (eventually(2 * client_timeout_ms, is_calm)) return ::testing::AssertionSuccess();
+    if (eventually_slowly(2 * client_timeout_ms, is_calm)) return ::testing::AssertionSuccess();
     return ::testing::AssertionFailure() << "The page shows:\n" << browser().text("body");
   }
 

@@ -16,6 +16,9 @@ class DashboardTest : public BrowserFixture<DashboardTest> {
   static ClusterOptions options() {
     ClusterOptions wanted;
     wanted.brokers = 2;
+    // A test pauses a broker, which must stay registered.
+    wanted.tick_ms = 3000;
+    wanted.session_timeout_ms = 60'000;
     wanted.keys = {{"offsets.topic.num.partitions", "1"},
                    {"offsets.topic.replication.factor", "2"},
                    {"group.initial.rebalance.delay.ms", "0"},
@@ -64,7 +67,7 @@ TEST_F(DashboardTest, LinksLeadToEveryPageAndNamesStayText) {
   browser().follow_link(kMarkup);
   ASSERT_TRUE(shows("#group-partitions", topic + "-0"));
   EXPECT_TRUE(shows("#group-facts", "lag: 3"));
-  browser().run("location.reload()");
+  browser().reload();
   ASSERT_TRUE(shows("#group-partitions", topic + "-0")) << "the URL names the group";
   expect_that_it_fits_a_phone();
 

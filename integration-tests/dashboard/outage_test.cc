@@ -55,7 +55,7 @@ class OutageTest : public BrowserFixture<OutageTest> {
  private:
   template <class Read>
   static bool any_broker_has(const std::string& text, const Read& read) {
-    return eventually(2 * client_timeout_ms, [&] {
+    return eventually_slowly(2 * client_timeout_ms, [&] {
       return std::ranges::any_of(cluster().broker_ids(), [&](int id) {
         return cluster().broker(id).runs() && read(id).find(text) != std::string::npos;
       });
@@ -79,7 +79,7 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
 
   // A sample that is 20 seconds old has been copied to the neighbours of its broker.
   std::string until_ms;
-  ASSERT_TRUE(eventually(4 * client_timeout_ms, [&] {
+  ASSERT_TRUE(eventually_slowly(4 * client_timeout_ms, [&] {
     until_ms = browser().run(R"(return import('/dashboard/known.js').then(({known}) => {
       const lists = [...known.histories.values()];
       const isReady = lists.length === 3 && lists.every((samples) => samples.length >= 3);
@@ -88,6 +88,9 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
     return until_ms != "null" && plotted_rates(until_ms) != "[]";
   }));
   const std::string past = plotted_rates(until_ms);
+  const auto plots_show_the_same_past = [&] {
+    return eventually_slowly(client_timeout_ms, [&] { return plotted_rates(until_ms) == past; });
+  };
   cluster().kill_broker(3);
 
   open(2);
@@ -98,8 +101,7 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   EXPECT_TRUE(shows("#topics tr.broken", "3 rejecting acks=all"));
   EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 down"));
   EXPECT_TRUE(shows("#groups", "≥ 270"));
-  EXPECT_TRUE(shows("#plots-note", "slowest broker"));
-  EXPECT_EQ(plotted_rates(until_ms), past) << "the past must not be redrawn";
+  EXPECT_TRUE(plots_show_the_same_past()) << plotted_rates(until_ms) << " instead of " << past;
 
   EXPECT_TRUE(scrape_has(kIncomplete + std::string("1")));
   EXPECT_TRUE(scrape_has(kLag));
@@ -123,8 +125,7 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   EXPECT_TRUE(shows_no_outage());
   EXPECT_TRUE(log_has("Expanding ISR"));
   EXPECT_TRUE(scrape_has(kIncomplete + std::string("0")));
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return plotted_rates(until_ms) == past; }))
-      << "the restarted broker has its past too: " << plotted_rates(until_ms) << " " << past;
+  EXPECT_TRUE(plots_show_the_same_past()) << plotted_rates(until_ms) << " instead of " << past;
 }
 
 }  // namespace

@@ -147,10 +147,10 @@ class BoardMetricsTest : public testing::Test {
     return BoardScrape(cluster_, watched_, "confluent").sum("kafka_" + selector);
   }
   bool becomes(const std::string& selector, double value) const {
-    return eventually(client_timeout_ms, [&] { return sum(selector) == value; });
+    return eventually_slowly(client_timeout_ms, [&] { return sum(selector) == value; });
   }
   bool exceeds(const std::string& selector, double value) const {
-    return eventually(client_timeout_ms, [&] { return sum(selector) > value; });
+    return eventually_slowly(client_timeout_ms, [&] { return sum(selector) > value; });
   }
   void produce(int32_t partition, size_t bytes) {
     KafkaProducer producer(cluster_.address(watched_), {{"acks", "all"}, {"retries", "0"}});
@@ -195,7 +195,7 @@ class BoardMetricsTest : public testing::Test {
         R"(network_requestmetrics_errorspersec request="Produce" error="MESSAGE_TOO_LARGE")";
     EXPECT_EQ(sum(too_large), 0);
     produce(led_, 2000);
-    EXPECT_EQ(sum(too_large), 1);
+    EXPECT_TRUE(becomes(too_large, 1));
     EXPECT_GT(sum(R"(server_brokertopicmetrics_bytesrejectedpersec topic="kept")"), 2000);
   }
 
@@ -206,11 +206,11 @@ class BoardMetricsTest : public testing::Test {
     EXPECT_TRUE(becomes("cluster_partition_underreplicated", 2));
     EXPECT_TRUE(becomes("controller_kafkacontroller_offlinepartitionscount", 1));
     produce(led_, 100);
-    EXPECT_GE(sum(R"(network_requestmetrics_errorspersec error="NOT_ENOUGH_REPLICAS")"), 1);
+    EXPECT_TRUE(exceeds(R"(network_requestmetrics_errorspersec error="NOT_ENOUGH_REPLICAS")", 0));
   }
 
   void expect_the_loss_of_zookeeper_to_show() {
-    EXPECT_EQ(sum(R"(server_sessionexpirelistener_sessionstate state="CONNECTED")"), 1);
+    EXPECT_TRUE(becomes(R"(server_sessionexpirelistener_sessionstate state="CONNECTED")", 1));
     cluster_.zookeeper(1).kill();
     EXPECT_TRUE(exceeds("server_sessionexpirelistener_zookeeperdisconnectspersec", 0));
     EXPECT_TRUE(exceeds("server_sessionexpirelistener_zookeeperexpirespersec", 0));
