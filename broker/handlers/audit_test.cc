@@ -103,6 +103,8 @@ TEST(AuditedConfigs, QuoteAndLimitWhatClientsChoose) {
   znodes::ConfigMap many;
   for (int i = 0; i < 150; ++i) many[std::to_string(i)] = "";
   EXPECT_TRUE(config_differences(znodes::ConfigType::topics, {}, many).ends_with("50 more keys"));
+  many["retention.ms"] = "1";
+  EXPECT_THAT(config_differences(znodes::ConfigType::topics, {}, many), StartsWith("retention.ms"));
 }
 
 TEST_F(AuditTest, Quotas) {

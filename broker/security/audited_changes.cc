@@ -89,7 +89,12 @@ Requester requester_of(Call& call) {
 
 std::string config_differences(znodes::ConfigType type, const znodes::ConfigMap& before,
                                const znodes::ConfigMap& after) {
-  const std::set<std::string> keys = differing_keys(before, after);
+  const std::set<std::string> differing = differing_keys(before, after);
+  // Unknown keys come last, so that a client cannot push a real change off the end of the list.
+  std::vector<std::string> keys(differing.begin(), differing.end());
+  std::ranges::stable_partition(keys, [type](const std::string& key) {
+    return secrecy_of(type, key) != KeySecrecy::unknown;
+  });
   std::vector<std::string> parts;
   for (const std::string& key : keys) {
     if (parts.size() == kAuditedKeysMax) {

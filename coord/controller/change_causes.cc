@@ -22,7 +22,8 @@ std::string availability_cause(const StateChange& change, const Picture& picture
     if (std::ranges::any_of(restarted, [&](const LiveBroker& each) { return each.view.id == id; }))
       causes.push_back(broker + " restarted or got a new ZooKeeper session");
     else if (picture.broker(id) == nullptr)
-      causes.push_back(session_ended_cause(id));
+      causes.push_back(picture.has_shut_down(id) ? "controlled shutdown of " + broker
+                                                 : session_ended_cause(id));
     else if (!picture.is_present(id, change.partition))
       causes.push_back(log_directory_failed_cause(id));
     else if (picture.is_shutting_down(id))

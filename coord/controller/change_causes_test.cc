@@ -66,6 +66,18 @@ TEST_F(ChangeCausesTest, AControlledShutdown) {
   EXPECT_EQ(reported(), "1>2 1,2>2: controlled shutdown of broker 1");
 }
 
+TEST_F(ChangeCausesTest, AControlledShutdownOfTheLastInSyncReplica) {
+  fail(kTwo);
+  handle(ControlledShutdownRequested{kOne, BrokerEpoch(100)});
+  reported();
+  fail(kOne);
+  EXPECT_EQ(reported(), "1>-1 1>1: controlled shutdown of broker 1");
+  start(kOne);
+  reported();
+  fail(kOne);
+  EXPECT_EQ(reported(), "1>-1 1>1: the ZooKeeper session of broker 1 ended");
+}
+
 TEST_F(ChangeCausesTest, AFailedLogDirectory) {
   handle(
       LeaderAndIsrAnswered{kOne, BrokerEpoch(100), {{tp_, {ErrorCode::KAFKA_STORAGE_ERROR, {}}}}});

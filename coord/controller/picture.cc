@@ -66,7 +66,10 @@ Replicas Picture::filtered(const TopicPartition& tp, const PartitionPicture& par
 
 void Picture::remove_broker(BrokerId id) {
   brokers_.erase(id);
-  shutting_down_.erase(id);
+  if (shutting_down_.erase(id) > 0)
+    shut_down_.insert(id);
+  else
+    shut_down_.erase(id);
   offline_dirs_.erase(id);
   for (auto& [tp, failed] : unreadable_) failed.push_back(id);
 }

@@ -32,6 +32,8 @@ class Picture {
   const std::map<BrokerId, LiveBroker>& brokers() const { return brokers_; }
   const LiveBroker* broker(BrokerId id) const;
   bool is_shutting_down(BrokerId id) const { return shutting_down_.contains(id); }
+  // Returns true if the broker had requested a controlled shutdown when it was last removed.
+  bool has_shut_down(BrokerId id) const { return shut_down_.contains(id); }
   // Returns true if the broker is registered and not shutting down.
   bool is_eligible(BrokerId id) const {
     return brokers_.contains(id) && !shutting_down_.contains(id);
@@ -99,7 +101,7 @@ class Picture {
   bool is_dir_offline(BrokerId id, const TopicPartition& tp) const;
 
   std::map<BrokerId, LiveBroker> brokers_;
-  std::set<BrokerId> shutting_down_;
+  std::set<BrokerId> shutting_down_, shut_down_;
   std::map<BrokerId, std::set<TopicPartition>>
       offline_dirs_;  // replicas whose broker is live but whose log directory failed
   std::map<std::string, TopicPicture> topics_;

@@ -68,26 +68,49 @@ void log_state_line(bool warns, const std::string& line) {
     log_info("{}", line);
 }
 
-void log_summary(const std::vector<StateChange>& changes) {
-  // The key is whether the change is harmless, and its description. Warnings therefore come first.
-  std::map<std::pair<bool, std::string>, std::set<TopicPartition>> groups;
+// The key is whether the change is harmless, and its description. Warnings therefore come first.
+using ChangeGroups = std::map<std::pair<bool, std::string>, std::set<TopicPartition>>;
+
+ChangeGroups group_changes(const std::vector<const StateChange*>& changes) {
+  ChangeGroups groups;
   for (const bool is_exact : {true, false}) {
     groups.clear();
-    for (const StateChange& change : changes) {
-      groups[{!is_warning(change), describe_change(change, is_exact)}].insert(change.partition);
+    for (const StateChange* change : changes) {
+      groups[{!is_warning(*change), describe_change(*change, is_exact)}].insert(change->partition);
       if (is_exact && groups.size() > kExactGroupsMax) break;
     }
     if (groups.size() <= kExactGroupsMax) break;
   }
+  return groups;
+}
+
+// Round i has the i-th change of each partition. Grouping reorders changes only within a round, so
+// the last line that names a partition describes its current state.
+std::vector<std::vector<const StateChange*>> split_into_rounds(
+    const std::vector<StateChange>& changes) {
+  std::vector<std::vector<const StateChange*>> rounds;
+  std::map<TopicPartition, size_t> seen;
+  for (const StateChange& change : changes) {
+    const size_t round = seen[change.partition]++;
+    if (round == rounds.size()) rounds.emplace_back();
+    rounds[round].push_back(&change);
+  }
+  return rounds;
+}
+
+void log_summary(const std::vector<StateChange>& changes) {
   size_t lines = 0;
   size_t omitted = 0;
-  for (const auto& [key, partitions] : groups) {
-    for (const PartitionList& list : partition_lists(partitions)) {
-      if (++lines > StateChangeLog::kSummaryLinesMax)
-        omitted += list.count;
-      else
-        log_state_line(!key.first, fmt::format("{} partition{}: {} Partitions: {}", list.count,
-                                               list.count == 1 ? "" : "s", key.second, list.text));
+  for (const auto& round : split_into_rounds(changes)) {
+    for (const auto& [key, partitions] : group_changes(round)) {
+      for (const PartitionList& list : partition_lists(partitions)) {
+        if (++lines > StateChangeLog::kSummaryLinesMax)
+          omitted += list.count;
+        else
+          log_state_line(!key.first,
+                         fmt::format("{} partition{}: {} Partitions: {}", list.count,
+                                     list.count == 1 ? "" : "s", key.second, list.text));
+      }
     }
   }
   if (omitted > 0)
@@ -113,14 +136,15 @@ class StateChangeLog::Backlog : public std::enable_shared_from_this<Backlog> {
       single_lines_left_ = kSingleLinesMax;
     }
     const bool is_scheduled = !changes_.empty();
+    const bool has_warning = std::ranges::any_of(changes, is_warning);
     std::ranges::move(changes, std::back_inserter(changes_));
     if (changes_.size() >= kBacklogMax) return flush();
-    if (is_scheduled) return;
+    if (is_scheduled && !has_warning) return;
     // Even the immediate flush is posted, so that it includes the changes that are already queued.
     Task task = [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->flush();
     };
-    if (single_lines_left_ > 0)
+    if (single_lines_left_ > 0 || has_warning)
       loop_.post(std::move(task));
     else
       loop_.call_after(kSummaryDelay, std::move(task));

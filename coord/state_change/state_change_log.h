@@ -19,6 +19,7 @@ class StateChangeLog {
   static constexpr size_t kSingleLinesMax = 200;
   static constexpr Duration kWindow = Duration::seconds(10);
   // Once that limit is reached, changes are collected for this long before they are summed up.
+  // A warning ends the delay.
   static constexpr Duration kSummaryDelay = Duration::seconds(1);
   static constexpr size_t kSummaryLinesMax = 1000;
 

@@ -68,6 +68,13 @@ TEST_F(StateChangeLogTest, NamesThePartitionBothStatesAndTheCause) {
           "INFO [state_change] Partition t-5: ISR changed from 1,2 to 1. Cause: a test."));
 }
 
+TEST_F(StateChangeLogTest, ASummaryKeepsTheOrderOfAPartitionsChangesAndAWarningIsNotDelayed) {
+  lines_of(shrinks(0, 5000));
+  EXPECT_THAT(lines_of({change_of("u", 0, -1, 2, {2}, {2})}), ElementsAre());
+  EXPECT_THAT(lines_of({change_of("u", 0, 2, -1, {2}, {2})}),
+              ElementsAre(HasSubstr("Came back online"), HasSubstr("Went offline")));
+}
+
 TEST_F(StateChangeLogTest, SumsUpManyChangesWithWarningsFirst) {
   std::vector<StateChange> changes = shrinks(0, 5000);
   changes.erase(changes.begin() + 7);

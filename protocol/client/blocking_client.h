@@ -54,7 +54,8 @@ class BlockingClient {
   const BlockingClientSettings& settings() const { return settings_; }
 
   // Connections stay valid until the next call for the same broker finds them broken. Errors: NETWORK_EXCEPTION naming what was tried, and those of
-  // a refused login. INVALID_CONFIG if the certificate is rejected, or if no bootstrap server fits the client's security.protocol.
+  // a refused login. INVALID_CONFIG if the certificate is rejected, or if no bootstrap server fits the client's security.protocol. A SASL listener
+  // accepts a connection without credentials, so that mistake is reported by the first request instead.
   Result<BlockingConnection*> any_broker();
   // By the address that the last metadata gave. BROKER_NOT_AVAILABLE if it gave none.
   Result<BlockingConnection*> broker(BrokerId id);

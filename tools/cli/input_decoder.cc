@@ -39,7 +39,8 @@ size_t ascii_in_utf16(std::string_view bytes, bool is_little_endian) {
   size_t count = 0;
   for (const char c : text) {
     const auto byte = static_cast<uint8_t>(c);
-    if (byte < ' ' && c != '\t' && c != '\r' && c != '\n') return 0;
+    // Colored output of a shell has escape characters.
+    if (byte < ' ' && c != '\t' && c != '\r' && c != '\n' && c != '\x1b') return 0;
     if (byte < 0x80) ++count;
   }
   return count;

@@ -26,6 +26,7 @@ TEST(InputDecoder, DropsOnlyTheFirstUtf8Mark) {
 }
 
 TEST(InputDecoder, ConvertsUtf16WithAMark) {
+  expect_decoded(std::string_view("\xff\xfe\x1b\0[\0m\0\n\0", 10), "\x1b[m\n", "converted");
   expect_decoded("\xff\xfek\0\xe4\0\r\0\n\0\x3d\xd8\x00\xde"sv, "k\u00e4\r\n\U0001F600",
                  "is converted");
   expect_decoded("\xfe\xff\0k\0\n\0v"sv, "k\nv", "is converted");

@@ -73,7 +73,6 @@ void GroupMembership::keep_alive(Duration blocked_for) {
   if (rejoin_ && rejoin_->code != ErrorCode::REBALANCE_IN_PROGRESS) return;
   client_.run_ready();
   if (blocked_for >= settings_.rebalance_timeout) {
-    if (is_member() && settings_.auto_commit) (void)commit_positions();  // A failure only means that records are read again.
     send_leave("consumer poll timeout has expired");
     rejoin_ = Error{ErrorCode::UNKNOWN_MEMBER_ID, "group " + settings_.group + ": the output accepts records again"};
     warn_("group " + settings_.group + ": consumer poll timeout has expired. Leaving the group, because the output has been blocked for " +
@@ -89,9 +88,6 @@ void GroupMembership::keep_alive(Duration blocked_for) {
     status = code == ErrorCode::REBALANCE_IN_PROGRESS || loses_partitions(code) ? Status(failure("heartbeat", code)) : on_heartbeat(*heartbeat);
   } else if (client_.now() >= heartbeat_due_ && !heartbeat_under_way_) {
     status = start_heartbeat();
-  } else if (settings_.auto_commit && client_.now() >= commit_due_) {
-    commit_due_ = client_.now() + settings_.auto_commit_interval;
-    if (const Status committed = commit_positions(); loses_partitions(committed.code())) status = committed;
   }
   if (!status.ok()) rejoin_ = status.error();
 }
@@ -290,22 +286,18 @@ Status GroupMembership::look_at_topics() {
   return status.ok() && member_.state() == State::MEMBER ? join_again(failure(reason_, ErrorCode::REBALANCE_IN_PROGRESS)) : status;
 }
 
-Status GroupMembership::commit_positions() {
+Status GroupMembership::commit() {
+  if (!settings_.auto_commit) return {};
   OffsetsByPartition moved = reader_.positions();
   std::erase_if(moved, [this](const auto& each) {
     const auto known = committed_.find(each.first);
     return known != committed_.end() && known->second == each.second;
   });
   const Status status = commit_offsets(client_, settings_.group, moved, committer());
-  if (!status.ok()) return status;
-  for (const auto& [partition, offset] : moved) committed_[partition] = offset;
-  return {};
-}
-
-Status GroupMembership::commit() {
-  if (!settings_.auto_commit) return {};
-  const Status status = commit_positions();
-  if (status.ok()) return {};
+  if (status.ok()) {
+    for (const auto& [partition, offset] : moved) committed_[partition] = offset;
+    return {};
+  }
   const ErrorCode code = status.code();
   if (loses_partitions(code)) return join_again(status.error());
   if (code != ErrorCode::REBALANCE_IN_PROGRESS) warn_once(status.error().message);  // that one a heartbeat hears, too

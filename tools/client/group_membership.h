@@ -44,7 +44,8 @@ class GroupMembership {
   void subscribe(std::set<std::string> topics);
   // Does what is to be done now, and waits for a rebalance under way, at most `wait`. Errors end the membership.
   Status poll(Duration wait);
-  // Replaces poll() while the owner cannot take records, which has lasted `blocked_for`. It sends heartbeats and commits, and leaves the group after
+  // Replaces poll() while the owner cannot take records, which has lasted `blocked_for`. It commits nothing, because the last records may never leave the
+  // pipe that they were written to. It sends heartbeats, and leaves the group after
   // max.poll.interval.ms. It never takes partitions from the reader, so the reader may call it while it hands out records.
   void keep_alive(Duration blocked_for);
   // Whether keep_alive() found that the member must join again. The owner should stop reading, and call poll().
@@ -81,7 +82,6 @@ class GroupMembership {
   Result<PartitionCounts> count_partitions(const std::set<std::string>& topics);
   Status look_at_topics();
   Status commit();
-  Status commit_positions();
   void send_leave(std::string_view reason);
   // What to do about an error: ok if the member joins again.
   Status join_again(const Error& error);

@@ -301,7 +301,7 @@ TEST(GroupMembership, ABlockedMemberLeavesAfterThePollInterval) {
   one.group.asked.clear();
   one.member.keep_alive(GroupMembershipSettings().rebalance_timeout);
   one.member.keep_alive(GroupMembershipSettings().rebalance_timeout);
-  EXPECT_EQ(one.group.asked, (std::vector<std::string>{"commit 1 1@60", "leave m-1"}));
+  EXPECT_EQ(one.group.asked, (std::vector<std::string>{"leave m-1"})) << "the blocked reader may never get the records";
   ASSERT_TRUE(one.join());
   EXPECT_EQ(one.group.generation, 2);
 }

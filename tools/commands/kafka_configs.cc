@@ -267,23 +267,31 @@ class ConfigsTool {
   }
 
   // Brokers store unknown keys without an error, because they may be those of a plugin. The warning
-  // is only advice, so a failure to describe a broker is ignored.
+  // is only advice, so one broker gets one short attempt, and a failure is ignored.
   void warn_of_mistyped_broker_keys(const ResourceKind& kind, std::string broker,
                                     const Configs& added) {
-    if (broker.empty()) {
-      const Result<std::vector<std::string>> brokers = all_names();
-      if (!brokers) return;
-      broker = brokers->front();
+    BlockingClientSettings settings = client_.settings();
+    settings.request_timeout = std::min(settings.request_timeout, Duration::seconds(2));
+    BlockingClient client(settings, [](const std::string&) {});
+    const auto metadata = client.metadata(std::vector<std::string>(), false);
+    if (!metadata || metadata->message.brokers.empty()) return;
+    if (broker.empty()) broker = std::to_string(metadata->message.brokers.front().node_id.value);
+    const Result<BlockingConnection*> connection =
+        client.broker(BrokerId(*number_in<int32_t>(broker)));
+    if (!connection) return;
+    DescribeConfigsRequest::DescribeConfigsResource resource{kind.code, broker, std::nullopt};
+    DescribeConfigsRequest request;
+    request.resources = {&resource, 1};
+    const auto answer =
+        (*connection)->call<DescribeConfigsResponse>(request, settings.request_timeout);
+    if (!answer || answer->message.results.empty()) return;
+    std::set<std::string_view> known;
+    for (const auto& entry : answer->message.results.front().configs) known.insert(entry.name);
+    for (const auto& [key, value] : added) {
+      if (known.contains(key) || key.starts_with("listener.name.")) continue;
+      if (const std::string advice = did_you_mean(key, known); !advice.empty())
+        warn("broker " + broker + " does not list the config " + key + advice);
     }
-    (void)with_configs(kind, broker, true, [&](const Entries& entries) {
-      std::set<std::string_view> known;
-      for (const auto& entry : entries) known.insert(entry.name);
-      for (const auto& [key, value] : added) {
-        if (known.contains(key) || key.starts_with("listener.name.")) continue;
-        if (const std::string advice = did_you_mean(key, known); !advice.empty())
-          warn("broker " + broker + " does not list the config " + key + advice);
-      }
-    });
   }
 
   Status alter_resource(const ResourceKind& kind, const std::string& name, const Configs& added,
