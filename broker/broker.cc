@@ -368,7 +368,8 @@ Status Broker::Parts::start_admin() {
   };
   const auto ask_figures = [this](WallTime after, auto done) { node.insight()->figures(after, std::move(done)); };
   dashboard = std::make_unique<Dashboard>(Dashboard::Ports{node.config().broker_id, node.cluster_id(), node.view(), node.replicas(), ask_figures,
-                                                           [this] { return coordination.wall_now(); }, node.insight()->min_insync_replicas()});
+                                                           [this] { return coordination.wall_now(); }, node.insight()->min_insync_replicas(),
+                                                           node.insight()->last_endpoints()});
   dashboard->add_to(pages);
   make_detail_pages();
   std::map<std::string, AdminEndpoint::PrivatePage> private_pages;

@@ -1,7 +1,7 @@
 // The page of one broker: its plots, its replicas by topic, its log directories and its listeners.
-import {diskUsage, name, orUnknown, topicLink} from './cells.js';
+import {addressesOf, diskUsage, name, orUnknown, topicLink} from './cells.js';
 import {HistoryPlots} from './history_plots.js';
-import {hasFailedDisk, isSilent} from './known.js';
+import {hasFailedDisk, isSilent, known} from './known.js';
 import {Loader, ask} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
 import {bytes, count, dateAndTime} from './words.js';
@@ -70,7 +70,7 @@ function topicRow({topic, replicas, leaders, out_of_sync: outOfSync, bytes: size
 
 function showBroker() {
   if (!described) return;
-  const {is_live: isLive, registered_ms: since, rack, addresses, log_dirs: directories} = described;
+  const {is_live: isLive, registered_ms: since, rack, log_dirs: directories} = described;
   const failure = !isLive ? 'down' : isSilent(described.broker) && 'not responding';
   const facts = [
     failure ? {text: failure, kind: 'bad'} : 'up',
@@ -88,7 +88,8 @@ function showBroker() {
   directoryTable.show((directories ?? []).map(directoryRow), {
     note: described.log_dirs_error && {text: described.log_dirs_error, kind: 'poor'},
   });
-  const rows = (addresses ?? []).map(({listener, host, port}) => ({
+  const entry = known.cluster.brokers.find((each) => each.broker === described.broker);
+  const rows = addressesOf(entry).map(({listener, host, port}) => ({
     key: listener,
     cells: [name(listener), name(`${host}:${port}`)],
   }));

@@ -1,4 +1,5 @@
 // The texts that several pages show in the same way: links, states and incomplete figures.
+import {isSilent} from './known.js';
 import {separated} from './rows.js';
 import {bytes, count, counted, duration} from './words.js';
 
@@ -31,10 +32,14 @@ export const lagOf = (of) => lagFigure(of.lag, count, of.is_incomplete);
 export const behindOf = (of) =>
   lagFigure(of.lag_seconds, (seconds) => (seconds ? duration(seconds) : '0'), of.is_incomplete);
 
-export function groupState({state, is_stale: isStale}) {
-  if (isStale || state === 'Unknown') return {text: 'no coordinator', kind: 'bad'};
+export function groupState({state, coordinator, is_stale: isStale}) {
+  if (coordinator === null || isSilent(coordinator)) return {text: 'no coordinator', kind: 'bad'};
+  if (isStale) return {text: `${state} (last known)`, kind: 'poor'};
   return {text: state, kind: ['Stable', 'Empty'].includes(state) ? '' : 'poor'};
 }
+
+// Returns the addresses of an entry of /api/cluster, which are the last known ones if it is down.
+export const addressesOf = (broker) => broker?.addresses ?? broker?.last_addresses ?? [];
 
 // A cell with a group's link. `group` is an entry of /api/groups.
 export function groupCell(group) {
@@ -48,6 +53,7 @@ export const PARTITION_STATES = {
   offline: {text: 'offline', kind: 'bad'},
   'leader-silent': {text: 'unreachable', kind: 'bad'},
   'under-min-isr': {text: 'rejecting acks=all', kind: 'bad'},
+  'follower-silent': {text: 'delaying acks=all', kind: 'poor'},
   'under-replicated': {text: 'under-replicated', kind: 'poor'},
   'in-sync': quiet('in sync'),
 };

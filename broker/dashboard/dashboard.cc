@@ -33,18 +33,26 @@ json::array ids_of(const std::vector<BrokerId>& brokers) {
   return ids;
 }
 
-json::object object_of(BrokerId id, const BrokerSummary& broker) {
+json::array addresses_of(const std::vector<Endpoint>& endpoints) {
+  json::array addresses;
+  for (const Endpoint& each : endpoints)
+    addresses.push_back(
+        json::object{{"listener", each.listener}, {"host", each.host}, {"port", each.port}});
+  return addresses;
+}
+
+json::object object_of(BrokerId id, const BrokerSummary& broker,
+                       const LastEndpoints& last_endpoints) {
   json::object made{{"broker", id.value},
                     {"is_live", broker.live != nullptr},
                     {"leaders", broker.leaders},
                     {"replicas", broker.replicas},
                     {"out_of_sync", broker.out_of_sync}};
-  if (broker.live == nullptr) return made;
-  json::array addresses;
-  for (const Endpoint& each : broker.live->endpoints)
-    addresses.push_back(
-        json::object{{"listener", each.listener}, {"host", each.host}, {"port", each.port}});
-  made["addresses"] = std::move(addresses);
+  if (broker.live == nullptr) {
+    made["last_addresses"] = addresses_of(last_endpoints.of(id));
+    return made;
+  }
+  made["addresses"] = addresses_of(broker.live->endpoints);
   made["rack"] = broker.live->rack ? json::value(*broker.live->rack) : nullptr;
   return made;
 }
@@ -94,7 +102,8 @@ const ClusterSummary& Dashboard::summary() {
 AdminAnswer Dashboard::cluster(const std::string&) {
   const ClusterSummary& now = summary();
   json::array brokers;
-  for (const auto& [id, broker] : now.brokers) brokers.push_back(object_of(id, broker));
+  for (const auto& [id, broker] : now.brokers)
+    brokers.push_back(object_of(id, broker, ports_.last_endpoints));
   return json_answer({{"cluster_id", ports_.cluster_id},
                       {"broker", ports_.self.value},
                       {"version", version_text()},

@@ -11,6 +11,7 @@
 
 #include "broker/admin/admin_endpoint.h"
 #include "broker/insight/broker_figures.h"
+#include "broker/insight/last_endpoints.h"
 #include "coord/causes/cluster_summary.h"
 #include "protocol/base/function.h"
 #include "protocol/base/mutex.h"
@@ -35,6 +36,7 @@ class Dashboard {
         ask_figures;
     std::function<WallTime()> wall_now;
     MinInsyncReplicasOf min_insync_replicas;
+    const LastEndpoints& last_endpoints;
   };
   // The objects in `ports` must outlive the dashboard, and the dashboard its pending responses.
   explicit Dashboard(Ports ports) : ports_(std::move(ports)) {}

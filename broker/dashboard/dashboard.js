@@ -25,6 +25,7 @@ let reportFailure = ''; // why the last request for /api/problems failed
 let visibleSince = Date.now(); // a hidden page does not poll
 let round = 0; // counts the calls of refresh()
 let timer = null;
+let overviewScroll = 0; // restored when the user returns from another page
 
 function updateHealth() {
   const isOverdue = Date.now() - Math.max(heardAt, visibleSince) > 3 * INTERVAL;
@@ -80,12 +81,14 @@ async function refresh() {
 function navigate() {
   const address = new URLSearchParams(location.hash.slice(1));
   const before = page;
+  if (before === overviewPage) overviewScroll = window.scrollY;
   page = PAGES[Object.keys(PAGES).find((key) => address.has(key))] ?? overviewPage;
   for (const each of [overviewPage, ...Object.values(PAGES)]) each.place.hidden = each !== page;
-  if (document.activeElement !== at('search')) at('search').value = address.get('search') ?? '';
+  const search = address.get('search') ?? '';
+  if (at('search').value.trim() !== search) at('search').value = search;
   page.open(address);
-  if (page !== before) window.scrollTo(0, 0);
   updateHealth();
+  if (page !== before) window.scrollTo(0, page === overviewPage && !search ? overviewScroll : 0);
   refresh();
 }
 
@@ -101,6 +104,7 @@ document.addEventListener('visibilitychange', () => {
   visibleSince = Date.now();
   refresh();
 });
+history.scrollRestoration = 'manual';
 window.addEventListener('hashchange', navigate);
 setInterval(updateHealth, 1000);
 navigate();

@@ -103,13 +103,14 @@ class DashboardPagesTest : public ClusterSummaryTest {
 
   std::vector<BrokerFigures> figures_;
   WallTime asked_after_;
+  LastEndpoints last_endpoints_;
   Dashboard dashboard_{
       {BrokerId(1), "cluster", view_, nullptr,
        [this](WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
          asked_after_ = after;
          done(figures_);
        },
-       [] { return WallTime{77}; }, min_insync_replicas_}};
+       [] { return WallTime{77}; }, min_insync_replicas_, last_endpoints_}};
   std::map<std::string, AdminEndpoint::Page> pages_;
 };
 

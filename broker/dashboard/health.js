@@ -3,7 +3,7 @@
 import {findingsOf} from './findings.js';
 import {known} from './known.js';
 import {add, at, separated, show, showEach} from './rows.js';
-import {clockWithSeconds, count, counted, duration} from './words.js';
+import {clockWithSeconds, count, counted, duration, listed} from './words.js';
 
 const FINDINGS_SHOWN = 4;
 // The number of items that an effect shows until it is expanded.
@@ -87,7 +87,12 @@ function findings({isSilent, heardAt, reportFailure}) {
       ? `${who}, which serves this page, has not responded since ${clockWithSeconds(heardAt)}. ` +
         'The figures below are from that time.'
       : `${who} does not respond.`;
-    const advice = 'Open the dashboard of another broker. This page keeps retrying.';
+    const others = (known.cluster?.brokers ?? []).filter(
+      (each) => each.is_live && each.broker !== known.cluster.broker,
+    );
+    const hosts = [...new Set(others.flatMap(({addresses}) => addresses.map(({host}) => host)))];
+    const where = hosts.length > 0 ? ` They run on ${listed(hosts, 5)}.` : '';
+    const advice = `Open the dashboard of another broker.${where} This page keeps retrying.`;
     return [headline('error', unknown, cause, advice)];
   }
   if (reportFailure) return [headline('error', unknown, reportFailure)];

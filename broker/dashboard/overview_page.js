@@ -1,5 +1,6 @@
 // The overview: the plots of the cluster, and the tables of topics, groups and brokers.
 import {
+  addressesOf,
   atLeast,
   behindOf,
   brokerLink,
@@ -76,24 +77,25 @@ function showFacts() {
   show(at('facts'), separated(facts));
 }
 
-// Returns a map from a topic to the number of its partitions whose leader does not respond.
-function silentLeaders() {
+// Returns a map from a topic to the number of its partitions that have this kind of consequence.
+function affectedBy(wanted) {
   const affected = (known.report?.incidents ?? [])
     .flatMap(({consequences}) => consequences)
-    .find(({kind}) => kind === 'leader-silent');
+    .find(({kind}) => kind === wanted);
   return new Map((affected?.topics ?? []).map((each) => [each.topic, each.affected]));
 }
 
 function showTopics() {
   if (!topics) return;
-  const silent = silentLeaders();
+  const [unreachable, delaying] = ['leader-silent', 'follower-silent'].map(affectedBy);
   const isIncomplete = topics.rates_are_incomplete;
   const rate = (value, format) =>
     value === 0 ? quiet(isIncomplete ? '–' : '0') : atLeast(value, format, isIncomplete);
   const rows = topics.topics.map((each) => {
     const state = topicState({
       offline: each.leaderless,
-      'leader-silent': silent.get(each.topic),
+      'leader-silent': unreachable.get(each.topic),
+      'follower-silent': delaying.get(each.topic),
       'under-min-isr': each.under_min_isr,
       'under-replicated': each.under_replicated - each.under_min_isr,
     });
@@ -160,7 +162,8 @@ function showGroups() {
   });
 }
 
-function brokerRow({broker, is_live: isLive, addresses = [], rack, ...counts}) {
+function brokerRow(entry) {
+  const {broker, is_live: isLive, rack, ...counts} = entry;
   const failure = !isLive ? 'down' : isSilent(broker) ? 'not responding' : '';
   const {disk_bytes: all, disk_free_bytes: free} = known.histories.get(broker)?.at(-1) ?? {};
   const remarks = [
@@ -173,7 +176,11 @@ function brokerRow({broker, is_live: isLive, addresses = [], rack, ...counts}) {
     cells: [
       [{...brokerLink(broker, `Broker ${broker}`), kind: 'nowrap'}, ' ', separated(remarks)],
       [
-        name(addresses.map(({host, port}) => `${host}:${port}`).join(', ') || '–'),
+        name(
+          addressesOf(entry)
+            .map(({host, port}) => `${host}:${port}`)
+            .join(', ') || '–',
+        ),
         rack ? [' ', {text: rack, kind: 'name quiet'}] : '',
       ],
       count(counts.leaders),

@@ -2,7 +2,8 @@
 //
 //   #topic=orders&view=records&partition=0&offset=5&format=json
 //
-// `time=<ms since 1970>` may replace the offset. Records are read once for each address, not polled.
+// `time=<ms since 1970>` or `before=<offset>` may replace the offset. Records are read once for each
+// address, not polled.
 import {addressOf, name, quiet} from './cells.js';
 import {formatField} from './record_formats.js';
 import {Loader, ask} from './requests.js';
@@ -19,9 +20,12 @@ const form = at('records-form');
 const fields = form.elements;
 const loader = new Loader(at('records-result'));
 
-let wanted = null; // {topic, view, partition, offset, time, format}, from the address
+let wanted = null; // {topic, view, partition, offset, time, before, format}, from the address
 let isPending = false; // the records of this address have not been requested yet
 let needsPassword = false;
+
+// Returns the address of another position in this partition, or of the newest records.
+const addressAt = ({offset, time, before} = {}) => addressOf({...wanted, offset, time, before});
 
 function showFields() {
   const isUsed = {
@@ -47,7 +51,7 @@ function addField(list, label, field, format, nullText = 'null') {
 function addRecord({offset, timestamp_ms: time, key, value, headers, headers_total: total}) {
   const item = add(at('records-list'), 'li');
   show(add(item, 'h3'), [
-    {text: `Offset ${count(offset)}`, link: addressOf({...wanted, time: undefined, offset})},
+    {text: `Offset ${count(offset)}`, link: addressAt({offset})},
     ' ',
     quiet(time === null ? 'no timestamp' : dateAndTime(time, {withMilliseconds: true})),
   ]);
@@ -87,19 +91,20 @@ function showRecords({
   ];
   show(at('records-note'), separated(notes, ' '));
   const first = records[0]?.offset ?? Math.min(Number(wanted.offset ?? end), end);
-  const link = (text, offset) => ({text, link: addressOf({...wanted, time: undefined, offset})});
+  const hasOlder = first > start && (records.length > 0 || wanted.before === undefined);
+  const link = (text, position) => ({text, link: addressAt(position)});
   show(at('records-pages'), [
-    first > start ? [link('Oldest', start), link('Older', Math.max(start, first - RECORDS))] : '',
-    next < end ? [link('Newer', next), link('Newest')] : '',
+    hasOlder ? [link('Oldest', {offset: start}), link('Older', {before: first})] : '',
+    next < end ? [link('Newer', {offset: next}), link('Newest')] : '',
   ]);
 }
 
 function read() {
   isPending = false;
-  const {topic, partition, offset, time} = wanted;
+  const {topic, partition, offset, time, before} = wanted;
   const password = encodeURIComponent(fields.password.value);
   const headers = needsPassword ? {'Quokka-Records-Password': password} : {};
-  const parameters = {topic, partition, offset, time_ms: time, limit: RECORDS};
+  const parameters = {topic, partition, offset, time_ms: time, before, limit: RECORDS};
   loader.clear();
   loader.load(ask('api/records', parameters, headers), showRecords);
 }
@@ -111,6 +116,7 @@ function submit() {
     partition: fields.partition.value,
     offset: start === 'offset' ? fields.offset.value.replace(/[\s,]/g, '') : undefined,
     time: start === 'time' ? new Date(fields.time.value).getTime() : undefined,
+    before: undefined,
     format: fields.format.value,
   });
   if (address === location.hash) read();
@@ -122,18 +128,17 @@ form.addEventListener('submit', (event) => {
   submit();
 });
 fields.start.addEventListener('change', showFields);
-fields.format.addEventListener('change', () => form.checkValidity() && submit());
+fields.format.addEventListener('change', () =>
+  location.assign(addressOf({...wanted, format: fields.format.value})),
+);
 
 export const recordViewer = {
   open(address) {
-    const [topic, partition, offset, time, format] = [
-      'topic',
-      'partition',
-      'offset',
-      'time',
-      'format',
-    ].map((key) => address.get(key) ?? undefined);
-    wanted = {topic, view: 'records', partition: partition ?? '0', offset, time};
+    const keys = ['topic', 'partition', 'offset', 'time', 'before', 'format'];
+    const [topic, partition, offset, time, before, format] = keys.map(
+      (key) => address.get(key) ?? undefined,
+    );
+    wanted = {topic, view: 'records', partition: partition ?? '0', offset, time, before};
     wanted.format = ['json', 'hex'].includes(format) ? format : 'text';
     fields.partition.value = wanted.partition;
     fields.format.value = wanted.format;

@@ -24,7 +24,7 @@ namespace json = boost::json;
 struct RecordsQuery {
   TopicPartition partition;
   BrokerId leader;
-  std::optional<int64_t> offset, time_ms;
+  std::optional<int64_t> offset, time_ms, before;
   size_t limit = 0;
 };
 
@@ -145,7 +145,9 @@ void PartitionRecordsRead::select() {
     }
   }
   stable_end_ = std::clamp(stable_end_, log_start_, log_end_);
-  fetch(std::make_shared<RecordSelection>(RecordSelection::Range{log_start_, stable_end_}, from,
+  const Offset end =
+      std::clamp(Offset(query_.before.value_or(stable_end_.value)), log_start_, stable_end_);
+  fetch(std::make_shared<RecordSelection>(RecordSelection::Range{log_start_, end}, from,
                                           query_.limit));
 }
 
@@ -226,9 +228,11 @@ void RecordsPage::read(const AdminRequest& request, const std::shared_ptr<LateAn
   query.partition.partition = PartitionIndex(parameters.required_id("partition"));
   query.offset = parameters.number("offset");
   query.time_ms = parameters.number("time_ms");
+  query.before = parameters.number("before");
   query.limit = parameters.limit(kRecordsShown, kRecordsMax);
   if (!parameters.error().empty()) return reject(400, parameters.error());
-  if (query.offset && query.time_ms) return reject(400, "Give offset or time_ms, but not both.");
+  if (query.offset ? query.time_ms || query.before : query.time_ms && query.before)
+    return reject(400, "Give only one of offset, time_ms and before.");
 
   const ClusterViewPtr view = queries_.ports().view.get();
   const PartitionView* const partition = view->partition(query.partition);

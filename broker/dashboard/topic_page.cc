@@ -45,9 +45,10 @@ json::array changed_topic_configs(const Properties& overrides, const ConfigSourc
       return found == settings.end() ? std::nullopt : std::optional(found->second);
     };
     if (value == value_of(built_in) && value == value_of(of_broker)) continue;
+    const auto replaced = value == value_of(of_broker) ? value_of(built_in) : value_of(of_broker);
     configs.push_back(json::object{{"name", name},
                                    {"value", value},
-                                   {"default", json::value_from(value_of(built_in))},
+                                   {"default", json::value_from(replaced)},
                                    {"source", overrides.contains(name) ? "topic" : "broker"}});
   }
   return configs;

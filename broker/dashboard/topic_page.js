@@ -48,13 +48,17 @@ const groupTable = new Table(
 const configTable = new Table(
   at('topic-configs'),
   'Configs that differ from the defaults',
-  [['Config'], ['Value'], ['Default', 'wide'], ['Set on']],
+  [['Config'], ['Value'], ['Instead of', 'wide'], ['Set on']],
   showTopic,
 );
 const topicLoader = new Loader(at('topic-content'));
 const groupLoader = new Loader(at('topic-groups'));
 
-const stateOf = ({state, leader}) => (isSilent(leader) ? 'leader-silent' : state);
+function stateOf({state, leader, isr}) {
+  if (isSilent(leader)) return 'leader-silent';
+  const isWritable = ['in-sync', 'under-replicated'].includes(state);
+  return isWritable && isr.some(isSilent) ? 'follower-silent' : state;
+}
 
 function partitionRow(each) {
   const {partition, leader, replicas, isr} = each;

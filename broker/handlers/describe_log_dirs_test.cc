@@ -13,7 +13,7 @@ TEST(DescribeLogDirs, TellsWhatTheBrokerDidInsteadOfItsDirectories) {
   for (const int64_t at_ms : {0, 10'000, 20'000}) {
     for (int i = 0; i < 3; ++i) broker.traffic.on_produced("orders", 100, 30);
     broker.traffic.on_produced("idle", 0, 0);
-    broker.metrics.tick(MonoTime{1 + at_ms * 1000});
+    broker.traffic.measure_rates(MonoTime{at_ms * 1000});
     broker.traffic.history().sample(MonoTime{at_ms * 1000}, WallTime{at_ms}, {});
   }
   DescribeLogDirsRequest request;

@@ -8,7 +8,7 @@
 namespace quokka {
 namespace {
 
-constexpr size_t kAgelessPartitionsShown = 5;
+constexpr size_t kPartitionsNamed = 5;
 
 bool has_commit(const ReadPosition& position) { return position.committed.value >= 0; }
 
@@ -32,17 +32,23 @@ TopicLag lag_of_topic(const std::vector<const ReadPosition*>& positions) {
 }
 
 std::string incomplete_reason_of(const MeasuredGroup& group) {
-  std::vector<std::string> without_end, without_age;
+  std::vector<std::string> without_end, without_age, uncounted;
   for (const ReadPosition& each : group.positions)
     if (has_commit(each) && is_incomplete(each))
-      (each.is_end_current ? without_age : without_end).push_back(each.partition.str());
+      (each.is_end_current ? without_age
+       : each.end          ? without_end
+                           : uncounted)
+          .push_back(each.partition.str());
   std::string reason = group.snapshot.failure;
   const auto add = [&reason](const std::string& sentence) {
     reason += (reason.empty() ? "" : " ") + sentence;
   };
   if (!without_end.empty()) add(missing_end_offsets_text(without_end));
+  if (!uncounted.empty())
+    add("The lag leaves out " + list_text(uncounted, kPartitionsNamed) +
+        ", because no end offset is known.");
   if (!without_age.empty())
-    add("The first unread record of " + list_text(without_age, kAgelessPartitionsShown) +
+    add("The first unread record of " + list_text(without_age, kPartitionsNamed) +
         " could not be read, so the lag in seconds is not up to date.");
   return reason;
 }

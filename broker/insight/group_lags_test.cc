@@ -41,7 +41,7 @@ TEST(GroupLags, AnUnknownPartitionDoesNotHideTheOthers) {
   const GroupLag lag = sum_up_lag({billing(), {measured(0, 10, 150, 7), unknown(1, 5)}});
   EXPECT_EQ(lag.records(), 140);
   EXPECT_EQ(lag.seconds(), 7);
-  EXPECT_NE(lag.incomplete_reason.find("end offset of orders-1"), std::string::npos);
+  EXPECT_NE(lag.incomplete_reason.find("leaves out orders-1"), std::string::npos);
   EXPECT_TRUE(lag.topics.at(0).is_incomplete);
   EXPECT_EQ(lag.topics.at(0).unknown_partitions, 1U);
 }
@@ -91,6 +91,21 @@ TEST(LagMemory, AnUnreadRecordKeepsAging) {
   memory.complete_age(moved, kStart + Duration::seconds(30));
   EXPECT_EQ(same.seconds, 37);
   EXPECT_EQ(moved.seconds, 7);
+}
+
+TEST(LagMemory, AnUnreadableRecordAgesAfterTheLastCommitToo) {
+  LagMemory memory;
+  ReadPosition first = measured(0, 10, 150, 7);
+  memory.complete_offsets(first, kOrders, kStart);
+  memory.complete_age(first, kStart);
+  const auto age_at = [&](int64_t committed) {
+    ReadPosition position = unknown(0, committed);
+    memory.complete_offsets(position, kOrders, kStart + Duration::seconds(90));
+    memory.complete_age(position, kStart + Duration::seconds(90));
+    return position.seconds;
+  };
+  EXPECT_EQ(age_at(140), 90);
+  EXPECT_EQ(age_at(150), 7) << "no known record is unread";
 }
 
 TEST(LagMemory, ARecordThatStaysUnreadIsReadOnlyEveryFewMinutes) {

@@ -1,6 +1,7 @@
 #include "broker/insight/group_survey.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "broker/insight/ask_broker.h"
@@ -26,6 +27,11 @@ std::string coordinator_text(BrokerId broker, const std::string& predicate) {
 
 std::string silent_coordinator_text(BrokerId broker) {
   return coordinator_text(broker, "does not respond");
+}
+
+std::string late_offsets_text(BrokerId broker) {
+  return coordinator_text(
+      broker, "does not report committed offsets in time. Commits may be waiting for a replica");
 }
 
 std::string coordinator_error_text(BrokerId broker, ErrorCode error) {
@@ -98,14 +104,16 @@ void GroupSurvey::look(Ports ports, Scope scope, Duration patience, Done done) {
 template <class Response, class Request>
 void GroupSurvey::ask(BrokerId broker, const Request& request, int16_t version, const Names& names,
                       Gathering& gathering, Function<void(const Response&)> take) {
-  ask_broker<Response>(ports_.links, broker, request, version, patience_, gathering,
-                       [self = shared_from_this(), broker, names,
-                        take = std::move(take)](const Result<Answer<Response>>& answer) mutable {
-                         if (answer) return take(answer->message);
-                         for (const std::string& each : names)
-                           self->groups_.at(each).snapshot.failure =
-                               silent_coordinator_text(broker);
-                       });
+  constexpr bool kIsOffsetFetch = std::is_same_v<Request, OffsetFetchRequest>;
+  auto on_response = [self = shared_from_this(), broker, names,
+                      take = std::move(take)](const Result<Answer<Response>>& answer) mutable {
+    if (answer) return take(answer->message);
+    const std::string failure =
+        kIsOffsetFetch ? late_offsets_text(broker) : silent_coordinator_text(broker);
+    for (const std::string& each : names) self->groups_.at(each).snapshot.failure = failure;
+  };
+  ask_broker<Response>(kIsOffsetFetch ? ports_.offset_fetch_links : ports_.links, broker, request,
+                       version, patience_, gathering, std::move(on_response));
 }
 
 GroupSnapshot* GroupSurvey::accept(std::string_view group, ErrorCode error) {

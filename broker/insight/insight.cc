@@ -37,11 +37,10 @@ Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports,
     : self_(self),
       ports_(ports),
       links_(ports.loop, ports.streams, ports.view, link),
-      fetch_links_(ports.loop, ports.streams, ports.view, link),
-      lags_(self, ports.loop, links_, fetch_links_, ports.view, kPatience,
+      lags_(self, ports.loop, links_, ports.streams, link, ports.view, kPatience,
             [&session = ports.session] { return !session.is_connected(); }),
       figures_(self, ports.loop, links_, ports.view, ports.traffic, kPatience),
-      own_(self, own, links_, lags_.lookup_ports()),
+      own_(self, own, lags_.lookup_ports()),
       min_insync_(self, ports.topic_configs, ports.session),
       problems_(ports.loop, kProblemsKept,
                 [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {}
@@ -73,6 +72,7 @@ void Insight::figures(WallTime after, Function<void(const std::vector<BrokerFigu
 }
 
 void Insight::tick() {
+  last_endpoints_.update(*ports_.view.get());
   lags_.tick();
   figures_.tick();
 }

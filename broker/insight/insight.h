@@ -13,6 +13,7 @@
 
 #include "broker/insight/broker_figures.h"
 #include "broker/insight/lag_monitor.h"
+#include "broker/insight/last_endpoints.h"
 #include "broker/insight/lookup.h"
 #include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
@@ -48,6 +49,7 @@ class Insight final : public Explainer {
   // --- These may be called on any thread. `done` runs on the loop.
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
   LagMonitor& lags() { return lags_; }
+  const LastEndpoints& last_endpoints() const { return last_endpoints_; }
   // Reports the metrics since `after` of all brokers whose samples can be had.
   void figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
   // Groups the result of explain() by root cause.
@@ -80,11 +82,11 @@ class Insight final : public Explainer {
   const BrokerId self_;
   const Ports ports_;
   BrokerLinks links_;
-  BrokerLinks fetch_links_;  // see UnreadRecords::Ports
   LagMonitor lags_;
   ClusterFigures figures_;
   OwnCauses own_;
   MinInsyncLookup min_insync_;
+  LastEndpoints last_endpoints_;
   Lookup<Problems> problems_;
 };
 

@@ -32,7 +32,8 @@ void LagMemory::complete_offsets(ReadPosition& position, const TopicId& topic, M
   if (!position.start) position.start = known.start;
   // A replica that is out of sync may have fewer records than the leader last reported.
   if (!position.is_end_current) position.end = std::max(position.end, known.end);
-  known = {topic, position.start, position.end, now};
+  known = {topic, position.start, position.end, position.end == known.end ? known.end_seen_at : now,
+           now};
 }
 
 void LagMemory::complete_age(ReadPosition& position, MonoTime now) {
@@ -51,6 +52,14 @@ void LagMemory::complete_age(ReadPosition& position, MonoTime now) {
   // The same record is still unread, and it has grown older.
   if (age.seconds > 0 && age.first_unread == position.first_unread())
     position.seconds = age.seconds_at(now);
+  position.seconds = std::max(position.seconds, least_age(position, now));
+}
+
+// An unread record has existed at least since the log's end offset was first seen.
+std::optional<double> LagMemory::least_age(const ReadPosition& position, MonoTime now) const {
+  const auto log = logs_.find(position.partition);
+  if (log == logs_.end() || log->second.end <= position.first_unread()) return std::nullopt;
+  return static_cast<double>((now - log->second.end_seen_at).to_millis()) / 1000;
 }
 
 std::optional<double> LagMemory::recent_age(const ReadPosition& position, MonoTime now) const {

@@ -51,8 +51,11 @@ class LagMemory {
   struct KnownLog {
     TopicId topic;
     std::optional<Offset> start, end;
+    MonoTime end_seen_at;  // when `end` first had this value
     MonoTime used_at;
   };
+
+  std::optional<double> least_age(const ReadPosition& position, MonoTime now) const;
 
   std::map<std::string, KnownGroup> groups_;
   std::map<TopicPartition, KnownLog> logs_;

@@ -32,12 +32,15 @@ GroupSurvey::Scope offsets_partitions_where(const ClusterView& view, Predicate i
 
 }  // namespace
 
-LagMonitor::LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, BrokerLinks& fetch_links,
-                       const ViewHolder& view, Duration patience, std::function<bool()> is_cut_off)
+LagMonitor::LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, Streams& streams,
+                       const LinkSettings& link, const ViewHolder& view, Duration patience,
+                       std::function<bool()> is_cut_off)
     : self_(self),
       patience_(patience),
       is_cut_off_(std::move(is_cut_off)),
-      ports_{loop, links, fetch_links, view, memory_},
+      fetch_links_(loop, streams, view, link),
+      offset_fetch_links_(loop, streams, view, link),
+      ports_{loop, links, fetch_links_, offset_fetch_links_, view, memory_},
       all_groups_(loop, kGroupsKept, [this](Function<void(LagReport)> done) {
         const auto all = [](const PartitionView&) { return true; };
         report(offsets_partitions_where(*ports_.view.get(), all), std::move(done));

@@ -26,8 +26,9 @@ class LagMonitor {
  public:
   // All references must outlive this object. `patience` is the timeout of each request.
   // `is_cut_off` is called on the loop, and is true while the broker has no ZooKeeper session.
-  LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, BrokerLinks& fetch_links,
-             const ViewHolder& view, Duration patience, std::function<bool()> is_cut_off);
+  LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, Streams& streams,
+             const LinkSettings& link, const ViewHolder& view, Duration patience,
+             std::function<bool()> is_cut_off);
 
   // --- These may be called on any thread. `done` runs on the loop.
   // Reports the lag of all groups in the cluster, and the age of that result.
@@ -67,6 +68,7 @@ class LagMonitor {
   const Duration patience_;
   const std::function<bool()> is_cut_off_;
   LagMemory memory_;  // only the loop accesses it
+  BrokerLinks fetch_links_, offset_fetch_links_;
   const UnreadRecords::Ports ports_;
 
   // Only the loop accesses these fields.

@@ -30,9 +30,11 @@ class UnreadRecords : public std::enable_shared_from_this<UnreadRecords> {
   struct Ports {
     Loop& loop;
     BrokerLinks& links;
-    // Fetches can be throttled or wait for a disk. On `links` they would delay the other requests,
-    // and their timeouts would make a healthy broker look silent.
+    // A Fetch can be throttled or wait for a disk, and an OffsetFetch waits for the replication of
+    // pending commits. On `links` they would delay other requests, and a healthy broker would look
+    // silent.
     BrokerLinks& fetch_links;
+    BrokerLinks& offset_fetch_links;
     const ViewHolder& view;
     LagMemory& memory;
   };

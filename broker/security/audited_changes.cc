@@ -92,7 +92,7 @@ std::string config_differences(znodes::ConfigType type, const znodes::ConfigMap&
   const std::set<std::string> differing = differing_keys(before, after);
   // Unknown keys come last, so that a client cannot push a real change off the end of the list.
   std::vector<std::string> keys(differing.begin(), differing.end());
-  std::ranges::stable_partition(keys, [type](const std::string& key) {
+  std::stable_partition(keys.begin(), keys.end(), [type](const std::string& key) {
     return secrecy_of(type, key) != KeySecrecy::unknown;
   });
   std::vector<std::string> parts;

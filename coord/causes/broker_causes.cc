@@ -73,7 +73,7 @@ Problem explain_silence(BrokerId broker, Duration timeout, const Error& error) {
           broker_text(broker),
           std::nullopt,
           "The broker is registered in ZooKeeper, but did not answer within " +
-              duration_text(timeout) + ": " + error.message + ".",
+              std::to_string(timeout.to_millis()) + " ms: " + error.message + ".",
           "Look into its log. It may hang, or the network between the brokers may be interrupted."};
 }
 

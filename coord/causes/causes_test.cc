@@ -77,6 +77,9 @@ TEST(PartitionCauses, AReassignmentThatGoesOnIsNoTrouble) {
   UnderReplicated facts = facts_of({kThree, true, false, Duration::seconds(0), 10});
   facts.is_reassigning = true;
   EXPECT_EQ(explain(facts).severity, Severity::notice);
+  facts.missing[0].silence = Duration::seconds(60);
+  EXPECT_TRUE(tells(explain(facts).cause, "is copying")) << "a throttle makes it pause";
+  EXPECT_EQ(explain(facts).severity, Severity::notice);
   facts.missing[0].is_registered = false;
   EXPECT_EQ(explain(facts).severity, Severity::warning) << "it does not go on without broker 3";
 }

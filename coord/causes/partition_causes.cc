@@ -34,7 +34,7 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
     return {capitalized(who) + " is registered but not in sync. The leader, " + whom +
                 ", has not reported the cause.",
             "Look into the logs of " + who + " and " + whom + "."};
-  if (*replica.silence >= kSilentAfter)
+  if (*replica.silence >= (is_reassigning ? kSilentInReassignmentAfter : kSilentAfter))
     return {capitalized(who) + " is registered but has not fetched from the leader, " + whom +
                 ", for " + duration_text(*replica.silence) + ".",
             "Look into the log of " + who + ", and check the network between it and " + whom + "."};
@@ -44,7 +44,7 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
           : "not in sync yet";
   if (is_reassigning)
     return {capitalized(who) + " is copying the partition and is " + behind + ".",
-            "Wait until the reassignment is complete."};
+            "Wait until the reassignment is complete. If it is too slow, raise its throttle."};
   return {capitalized(who) + " fetches but is " + behind + ".",
           "Wait until " + who +
               " has caught up. If it does not, look for a slow disk, a full network or a "
@@ -59,7 +59,7 @@ Problem explain(const UnderReplicated& facts) {
   problem.subject = facts.partition.str();
   problem.since = facts.since;
   const auto copies = [](const MissingReplica& each) {
-    return each.is_registered && each.silence && *each.silence < kSilentAfter;
+    return each.is_registered && each.silence && *each.silence < kSilentInReassignmentAfter;
   };
   const bool is_being_copied = facts.is_reassigning && std::ranges::all_of(facts.missing, copies);
   problem.severity = is_being_copied ? Severity::notice : Severity::warning;

@@ -33,6 +33,8 @@ struct UnderReplicated {
 };
 // A follower that has not fetched for this long is called silent.
 inline constexpr Duration kSilentAfter = Duration::seconds(5);
+// A replication throttle makes a new replica pause for minutes between fetches.
+inline constexpr Duration kSilentInReassignmentAfter = Duration::seconds(600);
 Problem explain(const UnderReplicated& facts);
 
 // Returns the replicas of the partition that are not in its ISR, according to `view`.

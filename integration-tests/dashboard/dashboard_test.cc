@@ -116,6 +116,9 @@ TEST_F(DashboardTest, ShowsRecordsFromAnOffsetOrATime) {
   ASSERT_TRUE(shows(first, "{\n  \"n\": 7\n}"));
   browser().follow_link("Newer");
   EXPECT_TRUE(shows(first, "Offset 27"));
+  browser().follow_link("Older");
+  EXPECT_TRUE(shows("#records-list li:last-child", "Offset 26"));
+  EXPECT_TRUE(shows(first, "Offset 7 "));
   open(1, "topic=events&view=records&time=9500&format=hex");
   EXPECT_TRUE(shows(first, "7b 22 6e 22 3a 39 7d"));
 }

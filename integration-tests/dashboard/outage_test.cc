@@ -99,7 +99,7 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   EXPECT_TRUE(shows("#health .effects .error", "reject writes with acks=all: payments"));
   EXPECT_TRUE(shows("#health .effects .warning", "can be read and written: clicks"));
   EXPECT_TRUE(shows("#topics tr.broken", "3 rejecting acks=all"));
-  EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 down"));
+  EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 down\t" + cluster().address(3)));
   EXPECT_TRUE(shows("#groups", "≥ 270"));
   EXPECT_TRUE(plots_show_the_same_past()) << plotted_rates(until_ms) << " instead of " << past;
 

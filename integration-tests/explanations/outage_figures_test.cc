@@ -15,8 +15,9 @@ constexpr int kTimeoutMs = 60'000;
 class OutageFiguresTest : public ::testing::Test {
  protected:
   static ClusterOptions options() {
-    ClusterOptions wanted = coordinator_options({{"offsets.topic.num.partitions", "1"}});
-    // A paused broker stays registered for this long.
+    ClusterOptions wanted = coordinator_options(
+        {{"offsets.topic.num.partitions", "1"}, {"replica.lag.time.max.ms", "60000"}});
+    // A paused broker stays registered, and in sync, for this long.
     wanted.session_timeout_ms = 60'000;
     wanted.tick_ms = 3000;
     return wanted;
@@ -76,6 +77,16 @@ TEST_F(OutageFiguresTest, AReplicaStandsInForALeaderThatHangs) {
     group = page(coordinator, "/api/group?group=billing");
     return !group.is_null() && group.at("lag") == 30 && group.at("is_incomplete") == true;
   })) << group;
+
+  // A commit now waits for the paused follower, and OffsetFetch waits for the commit.
+  const auto consumer = make_group_consumer(cluster_.address(coordinator), "billing", {});
+  const std::unique_ptr<RdKafka::TopicPartition> offset(
+      RdKafka::TopicPartition::create("orders", 0, 1));
+  EXPECT_TRUE(eventually_slowly(kTimeoutMs, [&] {
+    consumer->commitAsync({offset.get()});
+    return cluster_.page(coordinator, "/api/group?group=billing")
+               .find("Commits may be waiting for a replica") != std::string::npos;
+  })) << "the coordinator must not be called silent";
   cluster_.broker(coordinator % 3 + 1).resume();
 }
 
