@@ -16,6 +16,7 @@ import {at, show} from './rows.js';
 import {topicPage} from './topic_page.js';
 
 const INTERVAL = 5000;
+const INTERVAL_AFTER_CHANGE = 500;
 const PAGES = {topic: topicPage, group: groupPage, broker: brokerPage};
 
 let page = overviewPage;
@@ -63,10 +64,13 @@ async function askReport() {
   updateHealth();
 }
 
+const incidentTitles = () => (known.report?.incidents ?? []).map(({title}) => title).join();
+
 async function refresh() {
   if (document.hidden) return;
   const thisRound = ++round;
   clearTimeout(timer);
+  const titlesBefore = incidentTitles();
   try {
     hasFailed = Boolean(await failureOf(askCluster()));
     if (hasFailed || thisRound !== round) return;
@@ -74,7 +78,9 @@ async function refresh() {
     await Promise.all([askReport(), failureOf(histories), page.refresh(histories)]);
   } finally {
     updateHealth();
-    if (thisRound === round) timer = setTimeout(refresh, INTERVAL);
+    // The tables may have been read just before the change that the headline reports.
+    const delay = incidentTitles() === titlesBefore ? INTERVAL : INTERVAL_AFTER_CHANGE;
+    if (thisRound === round) timer = setTimeout(refresh, delay);
   }
 }
 
