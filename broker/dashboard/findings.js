@@ -1,6 +1,6 @@
 // Turns the response of /api/problems into findings, the most severe first. A finding is
-// {key, severity, title, since_ms, cause, advice, effects}. An effect is {key, severity, text, items,
-// total}: a sentence and a list of the topics or subjects that it applies to.
+// {key, severity, title, since_ms, cause, advice, effects}. An effect is {key, severity, text,
+// items, total}: a sentence and a list of the topics or subjects that it applies to.
 import {DISK_FULL_PERCENT, brokerLink, groupLink, name, topicLink, usedPercent} from './cells.js';
 import {withQuery} from './requests.js';
 import {bytes, count} from './words.js';

@@ -152,7 +152,7 @@ function showGroups() {
   }));
   const warnings = [
     groups.incomplete_reason,
-    found.some((each) => each.is_incomplete) && 'A figure with ≥ is incomplete and may be higher.',
+    found.some((each) => each.is_incomplete) && 'A figure with ≥ may be higher.',
   ].filter(Boolean);
   groupTable.show(rows, {
     empty: search
@@ -166,6 +166,7 @@ function brokerRow(entry) {
   const {broker, is_live: isLive, rack, ...counts} = entry;
   const failure = !isLive ? 'down' : isSilent(broker) ? 'not responding' : '';
   const {disk_bytes: all, disk_free_bytes: free} = known.histories.get(broker)?.at(-1) ?? {};
+  const disk = hasFailedDisk(broker) ? {text: 'failed', kind: 'bad'} : diskUsage(all, free);
   const remarks = [
     failure && {text: failure, kind: 'bad'},
     isLive && broker === known.cluster.controller && quiet('controller'),
@@ -186,7 +187,7 @@ function brokerRow(entry) {
       count(counts.leaders),
       count(counts.replicas),
       counts.out_of_sync ? {text: count(counts.out_of_sync), kind: 'poor'} : '0',
-      failure ? '–' : hasFailedDisk(broker) ? {text: 'failed', kind: 'bad'} : diskUsage(all, free),
+      failure ? '–' : disk,
     ],
   };
 }

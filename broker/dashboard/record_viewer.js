@@ -2,8 +2,8 @@
 //
 //   #topic=orders&view=records&partition=0&offset=5&format=json
 //
-// `time=<ms since 1970>` or `before=<offset>` may replace the offset. Records are read once for each
-// address, not polled.
+// `time=<ms since 1970>` or `before=<offset>` may replace the offset. Records are read once for
+// each address, not polled.
 import {addressOf, name, quiet} from './cells.js';
 import {formatField} from './record_formats.js';
 import {Loader, ask} from './requests.js';

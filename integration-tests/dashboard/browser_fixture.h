@@ -22,10 +22,10 @@ class BrowserFixture : public ClusterFixture<Suite> {
   static void SetUpTestSuite() {
     if (!Browser::is_installed()) return;
     Base::SetUpTestSuite();
-    browser_ = std::make_unique<Browser>(Base::cluster().directory());
+    shared_browser = std::make_unique<Browser>(Base::cluster().directory());
   }
   static void TearDownTestSuite() {
-    browser_.reset();
+    shared_browser.reset();
     Base::TearDownTestSuite();
   }
 
@@ -33,17 +33,17 @@ class BrowserFixture : public ClusterFixture<Suite> {
   void SetUp() override {
     if (!Browser::is_installed())
       GTEST_SKIP() << "Chromium is not installed: apt-get install chromium-driver";
-    ASSERT_TRUE(browser_) << "the browser did not start";
+    ASSERT_TRUE(shared_browser) << "the browser did not start";
     browser().resize(1280, 900);
   }
   void TearDown() override {
-    if (browser_) {
+    if (shared_browser) {
       EXPECT_THAT(browser().errors(), ::testing::IsEmpty());
     }
     Base::TearDown();
   }
 
-  static Browser& browser() { return *browser_; }
+  static Browser& browser() { return *shared_browser; }
   // Loads a broker's dashboard anew. `fragment` selects the view.
   static void open(int broker, const std::string& fragment = "") {
     browser().open("about:blank");
@@ -79,7 +79,7 @@ class BrowserFixture : public ClusterFixture<Suite> {
   }
 
  private:
-  static inline std::unique_ptr<Browser> browser_;
+  static inline std::unique_ptr<Browser> shared_browser;
 };
 
 }  // namespace quokka
