@@ -165,8 +165,9 @@ struct Broker::Parts final : public CallSource {
   std::unique_ptr<Server> server;
   std::unique_ptr<Dashboard> dashboard;
   std::unique_ptr<DetailPages> detail_pages;
-  // Decompresses records and formats the detail pages. `pool` would not do, because a hanging disk
-  // blocks it. Its threads use detail_pages.
+  // These threads decompress records and format the dashboard's topic and broker pages. They are
+  // separate from `pool`, which a hung disk can block. They must stop before `detail_pages` is
+  // destroyed.
   std::unique_ptr<ThreadPool> page_threads;
   const std::shared_ptr<AllowedHosts> admin_hosts = std::make_shared<AllowedHosts>();
   std::unique_ptr<AdminEndpoint> admin;

@@ -18,7 +18,8 @@ RecordsGate::Verdict RecordsGate::check(const std::string& address,
                                         const std::optional<std::string>& password, MonoTime now) {
   if (access_ == Access::off) return Verdict::off;
   if (access_ == Access::open) return Verdict::allowed;
-  // This is no guess: the dashboard sends it before it prompts, and so can any web site.
+  // A request without a password does not count as a wrong one. Any web site can make a browser
+  // send such requests, which would lock its user out.
   if (!password || password->empty()) return Verdict::no_password;
 
   std::erase_if(forgiven_at_, [now](const auto& each) { return each.second <= now; });

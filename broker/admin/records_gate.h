@@ -15,15 +15,15 @@
 
 namespace quokka {
 
-// Checks the records password and limits the rate of guesses. It knows nothing about the cluster:
-// if access() is `open`, the caller must also make sure that the cluster has no security. Only one
-// thread may use it.
+// Checks the records password and limits the rate of wrong passwords. If access() is `open`, the
+// caller must also check that the cluster has no TLS, SASL or ACLs. This class is not thread-safe.
 class RecordsGate {
  public:
   // An address may send this many wrong passwords at once, and then one per interval.
   static constexpr int64_t kGuessesMax = 5;
   static constexpr Duration kGuessInterval = Duration::seconds(5);
-  // Further addresses share one allowance, so that changing the address gains little.
+  // Wrong passwords are counted separately for this many client addresses. All other addresses
+  // share one limit, so a client gains few guesses by changing its address.
   static constexpr size_t kAddressesMax = 64;
   // The log has one line per address and partition in each interval, up to this many.
   static constexpr size_t kLoggedReadsMax = 1000;
@@ -43,7 +43,8 @@ class RecordsGate {
  private:
   Access access_ = Access::off;
   std::vector<uint8_t> password_digest_;
-  // The time at which each address has its full allowance again. "" stands for further addresses.
+  // For each client address, the time at which its wrong passwords no longer count. The key "" is
+  // shared by the addresses beyond kAddressesMax.
   std::map<std::string, MonoTime> forgiven_at_;
   std::set<std::pair<std::string, TopicPartition>> logged_;
   MonoTime logged_until_;

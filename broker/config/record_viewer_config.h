@@ -15,8 +15,8 @@ struct RecordViewerConfig {
 // Reads only server.properties and its overrides, so that no client can turn the viewer on.
 RecordViewerConfig record_viewer_config(const ConfigSources& sources);
 
-// Names one way in which this broker restricts its clients, such as "the SSL listener EXTERNAL".
-// Returns "" if it has neither TLS, SASL nor an authorizer.
+// Returns one security feature of this broker for an error message, such as "the SSL listener
+// EXTERNAL". Returns "" if the broker has no TLS listener, no SASL listener and no authorizer.
 std::string client_security_of(const BrokerConfig& config);
 
 }  // namespace quokka

@@ -120,7 +120,7 @@ void BrokerPage::add_registration(json::object& page) const {
   }
   page["addresses"] = std::move(addresses);
   if (!registration_) return;
-  // Earlier releases of Quokka write only the second of these keys.
+  // The registrations of earlier Quokka releases have has_consumer_protocol, but not is_quokka.
   page["is_quokka"] = registration_->is_quokka || registration_->has_consumer_protocol;
   if (registration_->timestamp.ms > 0) page["registered_ms"] = registration_->timestamp.ms;
 }

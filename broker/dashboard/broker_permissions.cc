@@ -10,7 +10,8 @@ bool BrokerPermissions::is_denied_by_acls(const Permission& permission) const {
                          is_cluster ? std::string_view(kClusterResource) : permission.topic,
                          Authorizer::Purpose::listing))
     return false;
-  // The address from which the other broker sees this one is unknown here.
+  // Host-specific ACLs cannot be evaluated here, because the other broker may see this one under
+  // any address.
   bool depends_on_host = false;
   authorizer_.rules()->for_each([&](const ResourcePattern&, const AccessRule& rule) {
     if (rule.host != "*" && (rule.principal == principal_ || rule.principal == "User:*"))

@@ -32,7 +32,8 @@ class BrokerPermissions {
 
   // The error is a sentence that names the missing permission.
   Status check(const Permission& permission, MonoTime now) const;
-  // Returns the same error.
+  // Remembers that a broker denied the operation, and returns the error that names the missing
+  // permission.
   Error on_denied(const Permission& permission, MonoTime now);
 
  private:

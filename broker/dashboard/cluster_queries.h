@@ -25,7 +25,7 @@ class ClusterQueries {
   static constexpr Duration kTimeout = Duration::millis(1500);
   // A leader waits up to 2 s for records that are not in the page cache.
   static constexpr Duration kFetchTimeout = Duration::millis(2200);
-  // The special timestamps of ListOffsets.
+  // The timestamps with which ListOffsets asks for the latest and the earliest offset.
   static constexpr int64_t kLogEnd = -1, kLogStart = -2;
 
   struct OffsetQuery {
@@ -72,8 +72,8 @@ class ClusterQueries {
 
   const PagePorts ports_;
   BrokerPermissions permissions_;
-  // A timeout fails all requests of a connection. Those that may wait for a disk therefore have
-  // connections of their own.
+  // A timeout fails all pending requests of its connection. Requests that may wait for a disk
+  // therefore use separate connections.
   BrokerLinks offset_links_, log_dir_links_, fetch_links_;
 };
 

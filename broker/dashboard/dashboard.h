@@ -48,8 +48,8 @@ class Dashboard {
   AdminAnswer topics(const std::string& query);
   AdminAnswer partitions_of(const std::string& topic_name, size_t rows_max) const;
   AdminAnswer history(const std::string& query);
-  // Requests new topic rates if they are due, without waiting for them. Returns true if the present
-  // ones are recent and cover all topics of all live brokers.
+  // Asks all brokers for their per-topic throughput in the background, if the cached rates are old.
+  // Returns true if the cached rates are recent and cover all topics of all live brokers.
   bool refresh_rates() EXCLUDES(mutex_);
   void keep_rates(const std::vector<BrokerFigures>& told) EXCLUDES(mutex_);
   // The summary of a healthy cluster is recomputed only after the metadata has changed. With many

@@ -201,7 +201,8 @@ void RecordSelection::finish_range() {
 }
 
 void RecordSelection::stop(const std::string& reason) {
-  // The beginning of an earlier range is dropped, because a gap would follow it.
+  // A partly read range of older offsets is dropped. Otherwise unread records would be missing
+  // between its records and the newer ones.
   if (range_.end == log_.end) keep_range();
   add_notice(reason);
   is_done_ = true;

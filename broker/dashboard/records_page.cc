@@ -116,7 +116,8 @@ void PartitionRecordsRead::list_offsets() {
             self->listed_ = offset.error();
         });
   };
-  // Offsets only grow, and a broker responds in order. So each of these is at most the next one.
+  // A broker responds in order and its offsets only grow, so the results satisfy log start <= last
+  // stable offset <= high watermark.
   ask(ClusterQueries::kLogStart, false, log_start_);
   ask(ClusterQueries::kLogEnd, true, stable_end_);
   ask(ClusterQueries::kLogEnd, false, log_end_);
@@ -132,7 +133,7 @@ void PartitionRecordsRead::select() {
   if (query_.time_ms) from = at_time_.value < 0 ? log_end_ : std::max(at_time_, log_start_);
   if (query_.offset) {
     from = Offset(*query_.offset);
-    // The log end is valid, because a reader continues there.
+    // The log end offset is in range, because next_offset of an earlier response may equal it.
     if (*from < log_start_ || *from > log_end_) {
       const std::string start = std::to_string(log_start_.value);
       return done_(error_page(

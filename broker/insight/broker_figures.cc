@@ -28,7 +28,8 @@ BrokerFigures rates_in(BrokerId broker, const Response& response) {
 struct ClusterFigures::Collected {
   WallTime after;
   std::vector<BrokerId> live;
-  // Of the brokers that responded. `history` is set only for those of an older release.
+  // The figures of the brokers that responded. `history` is set only for brokers that run an older
+  // release.
   std::map<BrokerId, BrokerFigures> figures;
   MetricHistory::ByBroker samples;
   std::set<BrokerId> keepers;  // the other brokers that can be asked for copies

@@ -29,7 +29,8 @@ class ClusterFigures {
   ClusterFigures(BrokerId self, Loop& loop, BrokerLinks& links, const ViewHolder& view,
                  Traffic& traffic, Duration patience);
 
-  // `done` gets the brokers whose samples can be had, sorted by id. Apache Kafka brokers have none.
+  // `done` gets one entry for each broker that has samples or whose samples were copied, sorted by
+  // id. Apache Kafka brokers have no samples.
   void ask(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
   // Called once a second.
   void tick();

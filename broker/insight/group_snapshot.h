@@ -1,5 +1,5 @@
-// The facts from which the lag of a group is computed: what its coordinator reports, and how far
-// its partitions reach.
+// The inputs from which the lag of a group is computed: its members and committed offsets, and the
+// start and end offsets of its partitions.
 #pragma once
 
 #include <algorithm>

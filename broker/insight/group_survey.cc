@@ -100,7 +100,8 @@ void GroupSurvey::look(Ports ports, Scope scope, Duration patience, Done done) {
   std::make_shared<GroupSurvey>(ports, std::move(scope), patience, std::move(done))->list_all();
 }
 
-// If the request fails, the groups in `names` are marked and `take` is not called.
+// Sends a request about the groups in `names` to their coordinator. If it fails, the reason is
+// stored in the `failure` field of each group, and `take` is not called.
 template <class Response, class Request>
 void GroupSurvey::ask(BrokerId broker, const Request& request, int16_t version, const Names& names,
                       Gathering& gathering, Function<void(const Response&)> take) {

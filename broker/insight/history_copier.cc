@@ -35,7 +35,7 @@ void HistoryCopier::tick() {
 
 void HistoryCopier::ask(BrokerId broker, const ClusterView& view) {
   Neighbour& neighbour = neighbours_[broker];
-  // take() postpones this if the response has a new sample.
+  // If the response has a new sample, take() moves the next request to a later time.
   constexpr Duration kRetry = Duration::seconds(3);
   neighbour.due = loop_.now() + kRetry;
   ClientConnection* connection = links_.to(broker);

@@ -50,7 +50,8 @@ class Insight final : public Explainer {
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
   LagMonitor& lags() { return lags_; }
   const LastEndpoints& last_endpoints() const { return last_endpoints_; }
-  // Reports the metrics since `after` of all brokers whose samples can be had.
+  // Reports the metric samples since `after` of all brokers. For a broker that is down, it reports
+  // the copies that other brokers keep.
   void figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done);
   // Groups the result of explain() by root cause.
   std::vector<Incident> incidents(const Problems& problems) const;

@@ -53,7 +53,7 @@ class LagMonitor {
     bool was_cut_off = false;
     std::set<BrokerId> replaced;  // silent coordinators, whose groups a standby reports
   };
-  // The report has no groups yet.
+  // The LagReport says only what is missing. Its `groups` are empty, and the callback adds them.
   using Measured = Function<void(std::vector<MeasuredGroup>, LagReport)>;
 
   void measure(GroupSurvey::Scope scope, Measured done);

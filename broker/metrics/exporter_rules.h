@@ -21,8 +21,8 @@ struct ExportedName {
   std::string_view type;
 };
 
-// Returns the names of the series `<family>_<attribute>{name="<name>"}`. The list is empty if the
-// rules omit it.
+// Returns the names that the JMX exporter, with these rules, gives to the Quokka series
+// `<family>_<attribute>{name="<name>"}`. The list is empty if the rules do not export that series.
 std::vector<ExportedName> exported_names(ExporterRules rules, std::string_view family,
                                          std::string_view attribute, std::string_view name);
 // Returns the name of one of the labels of such a series.

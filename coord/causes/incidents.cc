@@ -28,7 +28,7 @@ struct HarmWording {
   const char* of_one;
   const char* of_many;
 };
-// The index is a Harm.
+// The entries are in the order of the enum Harm.
 constexpr std::array<HarmWording, 5> kHarmWordings{{
     {"offline", Severity::error, "has no leader and cannot be read or written",
      "have no leader and cannot be read or written"},
@@ -115,8 +115,9 @@ class DamageSurvey {
     if (!found) return;
     const auto report = reported_.find(TopicPartition{topic.name, partition.index}.str());
     const Problem* problem = report == reported_.end() ? nullptr : report->second;
-    // Leaders report a reassignment as a notice. Notices are the first to be cut from a long
-    // report, so if one is left, a partition without a problem is being reassigned too.
+    // A leader reports a partition that is being reassigned with the severity `notice`. A long list
+    // of problems loses its notices first. If it still has one, it has lost no warning, so an
+    // under-replicated partition that it does not name is being reassigned too.
     if (found->cause == RootCause::replica_behind && found->harm == Harm::under_replicated &&
         (problem != nullptr ? problem->severity == Severity::notice : has_reassignments_))
       found->cause = RootCause::reassignment;

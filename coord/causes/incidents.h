@@ -18,7 +18,7 @@ struct AffectedTopic {
   size_t affected = 0, partitions = 0;  // the affected partitions, and all partitions
 };
 
-// One way in which an incident harms partitions.
+// The partitions that an incident affects in the same way, such as all that it took offline.
 struct Consequence {
   static constexpr size_t kTopicsMax = 1000;
 

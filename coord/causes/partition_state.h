@@ -22,7 +22,7 @@ std::string_view name(PartitionState state);  // "under-min-isr"
 // Returns the min.insync.replicas of a topic.
 using MinInsyncReplicasOf = std::function<int32_t(const std::string& topic)>;
 
-// As in Kafka, a min.insync.replicas above the replication factor requires only all replicas.
+// As in Kafka, min.insync.replicas is capped at the replication factor.
 PartitionState state_of(const ClusterView& view, const PartitionView& partition,
                         int32_t min_insync_replicas);
 

@@ -10,7 +10,8 @@ std::string mistake_in_list(const std::string& json) {
   return list ? "" : list.error().message;
 }
 
-// The entry is in line 3, after a valid one with brackets and escapes in its strings.
+// Returns the error for a JSON partition list that has `entry` in line 3. The valid entry before it
+// has brackets and escapes in its strings, which must not shift the reported position.
 std::string mistake_in_entry(const std::string& entry) {
   return mistake_in_list(
       "{\"partitions\": [\r\n"
