@@ -18,6 +18,10 @@ class Loop {
 
   // Any thread. Tasks of one poster run in the order posted; never inline. After the loop has stopped a task is destroyed unrun.
   virtual void post(Task task) = 0;
+  // The loop's own thread only. Runs `work`, which writes to the page cache of `disk` and therefore blocks only if that disk is slow. It normally
+  // runs on the loop's thread, but it may run on another one while the loop goes on. So it may only do what any thread may do, and posts its result.
+  // Work for the same disk runs in the order given; never inline.
+  virtual void run_disk_work(const void* /*disk*/, Task work) { post(std::move(work)); }
   // True on the loop's own thread.
   virtual bool in_loop() const = 0;
 
