@@ -34,6 +34,13 @@ class File {
   virtual Result<size_t> read_at(MutableBytes into, int64_t position) const = 0;
   // True if a read of the range would not wait for the device. May read (and so touch) some of it.
   virtual bool is_cached(int64_t position, int64_t length) const = 0;
+  // Fills `into` completely without waiting for the device. Returns false if the range is not cached, the file ends earlier or the read fails.
+  // The content of `into` is then undefined, and the caller uses read_at on a thread that may block.
+  virtual bool read_cached(MutableBytes into, int64_t position) const {
+    if (!is_cached(position, static_cast<int64_t>(into.size()))) return false;
+    const Result<size_t> read = read_at(into, position);
+    return read.ok() && *read == into.size();
+  }
   // Brings the range into the page cache; waits for the device. A failure shows in the read that follows.
   virtual void read_ahead(int64_t position, int64_t length) const = 0;
   // The page cache need not keep the range; advisory. What is not written to the device yet stays.

@@ -135,6 +135,17 @@ class PosixFile final : public File {
     return cached_by_mincore(fd_, position, length);
   }
 
+  bool read_cached(MutableBytes into, int64_t position) const override {
+    if (reads_without_waiting_.load(std::memory_order_relaxed)) {
+      const iovec vector{into.data(), into.size()};
+      const ssize_t n = preadv2(fd_, &vector, 1, position, RWF_NOWAIT);
+      if (n >= 0) return static_cast<size_t>(n) == into.size();
+      if (errno != EOPNOTSUPP && errno != ENOSYS) return false;
+      reads_without_waiting_.store(false, std::memory_order_relaxed);
+    }
+    return File::read_cached(into, position);
+  }
+
   void read_ahead(int64_t position, int64_t length) const override {
     if (length > 0) (void)::readahead(fd_, position, static_cast<size_t>(length));
     // readahead only starts the reads; touching one byte a step waits for them.
@@ -216,6 +227,7 @@ class PosixFile final : public File {
  private:
   const std::string path_;
   const int fd_;
+  mutable std::atomic<bool> reads_without_waiting_{true};  // False once the file system has rejected RWF_NOWAIT.
 };
 
 int flags_of(Disk::Open mode) {

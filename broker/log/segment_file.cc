@@ -120,6 +120,11 @@ bool SegmentFile::is_cached(int64_t position, int64_t length) const {
   return file && file->is_cached(position, length);
 }
 
+bool SegmentFile::read_cached(MutableBytes into, int64_t position) const {
+  const auto file = current();
+  return file && file->read_cached(into, position);
+}
+
 void SegmentFile::read_ahead(int64_t position, int64_t length) const {
   if (const auto file = opened()) (*file)->read_ahead(position, length);
 }

@@ -51,6 +51,7 @@ class SegmentFile final : public File, public std::enable_shared_from_this<Segme
   Result<size_t> read_at(MutableBytes into, int64_t position) const override;
   // A closed file counts as not cached, so that the pool opens it.
   bool is_cached(int64_t position, int64_t length) const override;
+  bool read_cached(MutableBytes into, int64_t position) const override;
   void read_ahead(int64_t position, int64_t length) const override;
   void forget_cached(int64_t position, int64_t length) const override;
   void start_writeback(int64_t position, int64_t length) const override;
