@@ -115,13 +115,36 @@ std::string label_text(std::string_view name, const Labels& labels) {
 void Timing::record(double value) {
   uint64_t thousandths = value <= 0 ? 0 : static_cast<uint64_t>(std::min(value, 1e12) * 1000.0 + 0.5);
   Window& window = windows_[current_.load(std::memory_order_relaxed)];
-  window.buckets[bucket_of(thousandths, kBuckets)].fetch_add(1, std::memory_order_relaxed);
-  window.count.fetch_add(1, std::memory_order_relaxed);
-  window.sum_thousandths.fetch_add(thousandths, std::memory_order_relaxed);
+  const auto add = [this](auto& counter, auto by) {
+    if (is_part_)
+      counter.store(counter.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
+    else
+      counter.fetch_add(by, std::memory_order_relaxed);
+  };
+  add(window.buckets[bucket_of(thousandths, kBuckets)], 1u);
+  add(window.sum_thousandths, thousandths);
   uint64_t max = window.max_thousandths.load(std::memory_order_relaxed);
   while (thousandths > max && !window.max_thousandths.compare_exchange_weak(max, thousandths, std::memory_order_relaxed)) {
   }
-  count_.fetch_add(1, std::memory_order_relaxed);
+  add(count_, 1u);
+}
+
+Timing::~Timing() { delete next_part_.load(); }
+
+Timing& Timing::add_part() {
+  auto* const part = new Timing;
+  part->is_part_ = true;
+  Timing* next = next_part_;
+  do {
+    part->next_part_ = next;
+  } while (!next_part_.compare_exchange_weak(next, part));
+  return *part;
+}
+
+uint64_t Timing::count() const {
+  uint64_t all = 0;
+  for (const Timing* part = this; part != nullptr; part = part->next_part_) all += part->count_.load(std::memory_order_relaxed);
+  return all;
 }
 
 Timing::Summary Timing::summary() const {
@@ -129,14 +152,16 @@ Timing::Summary Timing::summary() const {
   summary.count = count();
   std::array<uint64_t, kBuckets> counts{};
   uint64_t total = 0, sum = 0, max = 0;
-  for (const Window& window : windows_) {
-    for (size_t i = 0; i < kBuckets; ++i) {
-      uint64_t n = window.buckets[i].load(std::memory_order_relaxed);
-      counts[i] += n;
-      total += n;
+  for (const Timing* part = this; part != nullptr; part = part->next_part_) {
+    for (const Window& window : part->windows_) {
+      for (size_t i = 0; i < kBuckets; ++i) {
+        uint64_t n = window.buckets[i].load(std::memory_order_relaxed);
+        counts[i] += n;
+        total += n;
+      }
+      sum += window.sum_thousandths.load(std::memory_order_relaxed);
+      max = std::max(max, window.max_thousandths.load(std::memory_order_relaxed));
     }
-    sum += window.sum_thousandths.load(std::memory_order_relaxed);
-    max = std::max(max, window.max_thousandths.load(std::memory_order_relaxed));
   }
   if (total == 0) return summary;
   summary.max = static_cast<double>(max) / 1000.0;
@@ -158,16 +183,16 @@ void Timing::rotate() {
   uint32_t next = current_.load(std::memory_order_relaxed) ^ 1u;
   Window& window = windows_[next];
   for (auto& bucket : window.buckets) bucket.store(0, std::memory_order_relaxed);
-  window.count.store(0, std::memory_order_relaxed);
   window.sum_thousandths.store(0, std::memory_order_relaxed);
   window.max_thousandths.store(0, std::memory_order_relaxed);
   current_.store(next, std::memory_order_relaxed);
+  if (Timing* const part = next_part_) part->rotate();
 }
 
 // Exactly one of the four is set.
 struct Registry::Series {
   Labels labels;
-  std::unique_ptr<Meter> meter;
+  std::shared_ptr<Meter> meter;
   std::unique_ptr<Gauge> gauge;
   std::unique_ptr<Timing> timing;
   std::shared_ptr<std::function<double()>> read;
@@ -185,12 +210,14 @@ Registry::Series& Registry::series(const std::string& family, const std::string&
   return *slot;
 }
 
-Meter& Registry::meter(const std::string& family, const std::string& name, const Labels& labels) {
+Meter& Registry::meter(const std::string& family, const std::string& name, const Labels& labels) { return *shared_meter(family, name, labels); }
+
+std::shared_ptr<Meter> Registry::shared_meter(const std::string& family, const std::string& name, const Labels& labels) {
   MutexLock lock(mutex_);
   Series& s = series(family, name, labels);
   QUOKKA_CHECK(!s.gauge && !s.timing && !s.read, family + " " + name + " is no meter");
-  if (!s.meter) s.meter = std::make_unique<Meter>();
-  return *s.meter;
+  if (!s.meter) s.meter = std::make_shared<Meter>();
+  return s.meter;
 }
 
 Gauge& Registry::gauge(const std::string& family, const std::string& name, const Labels& labels) {

@@ -53,10 +53,14 @@ class Gauge {
 // Any thread. Times (or sizes) over a sliding window of one to two minutes: logarithmic buckets, within 4 % of the true percentile.
 class Timing {
  public:
+  ~Timing();
+  // Returns a timing whose values count as this one's, and which lives as long. Only one thread at a time may record in it, which saves the atomic
+  // operations and the cache lines that threads would share.
+  Timing& add_part();
   // Stored with three decimals: record(0.021) is 21 us when the unit is ms.
   void record(double value);
   void record(Duration elapsed) { record(static_cast<double>(elapsed.us) / 1000.0); }  // in ms, Kafka's unit
-  uint64_t count() const { return count_.load(std::memory_order_relaxed); }
+  uint64_t count() const;
 
   struct Summary {
     uint64_t count = 0;  // since the start; the rest is of the window
@@ -72,13 +76,14 @@ class Timing {
   static constexpr size_t kBuckets = 512;
   struct Window {
     std::array<std::atomic<uint32_t>, kBuckets> buckets{};
-    std::atomic<uint64_t> count{0};
     std::atomic<uint64_t> sum_thousandths{0};
     std::atomic<uint64_t> max_thousandths{0};
   };
   std::atomic<uint64_t> count_{0};
   std::atomic<uint32_t> current_{0};
   std::array<Window, 2> windows_;
+  bool is_part_ = false;
+  std::atomic<Timing*> next_part_{nullptr};  // owned
 };
 
 // Where a collector puts what it knows at the time of the scrape, for series that come and go or are too many to keep.
@@ -106,6 +111,8 @@ class Registry {
   Registry& operator=(const Registry&) = delete;
 
   Meter& meter(const std::string& family, const std::string& name, const Labels& labels = {});
+  // The same meter, for callers that may still mark it after its series has been removed.
+  std::shared_ptr<Meter> shared_meter(const std::string& family, const std::string& name, const Labels& labels);
   Gauge& gauge(const std::string& family, const std::string& name, const Labels& labels = {});
   Timing& timing(const std::string& family, const std::string& name, const Labels& labels = {});
   // `read` runs at every scrape, on the admin endpoint's thread.

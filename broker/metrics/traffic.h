@@ -21,9 +21,21 @@ namespace quokka {
 // Any thread.
 class Traffic {
  public:
+  // The meters of the broker or of one topic. They stay usable after forget(), but are no longer shown.
+  struct Meters {
+    Meters(Registry& registry, const Labels& labels) {
+      for (const auto& [name, member] : kMeters) this->*member = registry.shared_meter(kFamily, name, labels);
+    }
+    std::shared_ptr<Meter> messages_in, bytes_in, bytes_out, replication_out, requests_produce, requests_fetch, failed_produce, failed_fetch,
+        bytes_rejected;
+    std::atomic<bool> is_forgotten{false};
+    uint64_t records_measured = 0, bytes_measured = 0;  // the counts at the last call of measure_rates()
+  };
+  using TopicPtr = std::shared_ptr<Meters>;
+
   explicit Traffic(Registry& registry)
       : registry_(registry),
-        all_(meters({})),
+        all_(registry, {}),
         produce_conversions_(registry.meter(kFamily, "ProduceMessageConversionsPerSec")),
         fetch_conversions_(registry.meter(kFamily, "FetchMessageConversionsPerSec")),
         history_(registry) {}
@@ -48,7 +60,8 @@ class Traffic {
       MutexLock lock(mutex_);
       const double seconds = static_cast<double>((now - measured_at_.value_or(now)).us) / 1e6;
       measured_at_ = now;
-      for (auto& [topic, meters] : topics_) {
+      for (const auto& [topic, of_topic] : topics_) {
+        Meters& meters = *of_topic;
         const uint64_t records = meters.messages_in->count(), bytes = meters.bytes_in->count();
         if (seconds > 0 && records > meters.records_measured)
           rates.push_back({topic, static_cast<double>(records - meters.records_measured) / seconds, static_cast<double>(bytes - meters.bytes_measured) / seconds});
@@ -92,6 +105,22 @@ class Traffic {
       (by_follower ? m.replication_out : m.bytes_out)->mark(bytes);
     });
   }
+  // A fetch has named this many partitions of the topic that had no records.
+  void on_idle_fetched(const Meters& topic, uint64_t partitions) {
+    all_.requests_fetch->mark(partitions);
+    topic.requests_fetch->mark(partitions);
+  }
+  // Returns the meters of the topic, valid until this thread calls again. Each thread remembers the topics that it has used, so that requests share
+  // no lock.
+  const TopicPtr& of(std::string_view topic) {
+    thread_local struct {
+      uint64_t generation = 0;
+      std::map<std::string, TopicPtr, std::less<>> topics;
+    } cache;
+    if (const uint64_t now = generation_.load(std::memory_order_acquire); std::exchange(cache.generation, now) != now) cache.topics.clear();
+    if (const auto found = cache.topics.find(topic); found != cache.topics.end()) return found->second;
+    return cache.topics.emplace(topic, find_or_add(topic)).first->second;
+  }
 
   // The topics that have meters.
   std::vector<std::string> topics() EXCLUDES(mutex_) {
@@ -104,7 +133,10 @@ class Traffic {
   void forget(const std::string& topic) EXCLUDES(mutex_) {
     {
       MutexLock lock(mutex_);
-      if (topics_.erase(topic) == 0) return;
+      const auto removed = topics_.extract(topic);
+      if (!removed) return;
+      removed.mapped()->is_forgotten = true;
+      generation_ = new_generation();
       ++removals_begun_;
     }
     for (const auto& [name, member] : kMeters) registry_.remove_series(kFamily, name, {{"topic", topic}});
@@ -113,51 +145,52 @@ class Traffic {
   }
 
  private:
-  struct Meters {
-    Meter *messages_in, *bytes_in, *bytes_out, *replication_out, *requests_produce, *requests_fetch, *failed_produce, *failed_fetch, *bytes_rejected;
-    uint64_t records_measured, bytes_measured;  // the counts at the last call of measure_rates()
-  };
   static constexpr const char* kFamily = "kafka_server_BrokerTopicMetrics";
-  static constexpr std::pair<const char*, Meter* Meters::*> kMeters[] = {{"MessagesInPerSec", &Meters::messages_in},
-                                                                         {"BytesInPerSec", &Meters::bytes_in},
-                                                                         {"BytesOutPerSec", &Meters::bytes_out},
-                                                                         {"ReplicationBytesOutPerSec", &Meters::replication_out},
-                                                                         {"TotalProduceRequestsPerSec", &Meters::requests_produce},
-                                                                         {"TotalFetchRequestsPerSec", &Meters::requests_fetch},
-                                                                         {"FailedProduceRequestsPerSec", &Meters::failed_produce},
-                                                                         {"FailedFetchRequestsPerSec", &Meters::failed_fetch},
-                                                                         {"BytesRejectedPerSec", &Meters::bytes_rejected}};
+  static constexpr std::pair<const char*, std::shared_ptr<Meter> Meters::*> kMeters[] = {{"MessagesInPerSec", &Meters::messages_in},
+                                                                                         {"BytesInPerSec", &Meters::bytes_in},
+                                                                                         {"BytesOutPerSec", &Meters::bytes_out},
+                                                                                         {"ReplicationBytesOutPerSec", &Meters::replication_out},
+                                                                                         {"TotalProduceRequestsPerSec", &Meters::requests_produce},
+                                                                                         {"TotalFetchRequestsPerSec", &Meters::requests_fetch},
+                                                                                         {"FailedProduceRequestsPerSec", &Meters::failed_produce},
+                                                                                         {"FailedFetchRequestsPerSec", &Meters::failed_fetch},
+                                                                                         {"BytesRejectedPerSec", &Meters::bytes_rejected}};
 
-  Meters meters(const Labels& labels) {
-    Meters made{};
-    for (const auto& [name, member] : kMeters) made.*member = &registry_.meter(kFamily, name, labels);
-    return made;
-  }
-  // Calls `f` with the meters of the broker and with those of the topic. The latter are used only under `mutex_`, because forget() destroys them.
+  // Calls `f` with the meters of the broker and with those of the topic.
   template <class F>
-  void mark(std::string_view topic, F f) EXCLUDES(mutex_) {
+  void mark(std::string_view topic, F f) {
     f(all_);
+    f(*of(topic));
+  }
+  TopicPtr find_or_add(std::string_view topic) EXCLUDES(mutex_) {
     for (;;) {
       uint64_t removals = 0;
       {
         MutexLock lock(mutex_);
-        if (const auto found = topics_.find(topic); found != topics_.end()) return f(found->second);
+        if (const auto found = topics_.find(topic); found != topics_.end()) return found->second;
         removals = removals_ended_;
       }
-      const Meters made = meters({{"topic", std::string(topic)}});
+      auto made = std::make_shared<Meters>(registry_, Labels{{"topic", std::string(topic)}});
       MutexLock lock(mutex_);
-      // A removal that overlapped the call of the registry may have destroyed the meters that it returned.
-      if (removals_begun_ == removals) return f(topics_.emplace(std::string(topic), made).first->second);
+      // A removal that overlapped the call of the registry may have removed the meters that it returned.
+      if (removals_begun_ == removals) return topics_.emplace(std::string(topic), std::move(made)).first->second;
     }
   }
 
+  // No two objects have the same generation, because a thread may serve several brokers in tests.
+  static uint64_t new_generation() {
+    static std::atomic<uint64_t> last{0};
+    return ++last;
+  }
+
   Registry& registry_;
+  std::atomic<uint64_t> generation_{new_generation()};  // changes when a topic is forgotten
   const Meters all_;
   Meter& produce_conversions_;
   Meter& fetch_conversions_;
   MetricHistory history_;
   Mutex mutex_;
-  std::map<std::string, Meters, std::less<>> topics_ GUARDED_BY(mutex_);
+  std::map<std::string, TopicPtr, std::less<>> topics_ GUARDED_BY(mutex_);
   std::optional<MonoTime> measured_at_ GUARDED_BY(mutex_);
   std::vector<TopicRate> busiest_ GUARDED_BY(mutex_);
   uint64_t removals_begun_ GUARDED_BY(mutex_) = 0;

@@ -34,7 +34,12 @@ RequestMeters::Meters& RequestMeters::meters(size_t index, std::string_view requ
   if (!slot) {
     const std::string family = "kafka_network_RequestMetrics";
     Labels labels{{"request", std::string(request)}};
-    auto timing = [&](const char* name) -> Timing& { return registry_.timing(family, name, labels); };
+    // A part takes 4 KiB, so only the frequent requests get one for each loop.
+    const bool is_frequent = request == "Produce" || request.starts_with("Fetch");
+    auto timing = [&](const char* name) -> Timing& {
+      Timing& shared = registry_.timing(family, name, labels);
+      return is_frequent ? shared.add_part() : shared;
+    };
     slot.reset(new Meters{registry_.meter(family, "RequestsPerSec", labels), timing("RequestQueueTimeMs"), timing("LocalTimeMs"),
                           timing("RemoteTimeMs"), timing("ResponseQueueTimeMs"), timing("ResponseSendTimeMs"), timing("TotalTimeMs"),
                           timing("RequestBytes")});
