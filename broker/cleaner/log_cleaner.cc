@@ -142,7 +142,7 @@ LogCleaner::Look LogCleaner::look_at_all(const std::set<TopicPartition>& busy, c
     if (guard_on("H70 e") && ports_.directories.logs().find_future(log->partition)) continue;
     CompactionView view;
     {
-      MutexLock lock(*log->mutex);
+      StateLock lock(*log->mutex);
       if (!log->log->config()->cleanup_compact) continue;
       view = log->log->compaction().view();
     }
@@ -292,7 +292,7 @@ void LogCleaner::on_failure(const PartitionLogPtr& log, const Error& error, int6
   Duration pause;
   LogConfigPtr config;
   {
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     config = log->log->config();
   }
   {
@@ -321,7 +321,7 @@ std::optional<LogCleaner::Uncleanable> LogCleaner::why_uncleanable(const TopicPa
 Result<LogCleaner::Outlook> LogCleaner::look_ahead(const PartitionLogPtr& log) const {
   CompactionView view;
   {
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     view = log->log->compaction().view();
   }
   Outlook outlook{view.segments->size() - 1, view.rewritable};

@@ -38,16 +38,15 @@ void Dispatch::handle_with_quotas(const HandledApi& api, CallPtr call) {
   const std::string_view user = quotas_.user_of(call->peer()), client_id = call->client_id();
   Loop& loop = call->loop();
   const MonoTime begin = loop.now();
-  std::unique_ptr<DeferredWork>* const deferred = call->deferred();
   ClientQuotas::AccountPtr time = quotas_.account(QuotaKind::request, user, client_id, begin);
   if (time && is_exempt_from_quotas(*call, api.callers == Callers::brokers, services_.get<const Authorizer>())) time.reset();
   if (time) call->throttle(time->charge(0, begin));  // for requests before this one
   if (api.quota == QuotaUse::produced_bytes)
     call->throttle(quotas_.charge(QuotaKind::produce, user, client_id, static_cast<int64_t>(call->body().size()), begin));
-  const bool is_limited = time || call->throttled() > Duration();
+  // A client above its quota gets its answer, and with it the pause, before its next request begins.
+  if (call->throttled() > Duration()) call->hold_next();
+  if (time) call->set_work_account([time, &loop](Duration took) { (void)time->charge(took.us, loop.now()); });
   api.handle(services_, std::move(call));
-  // The time of deferred work counts, too. And a client above its quota gets its answer, and with it the pause, before its next request begins.
-  if (is_limited && deferred != nullptr && *deferred) (*deferred)->finish();
   if (!time) return;
   const MonoTime end = loop.now();
   (void)time->charge((end - begin).us, end);

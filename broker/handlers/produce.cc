@@ -1,7 +1,7 @@
 // Produce (key 0), versions 0-11: appends batches to partitions that this broker leads.
 //
-// Each partition's batch is checked on the connection's loop, in the order of arrival. The batches of all requests that arrived together on a
-// connection are appended with one write for each partition (Appends). With acks 0 nothing is answered (a failed partition closes the connection, the
+// Each partition's batch is checked on the connection's loop, in the order of arrival. The batches of all requests that arrived together on
+// that loop are appended with one write for each partition (AppendQueue). With acks 0 nothing is answered (a failed partition closes the connection, the
 // only sign a client gets), with acks 1 the answer follows at once, with acks -1 when every partition is committed or the time-out has passed. What
 // was appended and not committed (in time) is answered with its offset beside the error. Throttle times are 0.
 //
@@ -24,6 +24,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/log/producer_batches.h"
 #include "broker/metrics/traffic.h"
+#include "broker/replica/append_queue.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/scratch_pool.h"
@@ -55,40 +56,15 @@ constexpr int16_t kAcksAll = -1;
 // The batches of one request, which are read on the connection's loop, may be so many times the largest one (DecompressionLimits) together.
 constexpr size_t kDecompressedBatchesMax = 4;
 
-class Produce;
-
-// Collects the batches of produce requests that arrived together on a connection, and appends them.
-class Appends final : public DeferredWork {
- public:
-  // When the waiting batches have this many bytes, they are appended without waiting for further requests. Others need not wait long for the lock of
-  // the partition then.
-  static constexpr size_t kBytesMax = 1 << 20;
-
-  void add(PartitionPtr partition, Partition::Append append, std::shared_ptr<Produce> produce, size_t index);
-  bool finish() override;
-
- private:
-  struct Item {
-    PartitionPtr partition;
-    Partition::Append append;
-    std::shared_ptr<Produce> produce;
-    size_t index;  // in the outcomes of `produce`
-  };
-
-  size_t bytes_ = 0;
-  std::vector<Item> items_;
-  std::vector<Partition::Append*> of_partition_;
-};
-
 // A produce from its first append until it is answered.
-class Produce : public std::enable_shared_from_this<Produce> {
+class Produce final : public AppendQueue::Requester, public std::enable_shared_from_this<Produce> {
  public:
   Produce(const Parts& parts, CallPtr call, Decoded<ProduceRequest> decoded)
       : parts_(parts), call_(std::move(call)), loop_(call_->loop()), version_(call_->version()), decoded_(std::move(decoded)) {}
 
   void run();
   // The batch of an outcome was appended, or refused.
-  void on_append_done(size_t index, const Partition::Append& append);
+  void on_appended(size_t index, const Partition::Append& append, Duration took) override;
 
  private:
   struct Outcome {
@@ -104,6 +80,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
     Offset permitted_at;  // the log start when the append was permitted
     std::optional<std::string> message;
     std::vector<RecordError> record_errors;
+    bool is_waiting = false;
+    std::optional<ErrorCode> committed{};  // it may be reported before the append is
     std::optional<ErrorCode> twin_refused{};  // of other records for this partition, which the version does not allow
   };
 
@@ -118,8 +96,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void verify(std::vector<size_t> places);
   void on_verified(const std::vector<size_t>& places, const std::vector<ErrorCode>& errors);
   void append_all();
-  // Appends the batch with the others in `appends` later, or at once if that is nullptr.
-  void append(size_t index, const ClusterView& view, Appends* appends);
+  // Refuses the batch, or queues it for appending.
+  void append(size_t index, const ClusterView& view);
   void on_all_appended();
   // Errors that say nothing about the log leave its start out of the answer, as Kafka does.
   void fail_at(Outcome& outcome, ErrorCode error, Offset log_start) {
@@ -148,9 +126,10 @@ class Produce : public std::enable_shared_from_this<Produce> {
   Decoded<ProduceRequest> decoded_;
   boost::container::small_vector<Outcome, 1> outcomes_;
   size_t decompressed_left_ = parts_.scratches.limits().decompressed_bytes_max * kDecompressedBatchesMax;
-  size_t appending_ = 0;     // partitions whose batches are with Appends
+  size_t appending_ = 0;     // partitions whose batches are in the AppendQueue
   size_t waiting_ = 0;       // partitions that are not committed yet
-  bool is_checked_ = false;  // all batches are refused or with Appends
+  Duration appending_time_;
+  bool is_dropped_ = false;  // the call is kept only until its batches are appended
   bool running_ = true;      // until every batch was appended or refused
   bool watched_ = false;
   Loop::TimerId timer_ = 0;
@@ -320,40 +299,14 @@ void Produce::on_verified(const std::vector<size_t>& places, const std::vector<E
     if (error != ErrorCode::NONE) fail(outcomes_[places[i]], error);
   }
   append_all();
-  if (call_) call_->allow_next();
-}
-
-void Appends::add(PartitionPtr partition, Partition::Append append, std::shared_ptr<Produce> produce, size_t index) {
-  bytes_ += append.batch.bytes().size();
-  items_.push_back({std::move(partition), std::move(append), std::move(produce), index});
-  if (bytes_ >= kBytesMax) finish();
-}
-
-bool Appends::finish() {
-  if (items_.empty()) return false;
-  const auto is_before = [](const Item& a, const Item& b) { return a.partition != b.partition && a.partition->name() < b.partition->name(); };
-  if (!std::is_sorted(items_.begin(), items_.end(), is_before)) std::stable_sort(items_.begin(), items_.end(), is_before);
-  for (size_t i = 0; i < items_.size();) {
-    const PartitionPtr& partition = items_[i].partition;
-    of_partition_.clear();
-    for (; i < items_.size() && items_[i].partition == partition; ++i) of_partition_.push_back(&items_[i].append);
-    partition->append_together(of_partition_);
-  }
-  for (Item& item : items_) item.produce->on_append_done(item.index, item.append);
-  items_.clear();
-  bytes_ = 0;
-  return true;
+  if (call_ && call_->throttled() == Duration()) call_->allow_next();
 }
 
 void Produce::append_all() {
-  std::unique_ptr<DeferredWork>* const deferred = call_->deferred();
-  if (deferred != nullptr && !*deferred) *deferred = std::make_unique<Appends>();
-  Appends* const appends = deferred != nullptr ? static_cast<Appends*>(deferred->get()) : nullptr;
   const ClusterViewPtr view = parts_.view.get();
   for (size_t i = 0; i < outcomes_.size(); ++i) {
-    if (outcomes_[i].error == ErrorCode::NONE) append(i, *view, appends);
+    if (outcomes_[i].error == ErrorCode::NONE) append(i, *view);
   }
-  is_checked_ = true;
   if (appending_ == 0) on_all_appended();
 }
 
@@ -374,7 +327,7 @@ void Produce::watch_departure() {
   call_->on_departure([weak = weak_from_this()](Departure departure) {
     const auto self = weak.lock();
     // Who half-closes may still read an answer, but nothing more is to be begun for it: its successor may have begun another transaction.
-    if (self && (departure == Departure::closed || self->running_)) self->drop();
+    if (self && (departure == Departure::closed || (self->running_ && self->appending_ == 0))) self->drop();
   });
 }
 
@@ -382,10 +335,11 @@ void Produce::watch_departure() {
 void Produce::drop() {
   if (timer_ != 0) loop_.cancel(timer_);
   timer_ = 0;
-  call_.reset();
+  is_dropped_ = true;
+  if (appending_ == 0) call_.reset();  // the batches lie in the call's frame
 }
 
-void Produce::append(size_t index, const ClusterView& view, Appends* appends) {
+void Produce::append(size_t index, const ClusterView& view) {
   Outcome& outcome = outcomes_[index];
   const int16_t acks = request().acks;
   if (view.partition(outcome.topic, outcome.partition) == nullptr) {
@@ -404,8 +358,16 @@ void Produce::append(size_t index, const ClusterView& view, Appends* appends) {
   const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
   if (!partition) return fail(outcome, missing_partition_error(parts_.replicas, view, outcome.topic, outcome.partition));
   const std::optional<BatchView> first = BatchCursor(records).next();
-  const Result<Partition::AppendPermit> permit = partition->permit_append(acks, first ? idempotent_batch(*first) : std::nullopt);
+  const std::optional<ProducerBatch> idempotent = first ? idempotent_batch(*first) : std::nullopt;
+  const Result<Partition::AppendPermit> permit = partition->permit_append(acks, idempotent);
   if (!permit) return fail(outcome, permit.code());
+  AppendQueue& queue = AppendQueue::in(call_->append_queue(), loop_);
+  if (queue.is_backlogged(*partition)) {
+    log_warn_every(Duration::seconds(10), "Refusing records for {} until earlier writes to {} have finished. Check the latency of that disk",
+                   partition->name(), partition->log()->health()->path());
+    partition->note_refusal(idempotent, ErrorCode::KAFKA_STORAGE_ERROR);
+    return fail(outcome, ErrorCode::KAFKA_STORAGE_ERROR);
+  }
 
   // The frame is ours to change: offsets are patched in place.
   const MutableBytes writable(const_cast<uint8_t*>(records.data()), records.size());
@@ -448,13 +410,11 @@ void Produce::append(size_t index, const ClusterView& view, Appends* appends) {
   outcome.permitted_at = permit->log_start;
   ++appending_;
   Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, std::move(committed), terms, outcome.guard};
-  if (appends != nullptr) return appends->add(partition, std::move(append), shared_from_this(), index);
-  Partition::Append* const only = &append;
-  partition->append_together({&only, 1});
-  on_append_done(index, append);
+  queue.add(partition, std::move(append), shared_from_this(), index);
 }
 
-void Produce::on_append_done(size_t index, const Partition::Append& append) {
+void Produce::on_appended(size_t index, const Partition::Append& append, Duration took) {
+  appending_time_ = appending_time_ + took;
   Outcome& outcome = outcomes_[index];
   if (const Result<Partition::Appended>& appended = append.result; !appended) {
     fail_at(outcome, appended.code(), outcome.permitted_at);
@@ -464,18 +424,23 @@ void Produce::on_append_done(size_t index, const Partition::Append& append) {
     outcome.log_start = appended->result.log_start;
     const BatchToAppend& batch = append.batch;
     parts_.traffic.on_produced(outcome.topic, batch.bytes().size(), static_cast<size_t>(std::max(0, batch.view().records_count())));
-    if (appended->waits) {
-      ++waiting_;
-      outcome.error = ErrorCode::REQUEST_TIMED_OUT;  // unless it is committed in time
-    }
+    outcome.is_waiting = appended->waits && !outcome.committed;
+    if (outcome.is_waiting) ++waiting_;
+    if (appended->waits) outcome.error = outcome.committed.value_or(ErrorCode::REQUEST_TIMED_OUT);  // unless it is committed in time
   }
-  if (--appending_ == 0 && is_checked_) on_all_appended();
+  if (--appending_ > 0) return;
+  if (is_dropped_) return drop();
+  call_->on_work_done(appending_time_);
+  on_all_appended();
 }
 
 void Produce::on_committed(size_t index, ErrorCode error) {
   if (!call_) return;  // answered by the time-out, or nobody waits
   // It is in a log whose directory has failed, and may be found there later; clients take that error for "not written" (librdkafka says so of the record).
-  outcomes_[index].error = error == ErrorCode::KAFKA_STORAGE_ERROR ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : error;
+  Outcome& outcome = outcomes_[index];
+  outcome.committed = error == ErrorCode::KAFKA_STORAGE_ERROR ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : error;
+  if (!outcome.is_waiting) return;
+  outcome.error = *outcome.committed;
   if (--waiting_ == 0 && !running_) answer();
 }
 

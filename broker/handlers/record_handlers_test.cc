@@ -234,18 +234,16 @@ TEST_F(RecordHandlersTest, ProducesThatArriveTogetherAreAppendedTogether) {
   ProduceRequest request;
   request.acks = 1;
   request.topic_data = topics;
-  std::unique_ptr<DeferredWork> deferred;
+  const auto connection = std::make_shared<ConnectionForTest>();
   std::vector<CallUnderTest> calls;
   for (int i = 0; i < 4; ++i) {
     calls.emplace_back(cluster_.loop, request, 9);
-    calls.back().outcome().deferred = &deferred;
+    calls.back().outcome().connection = connection;
     handle_produce(*broker_->services, calls.back().take());
     EXPECT_FALSE(calls.back().outcome().is_done());
   }
   broker_->disk.forget_operations();
-  ASSERT_TRUE(deferred);
-  EXPECT_TRUE(deferred->finish());
-  EXPECT_FALSE(deferred->finish());
+  cluster_.loop.run_ready();
   const auto done = broker_->disk.operations();
   EXPECT_EQ(std::count_if(done.begin(), done.end(), [](const auto& operation) { return operation.name == "write"; }), 2) << "one a partition";
   for (int i = 0; i < 4; ++i) {
@@ -256,10 +254,10 @@ TEST_F(RecordHandlersTest, ProducesThatArriveTogetherAreAppendedTogether) {
   }
 }
 
-TEST_F(RecordHandlersTest, AProduceIsDeferredOnlyWithinItsQuotaAndTheLimitOfBytes) {
+TEST_F(RecordHandlersTest, AProduceAboveItsQuotaHoldsTheNextRequestOfItsConnection) {
   Dispatch dispatch(*broker_->services);
-  std::unique_ptr<DeferredWork> deferred;
-  const auto is_deferred = [&](const std::vector<uint8_t>& batch) {
+  const std::vector<uint8_t> batch = one_record();
+  const auto holds_next = [&] {
     std::vector<PartitionData> partitions(1);
     partitions[0].records.bytes = Bytes(batch);
     const std::vector<TopicData> topics{{"orders", partitions}};
@@ -267,23 +265,45 @@ TEST_F(RecordHandlersTest, AProduceIsDeferredOnlyWithinItsQuotaAndTheLimitOfByte
     request.acks = 1;
     request.topic_data = topics;
     CallUnderTest call(cluster_.loop, request, 9);
-    call.outcome().deferred = &deferred;
     dispatch.on_call(call.take());
-    const bool is_done = call.outcome().is_done();
-    if (deferred) (void)deferred->finish();
-    return !is_done;
+    cluster_.loop.run_ready();
+    return call.outcome().holds_next;
   };
-  EXPECT_TRUE(is_deferred(one_record()));
-  BatchBuilder large({});
-  large.add(1, std::nullopt, bytes_of(std::string((1 << 20) - 65, 'x')));
-  EXPECT_FALSE(is_deferred(large.build())) << "others need not wait long for the lock";
-  for (const char* quota : {"request_percentage", "producer_byte_rate"}) {
-    broker_->quotas.set(*znode_of({{"client-id", "test"}}), {{quota, "0.001"}});
-    (void)is_deferred(one_record());
-    EXPECT_FALSE(is_deferred(one_record())) << quota;
-    broker_->quotas.set(*znode_of({{"client-id", "test"}}), {});
-    EXPECT_TRUE(is_deferred(one_record())) << quota;
-  }
+  EXPECT_FALSE(holds_next());
+  broker_->quotas.set(*znode_of({{"client-id", "test"}}), {{"producer_byte_rate", "0.001"}});
+  (void)holds_next();
+  EXPECT_TRUE(holds_next());
+  broker_->quotas.set(*znode_of({{"client-id", "test"}}), {});
+  EXPECT_FALSE(holds_next());
+}
+
+TEST_F(RecordHandlersTest, ACommitThatIsReportedBeforeTheAppendIsNotLost) {
+  lead({BrokerId(1), BrokerId(2)}, LeaderEpoch(1));
+  const std::vector<uint8_t> batch = one_record();
+  std::vector<PartitionData> partitions(2);
+  partitions[1].index = PartitionIndex(1);
+  lead({BrokerId(1)}, LeaderEpoch(0), 1);
+  for (PartitionData& each : partitions) each.records.bytes = Bytes(batch);
+  const std::vector<TopicData> topics{{"orders", partitions}};
+  ProduceRequest request;
+  request.acks = -1;
+  request.timeout_ms = INT32_MAX;
+  request.topic_data = topics;
+  // The follower acknowledges the first partition while the second one is being written.
+  const PartitionPtr first = broker_->replicas->find("orders", PartitionIndex(0));
+  broker_->disk.set_fault([&](const MemoryDisk::Operation& operation) {
+    if (operation.name != "write" || operation.path.find("orders-1") == std::string::npos) return false;
+    Partition::Read read;
+    read.offset = Offset(1);
+    read.isolation = Isolation::log_end;
+    read.follower = Leader::FollowerFetch{BrokerId(2), {}, Offset(1), Offset(0)};
+    EXPECT_TRUE(first->read(read));
+    return false;
+  });
+  const auto answer = broker_->ask<ProduceResponse>(handle_produce, request, 9);
+  broker_->disk.set_fault(nullptr);
+  ASSERT_TRUE(answer->decoded);
+  for (const auto& each : answer->response.responses[0].partition_responses) EXPECT_EQ(each.error_code, ErrorCode::NONE);
 }
 
 TEST_F(RecordHandlersTest, AProduceThatWaitsIsLetGoWithItsConnection) {

@@ -12,6 +12,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/replica/append_queue.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/gathering.h"
 #include "broker/request/partition_answers.h"
@@ -40,6 +41,18 @@ struct Target {
   std::string_view topic;  // borrowed from the call
   PartitionIndex partition;
   ErrorCode error = ErrorCode::UNKNOWN_SERVER_ERROR;
+};
+
+// Settles a marker that does not wait for replication, because it was refused or is committed already.
+class MarkerAppend final : public AppendQueue::Requester {
+ public:
+  explicit MarkerAppend(std::shared_ptr<Function<void(ErrorCode)>> settle) : settle_(std::move(settle)) {}
+  void on_appended(size_t, const Partition::Append& append, Duration) override {
+    if (!append.result || !append.result->waits) (*settle_)(append.result.code());
+  }
+
+ private:
+  const std::shared_ptr<Function<void(ErrorCode)>> settle_;
 };
 
 // The markers of one request until all are settled, on any thread.
@@ -79,13 +92,9 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     BatchToAppend batch(write_end_transaction_marker(marker.producer_id, marker.producer_epoch, end, now_ms), now_ms);
     const auto once = std::make_shared<Function<void(ErrorCode)>>(std::move(settle));
     const MonoTime give_up = loop_.now() + Duration::millis(parts_.settings->config.request_timeout_ms);
-    const Result<Partition::Appended> appended =
-        append_one(*partition, {std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { (*once)(error); },
-                          {give_up, Partition::AckWhen::committed}});
-    if (!appended)
-      (*once)(appended.code());
-    else if (!appended->waits)
-      (*once)(ErrorCode::NONE);
+    Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { (*once)(error); },
+                             {give_up, Partition::AckWhen::committed}};
+    AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), std::make_shared<MarkerAppend>(once), 0);
   }
 
   // A producer has one entry, with the partitions of all its markers: who asks keeps the last entry of each. One without partitions has none.

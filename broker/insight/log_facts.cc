@@ -12,7 +12,7 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
   std::shared_ptr<const SegmentList> segments;
   std::optional<TimestampPlan> newest;  // set only if the log has a single segment
   {
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     const Log& stored = *log->log;
     if (stored.log_start() == stored.log_end()) return std::nullopt;
     const LogConfig& config = *stored.config();
@@ -48,7 +48,7 @@ std::optional<CleaningFacts> cleaning_facts(const PartitionLogPtr& log, const Lo
   CleaningFacts facts;
   facts.partition = log->partition;
   {
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     if (!log->log->config()->cleanup_compact) return std::nullopt;
     facts.min_dirty_ratio = log->log->config()->min_cleanable_dirty_ratio;
   }
@@ -70,7 +70,7 @@ std::optional<CleaningFacts> cleaning_facts(const PartitionLogPtr& log, const Lo
 }
 
 std::optional<OpenTransaction> oldest_transaction(const PartitionLogPtr& log) {
-  MutexLock lock(*log->mutex);
+  StateLock lock(*log->mutex);
   const ProducerStates& producers = log->log->producers();
   const std::optional<Offset> first = producers.oldest_open_transaction();
   if (!first) return std::nullopt;

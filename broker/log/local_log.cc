@@ -17,7 +17,7 @@ constexpr const char* kSegmentSuffixes[] = {".log", ".index", ".timeindex", ".tx
 }  // namespace
 
 Status LocalLog::roll_at(Offset base, const ProducerStates& producers, WallTime now) {
-  auto file = open_segment(base);
+  auto file = files_.while_blocking([&] { return open_segment(base); });
   if (!file) return files_.refuse(file.error());
   if (active_.bytes() == 0) {
     // The active segment is empty, so a segment with the right base offset replaces it.
@@ -28,7 +28,8 @@ Status LocalLog::roll_at(Offset base, const ProducerStates& producers, WallTime 
     return start_segment(base, *std::move(file), now);
   }
   active_.finish_time_index();
-  if (auto status = active_.release_reserved(); !status) return files_.fail(status.error());
+  if (auto status = files_.while_blocking([&] { return active_.release_reserved(); }); !status)
+    return files_.fail(status.error());
   auto sealed = active_.segment()->with_same_file();
   sealed->set_sealed(active_.seal(base, now),
                      std::make_shared<const SegmentIndexes>(active_.indexes()));
@@ -40,17 +41,19 @@ Status LocalLog::roll_at(Offset base, const ProducerStates& producers, WallTime 
 }
 
 Result<std::shared_ptr<File>> LocalLog::open_segment(Offset base) {
-  return files_.place()->open_segments().open(
+  auto file = files_.place()->open_segments().open(
       files_.disk(), files_.path_of(segment_file_name(base, ".log")),
       guard_on("H64 c") ? Disk::Open::create_empty : Disk::Open::create);
+  if (!file || !guard_on("H64 d")) return file;
+  for (const char* suffix : {".index", ".timeindex", ".txnindex"})
+    if (auto status = files_.disk().remove(files_.path_of(segment_file_name(base, suffix)));
+        !status)
+      return status.error();
+  return file;
 }
 
 Status LocalLog::start_segment(Offset base, std::shared_ptr<File> file, WallTime now) {
   auto segment = std::make_shared<Segment>(files_.disk(), files_.place(), base);
-  for (const char* suffix : {".index", ".timeindex", ".txnindex"})
-    if (auto status = guard_on("H64 d") ? files_.disk().remove(segment->path(suffix)) : Status();
-        !status)
-      return files_.fail(status.error());
   segment->lazy_file()->adopt(std::move(file));
   segments_.push_back(segment);
   active_.reset(segment, segment->lazy_file(), 0, base, {});

@@ -59,7 +59,8 @@ class LocalLog {
   // Seals the active segment and starts a new one at `base`. The next flush makes the sealed
   // segment durable and writes a snapshot of `producers`.
   Status roll_at(Offset base, const ProducerStates& producers, WallTime now);
-  // Creates the file of a new segment. A file of that name that a crash left behind is emptied.
+  // Creates the file of a new segment. A file of that name that a crash left behind is emptied,
+  // and its indexes are removed.
   Result<std::shared_ptr<File>> open_segment(Offset base);
   // Adds an empty active segment with the file from open_segment().
   Status start_segment(Offset base, std::shared_ptr<File> file, WallTime now);

@@ -25,9 +25,14 @@ void Log::set_config(LogConfigPtr config) {
   producers_.set_limits({config_->producers_max, config_->producer_id_expiration_ms});
 }
 
+Status Log::refuse_append() const {
+  if (has_ended_appends_) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + files_.partition().str() + " is closed, because the broker stops"};
+  return files_.refuse_if_fenced();
+}
+
 Result<AppendResult> Log::add_as_leader(BatchToAppend& batch, LeaderEpoch leader_epoch, AppendOrigin origin, WallTime now, TransactionGuard guard,
                                         AppendRun& run) {
-  if (auto status = files_.refuse_if_fenced(); !status) return status.error();
+  if (auto status = refuse_append(); !status) return status.error();
   const BatchView view = batch.view();
   AppendResult result;
   result.log_start = log_start();
@@ -78,7 +83,7 @@ Result<bool> Log::make_room(const BatchView& batch, Offset base, Offset last, Wa
 }
 
 Result<AppendResult> Log::append_as_follower(Bytes batches, WallTime now) {
-  if (auto status = files_.refuse_if_fenced(); !status) return status.error();
+  if (auto status = refuse_append(); !status) return status.error();
   AppendResult result;
   result.log_start = log_start();
   Offset next = log_end();
@@ -130,7 +135,8 @@ Status Log::write(AppendRun& run, WallTime now) {
 
 Status Log::write_parts(std::span<const Bytes> parts, WallTime now) {
   if (!guard_on("H44")) note_batch(*BatchCursor(parts.front()).next(), {});
-  if (auto status = local_.active().file()->write_parts_at(parts, local_.active().bytes()); !status)
+  const auto write_to_file = [parts, &file = *local_.active().file(), at = local_.active().bytes()] { return file.write_parts_at(parts, at); };
+  if (auto status = files_.while_blocking(write_to_file); !status)
     return guard_on("H61 a") ? files_.refuse(status.error()) : status.error();
   // From here on nothing can fail: the end moves with the bytes, and producer state and epochs with it.
   local_.changes().on_active_changed();

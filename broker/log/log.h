@@ -102,6 +102,10 @@ class Log {
   void set_config(LogConfigPtr config);
   // Refuses further appends, because the partition is deleted or the directory has failed.
   void fence() { files_.fence(); }
+  // Refuses appends that are still queued when the broker stops. Unlike fence(), it allows the last flush.
+  void end_appends() { has_ended_appends_ = true; }
+  // The partition lock, whose readers the log admits while it waits for the disk.
+  void set_mutex(std::shared_ptr<PartitionMutex> mutex) { files_.set_mutex(std::move(mutex)); }
 
   // --- Append
   // `batch` was validated outside the lock (validate_append). Its offsets and its leader epoch are set in place, and its bytes are written unchanged.
@@ -137,6 +141,7 @@ class Log {
   friend class LogLoader;
 
   Log(Disk& disk, Opening opening);
+  Status refuse_append() const;
   // True if a new segment must begin before these batches are written.
   bool must_roll(const AppendRun::Extent& extent, WallTime now) const;
   // Begins a new segment if this one has no room for the run and the batch. Returns whether it did.
@@ -147,6 +152,7 @@ class Log {
 
   // Each part holds references to members above it.
   const uint64_t jitter_draw_;
+  bool has_ended_appends_ = false;
   LogConfigPtr config_;
   LogFiles files_;
   LocalLog local_{files_, config_};

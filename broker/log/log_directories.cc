@@ -174,7 +174,7 @@ std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
       if (const auto free = disk_.free_bytes(view.path); free.ok()) view.free_bytes = *free;
       if (const auto total = disk_.total_bytes(view.path); total.ok()) view.total_bytes = *total;
       for (const PartitionLogPtr& log : logs_.all_in(directory)) {
-        MutexLock lock(*log->mutex);
+        StateLock lock(*log->mutex);
         view.partitions.push_back(
             {log->partition, log->log->local().size_bytes(), log->log->log_end(), false});
       }

@@ -9,6 +9,7 @@
 #include "broker/disk/disk.h"
 #include "broker/log/directory_health.h"
 #include "broker/log/log_place.h"
+#include "broker/log/partition_mutex.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
@@ -41,6 +42,13 @@ class LogFiles {
   // True if the log is on another file system than its log directory.
   bool is_elsewhere() const { return is_elsewhere_; }
 
+  void set_mutex(std::shared_ptr<PartitionMutex> mutex) { mutex_ = std::move(mutex); }
+  // See PartitionMutex::while_blocking.
+  template <class Call>
+  auto while_blocking(Call call) {
+    return mutex_ ? mutex_->while_blocking(call) : call();
+  }
+
   bool fenced() const { return fenced_ || health_->offline(); }
   void fence() { fenced_ = true; }
   Status refuse_if_fenced() const;
@@ -57,6 +65,7 @@ class LogFiles {
   const DirectoryHealthPtr health_;
   const std::shared_ptr<LogPlace> place_;
   const bool is_elsewhere_;
+  std::shared_ptr<PartitionMutex> mutex_;  // nullptr until a PartitionLog owns the log
   bool fenced_ = false;
 };
 

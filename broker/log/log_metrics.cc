@@ -25,7 +25,7 @@ void collect_log_metrics(const LogTable& logs, MetricSink& sink) {
     of.labels =
         "," + label_text("", {{"topic", each->partition.topic},
                               {"partition", std::to_string(each->partition.partition.value)}});
-    MutexLock lock(*each->mutex);
+    StateLock lock(*each->mutex);
     const Log& log = *each->log;
     of.values = {static_cast<double>(log.local().size_bytes()),
                  static_cast<double>(log.log_start().value),

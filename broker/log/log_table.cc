@@ -479,6 +479,10 @@ Status LogTable::forget_in_checkpoints(LogDirectory& directory, const TopicParti
 
 bool LogTable::close_all_in(LogDirectory& directory) {
   const std::vector<PartitionLogPtr> logs = all_in(directory);
+  for (const PartitionLogPtr& each : logs) {
+    MutexLock lock(*each->mutex);
+    each->log->end_appends();
+  }
   // A flush in progress misses the latest changes, and a second one cannot start until it ends.
   for (const PartitionLogPtr& each : logs) await_flush(each);
   bool closed = run_flushes(

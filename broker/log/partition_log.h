@@ -17,9 +17,11 @@ class PartitionLog {
   explicit PartitionLog(std::shared_ptr<Log> opened)
       : partition(opened->files().partition()),
         log(std::move(opened)),
-        health_(log->files().health()) {}
+        health_(log->files().health()) {
+    log->set_mutex(mutex);
+  }
 
-  const std::shared_ptr<Mutex> mutex = std::make_shared<Mutex>();
+  const std::shared_ptr<PartitionMutex> mutex = std::make_shared<PartitionMutex>();
   const TopicPartition partition;
   // A future log may replace it, see replace_log(). An operation must finish on the same Log object
   // on which it started.
@@ -45,7 +47,20 @@ class PartitionLog {
   std::shared_ptr<Log> replace_log(std::shared_ptr<Log> by) REQUIRES(*mutex) {
     MutexLock lock(health_mutex_);
     health_ = by->files().health();
+    by->set_mutex(mutex);
     return std::exchange(log, std::move(by));
+  }
+
+  // Any thread. Returns the disk under which an append is given to Loop::run_disk_work. It stays
+  // the same until all queued appends have ended, so that they keep their order if the log moves.
+  const void* queue_append() EXCLUDES(health_mutex_) {
+    MutexLock lock(health_mutex_);
+    if (queued_appends_++ == 0) append_disk_ = health_.get();
+    return append_disk_;
+  }
+  void end_queued_appends(size_t count) EXCLUDES(health_mutex_) {
+    MutexLock lock(health_mutex_);
+    queued_appends_ -= count;
   }
 
   // Pool. Releases the lock until a flush ends or flushes_held is cleared. It may return early, so
@@ -58,6 +73,8 @@ class PartitionLog {
   std::condition_variable_any flush_event_;
   mutable Mutex health_mutex_;  // No other lock is taken under it.
   DirectoryHealthPtr health_ GUARDED_BY(health_mutex_);
+  size_t queued_appends_ GUARDED_BY(health_mutex_) = 0;
+  const void* append_disk_ GUARDED_BY(health_mutex_) = nullptr;
 };
 using PartitionLogPtr = std::shared_ptr<PartitionLog>;
 

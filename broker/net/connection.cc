@@ -32,6 +32,7 @@ Connection::Connection(Lane& lane, Accepted accepted)
     : lane_(lane),
       transport_(std::move(accepted.transport)),
       peer_(std::move(accepted.peer)),
+      call_context_(std::make_shared<CallContext>(CallContext{lane, peer_})),
       place_(std::move(accepted.place)),
       local_port_(accepted.local_port),
       names_(std::move(accepted.names)),
@@ -326,7 +327,7 @@ void Connection::finish_frame() {
   exchange->head = *head;
   exchange->connection = weak_from_this();
   exchange->loop = &lane_.loop;
-  exchange->peer = peer_;
+  exchange->context = call_context_;
   on_arrived(std::move(exchange), head->api_key == kProduceKey);
 }
 
@@ -380,7 +381,7 @@ void Connection::pump() {
   pumping_ = true;
   bool more = true;
   while (more) {
-    bool held_back = deliver();
+    bool held_back = hand_over_waiting();
     depart();
     send();
     more = consume_left_over() || (held_back && state_.serves_requests() && has_room());
@@ -402,29 +403,8 @@ void Connection::pump_later() {
 }
 
 // True if requests wait because there is no memory for their answers.
-bool Connection::deliver() {
-  while (true) {
-    const bool waits_for_memory = hand_over_waiting();
-    // Requests other than Produce begin only when the deferred work is finished.
-    if (!finish_deferred()) return waits_for_memory;
-  }
-}
-
-bool Connection::finish_deferred() {
-  const std::optional<RequestOrder::Place> since = std::exchange(deferred_since_, std::nullopt);
-  if (!since || !lane_.deferred || !lane_.deferred->finish()) return false;
-  // The deferred work counts as local time of the requests that it belongs to.
-  const MonoTime now = lane_.loop.now();
-  for (RequestOrder::Place place = std::max(*since, order_.first()); place < order_.first() + slots_.size(); ++place) {
-    const Slot& slot = slots_[place - order_.first()];
-    if (const auto exchange = slot.outcome ? nullptr : slot.handed_over.lock()) exchange->times.handled = now;
-  }
-  depart();
-  return true;
-}
-
 bool Connection::hand_over_waiting() {
-  while (state_.serves_requests() && !is_muted_) {
+  while (state_.serves_requests() && !is_muted_ && !has_closing_outcome_) {
     if (guard_on("H69 b") && !has_room()) return true;
     if (waits_for_admission() != nullptr) return false;
     std::optional<RequestOrder::Place> place = order_.next_delivery();
@@ -432,8 +412,6 @@ bool Connection::hand_over_waiting() {
     Slot& slot = slots_[*place - order_.first()];
     slot.handed_over = slot.exchange;
     hand_over(std::move(slot.exchange));
-    // The requests before one that closes the connection are answered at once, so that none after it begins.
-    if (slot.outcome && slot.outcome->kind == Outcome::Kind::close) (void)finish_deferred();
     depart();
   }
   return false;
@@ -449,11 +427,7 @@ void Connection::hand_over(std::shared_ptr<Exchange> exchange) {
     return finish(std::move(exchange), {Outcome::Kind::close, {}, "the peer left before its transactional request was begun"});
   CallPtr call = std::make_unique<ConnectionCall>(exchange);
   if (authentication_) authentication_->take(call, lane_.server.pool);
-  // The handler may defer work if more requests wait behind this one, or if the handler of an earlier one could.
-  if (!deferred_since_ && order_.waiting() > 0) deferred_since_ = exchange->place;
-  if (deferred_since_) exchange->deferred = &lane_.deferred;
   if (call) lane_.server.handler.on_call(std::move(call));
-  exchange->deferred = nullptr;
   if (exchange->times.handled == MonoTime()) exchange->times.handled = lane_.loop.now();
 }
 
@@ -499,6 +473,7 @@ void Connection::finish(std::shared_ptr<Exchange> exchange, Outcome outcome) {
     for (place = order_.first(); slots_[place - order_.first()].outcome;) ++place;
   exchange->times.answered = lane_.loop.now();
   if (pumping_) exchange->times.handled = exchange->times.answered;
+  if (outcome.kind == Outcome::Kind::close) has_closing_outcome_ = true;
   Slot& slot = slots_[place - order_.first()];
   slot.exchange = std::move(exchange);
   slot.outcome = std::move(outcome);

@@ -23,6 +23,13 @@
 
 namespace quokka {
 
+// What the calls of a connection need even after it has closed.
+struct CallContext {
+  Lane& lane;
+  std::shared_ptr<Peer> peer;
+  std::shared_ptr<FetchMemory> fetch_memory{};
+};
+
 // A request, from its arrival until the last byte of its answer is sent. Its Call and the connection share it.
 struct Exchange {
   FrameBuffer frame;
@@ -32,13 +39,12 @@ struct Exchange {
   RequestTimes times;
   bool follower = false;
   Duration throttle;                       // how long the connection is muted once this is answered
-  std::unique_ptr<DeferredWork>* deferred = nullptr;  // of the lane, while the handler is being called
   Function<void(Departure)> on_departure;  // tells a handler that still waits that the client has left
   std::string refused;                     // not empty: no handler gets it, and the connection closes for this reason when its turn comes
 
   std::weak_ptr<Connection> connection;  // locked on its loop only
   EventLoop* loop = nullptr;
-  std::shared_ptr<Peer> peer;
+  std::shared_ptr<CallContext> context;
 
   MutableBytes body() { return frame.bytes().subspan(head.body_at); }
   // Calls on_departure later, on the loop.
@@ -132,9 +138,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void pump();
   // Soon, so that answers which are ready at the same time leave together.
   void pump_later();
-  bool deliver();
   bool hand_over_waiting();
-  bool finish_deferred();
   void hand_over(std::shared_ptr<Exchange> exchange);
   void tell_parked(Departure departure);
   void finish(std::shared_ptr<Exchange> exchange, Outcome outcome);
@@ -152,6 +156,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Lane& lane_;
   const std::unique_ptr<Transport> transport_;
   const std::shared_ptr<Peer> peer_;
+  const std::shared_ptr<CallContext> call_context_;
   const ConnectionLimits::Place place_;
   const uint16_t local_port_;
   const std::shared_ptr<const PrincipalMapping> names_;
@@ -185,7 +190,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t request_bytes_ = 0;  // capacity of all frames that are held
   bool pumping_ = false;      // pump() is running
   bool pump_posted_ = false;
-  std::optional<RequestOrder::Place> deferred_since_;  // the first request whose handler could defer work that is not finished yet
+  bool has_closing_outcome_ = false;  // a request closes the connection once those before it are answered, so no later one may begin
 
   ResponseWriter writer_;
   bool writing_ = false;  // the next send waits for the socket, a file or its turn on the loop

@@ -18,7 +18,7 @@ class ConnectionCall final : public Call {
   int16_t version() const override { return exchange_->head.version; }
   std::string_view client_id() const override { return exchange_->head.client_id; }
   MutableBytes body() override { return exchange_->body(); }
-  Peer& peer() override { return *exchange_->peer; }
+  Peer& peer() override { return *exchange_->context->peer; }
   Loop& loop() override { return *exchange_->loop; }
   MonoTime arrived() const override { return exchange_->times.arrived; }
 
@@ -29,7 +29,12 @@ class ConnectionCall final : public Call {
   void answer_nothing() override { settle({Outcome::Kind::nothing, {}, {}}); }
   void close(std::string_view why) override { settle({Outcome::Kind::close, {}, std::string(why)}); }
 
-  std::unique_ptr<DeferredWork>* deferred() override { return exchange_->deferred; }
+  std::shared_ptr<AppendQueue>& append_queue() override { return exchange_->context->lane.append_queue; }
+  std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->context->fetch_memory; }
+  void on_work_done(Duration took) override {
+    exchange_->times.handled = exchange_->loop->now();
+    Call::on_work_done(took);
+  }
   void hold_next() override;
   void allow_next() override;
   void on_departure(Function<void(Departure)> told) override;

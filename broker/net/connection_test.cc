@@ -353,44 +353,17 @@ TEST(Connection, H69AnswersLeaveInOrderHoweverTheyComplete) {
   }
 }
 
-// Keeps the calls that arrive together, and then answers each of them with the number of calls.
-class AnswersTogether final : public DeferredWork {
- public:
-  bool finish() override {
-    const std::string text = std::to_string(calls.size());
-    for (CallPtr& call : std::exchange(calls, {})) call->answer(text_response(text));
-    return text != "0";
-  }
-  std::vector<CallPtr> calls;
-};
-
-void answer_together(CallPtr call) {
-  std::unique_ptr<DeferredWork>* const deferred = call->deferred();
-  if (body_text(*call) == "refused") return call->close("refused");
-  if (call->api_key() != 0 || deferred == nullptr) return call->answer(text_response("alone"));
-  if (!*deferred) *deferred = std::make_unique<AnswersTogether>();
-  static_cast<AnswersTogether&>(**deferred).calls.push_back(std::move(call));
-}
-
 TEST(Connection, NothingBeginsBehindARequestThatClosesTheConnection) {
-  TestServer server({}, answer_together);
+  TestServer server({}, [](CallPtr call) {
+    if (body_text(*call) == "refused") return call->close("refused");
+    Loop& loop = call->loop();
+    loop.post([later = std::move(call)] { later->answer(text_response("1")); });
+  });
   RawClient client(server.port);
   client.send(request(0, 3, 1, "a") + request(0, 3, 2, "refused") + request(0, 3, 3, "c"));
   EXPECT_EQ(client.receive_frame().value_or("    closed").substr(4), "1");
   EXPECT_TRUE(client.is_closed_by_peer());
   EXPECT_EQ(server.handler.delivered, 2);
-}
-
-TEST(Connection, WorkIsDeferredUntilAllThatArrivedTogetherIsHandedOver) {
-  TestServer server({}, answer_together);
-  RawClient client(server.port);
-  const auto text = [&] { return client.receive_frame().value_or("    closed").substr(4); };
-  for (int round = 0; round < 3; ++round) {
-    client.send(request(0, 3, 1, "a"));
-    EXPECT_EQ(text(), "alone") << "nothing comes behind it";
-    client.send(request(0, 3, 2, "b") + request(0, 3, 3, "c") + request(3, 4, 4, "m"));
-    for (const char* expected : {"2", "2", "alone"}) EXPECT_EQ(text(), expected);
-  }
 }
 
 TEST(Connection, AProduceMayHoldTheNextUntilItHasAppended) {

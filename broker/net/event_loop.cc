@@ -1,6 +1,5 @@
 #include "broker/net/event_loop.h"
 
-#include <pthread.h>
 #include <sys/random.h>
 
 #include <algorithm>
@@ -10,12 +9,11 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <map>
-#include <thread>
-#include <unordered_map>
 
+#include "broker/net/loop_threads.h"
 #include "broker/net/machine_share.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/timer_queue.h"
 
 namespace quokka {
 namespace {
@@ -27,84 +25,79 @@ MonoTime steady_now() {
   return {std::chrono::duration_cast<std::chrono::microseconds>(since).count()};
 }
 
-void name_thread(const std::string& name) { pthread_setname_np(pthread_self(), name.substr(0, 15).c_str()); }
+// A turn takes in further network events for at most this long before it runs tasks and disk work.
+constexpr Duration kPollingMax = Duration::micros(100);
+// A task that ends a request posts another that sends the response. Both run in the same turn.
+constexpr int kTaskRoundsMax = 3;
 
 }  // namespace
 
 struct EventLoop::Core {
-  explicit Core(std::string loop_name) : name(std::move(loop_name)) {}
+  explicit Core(std::string name) : threads(std::move(name), [this] { run(); }) {}
 
+  // Tasks and disk work run outside of Asio, so that another thread can take over in between.
   void run() {
-    thread_id.store(std::this_thread::get_id(), std::memory_order_release);
-    name_thread(name);
-    io.run();
+    while (!stopped) {
+      if (begin_waiting()) io.run_one();
+      const MonoTime until = steady_now() + kPollingMax;
+      while (io.poll_one() > 0 && steady_now() < until) {
+      }
+      run_posted();
+      if (!threads.perform()) return;
+      for (int round = 1; round < kTaskRoundsMax && run_posted(); ++round) {
+      }
+    }
   }
 
-  void run_posted() {
+  // False if there is something to do already.
+  bool begin_waiting() {
+    if (threads.has_work()) return false;
+    MutexLock lock(mutex);
+    is_waiting = posted.empty();
+    return is_waiting;
+  }
+
+  // False if there was no task.
+  bool run_posted() {
     {
       MutexLock lock(mutex);
+      is_waiting = false;
       running.swap(posted);
     }
+    if (running.empty()) return false;
     for (Task& task : running) {
-      if (io.stopped()) break;
+      if (stopped) break;
       Task current = std::move(task);
       current();
     }
     running.clear();
+    return true;
   }
 
   void arm() {
-    if (timers.empty()) return;
-    MonoTime first = timers.begin()->first.when;
-    if (first >= armed_for) return;
-    armed_for = first;
-    timer.expires_at(std::chrono::steady_clock::time_point(std::chrono::microseconds(first.us)));
+    const std::optional<MonoTime> first = timers.take_earlier_alarm();
+    if (!first) return;
+    timer.expires_at(std::chrono::steady_clock::time_point(std::chrono::microseconds(first->us)));
     timer.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
-      armed_for = kNotArmed;
-      run_due();
+      timers.run_due(steady_now(), [this] { return !stopped; });
       arm();
     });
   }
 
-  void run_due() {
-    MonoTime now = steady_now();
-    // Timers set by the tasks that run here wait for the next turn, even if they are due: a task that re-arms itself must not starve sockets.
-    uint64_t set_before = next_timer;
-    while (!timers.empty() && timers.begin()->first.when <= now && !io.stopped()) {
-      auto first = timers.begin();
-      if (first->first.id >= set_before) return;
-      Task task = std::move(first->second);
-      due_at.erase(first->first.id);
-      timers.erase(first);
-      task();
-    }
-  }
-
-  struct Key {
-    MonoTime when;
-    TimerId id;
-    auto operator<=>(const Key&) const = default;
-  };
-  static constexpr MonoTime kNotArmed{INT64_MAX};
-
-  const std::string name;
-  std::atomic<std::thread::id> thread_id{};
   asio::io_context io{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{io.get_executor()};
-  std::thread thread;
+  LoopThreads threads;
 
   Mutex mutex;
   std::vector<Task> posted GUARDED_BY(mutex);
-  bool stopped GUARDED_BY(mutex) = false;
+  bool is_waiting GUARDED_BY(mutex) = false;  // a post from another thread must wake Asio
+  std::atomic<bool> stopped{false};           // set under the mutex
 
   // The loop's own thread.
   std::vector<Task> running;
   asio::steady_timer timer{io};
-  MonoTime armed_for = kNotArmed;
-  std::map<Key, Task> timers;
-  std::unordered_map<TimerId, MonoTime> due_at;
-  uint64_t next_timer = 1;
+  TimerQueue timers;
 };
 
 EventLoop::EventLoop(std::string name) : core_(std::make_unique<Core>(std::move(name))) {}
@@ -114,9 +107,7 @@ EventLoop::~EventLoop() {
   discard();
 }
 
-void EventLoop::start() {
-  core_->thread = std::thread([core = core_.get()] { core->run(); });
-}
+void EventLoop::start() { core_->threads.start(); }
 
 void EventLoop::stop() {
   {
@@ -124,7 +115,7 @@ void EventLoop::stop() {
     core_->stopped = true;
   }
   core_->io.stop();
-  if (core_->thread.joinable()) core_->thread.join();
+  core_->threads.stop();
 }
 
 void EventLoop::discard() {
@@ -136,24 +127,25 @@ void EventLoop::discard() {
   }
   posted.clear();
   core_->running.clear();
-  auto timers = std::move(core_->timers);
+  core_->threads.discard();
   core_->timers.clear();
-  core_->due_at.clear();
 }
 
 void EventLoop::post(Task task) {
-  bool first = false;
+  bool must_wake = false;
   {
     MutexLock lock(core_->mutex);
     if (!core_->stopped) {
-      first = core_->posted.empty();
+      must_wake = std::exchange(core_->is_waiting, false);
       core_->posted.push_back(std::move(task));
     }
   }
-  if (first) asio::post(core_->io, [core = core_.get()] { core->run_posted(); });
+  if (must_wake && !in_loop()) asio::post(core_->io, [] {});
 }
 
-bool EventLoop::in_loop() const { return core_->thread_id.load(std::memory_order_acquire) == std::this_thread::get_id(); }
+void EventLoop::run_disk_work(const void* disk, Task work) { core_->threads.add(disk, std::move(work)); }
+
+bool EventLoop::in_loop() const { return core_->threads.is_loop_thread(); }
 
 MonoTime EventLoop::now() const { return steady_now(); }
 
@@ -163,19 +155,12 @@ WallTime EventLoop::wall_now() const {
 }
 
 Loop::TimerId EventLoop::call_at(MonoTime when, Task task) {
-  TimerId id = core_->next_timer++;
-  core_->timers.emplace(Core::Key{when, id}, std::move(task));
-  core_->due_at.emplace(id, when);
+  const TimerId id = core_->timers.add(when, std::move(task));
   core_->arm();
   return id;
 }
 
-void EventLoop::cancel(TimerId timer) {
-  auto at = core_->due_at.find(timer);
-  if (at == core_->due_at.end()) return;
-  auto held = core_->timers.extract(Core::Key{at->second, timer});
-  core_->due_at.erase(at);
-}
+void EventLoop::cancel(TimerId timer) { core_->timers.cancel(timer); }
 
 boost::asio::io_context& EventLoop::io_context() { return core_->io; }
 

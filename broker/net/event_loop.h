@@ -16,7 +16,7 @@ class io_context;
 
 namespace quokka {
 
-// One io_context run by one thread. Posts are batched: a burst from another thread wakes the loop once. Timers are a heap over one timer
+// One io_context run by one thread at a time (LoopThreads). Posts are batched: a burst from another thread wakes the loop once. Timers are a heap over one timer
 // of the kernel, so that ten thousand of them cost memory only.
 class EventLoop final : public Loop {
  public:
@@ -34,6 +34,7 @@ class EventLoop final : public Loop {
   void discard();
 
   void post(Task task) override;
+  void run_disk_work(const void* disk, Task work) override;
   bool in_loop() const override;
   MonoTime now() const override;
   WallTime wall_now() const override;

@@ -70,7 +70,7 @@ class Lane {
   std::atomic<size_t> responses_waiting{0};  // not sent completely
   // All connections read into this buffer first, so that an idle connection needs none of its own.
   std::unique_ptr<uint8_t[]> scratch;
-  std::unique_ptr<DeferredWork> deferred;  // what handlers defer while a connection hands requests over
+  std::shared_ptr<AppendQueue> append_queue;  // see Call::append_queue
   bool draining = false;
   const ServedKeys* admitted = nullptr;  // requests of other APIs wait; nullptr: all are admitted
 

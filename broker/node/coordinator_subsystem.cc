@@ -79,9 +79,14 @@ TransactionVerifier::Settings verifier_settings(const NodeContext& context) {
   return settings;
 }
 
-std::vector<Loop*> shard_loops(const NodeContext& context) {
+// Adds the loops for the shards of one coordinator to `all`. With the default number of partitions
+// each shard has a loop of its own, so a blocked write delays no other shard.
+std::vector<Loop*> add_shard_loops(const NodeContext& context, std::deque<ShardLoop>& all) {
+  constexpr size_t kDefaultPartitions = 50;
+  const auto& event_loops = context.ports().loops;
   std::vector<Loop*> loops;
-  for (const LoopWithStreams& each : context.ports().loops) loops.push_back(&each.loop);
+  for (size_t i = 0; i < std::max(kDefaultPartitions, event_loops.size()); ++i)
+    loops.push_back(&all.emplace_back(event_loops[i % event_loops.size()].loop));
   return loops;
 }
 
@@ -110,11 +115,11 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
       group_topic_(kGroupMetadataTopic, context.view(), assignment_reader(context)),
       transaction_topic_(kTransactionStateTopic, context.view(), assignment_reader(context)),
       groups_(group_settings(context.config()),
-              {shard_loops(context), context.pool(), journal_logs_, context.view(), group_topic_,
-               context.ports().random,
+              {add_shard_loops(context, shard_loops_), context.pool(), journal_logs_,
+               context.view(), group_topic_, context.ports().random,
                topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop())}),
       marker_sender_(context.loop(), context.streams(), context.view(), marker_settings(context)),
-      transactions_(transaction_settings(context.config()), {shard_loops(context),
+      transactions_(transaction_settings(context.config()), {add_shard_loops(context, shard_loops_),
                                                              context.pool(),
                                                              journal_logs_,
                                                              transaction_topic_,

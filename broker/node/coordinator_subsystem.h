@@ -1,8 +1,11 @@
 // The subsystem that coordinates groups and transactions.
 #pragma once
 
+#include <deque>
+
 #include "broker/group/group_coordinator.h"
 #include "broker/journal/partition_journal_log.h"
+#include "broker/journal/shard_loop.h"
 #include "broker/node/coordinator_metrics.h"
 #include "broker/node/group_metrics.h"
 #include "broker/subsystem/node_context.h"
@@ -38,6 +41,7 @@ class CoordinatorSubsystem final : public Subsystem {
   PartitionJournalLogs journal_logs_;
   CoordinatorTopic group_topic_;
   CoordinatorTopic transaction_topic_;
+  std::deque<ShardLoop> shard_loops_;
   GroupCoordinator groups_;
   MarkerSender marker_sender_;
   TransactionCoordinator transactions_;

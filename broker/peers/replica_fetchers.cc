@@ -25,6 +25,7 @@ constexpr Duration kRegistrationPause = Duration::millis(100);
 // The leader reports a new high watermark only with its next response. If no more records follow, this bounds how long a follower that becomes the
 // leader may lack it: below min.insync.replicas it could not advance the high watermark itself, and would hide acknowledged records.
 constexpr Duration kWaitAfterRecordsMax = Duration::millis(20);
+constexpr Duration kDiskPatience = Duration::millis(100);
 constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is looked at, since retention may have moved the start of its log
 
 }  // namespace
@@ -54,7 +55,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
     followed.resting_until = {};
     followed.retry = {};
     followed.begun = false;
-    followed.truncating = false;
+    followed.truncating = followed.appending = followed.syncing = false;
     followed.caught_up = false;
     followed.answered = false;
     settled_for_ = 0;
@@ -91,12 +92,22 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
     bool was_around_the_end = false;  // the same
     bool begun = false;       // a first fetch was sent
     bool truncating = false;  // on the pool
+    bool appending = false;   // as disk work, or left out until its disk is free
+    bool syncing = false;     // its end is on its way to the device: the next fetch would acknowledge it
     bool in_session = false;
     bool caught_up = false;   // with the leader's high watermark, by the last answer that brought something
     bool answered = false;
     FetchFrom sent;  // as the session has it
   };
   using Response = FetchResponse::FetchableTopicResponse::PartitionData;
+  struct Append {
+    PartitionPtr partition;
+    uint64_t turn;
+    LeaderEpoch sent_under;
+    const Response* data;
+    Status status;
+  };
+  using AppendsByDisk = std::vector<std::pair<const void*, std::vector<Append>>>;
 
   void wake() {
     if (!in_flight_ && !waking_) {
@@ -137,13 +148,19 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   void change_all_when_due(MonoTime now);
   std::optional<FetchFrom> fetch_from(const TopicPartition& name, Followed& followed, MonoTime now);
   void on_fetched(Result<Answer<FetchResponse>> answer);
-  void on_partition(const TopicPartition& name, Followed& followed, const Response& data);
+  void on_partition(const TopicPartition& name, Followed& followed, const Response& data, AppendsByDisk& appends);
+  void append(const std::shared_ptr<const Answer<FetchResponse>>& answer, const void* disk, std::vector<Append> appends);
+  void on_disk_appended(const void* disk, const std::vector<Append>& appends);
+  void on_appended(const TopicPartition& name, Followed& followed, const Response& data, const Status& status);
+  uint64_t await_disk();  // returns the argument for on_disk_done
+  void on_disk_done(uint64_t round);
+  bool waits_for_disk();
   void rest(Followed& followed, Duration duration) {
     followed.resting_until = loop_.now() + duration;
     wake_at(followed.resting_until);
   }
   void rest(Followed& followed) { rest(followed, settings_.backoff); }
-  bool await_sync(const PartitionPtr& partition);  // false: there is nothing to wait for
+  bool await_sync(Followed& followed);  // false: there is nothing to wait for
   template <class Truncation>
   void truncate(const TopicPartition& name, Followed& followed, Truncation truncation);
   void ask_bounds(const TopicPartition& name, uint64_t turn, LeaderEpoch epoch);
@@ -170,7 +187,13 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   std::unordered_map<TopicId, std::string> topic_names_;
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
-  size_t syncing_ = 0;  // partitions whose end is on its way to the device: the next fetch would acknowledge it
+  // Appends and syncs that the next fetch waits for, and those for which it has given up waiting. Giving up begins a new round.
+  size_t awaited_ = 0, overdue_ = 0;
+  uint64_t round_ = 0;
+  MonoTime awaited_until_;
+  bool has_disk_timer_ = false;
+  // The disks that are appending a response, each with the partitions (and their turns) that were left out of later ones.
+  std::map<const void*, std::vector<std::pair<TopicPartition, uint64_t>>> blocked_disks_;
   bool in_flight_ = false;
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
@@ -194,7 +217,7 @@ void ReplicaFetchers::Fetcher::pass_on_partitions() {
   bool all = true;
   for (auto at = partitions_.begin(); at != partitions_.end();) {
     auto& [name, followed] = *at;
-    const bool is_busy = guard_on("H7 e") && followed.truncating;
+    const bool is_busy = (guard_on("H7 e") && followed.truncating) || followed.appending || followed.syncing;
     if (is_busy) all = false;
     const FetcherPtr next = is_busy ? nullptr : fetchers_.successor(name, followed.turn, key_, by_id_);
     if (!next) {
@@ -228,10 +251,10 @@ void ReplicaFetchers::Fetcher::change_all_when_due(MonoTime now) {
 
 // nullopt: the partition is not fetched now.
 std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartition& name, Followed& followed, MonoTime now) {
-  if (followed.truncating || followed.resting_until > now) return std::nullopt;
+  if (followed.truncating || followed.appending || followed.resting_until > now) return std::nullopt;
   std::optional<FetchFrom> from = followed.partition->follower().fetch_from();
   // If the partition was synced between these two calls, nothing else would wake this fetcher.
-  if (!from && !await_sync(followed.partition)) from = followed.partition->follower().fetch_from();
+  if (!from && !await_sync(followed)) from = followed.partition->follower().fetch_from();
   if (!from) return std::nullopt;
   if (from->has_no_epochs && !followed.begun) {
     followed.sent = *from;
@@ -310,7 +333,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
 }
 
 void ReplicaFetchers::Fetcher::fetch() {
-  if (in_flight_ || syncing_ > 0) return;
+  if (in_flight_ || waits_for_disk()) return;
   pass_on_partitions();
   if (partitions_.empty()) {
     end_session();
@@ -344,7 +367,8 @@ void ReplicaFetchers::Fetcher::fetch() {
   } else {
     request.replica_id = settings_.self;
   }
-  request.max_wait_ms = static_cast<int32_t>((reports_progress_ ? std::min(settings_.wait_max, kWaitAfterRecordsMax) : settings_.wait_max).to_millis());
+  const bool is_urgent = reports_progress_ || awaited_ + overdue_ > 0;
+  request.max_wait_ms = static_cast<int32_t>((is_urgent ? std::min(settings_.wait_max, kWaitAfterRecordsMax) : settings_.wait_max).to_millis());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
   request.session_id = session_id_;
@@ -386,7 +410,8 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
     MutexLock lock(rate_mutex_);
     responses_.record(1, now);
   }
-  const FetchResponse& response = answer->message;
+  const auto kept = std::make_shared<const Answer<FetchResponse>>(*std::move(answer));
+  const FetchResponse& response = kept->message;
   if (session_epoch_ == 0) {
     session_id_ = response.session_id;
     session_epoch_ = session_id_ == 0 ? 0 : 1;
@@ -394,18 +419,21 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
   } else {
     session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
   }
+  AppendsByDisk appends;
   for (const auto& topic : response.responses) {
     for (const Response& data : topic.partitions) {
       const TopicPartition* name = name_of(topic, data.partition_index);
       if (name == nullptr) continue;
       changed_.insert(*name);
-      on_partition(*name, partitions_.at(*name), data);
+      on_partition(*name, partitions_.at(*name), data, appends);
     }
   }
+  for (auto& [disk, of_disk] : appends) append(kept, disk, std::move(of_disk));
   wake();
 }
 
-void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data) {
+void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data, AppendsByDisk& appends) {
+  if (followed.appending) return;
   const LeaderEpoch sent_under = followed.sent.leader_epoch;
   const auto now_from = followed.partition->follower().fetch_from();
   if (!now_from) return;
@@ -452,32 +480,110 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
                       return partition.append_around_the_end(epoch, copy, high_watermark, log_start);
                     });
   }
-  const Status status = followed.partition->follower().append_fetched(sent_under, records, data.high_watermark, data.log_start_offset);
+  if (records.empty())
+    return on_appended(name, followed, data, followed.partition->follower().append_fetched(sent_under, {}, data.high_watermark, data.log_start_offset));
+  followed.appending = true;
+  const void* const disk = followed.partition->log()->queue_append();
+  auto of_disk = std::ranges::find(appends, disk, &AppendsByDisk::value_type::first);
+  if (of_disk == appends.end()) of_disk = appends.insert(of_disk, {disk, {}});
+  of_disk->second.push_back({followed.partition, followed.turn, sent_under, &data, {}});
+}
+
+void ReplicaFetchers::Fetcher::append(const std::shared_ptr<const Answer<FetchResponse>>& answer, const void* disk, std::vector<Append> appends) {
+  if (const auto blocked = blocked_disks_.find(disk); blocked != blocked_disks_.end()) {
+    // Their records are fetched again later, so that a blocked disk holds on to only one response.
+    for (const Append& each : appends) {
+      each.partition->log()->end_queued_appends(1);
+      blocked->second.emplace_back(each.partition->name(), each.turn);
+    }
+    return;
+  }
+  blocked_disks_.try_emplace(disk);
+  loop_.run_disk_work(disk, [weak = weak_from_this(), &loop = loop_, answer, disk, appends = std::move(appends), round = await_disk()]() mutable {
+    for (Append& each : appends) {
+      each.status = each.partition->follower().append_fetched(each.sent_under, *each.data->records.bytes, each.data->high_watermark,
+                                                              each.data->log_start_offset);
+      each.partition->log()->end_queued_appends(1);
+    }
+    loop.post([weak, answer = std::move(answer), disk, appends = std::move(appends), round] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->on_disk_appended(disk, appends);
+      self->on_disk_done(round);
+    });
+  });
+}
+
+void ReplicaFetchers::Fetcher::on_disk_appended(const void* disk, const std::vector<Append>& appends) {
+  for (const Append& each : appends) {
+    Followed* followed = still_followed(each.partition->name(), each.turn);
+    if (followed == nullptr) continue;
+    followed->appending = false;
+    on_appended(each.partition->name(), *followed, *each.data, each.status);
+  }
+  const auto left_out = blocked_disks_.extract(disk);
+  for (const auto& [name, turn] : left_out.mapped())
+    if (Followed* followed = still_followed(name, turn)) followed->appending = false;
+}
+
+void ReplicaFetchers::Fetcher::on_appended(const TopicPartition& name, Followed& followed, const Response& data, const Status& status) {
+  const size_t bytes = data.records.size();
   if (!status && status.code() != ErrorCode::FENCED_LEADER_EPOCH) {
     log_error_every(Duration::seconds(10), "Error while processing fetched data: records from broker {} for {} cannot be appended: {}", source_, name,
                     status.error().message);
     rest(followed);
   }
-  if (status && (!records.empty() || !followed.answered)) {
+  if (status && (bytes > 0 || !followed.answered)) {
     followed.answered = true;
     followed.caught_up = followed.partition->follower().log_end() >= data.high_watermark;
-    fetchers_.bytes_in_.mark(records.size());
-    ports_.throttle.record(name.topic, name.partition, records.size(), loop_.now());
+    fetchers_.bytes_in_.mark(bytes);
+    ports_.throttle.record(name.topic, name.partition, bytes, loop_.now());
   }
-  await_sync(followed.partition);
+  await_sync(followed);
 }
 
-bool ReplicaFetchers::Fetcher::await_sync(const PartitionPtr& partition) {
-  const bool waits = partition->follower().await_sync([weak = weak_from_this(), &loop = loop_](ErrorCode) {
-    loop.post([weak] {
+bool ReplicaFetchers::Fetcher::await_sync(Followed& followed) {
+  if (followed.syncing) return true;
+  const PartitionPtr& partition = followed.partition;
+  followed.syncing = partition->follower().await_sync([weak = weak_from_this(), &loop = loop_, name = partition->name(), turn = followed.turn, round = round_](ErrorCode) {
+    loop.post([weak, name, turn, round] {
       const auto self = weak.lock();
       if (!self) return;
-      --self->syncing_;
-      self->wake();
+      if (Followed* still = self->still_followed(name, turn)) still->syncing = false;
+      self->on_disk_done(round);
     });
   });
-  if (waits) ++syncing_;
-  return waits;
+  if (followed.syncing) await_disk();
+  return followed.syncing;
+}
+
+uint64_t ReplicaFetchers::Fetcher::await_disk() {
+  if (awaited_++ == 0) awaited_until_ = loop_.now() + kDiskPatience;
+  return round_;
+}
+
+void ReplicaFetchers::Fetcher::on_disk_done(uint64_t round) {
+  --(round == round_ ? awaited_ : overdue_);
+  wake();
+}
+
+// The next fetch acknowledges what is appended, and synced if the topic is durable, so it waits for that. If a disk takes too long, the partitions
+// of the other disks go on without it.
+bool ReplicaFetchers::Fetcher::waits_for_disk() {
+  if (awaited_ == 0) return false;
+  if (loop_.now() < awaited_until_) {
+    if (std::exchange(has_disk_timer_, true)) return true;
+    loop_.call_at(awaited_until_, [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->has_disk_timer_ = false;
+      if (self->awaited_ > 0) self->wake();
+    });
+    return true;
+  }
+  overdue_ += std::exchange(awaited_, 0);
+  ++round_;
+  return false;
 }
 
 template <class Truncation>

@@ -5,6 +5,7 @@
 #include <random>
 #include <set>
 
+#include "broker/disk/testing/holding_loop.h"
 #include "broker/peers/testing/scripted_leader.h"
 #include "broker/replica/testing/partition_for_test.h"
 #include "protocol/base/testing/log_capture.h"
@@ -49,7 +50,7 @@ class ReplicaFetchersTest : public ::testing::Test {
     settings.versions = versions;
     settings.link.listener = "PLAINTEXT";
     settings.backoff = kBackoff;
-    fetchers_ = std::make_unique<ReplicaFetchers>(settings, ReplicaFetchers::Ports{{{broker_.loop, leader_}}, broker_.pool, view_, broker_epoch_, throttle_,
+    fetchers_ = std::make_unique<ReplicaFetchers>(settings, ReplicaFetchers::Ports{{{fetcher_loop_, leader_}}, broker_.pool, view_, broker_epoch_, throttle_,
                                                                                    broker_.metrics});
   }
 
@@ -139,7 +140,8 @@ class ReplicaFetchersTest : public ::testing::Test {
     broker_.run();
   }
 
-  testing::ReplicasOnMemory broker_;
+  testing::ReplicasOnMemory broker_{{}, {"/data", "/second"}};
+  HoldingLoop fetcher_loop_{broker_.loop};
   testing::ScriptedLeader leader_{broker_.loop};
   ViewHolder view_;
   std::atomic<int64_t> broker_epoch_{55};
@@ -148,6 +150,31 @@ class ReplicaFetchersTest : public ::testing::Test {
   ReplicationThrottle throttle_{{ReplicaSide::follower, kOne, 2, Duration::seconds(1)}, topic_configs_};
   std::unique_ptr<ReplicaFetchers> fetchers_;
 };
+
+TEST_F(ReplicaFetchersTest, PartitionsOfOtherDisksGoOnWhileOneDiskBlocks) {
+  follow(3, {0, 1, 2});
+  const DirectoryHealthPtr blocked = broker_.partition(0)->log()->health();
+  ASSERT_EQ(broker_.partition(2)->log()->health(), blocked);
+  (void)expect();
+  fetcher_loop_.block(blocked.get());
+  answer({{.index = 0, .records = leader_batches(0, 1, 3)}, {.index = 1, .records = leader_batches(0, 1, 3)}});
+  advance(Duration::millis(100));
+  const FetchRequest without = expect();
+  EXPECT_EQ(wished(without), std::vector<int32_t>{1});
+  EXPECT_EQ(forgotten(without), std::vector<int32_t>{0});
+
+  answer({{.index = 1, .records = leader_batches(1, 1, 3)}, {.index = 2, .records = leader_batches(0, 1, 3)}});
+  EXPECT_EQ(forgotten(expect()), std::vector<int32_t>{2}) << "it does not wait for the blocked disk again";
+  EXPECT_EQ(fetcher_loop_.held(), 1u) << "the records of partition 2 are not kept";
+
+  fetcher_loop_.unblock();
+  broker_.run();
+  answer({});
+  const FetchRequest again = expect();
+  ASSERT_EQ(wished(again), (std::vector<int32_t>{0, 2}));
+  EXPECT_EQ(again.topics[0].partitions[0].fetch_offset, Offset(1));
+  EXPECT_EQ(again.topics[0].partitions[1].fetch_offset, Offset(0));
+}
 
 TEST_F(ReplicaFetchersTest, ASessionNamesPartitionsOnceAndThenWhatChanged) {
   follow(3, {0, 1});

@@ -104,21 +104,21 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
 }
 
 void Partition::confirm_role(BrokerEpoch registration) {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (surroundings_.lost_registrations.contains(registration)) return;  // the request comes late
   role_registration_ = registration;
   is_confirmed_ = true;
 }
 
 void Partition::on_registration_lost() {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (!guard_on("H33 k") || role_registration_.value < 0 || surroundings_.lost_registrations.contains(role_registration_)) is_confirmed_ = false;
 }
 
 void Partition::stop(ErrorCode for_waiters) {
   Afterwards after;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     leading_.reset();
     following_.reset();
     leader_id_ = BrokerId();
@@ -128,7 +128,7 @@ void Partition::stop(ErrorCode for_waiters) {
 }
 
 LeaderEpoch Partition::leader_epoch() const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   return leader_epoch_;
 }
 
@@ -139,7 +139,7 @@ Leader::Settings Partition::leader_settings(const LogConfig& config) const {
 void Partition::set_config(LogConfigPtr config) {
   Afterwards after;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     log_->log->set_config(config);
     if (leading_) collect(leading_->on_settings(leader_settings(*config), surroundings_.clock.now()), after);
     want_flush(after);
@@ -150,7 +150,7 @@ void Partition::set_config(LogConfigPtr config) {
 void Partition::on_live_brokers(const std::vector<BrokerId>& live) {
   Afterwards after;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     if (!leading_) return;
     if (guard_on("H19 b")) collect(leading_->on_live_brokers(live, surroundings_.clock.now()), after);
   }
@@ -158,14 +158,14 @@ void Partition::on_live_brokers(const std::vector<BrokerId>& live) {
 }
 
 LogConfigPtr Partition::config() const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   return log_->log->config();
 }
 
 // --- Produce
 
 Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch) {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
   if (const Status status = check_appendable(guard_on("H18 b") && acks == -1); !status) {
     remember_refusal(batch, status.code());
@@ -182,6 +182,11 @@ Status Partition::check_appendable(bool for_all) const {
   if (!for_all || leading_->has_enough_replicas()) return {};
   return Error{ErrorCode::NOT_ENOUGH_REPLICAS, "the in-sync replicas of " + name_.str() + " are fewer than min.insync.replicas " +
                                                    std::to_string(log_->log->config()->min_insync_replicas)};
+}
+
+void Partition::note_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) {
+  StateLock lock(*log_->mutex);
+  remember_refusal(batch, error);
 }
 
 void Partition::remember_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) {
@@ -215,6 +220,12 @@ void Partition::append_together(std::span<Append* const> appends) {
       const ErrorCode code = appends.size() > 1 ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : written.code();
       for (Append* const each : appends)
         if (each->result && each->result->result.last_offset >= log.log_end()) each->result = Error{code, written.error().message};
+    }
+    if (!leading_) {
+      // stop() does not wait for a write. These batches end like those that it found parked.
+      for (Append* const each : appends)
+        if (each->result) each->result = not_leader(name_);
+      return;
     }
     if (log.log_end() > end_before) {
       collect(leading_->on_appended(log.log_end(), surroundings_.clock.now()), after);
@@ -254,13 +265,13 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
 }
 
 Result<std::optional<TransactionGuard>> Partition::begin_verification(const ProducerBatch& batch) {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (!leading_) return not_leader(name_);
   return log_->log->begin_verification(batch, surroundings_.clock.wall_now());
 }
 
 Result<std::vector<ProducerEntry>> Partition::producers() const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (!leading_ && !following_) return not_leader(name_);
   return log_->log->producers().entries();
 }
@@ -293,7 +304,7 @@ Result<Partition::ReadAnswer> Partition::read(const Read& read) {
   Afterwards after;
   ReadAnswer answer;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
     if (const ErrorCode error = check_readable(read.current_leader_epoch, read.leader_only); error != ErrorCode::NONE)
       return Error{error, name_.str()};
@@ -329,12 +340,12 @@ Result<Partition::ReadAnswer> Partition::read(const Read& read) {
 }
 
 std::vector<Leader::Holder> Partition::holders(Offset offset) const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   return leading_ ? leading_->holders(offset) : std::vector<Leader::Holder>();
 }
 
 bool Partition::park(const FetchWaiterPtr& waiter, Isolation isolation, Offset end, LeaderEpoch current_leader_epoch) {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (check_readable(current_leader_epoch, false) != ErrorCode::NONE || end_for(isolation) != end) return false;
   if (isolation == Isolation::log_end)
     parked_.park_follower(waiter);
@@ -355,13 +366,13 @@ Result<Partition::OffsetView> Partition::view_offsets(LeaderEpoch current_leader
 }
 
 Result<Partition::OffsetView> Partition::offsets(LeaderEpoch current_leader_epoch, bool leader_only) const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   return view_offsets(current_leader_epoch, leader_only);
 }
 
 Result<Partition::TimestampSearch> Partition::plan_timestamp_search(LeaderEpoch current_leader_epoch, bool leader_only,
                                                                     std::optional<int64_t> timestamp) const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   const Result<OffsetView> view = view_offsets(guard_on("H52") ? current_leader_epoch : LeaderEpoch(), leader_only);
   if (!view) return view.error();
   return TimestampSearch{*view, log_->log->reader().plan_timestamp_search(timestamp)};
@@ -369,7 +380,7 @@ Result<Partition::TimestampSearch> Partition::plan_timestamp_search(LeaderEpoch 
 
 Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const {
   const int64_t now_ms = surroundings_.clock.wall_now().ms;
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   const Result<OffsetView> view = view_offsets(LeaderEpoch(), leader_only);
   if (!view) return view.error();
   SegmentTimes times{*view, {}, now_ms};
@@ -379,7 +390,7 @@ Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const
 }
 
 Result<EpochEnd> Partition::end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (const ErrorCode error = check_readable(current_leader_epoch, leader_only); error != ErrorCode::NONE) return Error{error, name_.str()};
   return log_->log->reader().end_of_epoch(asked);
 }
@@ -388,7 +399,7 @@ Result<Offset> Partition::delete_records(Offset before) {
   Afterwards after;
   Offset target;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     if (const Status status = check_appendable(false); !status) return status.error();
     Log& log = *log_->log;
     if (!log.config()->cleanup_delete)
@@ -398,13 +409,14 @@ Result<Offset> Partition::delete_records(Offset before) {
     if (const Status status = log.retention().raise_log_start(target); !status) return status.error();
     collect(leading_->on_log_start(log.log_start()), after);
     parked_.release_followers(after.released);  // they are to delete the records too
+    parked_.release_consumers(after.released);  // their idle partitions report the new log start offset
   }
   perform(std::move(after));
   return target;
 }
 
 Result<Offset> Partition::low_watermark(Offset target, const FetchWaiterPtr& waiter) {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (!leading_) return not_leader(name_);
   const Offset low = leading_->low_watermark(log_->log->log_start());
   if (waiter && low < target) parked_.park_deletion(target, waiter);
@@ -417,7 +429,7 @@ void Partition::on_isr_written(const IsrProposal& proposal, ProposalOutcome outc
   Afterwards after;
   std::vector<StateChange> changes;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     if (!leading_ || proposal.leader_epoch != leader_epoch_) return;
     const BeforeIsrChange before{leading_->committed().isr, leading_->high_watermark(), log_->log->log_end(), surroundings_.clock.now(),
                                  surroundings_.clock.wall_now()};
@@ -433,7 +445,7 @@ void Partition::on_isr_written(const IsrProposal& proposal, ProposalOutcome outc
 void Partition::on_tick() {
   Afterwards after;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     if (!leading_) return;
     const MonoTime now = surroundings_.clock.now();
     collect(leading_->on_tick(now), after);
@@ -443,14 +455,14 @@ void Partition::on_tick() {
 }
 
 bool Partition::is_in_sync(BrokerId replica) const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (!leading_) return false;
   const std::vector<BrokerId>& isr = leading_->committed().isr;
   return std::find(isr.begin(), isr.end(), replica) != isr.end();
 }
 
 Partition::State Partition::state() const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   const Log& log = *log_->log;
   State state;
   state.is_leader = leading_.has_value();
@@ -506,7 +518,7 @@ void Partition::want_flush(Afterwards& after) {
 void Partition::on_flushed() {
   Afterwards after;
   {
-    MutexLock lock(*log_->mutex);
+    StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
     if (leading_) collect(leading_->on_synced(log.local().recovery_point(), surroundings_.clock.now()), after);
     parked_.release_flushed(log.local().recovery_point(), log.log_end(), after.released);

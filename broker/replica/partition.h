@@ -106,6 +106,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // which is refused too if one before it was.
   Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {})
       EXCLUDES(*log_->mutex);
+  // The caller refuses a permitted batch for the moment, so the batches behind it are refused alike.
+  void note_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) EXCLUDES(*log_->mutex);
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
   // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::add_as_leader.
   static constexpr MonoTime kNever = ParkedRequests::kNever;
@@ -127,7 +129,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
     TransactionGuard guard{};
     Result<Appended> result{Error{}};
   };
-  // Appends the batches in this order, with as few writes as possible, and sets `result` of each.
+  // Appends the batches in this order, with as few writes as possible, and sets `result` of each. It blocks while the disk does, so a task of
+  // an event loop uses AppendQueue instead.
   void append_together(std::span<Append* const> appends) EXCLUDES(*log_->mutex);
   // Before the coordinator of a transactional batch is asked whether this partition takes part; nullopt: it need not be, the transaction is open here.
   // NOT_LEADER_OR_FOLLOWER.

@@ -52,7 +52,7 @@ PartitionFollower::PartitionFollower(const TopicPartition& name, const Partition
       parked_(parked) {}
 
 std::optional<FetchFrom> PartitionFollower::fetch_from() const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   const Log& log = *log_->log;
   if (!following_ || log.files().fenced() || (guard_on("durable follower") && is_unsynced(log)))
     return std::nullopt;
@@ -68,20 +68,20 @@ std::optional<FetchFrom> PartitionFollower::fetch_from() const {
 }
 
 bool PartitionFollower::await_sync(AckCallback done) {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   if (!following_ || log_->log->files().fenced() || !is_unsynced(*log_->log)) return false;
   parked_.park_until_flushed({log_->log->log_end(), ParkedRequests::kNever, std::move(done)});
   return true;
 }
 
 Offset PartitionFollower::log_end() const {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   return log_->log->log_end();
 }
 
 bool PartitionFollower::begin_before_the_end(Bytes batches) const {
   const auto first = BatchCursor(batches).next();
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   const Offset end = log_->log->log_end();
   return first && first->base_offset() < end && first->last_offset() >= end;
 }
@@ -150,29 +150,46 @@ Status PartitionFollower::append_around_the_end(LeaderEpoch sent_under, Bytes ba
 
 Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
                                          Offset leader_high_watermark, Offset leader_log_start) {
+  if (batches.empty()) return on_empty_fetch(sent_under, leader_high_watermark, leader_log_start);
   Status status = check_batches(name_, batches);
   if (!status) return status;
   bool flush = false;
   ReleasedRequests released;
   {
     MutexLock lock(*log_->mutex);
-    if (!following_ || (guard_on("H7 a") && !following_->accepts(sent_under)))
-      return Error{ErrorCode::FENCED_LEADER_EPOCH,
-                   name_.str() + ": the leader changed while the fetch was in flight"};
-    if (!batches.empty()) {
-      const Result<AppendResult> result = log_->log->append_as_follower(batches, clock_.wall_now());
-      if (result)
-        following_->on_appended();
-      else
-        status = result.error();
-      // A failed append keeps the batches before the rejected one, and they need their flush too.
-      flush = claim_flush(*log_);
+    if (status = check_epoch(sent_under); !status) return status;
+    const Result<AppendResult> result = log_->log->append_as_follower(batches, clock_.wall_now());
+    // A failed append keeps the batches before the rejected one, and they need their flush too.
+    flush = claim_flush(*log_);
+    // The replica may have been stopped during the write.
+    status = result ? check_epoch(sent_under) : Status(result.error());
+    if (status) {
+      following_->on_appended();
+      status = follow_offsets(leader_high_watermark, leader_log_start, released);
     }
-    if (status) status = follow_offsets(leader_high_watermark, leader_log_start, released);
   }
   if (flush) directories_.upkeep().flush_soon(log_);
   released.notify();
   return status;
+}
+
+Status PartitionFollower::on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
+                                         Offset leader_log_start) {
+  Status status;
+  ReleasedRequests released;
+  {
+    StateLock lock(*log_->mutex);
+    status = check_epoch(sent_under);
+    if (status) status = follow_offsets(leader_high_watermark, leader_log_start, released);
+  }
+  released.notify();
+  return status;
+}
+
+Status PartitionFollower::check_epoch(LeaderEpoch sent_under) const {
+  if (following_ && (!guard_on("H7 a") || following_->accepts(sent_under))) return {};
+  return Error{ErrorCode::FENCED_LEADER_EPOCH,
+               name_.str() + ": the leader changed while the fetch was in flight"};
 }
 
 Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset leader_log_start,

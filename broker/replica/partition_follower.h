@@ -43,6 +43,7 @@ class PartitionFollower {
   // True if fetch_from waits for a flush. `done` is then called when the wait ends, on any thread.
   bool await_sync(AckCallback done) EXCLUDES(*log_->mutex);
   Offset log_end() const EXCLUDES(*log_->mutex);
+  // Unless `batches` is empty, it may block and must run as disk work (Loop::run_disk_work).
   // Other errors: CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR.
   Status append_fetched(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
                         Offset leader_log_start) EXCLUDES(*log_->mutex);
@@ -63,6 +64,9 @@ class PartitionFollower {
       EXCLUDES(*log_->mutex);
 
  private:
+  Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
+                        Offset leader_log_start) EXCLUDES(*log_->mutex);
+  Status check_epoch(LeaderEpoch sent_under) const REQUIRES(*log_->mutex);
   // Raises the high watermark and the log start offset to the leader's, as far as this log reaches.
   Status follow_offsets(Offset leader_high_watermark, Offset leader_log_start,
                         ReleasedRequests& released) REQUIRES(*log_->mutex);

@@ -65,7 +65,7 @@ TopicId ReplicaTable::topic_id_of_logs(const std::string& topic, int64_t created
   for (PartitionIndex index : partitions) {
     const PartitionLogPtr log = surroundings_.directories.logs().find({topic, index});
     if (!log) continue;
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     const std::optional<PartitionMetadata>& stored = log->log->topic().metadata();
     if (!stored) continue;
     if (stored->topic_created == created) return stored->topic_id;

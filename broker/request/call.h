@@ -40,13 +40,8 @@ struct Response {
 // How a peer goes while its request waits: it has closed its side and may still read, or the connection is gone and with it who could be answered.
 enum class Departure { half_closed, closed };
 
-// Work that a handler defers, in order to do it once for all requests that arrived together on a connection.
-class DeferredWork {
- public:
-  virtual ~DeferredWork() = default;
-  // Does the work that was deferred. Returns false if there was none.
-  virtual bool finish() = 0;
-};
+class AppendQueue;
+class FetchMemory;
 
 // One request from the arrival of its frame until it is answered. Exactly one of answer, answer_nothing, close is called, once, on any
 // thread; a Call destroyed without that closes its connection. The bytes of the frame live as long as the Call, and the connection keeps
@@ -73,10 +68,17 @@ class Call {
   // Closes the connection after the answers before this one; `why` is logged with the peer's address.
   virtual void close(std::string_view why) = 0;
 
-  // Where a handler keeps the work that it defers. The connection calls finish() when it has handed over all requests that arrived together, and
-  // keeps the object for later ones. nullptr if work cannot be deferred: the request arrived alone, or its handler has returned. The connection's own
-  // loop only.
-  virtual std::unique_ptr<DeferredWork>* deferred() { return nullptr; }
+  // Handlers keep these between requests; both are empty until a handler fills them. The first is shared by all connections of the loop, and the
+  // second belongs to this connection. The connection's own loop only.
+  virtual std::shared_ptr<AppendQueue>& append_queue() = 0;
+  virtual std::shared_ptr<FetchMemory>& fetch_memory() = 0;
+
+  // Appends end after the handler has returned. The handler then reports the time that they took, which counts as local time and goes to the callback
+  // that set_work_account() was given. The connection's own loop only.
+  virtual void on_work_done(Duration took) {
+    if (work_account_) work_account_(took);
+  }
+  void set_work_account(Function<void(Duration)> account) { work_account_ = std::move(account); }
 
   // A produce that must wait before it appends (verification of a transaction) holds what is behind it on its connection: hold_next within
   // on_call, allow_next on any thread once it has appended. Its answer allows as well.
@@ -94,6 +96,9 @@ class Call {
   virtual Duration throttled() const { return {}; }
   // A fetch that turns out to be a follower's is measured as such, and no quota of clients holds it. The connection's own loop only.
   virtual void measure_as_follower() {}
+
+ private:
+  Function<void(Duration)> work_account_;
 };
 
 using CallPtr = std::unique_ptr<Call>;

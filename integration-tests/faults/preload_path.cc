@@ -5,7 +5,7 @@
 namespace quokka {
 
 std::string preload_path(const std::string& name) {
-  return std::filesystem::read_symlink("/proc/self/exe").parent_path().string() + '/' + name + ".so";
+  return std::filesystem::read_symlink("/proc/self/exe").parent_path().parent_path().string() + "/faults/" + name + ".so";
 }
 
 std::string missing_preload(const std::string& name) {

@@ -1,4 +1,4 @@
-// Where the libraries of preload/ lie that are loaded into a broker under test: beside the test program.
+// Where the libraries of preload/ lie that are loaded into a broker under test: beside the test program of faults/.
 #pragma once
 
 #include <string>

@@ -17,6 +17,11 @@ constexpr Duration kStopDeadline = Duration::seconds(10);
 
 }  // namespace
 
+struct HandlerState {
+  std::shared_ptr<AppendQueue> append_queue;
+  std::shared_ptr<FetchMemory> fetch_memory;
+};
+
 struct BrokerServer::Exchange {
   std::weak_ptr<Connection> connection;
   Loop* loop = nullptr;
@@ -25,7 +30,7 @@ struct BrokerServer::Exchange {
   RequestHead head;
   RequestOrder::Place place = 0;
   MonoTime arrived{};
-  std::unique_ptr<DeferredWork>* deferred = nullptr;
+  std::shared_ptr<HandlerState> state;
 };
 
 class BrokerServer::Connection : public std::enable_shared_from_this<Connection> {
@@ -106,7 +111,7 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
   std::vector<uint8_t> frame_;
   RequestOrder order_;
   std::deque<Slot> slots_;
-  std::unique_ptr<DeferredWork> deferred_;
+  const std::shared_ptr<HandlerState> state_ = std::make_shared<HandlerState>();
   std::vector<uint8_t> to_write_, being_written_;
   bool writing_ = false;
   bool pumping_ = false;
@@ -132,7 +137,8 @@ class BrokerServer::ServedCall final : public Call {
     log_warn("a call of {} ends its connection: {}", exchange_->head.client_id, why);
     settle({Connection::Outcome::Kind::close, {}});
   }
-  std::unique_ptr<DeferredWork>* deferred() override { return exchange_->deferred; }
+  std::shared_ptr<AppendQueue>& append_queue() override { return exchange_->state->append_queue; }
+  std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->state->fetch_memory; }
   void hold_next() override {
     if (const auto connection = exchange_->connection.lock()) connection->on_hold(*exchange_);
   }
@@ -198,11 +204,9 @@ void BrokerServer::Connection::deliver() {
     const auto place = order_.next_delivery();
     if (!place) break;
     const auto exchange = std::move(slots_[*place - order_.first()].exchange);
-    exchange->deferred = &deferred_;
+    exchange->state = state_;
     server_.handler_->on_call(std::make_unique<ServedCall>(exchange));
-    exchange->deferred = nullptr;
   }
-  if (deferred_) deferred_->finish();
 }
 
 void BrokerServer::Connection::depart() {

@@ -13,6 +13,7 @@
 #include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
+#include "integration-tests/faults/preload_path.h"
 #include "integration-tests/coord/real_sessions.h"
 #include "integration-tests/situations/relay.h"
 #include "protocol/base/bytes.h"
@@ -269,9 +270,6 @@ class BrokerSessionTest : public testing::Test {
     options.start_brokers = false;
     return options;
   }
-  static std::string preload(const std::string& name) {
-    return std::filesystem::read_symlink("/proc/self/exe").parent_path().parent_path().string() + "/faults/" + name + ".so";
-  }
 
   LocalCluster cluster{options()};
   ClusterZnodes znodes{cluster.zookeeper_connect()};
@@ -286,7 +284,7 @@ TEST_F(BrokerSessionTest, AnOutageOfTheNameServiceLeavesTheBrokerRegistered) {
   resolve_to("127.0.0.1");
   std::string connect = cluster.zookeeper_connect();
   connect.replace(0, connect.find(':'), "zookeeper.test");
-  cluster.start_broker(1, {{"zookeeper.connect", connect}}, {{"LD_PRELOAD", preload("host_names")}, {"HOST_NAMES", names}});
+  cluster.start_broker(1, {{"zookeeper.connect", connect}}, {{"LD_PRELOAD", preload_path("host_names")}, {"HOST_NAMES", names}});
   cluster.wait_until_ready(1);
   const std::optional<ZnodeStat> before = znodes.registration(1);
   ASSERT_TRUE(before.has_value());
@@ -302,7 +300,7 @@ TEST_F(BrokerSessionTest, AnOutageOfTheNameServiceLeavesTheBrokerRegistered) {
 TEST_F(BrokerSessionTest, AStartWithoutNameServiceSaysWhichNameIsMissing) {
   std::ofstream(cluster.directory() + "/names") << "zookeeper.test fails\n";
   cluster.start_broker(1, {{"zookeeper.connect", "zookeeper.test:2181/kafka"}, {"zookeeper.connection.timeout.ms", "3000"}},
-                       {{"LD_PRELOAD", preload("host_names")}, {"HOST_NAMES", cluster.directory() + "/names"}});
+                       {{"LD_PRELOAD", preload_path("host_names")}, {"HOST_NAMES", cluster.directory() + "/names"}});
   EXPECT_EQ(cluster.broker(1).wait(60'000), 1);
   const std::string said = cluster.broker(1).last_lines();
   EXPECT_NE(said.find("cannot resolve zookeeper.test (Temporary failure in name resolution)"), std::string::npos) << said;

@@ -22,18 +22,26 @@ inline std::string flatten(const Encoded& encoded) {
   return all;
 }
 
+// Calls that share this object act as requests of one connection.
+struct ConnectionForTest {
+  std::shared_ptr<AppendQueue> append_queue;
+  std::shared_ptr<FetchMemory> fetch_memory;
+};
+
 // What became of a call.
 struct CallOutcome {
   std::string client_id = "test";
   bool is_measured_as_follower = false;
   std::optional<std::string> body;  // answered, holes left out: with some it cannot be decoded
   size_t file_bytes = 0;            // that fill the holes
+  ErrorCounts error_counts;
   bool answered_nothing = false;
   std::optional<std::string> closed;  // and why
   Function<void(Departure)> departs;  // set by who parks the call
   Duration throttled;                 // for how long the connection would be muted
   size_t memory = 0, memory_max = SIZE_MAX;  // beyond the frame
-  std::unique_ptr<DeferredWork>* deferred = nullptr;
+  bool holds_next = false;
+  std::shared_ptr<ConnectionForTest> connection = std::make_shared<ConnectionForTest>();
   bool is_done() const { return body || answered_nothing || closed; }
 };
 
@@ -57,12 +65,15 @@ class CallForTest final : public Call {
   MonoTime arrived() const override { return loop_.now(); }
   void answer(Response response) override {
     outcome_->body = flatten(response.body);
+    outcome_->error_counts = response.body.error_counts();
     for (const FileSlice& slice : response.slices) outcome_->file_bytes += static_cast<size_t>(slice.length);
   }
   void answer_nothing() override { outcome_->answered_nothing = true; }
   void close(std::string_view why) override { outcome_->closed = why; }
   void on_departure(Function<void(Departure)> told) override { outcome_->departs = std::move(told); }
-  std::unique_ptr<DeferredWork>* deferred() override { return outcome_->deferred; }
+  std::shared_ptr<AppendQueue>& append_queue() override { return outcome_->connection->append_queue; }
+  std::shared_ptr<FetchMemory>& fetch_memory() override { return outcome_->connection->fetch_memory; }
+  void hold_next() override { outcome_->holds_next = true; }
   void throttle(Duration time) override { outcome_->throttled = std::max(outcome_->throttled, time); }
   Duration throttled() const override { return outcome_->throttled; }
   void measure_as_follower() override { outcome_->is_measured_as_follower = true; }

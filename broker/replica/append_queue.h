@@ -1,0 +1,70 @@
+// Takes appends off the tasks of an event loop, and combines them into few writes.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "broker/replica/partition.h"
+#include "protocol/base/loop.h"
+
+namespace quokka {
+
+// Collects the batches that the requests of one turn of an event loop bring, from all its
+// connections. It appends them as disk work (Loop::run_disk_work), with one write for each
+// partition. The batches of one partition are appended in the order in which they were added.
+//
+// The connections of a loop share it (Call::append_queue). All calls and callbacks are on the loop.
+class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
+ public:
+  class Requester {
+   public:
+    virtual ~Requester() = default;
+    // `append.result` is set, and `took` is this batch's share of the time spent appending. The
+    // callback Append::on_done may have been called before this one.
+    virtual void on_appended(size_t index, const Partition::Append& append, Duration took) = 0;
+  };
+
+  // A disk is backlogged if its oldest append has waited this long, and this much waits in all.
+  static constexpr Duration kBacklogAge = Duration::seconds(1);
+  static constexpr size_t kBacklogBytes = 8 << 20;
+
+  explicit AppendQueue(Loop& loop) : loop_(loop) {}
+  // Returns the queue in `slot`, and creates it on first use.
+  static AppendQueue& in(std::shared_ptr<AppendQueue>& slot, Loop& loop);
+
+  // A producer's batch must be refused then. Clients that time out, reconnect and retry would
+  // otherwise fill queued.max.request.bytes, and stop the producers of all other disks.
+  bool is_backlogged(const Partition& partition) const;
+  // The requester must keep the bytes of the batch alive until it has been called.
+  void add(PartitionPtr partition, Partition::Append append, std::shared_ptr<Requester> requester,
+           size_t index);
+
+ private:
+  struct Item {
+    PartitionPtr partition;
+    Partition::Append append;
+    std::shared_ptr<Requester> requester;
+    size_t index;
+  };
+  struct Submitted {
+    MonoTime at;
+    size_t bytes;
+  };
+  struct DiskItems {
+    const void* disk;
+    std::vector<Item> items{};  // not submitted yet
+    std::deque<Submitted> submitted{};
+    size_t submitted_bytes = 0;
+  };
+
+  void submit();
+  void on_done(size_t disk_index, const std::vector<Item>& items, Duration took);
+  static void append_all(std::vector<Item>& items);
+
+  Loop& loop_;
+  std::deque<DiskItems> disks_;  // one for each log directory that was used
+  bool is_submit_posted_ = false;
+};
+
+}  // namespace quokka

@@ -1,0 +1,152 @@
+// What a partition does while a write to its log is blocked.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+#include <future>
+
+#include "broker/disk/testing/holding_loop.h"
+#include "broker/replica/append_queue.h"
+#include "broker/replica/testing/partition_for_test.h"
+
+namespace quokka::testing {
+namespace {
+
+class BlockedWriteTest : public ::testing::Test {
+ protected:
+  // Runs `meanwhile` on another thread, in the middle of the next disk operation of this name.
+  void during(const std::string& operation, std::function<void()> meanwhile) {
+    broker_.disk.set_fault([=, this](const MemoryDisk::Operation& each) {
+      if (each.name != operation || other_thread_.valid()) return false;
+      other_thread_ = std::async(std::launch::async, meanwhile);
+      has_run_ = other_thread_.wait_for(std::chrono::seconds(20)) == std::future_status::ready;
+      return false;
+    });
+  }
+
+  ReplicasOnMemory broker_;
+  std::future<void> other_thread_;
+  bool has_run_ = false;
+};
+
+TEST_F(BlockedWriteTest, ReadersSeeTheLogAsItWasBeforeTheWrite) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne, kTwo}, true), ErrorCode::NONE);
+  ASSERT_TRUE(broker_.produce());
+  const PartitionPtr partition = broker_.partition();
+  during("write", [&] {
+    EXPECT_EQ(partition->state().log_end, Offset(1));
+    EXPECT_TRUE(partition->permit_append(-1));
+    EXPECT_EQ(broker_.fetch_as(kTwo, 1)->end, Offset(1));
+    EXPECT_EQ(partition->offsets({}, true)->high_watermark, Offset(1));
+    partition->on_tick();
+    partition->on_live_brokers({kOne, kTwo});
+  });
+  ASSERT_TRUE(broker_.produce());
+  EXPECT_TRUE(has_run_);
+  EXPECT_EQ(broker_.acks, std::vector{ErrorCode::NONE});
+  EXPECT_EQ(partition->state().log_end, Offset(2));
+}
+
+TEST_F(BlockedWriteTest, ReadersGoOnWhileASegmentIsCreated) {
+  LogConfig small;
+  small.segment_bytes = 100;
+  broker_.set_config(small);
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  ASSERT_TRUE(broker_.produce());
+  during("remove", [&] { EXPECT_EQ(broker_.partition()->state().log_end, Offset(1)); });
+  ASSERT_TRUE(broker_.produce());
+  EXPECT_TRUE(has_run_);
+}
+
+TEST_F(BlockedWriteTest, ALeaderThatIsStoppedMeanwhileAcknowledgesNothing) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  during("write", [&] { broker_.partition()->stop(ErrorCode::KAFKA_STORAGE_ERROR); });
+  EXPECT_EQ(broker_.produce().code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_TRUE(has_run_);
+}
+
+TEST_F(BlockedWriteTest, AFollowerThatIsStoppedMeanwhileKeepsItsHighWatermark) {
+  ASSERT_EQ(broker_.become(kTwo, 0, {kTwo}, true), ErrorCode::NONE);
+  const PartitionPtr partition = broker_.partition();
+  during("write", [&] { partition->stop(ErrorCode::KAFKA_STORAGE_ERROR); });
+  const Status appended = partition->follower().append_fetched(
+      LeaderEpoch(0), leader_batches(0, 1, 0), Offset(1), Offset(0));
+  EXPECT_EQ(appended.code(), ErrorCode::FENCED_LEADER_EPOCH);
+  EXPECT_TRUE(has_run_);
+  EXPECT_EQ(partition->state().high_watermark, Offset(0));
+}
+
+TEST_F(BlockedWriteTest, AnAppendThatIsLateForTheShutdownIsRefused) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  broker_.directories->close();
+  EXPECT_EQ(broker_.append(LeaderEpoch(0)).code(), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(broker_.partition()->state().log_end, Offset(0));
+}
+
+struct RecordedOffsets final : AppendQueue::Requester {
+  void on_appended(size_t index, const Partition::Append& append, Duration /*took*/) override {
+    of_index[index] = append.result->result.base_offset.value;
+  }
+  std::map<size_t, int64_t> of_index;
+};
+
+class AppendQueueTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    for (const int32_t index : {0, 1})
+      ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true, index), ErrorCode::NONE);
+    ASSERT_NE(broker_.partition(0)->log()->health(), broker_.partition(1)->log()->health());
+    loop_.block(broker_.partition(0)->log()->health().get());
+  }
+  void add(int32_t partition) {
+    queue_->add(broker_.partition(partition), {to_append(batch_of({})), LeaderEpoch(0)}, offsets_,
+                added_++);
+  }
+
+  ReplicasOnMemory broker_{{}, {"/a", "/b"}};
+  HoldingLoop loop_{broker_.loop};
+  const std::shared_ptr<AppendQueue> queue_ = std::make_shared<AppendQueue>(loop_);
+  const std::shared_ptr<RecordedOffsets> offsets_ = std::make_shared<RecordedOffsets>();
+  size_t added_ = 0;
+};
+
+TEST_F(AppendQueueTest, ABlockedDiskDelaysOnlyItsOwnPartitions) {
+  for (const int32_t partition : {0, 1, 0, 1}) add(partition);
+  broker_.run();
+  EXPECT_EQ(offsets_->of_index, (std::map<size_t, int64_t>{{1, 0}, {3, 1}}));
+  loop_.unblock();
+  broker_.run();
+  EXPECT_EQ(offsets_->of_index, (std::map<size_t, int64_t>{{0, 0}, {1, 0}, {2, 1}, {3, 1}}));
+}
+
+TEST_F(AppendQueueTest, BatchesKeepTheirOrderWhenTheLogMovesOffTheBlockedDisk) {
+  add(0);
+  broker_.run();
+  const DirectoryHealthPtr other = broker_.partition(1)->log()->health();
+  ASSERT_EQ(broker_.table->move(broker_.partition(0)->name(), other->path(), true),
+            ErrorCode::NONE);
+  broker_.run();
+  ASSERT_EQ(broker_.partition(0)->log()->health(), other);
+  add(0);
+  broker_.run();
+  loop_.unblock();
+  broker_.run();
+  EXPECT_EQ(offsets_->of_index, (std::map<size_t, int64_t>{{0, 0}, {1, 1}}));
+}
+
+TEST_F(AppendQueueTest, ADiskIsBackloggedWhenMuchHasWaitedForLong) {
+  add(0);
+  broker_.loop.advance(Duration::millis(AppendQueue::kBacklogAge.to_millis() - 1));
+  for (size_t i = 0; i < AppendQueue::kBacklogBytes / 2000; ++i) add(0);
+  broker_.run();
+  EXPECT_FALSE(queue_->is_backlogged(*broker_.partition(0)));
+  broker_.loop.advance(Duration::millis(1));
+  EXPECT_TRUE(queue_->is_backlogged(*broker_.partition(0)));
+  EXPECT_FALSE(queue_->is_backlogged(*broker_.partition(1)));
+  loop_.unblock();
+  broker_.run();
+  EXPECT_FALSE(queue_->is_backlogged(*broker_.partition(0)));
+}
+
+}  // namespace
+}  // namespace quokka::testing
