@@ -85,7 +85,7 @@ COLD_OPTIMIZATION := -O1 -g0 -fno-inline-functions-called-once
 HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
   replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
   tools/client
-HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc produce.cc)
+HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc fetch_memory.cc produce.cc)
 
 # Up to BATCH sources of one folder are compiled as one translation unit, because most of the time
 # goes into the headers that they share. Their anonymous namespaces must therefore not repeat a

@@ -64,6 +64,9 @@ struct FetchedPartition {
   ErrorCode lookup_error = ErrorCode::NONE;  // the reason for that, which is also in `read`
   PartitionRead read;
   bool is_reported = true;  // false if the client's fetch session knows all of this already
+  // The client has all records and knows that they are committed, so the partition need not be read
+  // again until it changes.
+  bool is_idle = false;
 
   // The cluster has no such partition. This error alone does not end the wait for other partitions.
   bool is_unknown() const {
@@ -75,7 +78,7 @@ struct FetchedPartition {
 // Valid during FetchRequester::on_fetched, which may move the records out.
 struct FetchResult {
   int32_t session_id = 0;  // 0 without a session
-  // Both have the same order. They leave out the idle partitions of a session.
+  // Both have the same order. They leave out the partitions that have stayed idle.
   std::span<const FetchWish> wishes;
   std::span<FetchedPartition> partitions;
 };

@@ -62,7 +62,8 @@ class FetchOperation final : public PendingFetch,
   void cancel_timer();
   void complete(MonoTime now);
   void update_session();
-  void rest_if_idle(const FetchWish& wish, const FetchedPartition& partition);
+  bool is_idle(const FetchWish& wish, const FetchedPartition& partition) const;
+  void rest(const FetchWish& wish, const FetchedPartition& partition);
 
   Loop& loop_;
   const PartitionReader& reader_;
@@ -84,7 +85,7 @@ void FetchOperation::start(std::shared_ptr<FetchRequester> requester) {
   requester_ = std::move(requester);
   if (!look_up_new_partitions()) return;
   if (!query_.has_valid_isolation &&
-      (context_.has_quiet || !std::ranges::all_of(partitions_, &FetchedPartition::is_unknown)))
+      (context_.quiet || !std::ranges::all_of(partitions_, &FetchedPartition::is_unknown)))
     return requester_->on_failed(ErrorCode::UNKNOWN_SERVER_ERROR);
   advance(nullptr);
 }
@@ -110,10 +111,10 @@ bool FetchOperation::look_up_new_partitions() {
   return true;
 }
 
-// Adds the idle partitions of the session that have changed. Returns false as the function above.
+// Adds the idle partitions that have changed. Returns false as the function above.
 bool FetchOperation::add_woken_partitions() {
-  if (!context_.has_quiet) return true;
-  std::vector<FetchWish> woken = context_.session->take_woken();
+  if (!context_.quiet) return true;
+  std::vector<FetchWish> woken = context_.quiet->take_woken();
   if (woken.empty()) return true;
   std::move(woken.begin(), woken.end(), std::back_inserter(context_.wishes));
   return look_up_new_partitions();
@@ -148,7 +149,7 @@ bool FetchOperation::read_all(MonoTime now, ColdReadBatch* finished) {
                  std::exchange(is_first_pass_, false)};
   int64_t bytes = 0;
   bool is_due = false;
-  bool can_wait = context_.has_quiet;
+  bool can_wait = context_.quiet != nullptr;
   for (size_t i = 0; i < partitions_.size(); ++i) {
     FetchedPartition& partition = partitions_[i];
     PartitionRead& read = partition.read;
@@ -260,7 +261,7 @@ bool FetchOperation::park() {
                                                       context_.wishes[i].current_leader_epoch))
       return false;
   }
-  return !context_.has_quiet || context_.session->wait(round_);
+  return !context_.quiet || context_.quiet->wait(round_);
 }
 
 void FetchOperation::on_woken() {
@@ -273,6 +274,8 @@ void FetchOperation::cancel_timer() {
 
 void FetchOperation::complete(MonoTime now) {
   cancel_timer();
+  for (size_t i = 0; i < partitions_.size(); ++i)
+    partitions_[i].is_idle = is_idle(context_.wishes[i], partitions_[i]);
   if (context_.session) update_session();
   for (size_t i = 0; query_.is_from_replica() && i < partitions_.size(); ++i) {
     if (partitions_[i].is_reported)
@@ -296,19 +299,22 @@ void FetchOperation::update_session() {
       context_.session->note(context_.wishes, news, context_.incremental);
   for (size_t i = 0; i < partitions_.size(); ++i) {
     partitions_[i].is_reported = is_reported[i];
-    rest_if_idle(context_.wishes[i], partitions_[i]);
+    if (partitions_[i].is_idle) rest(context_.wishes[i], partitions_[i]);
   }
 }
 
-// A partition is idle if the client has all its records and knows that they are committed. It stays
-// active for a replica outside the ISR, which needs its fetches to rejoin, and for a consumer with
-// a rack, which may be redirected at any time.
-void FetchOperation::rest_if_idle(const FetchWish& wish, const FetchedPartition& partition) {
+// A partition is never idle for a replica outside the ISR, which needs its fetches to rejoin, or
+// for a consumer that may be redirected to its rack at any time.
+bool FetchOperation::is_idle(const FetchWish& wish, const FetchedPartition& partition) const {
   const PartitionRead& read = partition.read;
-  if (read.error != ErrorCode::NONE || read.diverging || read.preferred_replica) return;
-  if (read.records.bytes() > 0 || wish.fetch_offset != read.end) return;
-  if (read.high_watermark != read.end || !query_.rack.empty()) return;
-  if (query_.is_from_replica() && !partition.replica->is_in_sync(query_.replica)) return;
+  if (read.error != ErrorCode::NONE || read.diverging || read.preferred_replica) return false;
+  if (read.records.bytes() > 0 || wish.fetch_offset != read.end) return false;
+  if (read.high_watermark != read.end || query_.redirects_to_rack) return false;
+  return !query_.is_from_replica() || partition.replica->is_in_sync(query_.replica);
+}
+
+void FetchOperation::rest(const FetchWish& wish, const FetchedPartition& partition) {
+  const PartitionRead& read = partition.read;
   auto watch = context_.session->parked_watch(wish);
   if (!watch) {
     watch = context_.session->make_watch(wish);
@@ -328,6 +334,12 @@ std::weak_ptr<PendingFetch> FetchReader::fetch(Loop& loop, FetchSessions::Reques
     requester->on_failed(context.error);
     return {};
   }
+  return fetch(loop, std::move(context), query, std::move(requester));
+}
+
+std::weak_ptr<PendingFetch> FetchReader::fetch(Loop& loop, FetchContext context,
+                                               const FetchQuery& query,
+                                               std::shared_ptr<FetchRequester> requester) {
   const auto operation = std::make_shared<FetchOperation>(
       loop, partition_reader_, cold_reads_, running_reads_, std::move(context), query);
   operation->start(std::move(requester));

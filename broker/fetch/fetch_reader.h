@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/fetch/fetch_memory_budget.h"
 #include "broker/fetch/fetch_query.h"
 #include "broker/fetch/partition_reader.h"
 #include "broker/fetch/running_reads.h"
@@ -35,7 +36,8 @@ class FetchReader {
       : partition_reader_(self, replicas, view, leader_throttle),
         sessions_(sessions),
         cold_reads_(cold_reads),
-        timestamps_(cold_reads) {}
+        timestamps_(cold_reads),
+        memory_budget_(std::make_shared<FetchMemoryBudget>(sessions.settings().partitions_max)) {}
 
   // Call it before the first fetch, beginning with the source of the newest records. A read goes to
   // the first source that starts at or below its offset.
@@ -54,7 +56,13 @@ class FetchReader {
   std::weak_ptr<PendingFetch> fetch(Loop& loop, FetchSessions::Request wanted,
                                     const FetchQuery& query,
                                     std::shared_ptr<FetchRequester> requester);
+  // The same without a session. The caller keeps track of the idle partitions, if there are any.
+  std::weak_ptr<PendingFetch> fetch(Loop& loop, FetchContext context, const FetchQuery& query,
+                                    std::shared_ptr<FetchRequester> requester);
 
+  const std::shared_ptr<FetchMemoryBudget>& memory_budget() const { return memory_budget_; }
+  // An idle partition is read at least once in this time.
+  Duration idle_max() const { return sessions_.settings().quiet_max; }
   TimestampSearcher& timestamps() { return timestamps_; }
 
  private:
@@ -63,6 +71,7 @@ class FetchReader {
   ColdReadPool& cold_reads_;
   RunningReads running_reads_;
   TimestampSearcher timestamps_;
+  const std::shared_ptr<FetchMemoryBudget> memory_budget_;
 };
 
 }  // namespace quokka

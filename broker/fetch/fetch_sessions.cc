@@ -19,19 +19,6 @@ bool can_be_kept(const std::vector<FetchWish>& wishes) {
 }
 }  // namespace
 
-void FetchSession::Watch::wake() {
-  woken_.store(true);
-  const auto news = news_.lock();
-  if (!news) return;
-  FetchWaiterPtr waiter;
-  {
-    MutexLock lock(news->mutex);
-    news->woken.push_back(key_);
-    waiter.swap(news->waiter);
-  }
-  if (waiter) waiter->wake();
-}
-
 std::strong_ordering FetchSession::Key::operator<=>(const Key& other) const {
   if (const auto order = id <=> other.id; order != 0) return order;
   if (topic != other.topic) {  // not the same string; two equal ones are the same topic all the same
@@ -98,19 +85,8 @@ void FetchSession::wake_all() {
   order_.splice(order_.begin(), quiet_);
 }
 
-bool FetchSession::wait(const FetchWaiterPtr& waiter) {
-  MutexLock lock(news_->mutex);
-  if (!news_->woken.empty()) return false;
-  news_->waiter = waiter;
-  return true;
-}
-
 std::vector<FetchWish> FetchSession::take_woken() {
-  std::vector<Key> woken;
-  {
-    MutexLock lock(news_->mutex);
-    woken.swap(news_->woken);
-  }
+  const std::vector<Key> woken = news_->take();
   std::vector<FetchWish> active;
   if (woken.empty()) return active;
   MutexLock lock(mutex_);
@@ -131,7 +107,7 @@ std::shared_ptr<FetchSession::Watch> FetchSession::parked_watch(const FetchWish&
   return watch && !watch->is_woken() ? watch : nullptr;
 }
 
-std::shared_ptr<FetchSession::Watch> FetchSession::make_watch(const FetchWish& wish) const { return std::make_shared<Watch>(key_of(wish), news_); }
+std::shared_ptr<FetchSession::Watch> FetchSession::make_watch(const FetchWish& wish) const { return news_->make_watch(key_of(wish)); }
 
 void FetchSession::rest(const FetchWish& wish, std::shared_ptr<Watch> watch) {
   MutexLock lock(mutex_);
@@ -300,7 +276,7 @@ FetchContext FetchSessions::open(Request request, MonoTime now) {
     session->take_woken();
   context.wishes = session->wishes();
   const size_t size = session->size();
-  context.has_quiet = size > context.wishes.size();
+  if (size > context.wishes.size()) context.quiet = session;
   MutexLock lock(mutex_);
   if (size == 0) {  // the client forgot all of it: the session ends
     remove(session->id());

@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "broker/fetch/idle_partitions.h"
 #include "broker/replica/partition.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
@@ -55,7 +56,7 @@ struct FetchContext {
   FetchSessionPtr session;            // null without a session
   bool incremental = false;           // only partitions with news are sent
   std::vector<FetchWish> wishes;      // in the order in which they are to be served, without those of quiet partitions
-  bool has_quiet = false;
+  std::shared_ptr<IdlePartitions> quiet;  // null if there are none
 };
 
 class FetchSessions {
@@ -85,6 +86,7 @@ class FetchSessions {
   size_t partitions() const;
   // The number of sessions that were removed to make room for others.
   uint64_t evictions() const;
+  const Settings& settings() const { return settings_; }
 
  private:
   FetchSessionPtr create(const Request& request, MonoTime now) EXCLUDES(mutex_);
@@ -104,19 +106,24 @@ class FetchSessions {
 };
 
 // The partitions of one client. A client with one request in flight is the rule, but nothing breaks with more.
-class FetchSession {
+class FetchSession final : public IdlePartitions {
  public:
   FetchSession(int32_t id, bool uses_topic_ids, bool privileged, MonoTime now)
       : id_(id), uses_topic_ids_(uses_topic_ids), privileged_(privileged), created_(now) {}
 
   int32_t id() const { return id_; }
 
-  class Watch;
+  // Shares the wish's name, which is looked at only where ids are not used.
+  struct Key {
+    TopicId id;
+    std::shared_ptr<const std::string> topic;  // null where ids are used
+    PartitionIndex partition;
+    std::strong_ordering operator<=>(const Key& other) const;
+  };
+  using Watch = PartitionNews<Key>::Watch;
 
-  // Wakes the waiter once, when a quiet partition has news. False: one has news already, see take_woken().
-  bool wait(const FetchWaiterPtr& waiter);
-  // Makes the quiet partitions that have news active again, and returns them.
-  std::vector<FetchWish> take_woken();
+  bool wait(const FetchWaiterPtr& waiter) override { return news_->wait(waiter); }
+  std::vector<FetchWish> take_woken() override;
   // Returns the watch that is parked at the partition of this wish, or nullptr. The partition wakes it at its next change.
   std::shared_ptr<Watch> parked_watch(const FetchWish& wish) const;
   std::shared_ptr<Watch> make_watch(const FetchWish& wish) const;
@@ -128,13 +135,6 @@ class FetchSession {
 
  private:
   friend class FetchSessions;
-  // Shares the wish's name, which is looked at only where ids are not used.
-  struct Key {
-    TopicId id;
-    std::shared_ptr<const std::string> topic;  // null where ids are used
-    PartitionIndex partition;
-    std::strong_ordering operator<=>(const Key& other) const;
-  };
   struct Entry {
     FetchWish wish;
     Offset high_watermark{-1};
@@ -142,12 +142,6 @@ class FetchSession {
     bool is_quiet = false;
     std::shared_ptr<Watch> watch{};
   };
-  struct News {
-    Mutex mutex;
-    std::vector<Key> woken GUARDED_BY(mutex);
-    FetchWaiterPtr waiter GUARDED_BY(mutex);
-  };
-
   Key key_of(const FetchWish& wish) const;
   size_t count_new(const std::vector<FetchWish>& wishes) const;
   void update(const std::vector<FetchWish>& wishes, const std::vector<FetchWish>& forgotten);
@@ -170,20 +164,7 @@ class FetchSession {
   std::list<Entry> order_ GUARDED_BY(mutex_);  // the active partitions, in the order in which they are served
   std::list<Entry> quiet_ GUARDED_BY(mutex_);
   std::map<Key, std::list<Entry>::iterator> entries_ GUARDED_BY(mutex_);  // of both lists
-  const std::shared_ptr<News> news_ = std::make_shared<News>();
-};
-
-// Parked at a quiet partition, which keeps it until there is news, maybe for longer than the session lives. Any thread.
-class FetchSession::Watch final : public FetchWaiter {
- public:
-  Watch(Key key, const std::shared_ptr<News>& news) : key_(std::move(key)), news_(news) {}
-  void wake() override;
-  bool is_woken() const { return woken_.load(); }
-
- private:
-  const Key key_;
-  const std::weak_ptr<News> news_;
-  std::atomic<bool> woken_{false};
+  const std::shared_ptr<PartitionNews<Key>> news_ = std::make_shared<PartitionNews<Key>>();
 };
 
 }  // namespace quokka

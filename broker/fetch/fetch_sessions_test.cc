@@ -89,7 +89,7 @@ TEST_F(FetchSessionsTest, AQuietPartitionIsNotServedBeforeItWakesItsWatch) {
   first.session->rest(first.wishes[1], watch);
   EXPECT_EQ(first.session->parked_watch(first.wishes[1]), watch);
   FetchContext second = open(id, 1, {});
-  EXPECT_TRUE(second.has_quiet);
+  EXPECT_TRUE(second.quiet);
   ASSERT_EQ(second.wishes.size(), 2u);
 
   const auto waiter = std::make_shared<Waiter>();

@@ -1,7 +1,8 @@
 // Fetch (key 1), versions 0-17: records from the partitions that a consumer or a follower names.
 //
 // This file decodes, authorizes, applies client quotas and encodes. FetchReader (broker/fetch) does the reading and the waiting. Consumers read to
-// the high watermark, with read_committed to the last stable offset, followers to the log end.
+// the high watermark, with read_committed to the last stable offset, followers to the log end. If a request has no session, the partitions that the
+// connection's FetchMemory knows as idle skip all these steps.
 // Versions: 0-1 magic 0, 2-3 magic 1 (converted down); 3 max_bytes and progress with any batch size; 4 magic 2, isolation; 7 sessions (KIP-227); 9 current
 // leader epoch; 10 zstd; 11 consumers may read followers (KIP-392); 12 diverging epochs; 13 topic ids; 15 replica state; 16 current leader in the answer.
 // Better than Kafka: replica ids other than -1, -2 and brokers' are refused, and brokers' count only on the brokers' listener; a
@@ -16,6 +17,7 @@
 #include "broker/config/configuration.h"
 #include "broker/fetch/fetch_reader.h"
 #include "broker/fetch/read_replica.h"
+#include "broker/handlers/fetch_memory.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/metrics/traffic.h"
@@ -52,8 +54,14 @@ constexpr int16_t kFirstOfMagic2 = 4, kFirstOfStorageError = 6, kFirstOfZstd = 1
 constexpr size_t kPartitionsMax = 200'000;  // of one request
 constexpr size_t kMemoryUncountedMax = 64 << 10;
 
-// Of an epoch in a fetch every negative number says that the client knows none.
-LeaderEpoch known_epoch(LeaderEpoch epoch) { return epoch.value < 0 ? LeaderEpoch() : epoch; }
+BrokerId replica_of(const FetchRequest& request, int16_t version) {
+  return version >= kFirstOfReplicaState ? request.replica_state.replica_id : request.replica_id;
+}
+
+Isolation isolation_of(const FetchRequest& request, int16_t version) {
+  if (replica_of(request, version).value >= 0) return Isolation::log_end;
+  return request.isolation_level == 1 ? Isolation::read_committed : Isolation::read_uncommitted;
+}
 
 // Partitions that the cluster does not have neither end the waiting of others nor stand among them in the answer, but behind: first those of
 // unknown ids.
@@ -88,7 +96,8 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   FetchCall(const Parts& parts, CallPtr call, Decoded<FetchRequest> decoded)
       : parts_(parts), call_(std::move(call)), loop_(call_->loop()), version_(call_->version()), decoded_(std::move(decoded)) {}
 
-  void run();
+  // `unread` is what the connection's FetchMemory has left of the request, or nullopt if it is not used.
+  void run(std::optional<std::vector<FetchWish>> unread);
 
   bool may_read(std::string_view topic) const override {
     return replica_.value >= 0 ? is_follower_ : parts_.access.allows_topic(topic);
@@ -105,6 +114,8 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   void refuse(ErrorCode error);
   FetchSessions::Request session_request();
   FetchQuery query();
+  std::weak_ptr<PendingFetch> read(std::optional<std::vector<FetchWish>> unread);
+  std::vector<size_t> answered_in_order(std::span<const FetchedPartition> partitions) const;
   void fill(const FetchWish& wish, PartitionRead& reading, PartitionAnswer& answer, std::vector<FileSlice>& slices);
 
   const Parts parts_;
@@ -115,6 +126,7 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   BrokerId replica_{-1};
   bool is_follower_ = false;  // it sends a replica id and has ClusterAction
   Isolation isolation_ = Isolation::read_uncommitted;
+  std::shared_ptr<FetchMemory> memory_;  // nullptr if it is not used
   // What the answer borrows.
   std::vector<std::vector<PartitionAnswer::AbortedTransaction>> aborted_;
 };
@@ -162,8 +174,7 @@ FetchSessions::Request FetchCall::session_request() {
   for (const auto& topic : from.topics) {
     const auto name = topic.topic.empty() && wanted.uses_topic_ids ? nullptr : std::make_shared<const std::string>(topic.topic);
     for (const auto& partition : topic.partitions) {
-      FetchWish wish{name, topic.topic_id, partition.partition, known_epoch(partition.current_leader_epoch),
-                     known_epoch(partition.last_fetched_epoch), partition.fetch_offset, partition.log_start_offset, partition.partition_max_bytes};
+      FetchWish wish = fetch_wish(name, topic.topic_id, partition);
       // Of a partition that is named twice the last wish counts.
       const auto [place, added] = places.try_emplace({topic.topic, topic.topic_id, partition.partition}, wanted.wishes.size());
       if (added) {
@@ -222,21 +233,27 @@ FetchQuery FetchCall::query() {
   return terms;
 }
 
-void FetchCall::run() {
+std::weak_ptr<PendingFetch> FetchCall::read(std::optional<std::vector<FetchWish>> unread) {
+  if (!unread) return parts_.reader.fetch(loop_, session_request(), query(), shared_from_this());
+  memory_ = call_->fetch_memory();
+  FetchContext context;
+  context.wishes = *std::move(unread);
+  if (memory_->has_idle()) context.quiet = memory_;
+  return parts_.reader.fetch(loop_, std::move(context), query(), shared_from_this());
+}
+
+void FetchCall::run(std::optional<std::vector<FetchWish>> unread) {
   const FetchRequest& from = request();
-  replica_ = version_ >= kFirstOfReplicaState ? from.replica_state.replica_id : from.replica_id;
+  replica_ = replica_of(from, version_);
+  isolation_ = isolation_of(from, version_);
   if (replica_.value < -2) return refuse(ErrorCode::INVALID_REQUEST);
   if (replica_.value >= 0 && !call_->peer().may_be_broker) return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   if (partition_count(from) > kPartitionsMax) return refuse(ErrorCode::INVALID_REQUEST);
   if (replica_.value >= 0) {
-    isolation_ = Isolation::log_end;
     is_follower_ = parts_.access.allows_cluster();
     if (is_follower_) call_->measure_as_follower();
-  } else if (from.isolation_level == 1) {
-    isolation_ = Isolation::read_committed;
   }
-  std::weak_ptr<PendingFetch> pending =
-      parts_.reader.fetch(loop_, session_request(), query(), shared_from_this());
+  std::weak_ptr<PendingFetch> pending = read(std::move(unread));
   if (!call_) return;
   // A peer that has only closed its own side still gets the records that are there.
   call_->on_departure([pending = std::move(pending)](Departure departure) {
@@ -307,13 +324,14 @@ void FetchCall::fill(const FetchWish& wish, PartitionRead& reading, PartitionAns
 }
 
 // The indexes of those to be sent, unknown partitions behind the others.
-std::vector<size_t> answered_in_order(std::span<const FetchedPartition> partitions) {
+std::vector<size_t> FetchCall::answered_in_order(std::span<const FetchedPartition> partitions) const {
   std::vector<size_t> order;
+  order.reserve(partitions.size());
   for (size_t i = 0; i < partitions.size(); ++i) {
     if (partitions[i].is_reported) order.push_back(i);
   }
-  const auto place = [&](size_t i) { return place_in_answer(partitions[i].lookup_error); };
-  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return place(a) < place(b); });
+  const auto place = [&](size_t i) { return std::pair(place_in_answer(partitions[i].lookup_error), memory_ ? memory_->position_of(i) : i); };
+  std::sort(order.begin(), order.end(), [&](size_t a, size_t b) { return place(a) < place(b); });
   return order;
 }
 
@@ -325,7 +343,8 @@ void FetchCall::on_fetched(const FetchResult& result) {
   aborted_.reserve(result.wishes.size());
   std::vector<TopicAnswer> topics;
   std::vector<FileSlice> slices;
-  for (const size_t i : answered_in_order(result.partitions)) {
+  const std::vector<size_t> order = answered_in_order(result.partitions);
+  for (const size_t i : order) {
     const FetchWish& wish = result.wishes[i];
     FetchedPartition& fetched = result.partitions[i];
     PartitionRead& reading = fetched.read;
@@ -345,6 +364,7 @@ void FetchCall::on_fetched(const FetchResult& result) {
     }
     if (wish.topic && (reading.error == ErrorCode::NOT_LEADER_OR_FOLLOWER || reading.error == ErrorCode::FENCED_LEADER_EPOCH))
       leaders.tell(*wish.topic, wish.partition, answer.current_leader);
+    if (memory_) continue;
     const std::string_view name = wish.topic ? std::string_view(*wish.topic) : std::string_view();
     const bool same = !topics.empty() && (version_ >= kFirstOfTopicIds ? topics.back().topic_id == wish.topic_id : topics.back().topic == name);
     if (same) {
@@ -362,7 +382,7 @@ void FetchCall::on_fetched(const FetchResult& result) {
   response.session_id = result.session_id;
   response.responses = topics;
   response.node_endpoints = leaders.endpoints();
-  Result<Encoded> encoded = encode(response, version_);
+  Result<Encoded> encoded = memory_ ? memory_->encode(response, result, order, partitions, parts_.traffic) : encode(response, version_);
   const CallPtr call = std::move(call_);
   if (!encoded) {
     log_error("{}", encoded.error().message);
@@ -389,16 +409,48 @@ void FetchCall::charge_quota(const FetchResult& result) {
   call_->throttle(parts_.quotas.charge(QuotaKind::fetch, parts_.quotas.user_of(call_->peer()), call_->client_id(), bytes, loop_.now()));
 }
 
-void handle(CallPtr call, Decoded<FetchRequest> decoded, const Configuration& configuration, ReplicaTable& replicas,
-            ViewHolder& view, FetchReader& reader, ClientQuotas& quotas, Traffic& traffic,
-            ScratchPool& scratches, Access& access) {
-  const Parts parts{configuration.get(), replicas, view, reader, quotas, traffic, scratches, std::move(access)};
-  std::make_shared<FetchCall>(parts, std::move(call), std::move(decoded))->run();
+// A request that uses a session, or that is refused as a whole, takes the ordinary path.
+bool can_be_remembered(const FetchRequest& request, Call& call) {
+  const BrokerId replica = replica_of(request, call.version());
+  return request.session_id == 0 && request.session_epoch == -1 && (request.isolation_level == 0 || request.isolation_level == 1) &&
+         replica.value >= -2 && (replica.value < 0 || call.peer().may_be_broker);
+}
+
+// Returns the request without its topics, and sets `unread`, if the connection's memory takes it.
+std::optional<Decoded<FetchRequest>> recognize(Services& services, Call& call, std::optional<std::vector<FetchWish>>& unread) {
+  FetchRequestLayout layout;
+  if (!layout.scan(call.body(), call.version()) || layout.partitions < FetchMemory::kPartitionsMin || layout.partitions > kPartitionsMax)
+    return std::nullopt;
+  Arena arena(kArenaUncountedMax);
+  const std::optional<FetchRequest> request = layout.decode_without_topics(arena);
+  if (!request || !can_be_remembered(*request, call)) return std::nullopt;
+  std::shared_ptr<FetchMemory>& memory = call.fetch_memory();
+  const FetchReader& reader = services.get<FetchReader>();
+  if (!memory) memory = std::make_shared<FetchMemory>(reader.memory_budget(), reader.idle_max());
+  const FetchMemory::Client client{call.version(), isolation_of(*request, call.version()), replica_of(*request, call.version()),
+                                   request->replica_state.replica_epoch, !request->rack_id.empty()};
+  unread = memory->recognize(
+      layout, client, {services.get<ViewHolder>().get(), services.get<const Authorizer>().rules(), services.get<const Configuration>().get()},
+      call.loop().now());
+  if (!unread) return std::nullopt;
+  return Decoded<FetchRequest>{std::move(arena), *request};
 }
 
 }  // namespace
 }  // namespace fetch
 
-void handle_fetch(Services& services, CallPtr call) { run_handler(&fetch::handle, services, std::move(call)); }
+// This does the work of run_handler, which would decode all partitions of the request.
+void handle_fetch(Services& services, CallPtr call) {
+  std::optional<std::vector<FetchWish>> unread;
+  std::optional<Decoded<FetchRequest>> decoded = fetch::recognize(services, *call, unread);
+  if (!decoded) decoded = decode_call<FetchRequest>(call);
+  if (!decoded) return;
+  Access access(services.get<const Authorizer>(), *call, access_policy(ApiKey::FETCH));
+  if (access.check_request({}) != ErrorCode::NONE) return call->close("its request is not authorized");
+  fetch::Parts parts{services.get<const Configuration>().get(), services.get<ReplicaTable>(), services.get<ViewHolder>(),
+                     services.get<FetchReader>(),               services.get<ClientQuotas>(), services.get<Traffic>(),
+                     services.get<ScratchPool>(),               std::move(access)};
+  std::make_shared<fetch::FetchCall>(std::move(parts), std::move(call), *std::move(decoded))->run(std::move(unread));
+}
 
 }  // namespace quokka

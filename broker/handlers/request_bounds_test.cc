@@ -216,7 +216,7 @@ TEST_F(RequestBoundsTest, AFetchCountsWhatItsSessionHolds) {
   topics[0].partitions = partitions;
   FetchRequest request;
   request.replica_id = BrokerId(-1);
-  request.rack_id = "a";  // so that no partition is quiet
+  partitions[0].fetch_offset = Offset(1);  // out of range, so that no partition is quiet
   request.session_epoch = 0;
   request.topics = topics;
   request.session_id = broker_->ask<FetchResponse>(handle_fetch, request, 12)->response.session_id;

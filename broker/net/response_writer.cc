@@ -109,15 +109,9 @@ void ResponseWriter::replace_front_of(size_t index, std::unique_ptr<uint8_t[]> b
 
 bool ResponseWriter::bring_to_memory(size_t index, size_t length) {
   const FileSlice& slice = pieces_[index].slice;
-  if (!slice.file->is_cached(slice.position, static_cast<int64_t>(length))) return false;
-  ColdRead read;
-  read.parts.push_back({FileSlice{slice.file, slice.position, static_cast<int64_t>(length)}, nullptr});
-  read.fill();
-  if (!read.error.empty()) {
-    error_ = read.error;
-    return false;
-  }
-  replace_front_of(index, std::move(read.parts[0].bytes), length);
+  auto bytes = std::make_unique_for_overwrite<uint8_t[]>(length);
+  if (!slice.file->read_cached({bytes.get(), length}, slice.position)) return false;
+  replace_front_of(index, std::move(bytes), length);
   return true;
 }
 
@@ -213,7 +207,6 @@ ResponseWriter::Turn ResponseWriter::send_memory(size_t& budget) {
       more = true;
       if (goes_by_send_file(pieces_[i])) break;
       if (!bring_to_memory(i, std::min(pieces_[i].size(), kInlineRead))) {
-        if (!error_.empty()) return Turn::failed;
         if (i == 0) return begin_cold_read();
         break;
       }

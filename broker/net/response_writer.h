@@ -84,7 +84,7 @@ class ResponseWriter {
   };
 
   bool goes_by_send_file(const Piece& piece) const;
-  // Makes a file piece's first bytes a memory piece. False: it is cold, or an error.
+  // Makes a file piece's first bytes a memory piece. False: a cold read has to get them, or find the error.
   bool bring_to_memory(size_t index, size_t length);
   void replace_front_of(size_t index, std::unique_ptr<uint8_t[]> bytes, size_t length);
   Turn begin_cold_read();

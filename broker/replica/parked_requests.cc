@@ -12,8 +12,10 @@ constexpr size_t kWaitersUnchecked = 8;
 }  // namespace
 
 void ReleasedRequests::notify() {
-  for (auto& [done, error] : acks) done(error);
+  // Waiters come first, so that a fetch that follows an acknowledgement does not take the partition
+  // for idle.
   for (const FetchWaiterPtr& waiter : wakes) waiter->wake();
+  for (auto& [done, error] : acks) done(error);
 }
 
 // The ack of a duplicate batch may belong before those that wait already.
