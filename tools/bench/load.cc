@@ -155,7 +155,9 @@ class EndToEnd {
     const auto partitions = run_.partitions();
     if (!partitions) return partitions.error();
     Result<Writers> writers =
-        open_writers(run_, *partitions, batch_, [](ProduceReplay&, MonoTime) {});
+        open_writers(run_, *partitions, batch_, [this](ProduceReplay&, MonoTime due) {
+          run_.count_acknowledgement(run_.loop().now() - due);
+        });
     if (!writers) return writers.error();
     const Result<Readers> readers = open_readers(
         run_, *partitions,

@@ -13,12 +13,15 @@ namespace quokka {
 
 struct LoadResult {
   int64_t requests = 0;  // completed requests
+  int64_t polls = 0;     // the Fetch requests among them; only keyed_events_load() counts these
   int64_t records = 0;
   int64_t bytes = 0;  // the size of the record batches
   Duration took;
-  // Measured from a request to its response. end_to_end_load() measures from the time at which a
-  // record was due to its arrival.
+  // Measured from a request to its response. A load with a fixed rate measures from the time at
+  // which a record was due to its arrival.
   Latencies latencies;
+  // For a load with a fixed rate: from the time at which a record was due to the produce response.
+  Latencies acknowledgements;
   Duration broker_processor, own_processor;
 };
 
@@ -38,7 +41,7 @@ struct LoadSettings {
   int32_t fetch_bytes = 1 << 20;  // the maximum size of one fetch response
   bool reads_once = false;        // if true, read_load() ends after one pass
 
-  int32_t rate = 10000;  // for end_to_end_load(): records per second over all connections
+  int32_t rate = 10000;  // for loads with a fixed rate: records per second over all connections
 
   int32_t groups = 1;  // for group_load(); each group has `connections` members
 
@@ -55,6 +58,11 @@ Result<LoadResult> read_load(const LoadSettings& settings);
 // Sends single records on schedule, whether or not the brokers keep up, and consumes them at the
 // same time. Each record must arrive exactly once.
 Result<LoadResult> end_to_end_load(const LoadSettings& settings);
+// Sends the requests of a librdkafka application with an idempotent producer and one consumer.
+// Records go on schedule to random partitions, of which there are `connections`. Each produce
+// request has one partition, and each poll names all partitions of its broker. Each record must
+// arrive exactly once.
+Result<LoadResult> keyed_events_load(const LoadSettings& settings);
 // Opens connections, `in_flight` at a time. Each sends one ApiVersions request and stays open. The
 // result has one latency and one request for each connection.
 Result<LoadResult> connection_load(const LoadSettings& settings);

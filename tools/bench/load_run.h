@@ -35,6 +35,11 @@ class LoadRun {
            result_.bytes >= settings_.bytes_max;
   }
   void count_request() { ++result_.requests; }
+  void count_poll() {
+    ++result_.requests;
+    ++result_.polls;
+  }
+  void count_acknowledgement(Duration took) { result_.acknowledgements.add(took); }
   void count_records(int64_t records, size_t bytes) {
     result_.records += records;
     result_.bytes += static_cast<int64_t>(bytes);

@@ -7,6 +7,7 @@
 
 #include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/fetch.h"
+#include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
 #include "protocol/messages/produce.h"
@@ -23,7 +24,8 @@ using testing::ScriptedRequest;
 class OnePartition {
  public:
   OnePartition()
-      : broker_({ApiKey::METADATA, ApiKey::LIST_OFFSETS, ApiKey::PRODUCE, ApiKey::FETCH},
+      : broker_({ApiKey::METADATA, ApiKey::LIST_OFFSETS, ApiKey::PRODUCE, ApiKey::FETCH,
+                 ApiKey::INIT_PRODUCER_ID},
                 [this](const ScriptedRequest& request) { return respond(request); }) {
     broker_.start();
   }
@@ -57,6 +59,8 @@ class OnePartition {
     }
     if (request.key == ApiKey::LIST_OFFSETS)
       return offset(request.as<ListOffsetsRequest>(arena), request.version);
+    if (request.key == ApiKey::INIT_PRODUCER_ID)
+      return ScriptedBroker::body_of(InitProducerIdResponse(), request.version);
     if (request.key == ApiKey::PRODUCE)
       return append(request.as<ProduceRequest>(arena), request.version);
     return read(request.as<FetchRequest>(arena), request.version);
@@ -122,6 +126,7 @@ class OnePartition {
     }
     if (is_corrupt && !records.empty()) records[kBatchHeaderBytes] ^= 1;
     FetchResponse::FetchableTopicResponse::PartitionData partition;
+    partition.partition_index = wanted.partition;
     partition.high_watermark = Offset(high_watermark);
     partition.records.bytes = records;
     FetchResponse::FetchableTopicResponse topic;
@@ -223,6 +228,39 @@ TEST(Load, EndToEndReadsEachRecordOnce) {
   ASSERT_TRUE(result.ok()) << result.error().message;
   EXPECT_EQ(result->records, 100);
   EXPECT_EQ(result->latencies.count(), 100);
+  EXPECT_EQ(result->acknowledgements.count(), 100);
+}
+
+LoadSettings hundred_events(const OnePartition& broker) {
+  LoadSettings settings = broker.settings();
+  settings.rate = 500;
+  settings.duration = Duration::millis(200);
+  return settings;
+}
+
+TEST(Load, KeyedEventsAreBatchedAndReadOnce) {
+  OnePartition broker;
+  broker.first = 5;
+  const Result<LoadResult> result = keyed_events_load(hundred_events(broker));
+  ASSERT_TRUE(result.ok()) << result.error().message;
+  EXPECT_EQ(result->records, 100);
+  EXPECT_EQ(result->latencies.count(), 100);
+  EXPECT_LT(result->acknowledgements.count(), 100);
+  EXPECT_EQ(result->requests, result->polls + result->acknowledgements.count());
+}
+
+TEST(Load, ACorruptKeyedEventEndsIt) {
+  OnePartition broker;
+  broker.is_corrupt = true;
+  EXPECT_EQ(error_of(keyed_events_load(hundred_events(broker))), "partition 0: CORRUPT_MESSAGE");
+}
+
+TEST(Load, KeyedEventsThatNeverArriveAreALoss) {
+  OnePartition broker;
+  broker.unread = 1000;
+  LoadSettings settings = hundred_events(broker);
+  settings.client.request_timeout = Duration::seconds(2);
+  EXPECT_EQ(error_of(keyed_events_load(settings)), "100 records of 100 cannot be read");
 }
 
 TEST(Load, EveryConnectionIsAnswered) {

@@ -24,6 +24,9 @@ double millis(const LoadResult& result, double share) {
 double seconds_per_gigabyte(Duration processor, const LoadResult& result) {
   return result.bytes == 0 ? 0 : seconds_of(processor) / (static_cast<double>(result.bytes) / 1e9);
 }
+double percent_of_a_cpu(Duration processor, const LoadResult& result) {
+  return per_second(processor.us, result.took) / 1e4;
+}
 double broker_micros_per_request(const LoadResult& result) {
   return result.requests == 0 ? 0
                               : static_cast<double>(result.broker_processor.us) /
@@ -77,7 +80,12 @@ std::string BenchReport::json_of(const BenchWorkload& workload, const LoadResult
                            {"finished_at", std::chrono::duration<double>(now).count()},
                            {"client_processor_seconds_per_gigabyte",
                             seconds_per_gigabyte(result.own_processor, result)}};
+  if (result.acknowledgements.count() > 0)
+    line["produce_p99_ms"] = static_cast<double>(result.acknowledgements.percentile(0.99).us) / 1e3;
+  if (result.polls > 0) line["polls_per_second"] = per_second(result.polls, result.took);
+  line["client_processor_percent"] = percent_of_a_cpu(result.own_processor, result);
   if (has_brokers_) {
+    line["processor_percent"] = percent_of_a_cpu(result.broker_processor, result);
     line["processor_seconds_per_gigabyte"] = seconds_per_gigabyte(result.broker_processor, result);
     line["processor_microseconds_per_request"] = broker_micros_per_request(result);
   }

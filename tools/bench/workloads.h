@@ -9,14 +9,23 @@
 namespace quokka {
 
 struct BenchWorkload {
-  enum class Kind { WRITE, READ, COLD_READ, END_TO_END, CONNECTIONS, GROUPS, LEADERS };
+  enum class Kind {
+    WRITE,
+    READ,
+    COLD_READ,
+    END_TO_END,
+    KEYED_EVENTS,
+    CONNECTIONS,
+    GROUPS,
+    LEADERS
+  };
 
   std::string_view name;
   std::string_view purpose;
   Kind kind;
   std::string_view counted = {};  // the unit that is counted and timed, if it is not records
   // Defaults, which the command line can override.
-  int32_t connections = 6;
+  int32_t connections = 6;  // also the number of partitions
   int32_t in_flight = 5;
   int32_t record_bytes = 100;
   int32_t batch_bytes = 16384;

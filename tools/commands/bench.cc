@@ -47,7 +47,7 @@ ToolUsage usage() {
        {"replication-factor", Argument::INTEGER,
         "The number of replicas of each partition. Default: 1 for produce and fetch."},
        {"rate", Argument::INTEGER,
-        "Records per second in the end-to-end workloads, over all connections."},
+        "Records per second in keyed-events and the end-to-end workloads, over all connections."},
        {"groups", Argument::INTEGER,
         "The number of groups in the workloads group and groups. Each has --connections members."},
        {"fetch-size", Argument::INTEGER,
@@ -57,8 +57,8 @@ ToolUsage usage() {
        {"topic", Argument::TEXT,
         "Use this existing topic, and do not delete it. No other producer may write to it."},
        {"partitions", Argument::INTEGER,
-        "For the workload leaders: the number of partitions that --topic must have. Default: its "
-        "current number."},
+        "The number of partitions in keyed-events. Default: 1000. For the workload leaders: the "
+        "number that --topic must have. Default: its current number."},
        {"log-dirs", Argument::TEXT,
         "Comma-separated log directories of brokers on this machine. cold-read evicts the topic's "
         "files from the page cache."},
@@ -145,6 +145,8 @@ class Bench {
     LoadSettings load;
     load.client = client_;
     load.connections = number("connections", workload.connections);
+    if (workload.kind == BenchWorkload::Kind::KEYED_EVENTS)
+      load.connections = number("partitions", workload.connections);
     load.in_flight = number("in-flight", workload.in_flight);
     load.duration = Duration::seconds(number("seconds", 5));
     load.record_bytes = number("record-size", workload.record_bytes);
@@ -188,6 +190,7 @@ class Bench {
   Result<LoadResult> measure(const BenchWorkload& workload, LoadSettings& load) const {
     if (workload.kind == BenchWorkload::Kind::WRITE) return write_load(load);
     if (workload.kind == BenchWorkload::Kind::END_TO_END) return end_to_end_load(load);
+    if (workload.kind == BenchWorkload::Kind::KEYED_EVENTS) return keyed_events_load(load);
     if (workload.kind == BenchWorkload::Kind::GROUPS) return group_load(load);
     if (workload.kind == BenchWorkload::Kind::COLD_READ) {
       const std::string directories = options_.text_or("log-dirs", "");
