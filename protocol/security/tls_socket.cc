@@ -11,6 +11,7 @@
 #include "protocol/base/bytes.h"
 #include "protocol/base/check.h"
 #include "protocol/security/certificate_path.h"
+#include "protocol/security/tls_client.h"
 
 namespace quokka {
 namespace {
@@ -61,6 +62,14 @@ TlsSocket::TlsSocket(std::shared_ptr<const TlsContext> context, int fd)
   SSL_set_accept_state(tls_);
 }
 
+TlsSocket::TlsSocket(std::shared_ptr<const TlsContext> context, int fd, const std::string& host)
+    : context_(std::move(context)), tls_(new_client_session(*context_, host)) {
+  SSL_set_fd(tls_, fd);
+  SSL_set_connect_state(tls_);
+  // Otherwise OpenSSL reads the header and the body of each record with a system call each.
+  SSL_set_read_ahead(tls_, 1);
+}
+
 TlsSocket::~TlsSocket() { SSL_free(tls_); }
 
 TlsSocket::Moved TlsSocket::judge(int result) {
@@ -72,7 +81,9 @@ TlsSocket::Moved TlsSocket::judge(int result) {
   problem_ = kind == SSL_ERROR_SYSCALL && ERR_peek_error() == 0
                  ? (saved == 0 ? "the connection was closed" : strerror(saved))
                  : explain(ERR_peek_error());
-  if (const long verified = SSL_get_verify_result(tls_); verified != X509_V_OK)
+  if (SSL_is_server(tls_) == 0 && !is_ready())
+    problem_ = explain_failed_handshake(tls_, problem_).message;
+  else if (const long verified = SSL_get_verify_result(tls_); verified != X509_V_OK)
     problem_ += " (the client's certificate: " + explain_certificate_error(verified) + ")";
   ERR_clear_error();
   return {Moved::Kind::failed, 0};

@@ -1,5 +1,5 @@
-// The server's side of a TLS connection on a non-blocking socket. The handshake takes place during
-// the first reads.
+// One side of a TLS connection on a non-blocking socket. The handshake takes place during the first
+// reads and writes.
 #pragma once
 
 #include <sys/uio.h>
@@ -29,7 +29,11 @@ class TlsSocket {
     size_t bytes = 0;
   };
 
+  // Creates the server's side.
   TlsSocket(std::shared_ptr<const TlsContext> context, int fd);
+  // Creates the client's side, which verifies that the server's certificate is valid for `host`.
+  // has_read_ahead() does not apply to it: bytes may be buffered whenever read() fills `into`.
+  TlsSocket(std::shared_ptr<const TlsContext> context, int fd, const std::string& host);
   ~TlsSocket();
   TlsSocket(const TlsSocket&) = delete;
   TlsSocket& operator=(const TlsSocket&) = delete;
