@@ -12,7 +12,7 @@ namespace quokka {
 LoadLoop::LoadLoop(const BlockingClientSettings& client) : client_(client) {
   if (LoginSource login = login_source(client))
     sasl_.emplace(asio_, loop_, std::move(login), client.client_id);
-  if (!sasl_ && client.tls == nullptr) polled_ = std::make_unique<PolledStreams>();
+  if (!sasl_) polled_ = std::make_unique<PolledStreams>(client.tls ? client.tls->get() : nullptr);
   // A load may need more connections than the soft limit of open files allows.
   rlimit descriptors{};
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
@@ -34,9 +34,8 @@ void LoadLoop::wait(MonoTime end) {
 }
 
 void LoadLoop::start_connect(const HostPort& broker, OnConnected done) {
-  if (polled_) return polled_->connect(addresses_.at(broker.str()), broker.port, std::move(done));
-  Streams& streams = sasl_ ? static_cast<Streams&>(*sasl_) : asio_;
-  streams.connect(broker.host, broker.port, client_.connect_timeout, std::move(done));
+  if (polled_) return polled_->connect(broker, addresses_.at(broker.str()), std::move(done));
+  sasl_->connect(broker.host, broker.port, client_.connect_timeout, std::move(done));
 }
 
 Result<std::unique_ptr<Stream>> LoadLoop::connect(const HostPort& broker) {
@@ -57,7 +56,7 @@ Status LoadLoop::find_address(const HostPort& broker) {
   Status tried;
   for (const std::string& address : **addresses) {
     const auto connected = wait_for_connection(
-        [&](OnConnected done) { polled_->connect(address, broker.port, std::move(done)); });
+        [&](OnConnected done) { polled_->connect(broker, address, std::move(done)); });
     tried = connected ? Status() : Status(connected.error());
     if (!tried) continue;
     addresses_[broker.str()] = address;

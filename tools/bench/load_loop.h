@@ -36,7 +36,7 @@ class LoadLoop {
 
   const BlockingClientSettings& client_;
   WaitingLoop loop_;
-  // Plaintext connections use epoll directly. Those with TLS or SASL use Asio.
+  // Connections with SASL use Asio. All others use epoll directly.
   std::unique_ptr<PolledStreams> polled_;
   TcpStreams asio_{loop_.io_context(), loop_, NameLookups::shared(), -1, client_.tls};
   std::optional<SaslStreams> sasl_;

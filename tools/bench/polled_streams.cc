@@ -12,8 +12,9 @@
 #include <chrono>
 #include <climits>
 #include <cstring>
+#include <optional>
 
-#include "protocol/client/host_port.h"
+#include "protocol/security/tls_socket.h"
 
 namespace quokka {
 namespace {
@@ -32,11 +33,12 @@ Error socket_error(const std::string& where, int number) {
 
 class PolledStream final : public Stream {
  public:
-  PolledStream(PolledStreams& owner, int descriptor, std::string name)
+  PolledStream(PolledStreams& owner, int descriptor, std::string name, const std::string& host)
       : owner_(owner), descriptor_(descriptor), name_(std::move(name)) {
     if (owner_.streams_.size() <= static_cast<size_t>(descriptor))
       owner_.streams_.resize(static_cast<size_t>(descriptor) + 1);
     owner_.streams_[static_cast<size_t>(descriptor)] = this;
+    if (owner_.tls_) tls_.emplace(owner_.tls_, descriptor, host);
   }
   ~PolledStream() override {
     owner_.streams_[static_cast<size_t>(descriptor_)] = nullptr;
@@ -47,6 +49,7 @@ class PolledStream final : public Stream {
     into_ = into;
     on_read_ = std::move(done);
     if ((watched_ & EPOLLIN) == 0) watch(watched_ | EPOLLIN);
+    if (may_have_read_ahead_) owner_.deferred_.push_back(descriptor_);
   }
 
   void write(std::span<const Bytes> pieces, Function<void(Status)> done) override {
@@ -63,6 +66,7 @@ class PolledStream final : public Stream {
   void on_readable() {
     // No read is pending. Stop watching, or epoll would report an EOF or error over and over.
     if (!on_read_) return watch(watched_ & ~EPOLLIN);
+    if (tls_) return read_tls();
     const ssize_t count = ::recv(descriptor_, into_.data(), into_.size(), MSG_DONTWAIT);
     if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
     auto called = std::exchange(on_read_, nullptr);
@@ -72,10 +76,14 @@ class PolledStream final : public Stream {
   void on_writable() {
     if (on_written_ && next_ < unwritten_.size()) write_some();
   }
-  void tell_written() {
-    if (!on_written_ || next_ < unwritten_.size()) return;
-    auto called = std::exchange(on_written_, nullptr);
-    called(std::exchange(failed_, Status()));
+  // Runs at most one callback, because that may destroy this stream.
+  void on_deferred() {
+    if (on_written_ && next_ == unwritten_.size()) {
+      auto called = std::exchange(on_written_, nullptr);
+      called(std::exchange(failed_, Status()));
+    } else if (on_read_ && may_have_read_ahead_) {
+      read_tls();
+    }
   }
 
   const std::string& name() const { return name_; }
@@ -89,26 +97,56 @@ class PolledStream final : public Stream {
   }
 
  private:
+  using Kind = TlsSocket::Moved::Kind;
+
+  void read_tls() {
+    const iovec into{into_.data(), into_.size()};
+    const TlsSocket::Moved read =
+        tls_failure_ ? TlsSocket::Moved{Kind::failed, 0} : tls_->read({&into, 1});
+    may_have_read_ahead_ = read.kind == Kind::moved && read.bytes == into_.size();
+    // A pending write may be waiting for the handshake, which this read has advanced.
+    if (read.kind == Kind::wants_read || read.kind == Kind::wants_write) return on_writable();
+    auto called = std::exchange(on_read_, nullptr);
+    if (read.kind == Kind::failed) return called(tls_error());
+    called(read.bytes);
+  }
+
+  // Returns the first error, because OpenSSL explains only that one.
+  Error tls_error() {
+    if (!tls_failure_)
+      tls_failure_ = Error{ErrorCode::NETWORK_EXCEPTION, name_ + ": " + tls_->problem()};
+    return *tls_failure_;
+  }
+
   void write_some() {
     while (next_ < unwritten_.size()) {
-      msghdr message{};
-      message.msg_iov = unwritten_.data() + next_;
-      message.msg_iovlen = std::min<size_t>(unwritten_.size() - next_, IOV_MAX);
-      const ssize_t count = ::sendmsg(descriptor_, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0 && errno == EAGAIN) {
-        if ((watched_ & EPOLLOUT) == 0) watch(watched_ | EPOLLOUT);
-        return;
-      }
-      if (count < 0) {
-        failed_ = socket_error(name_, errno);
+      const TlsSocket::Moved sent =
+          tls_ ? tls_->write(std::span(unwritten_).subspan(next_)) : send_plaintext();
+      if (sent.kind == Kind::wants_read || sent.kind == Kind::wants_write)
+        return watch_for_room(sent.kind == Kind::wants_write);
+      if (sent.kind != Kind::moved) {
+        failed_ = tls_ ? tls_error() : socket_error(name_, errno);
         break;
       }
-      take(static_cast<size_t>(count));
+      take(sent.bytes);
     }
     next_ = unwritten_.size();
-    if ((watched_ & EPOLLOUT) != 0) watch(watched_ & ~EPOLLOUT);
-    owner_.written_.push_back(descriptor_);
+    watch_for_room(false);
+    owner_.deferred_.push_back(descriptor_);
+  }
+
+  // A failure leaves its reason in errno.
+  TlsSocket::Moved send_plaintext() {
+    msghdr message{};
+    message.msg_iov = unwritten_.data() + next_;
+    message.msg_iovlen = std::min<size_t>(unwritten_.size() - next_, IOV_MAX);
+    const ssize_t count = ::sendmsg(descriptor_, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (count >= 0) return {Kind::moved, static_cast<size_t>(count)};
+    return {errno == EAGAIN || errno == EINTR ? Kind::wants_write : Kind::failed, 0};
+  }
+
+  void watch_for_room(bool is_wanted) {
+    if (is_wanted != ((watched_ & EPOLLOUT) != 0)) watch(watched_ ^ EPOLLOUT);
   }
 
   void take(size_t count) {
@@ -124,6 +162,10 @@ class PolledStream final : public Stream {
   const std::string name_;
   uint32_t watched_ = 0;  // the watched events; 0 if the socket is not in the epoll set
 
+  std::optional<TlsSocket> tls_;
+  std::optional<Error> tls_failure_;
+  bool may_have_read_ahead_ = false;  // epoll does not report the bytes that OpenSSL has buffered
+
   MutableBytes into_;
   Function<void(Result<size_t>)> on_read_;  // empty if no read is pending
 
@@ -133,7 +175,8 @@ class PolledStream final : public Stream {
   Status failed_;
 };
 
-PolledStreams::PolledStreams() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
+PolledStreams::PolledStreams(std::shared_ptr<const TlsContext> tls)
+    : tls_(std::move(tls)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
   QUOKKA_CHECK(epoll_ >= 0, "the kernel gives no epoll set");
 }
 
@@ -142,7 +185,8 @@ PolledStreams::~PolledStreams() {
   ::close(epoll_);
 }
 
-void PolledStreams::connect(const std::string& address, uint16_t port, OnConnected done) {
+void PolledStreams::connect(const HostPort& broker, const std::string& address, OnConnected done) {
+  const uint16_t port = broker.port;
   const std::string name = HostPort{address, port}.str();
   boost::system::error_code unreadable;
   const boost::asio::ip::tcp::endpoint endpoint(boost::asio::ip::make_address(address, unreadable),
@@ -151,7 +195,7 @@ void PolledStreams::connect(const std::string& address, uint16_t port, OnConnect
                                     : ::socket(endpoint.protocol().family(),
                                                SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (descriptor < 0) return done(socket_error(name, unreadable ? EINVAL : errno));
-  auto stream = std::make_unique<PolledStream>(*this, descriptor, name);
+  auto stream = std::make_unique<PolledStream>(*this, descriptor, name, broker.host);
   const int on = 1;
   ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   if (::connect(descriptor, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0 &&
@@ -172,7 +216,7 @@ void PolledStreams::finish_attempt(int descriptor) {
 }
 
 void PolledStreams::wait(MonoTime end) {
-  const int64_t left = written_.empty() ? std::max<int64_t>(end.us - polling_now().us, 0) : 0;
+  const int64_t left = deferred_.empty() ? std::max<int64_t>(end.us - polling_now().us, 0) : 0;
   const timespec patience{left / 1000000, left % 1000000 * 1000};
   std::array<epoll_event, 256> events;
   const int count =
@@ -192,10 +236,10 @@ void PolledStreams::wait(MonoTime end) {
     if (streams_[at] != nullptr && (event.events & EPOLLOUT) != 0) streams_[at]->on_writable();
   }
   // Writes that these callbacks start are reported by the next call.
-  told_.clear();
-  told_.swap(written_);
-  for (const int descriptor : told_)
-    if (PolledStream* stream = streams_[static_cast<size_t>(descriptor)]) stream->tell_written();
+  running_.clear();
+  running_.swap(deferred_);
+  for (const int descriptor : running_)
+    if (PolledStream* stream = streams_[static_cast<size_t>(descriptor)]) stream->on_deferred();
 }
 
 }  // namespace quokka
