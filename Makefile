@@ -2,8 +2,8 @@
 # VARIANT=debug|asan|tsan builds another one beside it.
 #
 #   all unit-test integration-test install-test mixed-test short-mixed-test faults simulation
-#   broken-guards check tidy format compile_commands.json asan tsan thread-safety fuzz bench install
-#   deb tar clean
+#   broken-guards check tidy format compile_commands.json asan tsan thread-safety fuzz bench
+#   bench-programs install deb tar clean
 #
 # Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
 # libFuzzer target, x_bench.cc a benchmark and main.cc a program. All other sources go into the
@@ -126,7 +126,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench install deb tar clean
+.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -223,6 +223,11 @@ $(OUT)/integration-tests/faults/integration-tests $(OUT)/integration-tests/situa
 FAULT_MATRIX := $(OUT)/integration-tests/faults/matrix
 $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS))
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest
+# The librdkafka application of scripts/bench.py.
+APPLICATION := $(OUT)/integration-tests/application/application
+$(APPLICATION): $(OUT)/integration-tests/application/main.o
+	$(LINK) -lrdkafka++ -lrdkafka
+$(OUT)/integration-tests/clients/integration-tests: | $(APPLICATION)
 # A fuzzer links only the libraries that its folder depends on, which shortens its build.
 rooms_of_protocol := protocol
 rooms_of_coord := coord protocol
@@ -317,9 +322,12 @@ fuzz:
 	@scripts/dev/run-fuzzers.sh $(FUZZ_SECONDS) $(FUZZ_SEED) $(patsubst %.cc,build/asan/%,$(FUZZERS))
 fuzz-programs: $(FUZZ_PROGRAMS)
 
-bench: $(BENCH_PROGRAMS) all
+# BENCH_OPTIONS are passed to scripts/bench.py, for example "--workloads librdkafka-wide".
+BENCH_OPTIONS ?=
+bench-programs: all $(APPLICATION)
+bench: $(BENCH_PROGRAMS) bench-programs
 	@for program in $(BENCH_PROGRAMS); do $$program || exit 1; done
-	@scripts/bench.py
+	@scripts/bench.py --lay-out-kafka $(BENCH_OPTIONS)
 
 # Scripts that work only in the source tree are not installed.
 USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh,$(wildcard scripts/*.sh))

@@ -62,6 +62,25 @@ TEST_F(BenchTest, WritesReadsAndMeasuresLatencies) {
   EXPECT_LT(number(lines.at("end-to-end-replicated"), "records_per_second"), 510);
 }
 
+TEST_F(BenchTest, KeyedEventsAndTheLibrdkafkaApplicationReadEveryRecord) {
+  KafkaAdmin admin(bootstrap());
+  admin.create_topic_and_wait("events", 9, 3);
+  const auto line = measure({"--workloads", "keyed-events", "--topic", "events", "--partitions",
+                             "9", "--rate", "300"})
+                        .at("keyed-events");
+  EXPECT_NEAR(number(line, "records_per_second") * number(line, "seconds"), 300, 0.01);
+  EXPECT_GT(number(line, "polls_per_second"), 0);
+
+  Child application;
+  application.start({built_programs_directory() + "/integration-tests/application/application",
+                     bootstrap(), "events", "9", "300", "1"},
+                    cluster().directory() + "/application.log");
+  EXPECT_EQ(application.wait(client_timeout_ms), 0) << application.output();
+  EXPECT_NE(application.output().find(R"({"records":300,)"), std::string::npos)
+      << application.output();
+  EXPECT_EQ(admin.delete_topic("events"), RdKafka::ERR_NO_ERROR);
+}
+
 TEST_F(BenchTest, ConnectsManyClientsAndSettlesGroups) {
   const auto connections = measure({"--workloads", "connections", "--connections", "200"});
   EXPECT_GT(number(connections.at("connections"), "requests_per_second"), 0);
@@ -78,17 +97,19 @@ TEST_F(BenchTest, LoadsABrokerThatWantsTlsAndALogin) {
   options.brokers = 1;
   options.keys = {{"offsets.topic.replication.factor", "1"},
                   {"group.initial.rebalance.delay.ms", "0"}};
-  options.keys_of = [&certificates](int, int port) {
-    return BrokerKeys{{"listeners", "SASL_SSL://127.0.0.1:" + std::to_string(port)},
-                      {"security.inter.broker.protocol", "SASL_SSL"},
-                      {"sasl.enabled.mechanisms", "PLAIN"},
-                      {"sasl.mechanism.inter.broker.protocol", "PLAIN"},
-                      {"listener.name.sasl_ssl.plain.sasl.jaas.config",
-                       "org.apache.kafka.common.security.plain.PlainLoginModule required "
-                       "username=\"broker\" password=\"secret\" "
-                       "user_broker=\"secret\";"},
-                      {"ssl.keystore.location", certificates.broker()},
-                      {"ssl.truststore.location", certificates.authority()}};
+  const std::string tls_only = "127.0.0.1:" + std::to_string(free_port());
+  options.keys_of = [&certificates, &tls_only](int, int port) {
+    return BrokerKeys{
+        {"listeners", "SASL_SSL://127.0.0.1:" + std::to_string(port) + ",SSL://" + tls_only},
+        {"security.inter.broker.protocol", "SASL_SSL"},
+        {"sasl.enabled.mechanisms", "PLAIN"},
+        {"sasl.mechanism.inter.broker.protocol", "PLAIN"},
+        {"listener.name.sasl_ssl.plain.sasl.jaas.config",
+         "org.apache.kafka.common.security.plain.PlainLoginModule required "
+         "username=\"broker\" password=\"secret\" "
+         "user_broker=\"secret\";"},
+        {"ssl.keystore.location", certificates.broker()},
+        {"ssl.truststore.location", certificates.authority()}};
   };
   const LocalCluster secured(options);
   const std::string client = certificates.directory() + "/client.properties";
@@ -106,6 +127,21 @@ TEST_F(BenchTest, LoadsABrokerThatWantsTlsAndALogin) {
   for (const auto& [workload, line] : lines)
     EXPECT_GT(number(line, "requests_per_second"), 0) << workload;
   EXPECT_GT(number(lines.at("end-to-end"), "records_per_second"), 100);
+
+  // Without SASL, the load generator uses its own TLS streams.
+  std::ofstream(client)
+      << "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location="
+      << certificates.authority() << "\n";
+  EXPECT_EQ(measure({"--command-config", client, "--workloads", "fetch,connections",
+                     "--connections", "5"},
+                    tls_only)
+                .size(),
+            2u);
+  std::ofstream(client) << "security.protocol=SSL\n";
+  const std::string untrusted =
+      run({"--command-config", client, "--workloads", "connections", "--connections", "1"}, 1,
+          tls_only);
+  EXPECT_NE(untrusted.find("certificate is not trusted"), std::string::npos) << untrusted;
 }
 
 TEST_F(BenchTest, ReadsFromTheDiskAndKeepsResultsInFiles) {

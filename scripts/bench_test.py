@@ -1,0 +1,116 @@
+"""Tests the parts of bench.py that need no broker."""
+
+import os
+import tempfile
+import unittest
+from pathlib import Path
+
+from benchmark.machine import disk_counters, disk_rates
+from benchmark.report import plot, tables
+from benchmark.results import Results, Row, advantage
+from benchmark.rules import WarmUpStep, is_sustained, is_warm
+from benchmark.servers import BenchError
+from benchmark.systems import kafka_systems
+from benchmark.workloads import CPU, MEGABYTES, all_workloads
+
+WORKLOADS = {workload.name: workload for workload in all_workloads(10000)}
+
+
+def throughputs(*rates, compiler_share=0):
+    return [WarmUpStep({"requests_per_second": rate}, compiler_share) for rate in rates]
+
+
+class RulesTest(unittest.TestCase):
+    def test_a_broker_is_warm_when_its_throughput_stops_rising(self):
+        self.assertFalse(is_warm(throughputs(100), 0))
+        self.assertFalse(is_warm(throughputs(100, 150, 170), 0))
+        self.assertTrue(is_warm(throughputs(100, 150, 153), 0))
+        self.assertTrue(is_warm(throughputs(150, 100, 140), 0))
+
+    def test_a_busy_compiler_prolongs_the_warm_up(self):
+        self.assertFalse(is_warm(throughputs(100, 100, compiler_share=0.5), 0))
+
+    def test_at_a_fixed_rate_the_cpu_time_per_record_decides(self):
+        def steps(*pairs):
+            keys = ("processor_percent", "records_per_second")
+            return [WarmUpStep(dict(zip(keys, pair, strict=True)), 0) for pair in pairs]
+
+        self.assertFalse(is_warm(steps((90, 1000), (70, 1000)), 1000))
+        self.assertFalse(is_warm(steps((150, 500), (150, 800)), 1000))
+        self.assertTrue(is_warm(steps((70, 1000), (69, 1000)), 1000))
+
+    def test_a_backlog_means_that_the_rate_was_not_sustained(self):
+        self.assertTrue(is_sustained({"records_per_second": 960, "seconds": 30}, 1000))
+        self.assertTrue(is_sustained({"records_per_second": 900, "seconds": 1.1}, 1000))
+        self.assertFalse(is_sustained({"records_per_second": 900, "seconds": 3.3}, 1000))
+        self.assertTrue(is_sustained({}, 0))
+
+
+class ResultsTest(unittest.TestCase):
+    def test_each_figure_is_compared_with_the_peer_that_is_better_at_it(self):
+        def rounds(*pairs):
+            return [{MEGABYTES.key: speed, CPU.key: cpu} for speed, cpu in pairs]
+
+        row = Row(WORKLOADS["produce-1kib"], 0)
+        row.rounds = {
+            "Quokka": rounds((400, 10), (600, 20)),
+            "fast": rounds((200, 80), (150, 90)),
+            "frugal": rounds((100, 40)),
+        }
+        self.assertEqual(row.ratios(MEGABYTES, ["fast", "frugal", "failed"]), [2, 4])
+        self.assertEqual(row.ratios(CPU, ["fast", "frugal"]), [4, 2])
+        self.assertEqual(row.ratios(CPU, ["failed"]), [])
+
+    def test_a_zero_has_a_ratio(self):
+        self.assertEqual(advantage(0, 0, False), 1)
+        self.assertEqual(advantage(0, 3, False), float("inf"))
+
+    def test_the_table_marks_backlogs_failures_and_absent_counters(self):
+        row = Row(WORKLOADS["librdkafka-wide"], 1500, failures={"B": "it ended\nits log"})
+        row.rounds = {
+            "Quokka": [{"records_per_second": 1500, CPU.key: 10}],
+            "A": [{"records_per_second": 1000, "seconds": 3, CPU.key: 50}],
+        }
+        results = Results(["A", "B"], False, 10000, [row])
+        text = tables(results, {})
+        self.assertIn("1,500 records/s | % of a CPU | 10.0 | 50.0 † | failed | 5.0 |\n", text)
+        self.assertIn("| disk flushes/s | absent | absent | failed |  |\n", text)
+        self.assertIn("B failed: it ended The rate is lowered", text)
+        self.assertIn(">50.0<", plot(results))
+
+
+class FilesTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def counters(self, fields, target="disk"):
+        (self.folder / "disk/part").mkdir(parents=True)
+        (self.folder / "disk/part/partition").touch()
+        (self.folder / "disk/stat").write_text(" ".join(map(str, range(fields))))
+        number = self.folder.stat().st_dev
+        (self.folder / f"{os.major(number)}:{os.minor(number)}").symlink_to(target)
+        return disk_counters(self.folder, self.folder)
+
+    def test_a_partition_has_the_counters_of_its_disk(self):
+        self.assertEqual(self.counters(17, "disk/part"), {"writes": 4, "flushes": 15})
+
+    def test_an_old_kernel_counts_no_flushes(self):
+        rates = disk_rates(self.counters(15), {"writes": 24}, 2)
+        self.assertEqual(rates, {"disk_writes_per_second": 10})
+
+    def test_a_file_system_without_a_device_has_no_counters(self):
+        self.assertEqual(disk_counters(self.folder, self.folder), {})
+
+    def test_kafka_is_named_by_its_release_only_if_there_are_several(self):
+        trees = [self.folder / release for release in ("4.4.0", "3.8.0", "3.9.1")]
+        for tree in trees:
+            (tree / "libs").mkdir(parents=True)
+            (tree / f"libs/kafka_2.13-{tree.name}.jar").touch()
+        found = [(system.name, system.uses_kraft) for system in kafka_systems(trees)]
+        self.assertEqual(found, [("Kafka 3.8.0", False), ("Kafka 4.4.0", True)])
+        self.assertEqual(kafka_systems(trees[:1])[0].name, "Kafka")
+        self.assertRaises(BenchError, kafka_systems, [self.folder])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,15 @@
+"""The parts of scripts/bench.py. Each module uses only those below it.
+
+command_line  the options, and the setup and cleanup of a run
+runner        starts clusters, warms them up and measures them by turns
+report        writes results.md, results.json and results.svg
+results       the measured figures and their ratios
+workloads     the table of all workloads
+scenarios     measurements that restart or kill brokers
+loads         measurements on a cluster that stays up
+cluster       the brokers of one system
+systems       how to start Quokka and each release of Apache Kafka
+servers       child processes that listen on a port, and ZooKeeper
+rules         when a broker is warm, and when it has sustained a rate
+machine       the kernel's counters of CPU time, memory and disk operations
+"""

@@ -1,0 +1,192 @@
+"""Measures brokers on this machine.
+
+It starts ZooKeeper and brokers on free ports of 127.0.0.1, with data below build/, and measures
+Quokka by turns with each Apache Kafka and with the baseline. Each figure is the median of the
+rounds, with the minimum and the maximum. A ratio compares Quokka with the better Kafka for that
+figure, and is above 1 where Quokka is better. After each workload, the results so far are written
+to build/bench/ as results.md, results.json and results.svg. docs/benchmarks.md has the method.
+"""
+
+import argparse
+import os
+import platform
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from .cluster import REMOVED
+from .loads import librdkafka_application
+from .report import write_results
+from .runner import Runner, say
+from .servers import TREE, BenchError, Zookeeper, output_of
+from .systems import (
+    APPLICATION,
+    BASELINE,
+    PROGRAMS,
+    QUOKKA,
+    TOOLS,
+    System,
+    kafka_systems,
+    lay_out_kafka,
+)
+from .workloads import Workload, all_workloads
+
+# Each has its name, its default, its minimum and its help text.
+NUMBER_OPTIONS = (
+    ("seconds", 5, 1, "how long each measurement takes"),
+    ("rounds", 3, 1, "how often each workload is measured"),
+    ("partitions", 10000, 1, "the partitions in keyed-events-10000, partitions and fail-over"),
+    ("warm-up", 30, 0, "the most seconds of Kafka's warm-up per workload, times 4 for its first"),
+    ("read-gigabytes", 20, 1, "how much the consumer of disk-reader reads over all rounds"),
+)
+
+
+def parse_options() -> argparse.Namespace:
+    description, details = (__doc__ or "").split("\n\n", 1)
+    parser = argparse.ArgumentParser(description=description, epilog=details)
+    names = [workload.name for workload in all_workloads(1)]
+    parser.add_argument(
+        "--workloads", default="", help=f"comma-separated; by default all: {', '.join(names)}"
+    )
+    for name, default, _, text in NUMBER_OPTIONS:
+        parser.add_argument(f"--{name}", type=int, default=default, help=f"{text} ({default})")
+    parser.add_argument(
+        "--kafka",
+        type=Path,
+        action="append",
+        metavar="DIR",
+        help="an installation of Apache Kafka, once for each major release (KAFKA_DIR)",
+    )
+    parser.add_argument(
+        "--lay-out-kafka",
+        action="store_true",
+        help="fetch Apache Kafka 3.9 and 4.4 into build/ with Maven, and measure them too",
+    )
+    parser.add_argument(
+        "--baseline",
+        type=Path,
+        metavar="DIR",
+        help="a directory with the quokka-broker of another build, which is measured too",
+    )
+    options = parser.parse_args()
+    if not options.kafka:
+        options.kafka = [Path(each) for each in [os.environ.get("KAFKA_DIR")] if each]
+    for name in filter(None, options.workloads.split(",")):
+        if name not in names:
+            parser.error(f"--workloads: '{name}' is unknown; there are {', '.join(names)}")
+    for name, _, least, _ in NUMBER_OPTIONS:
+        if getattr(options, name.replace("-", "_")) < least:
+            parser.error(f"--{name} must be at least {least}")
+    if options.baseline and not (options.baseline / "quokka-broker").exists():
+        parser.error(f"--baseline: there is no {options.baseline / 'quokka-broker'}")
+    return options
+
+
+def chosen_workloads(options: argparse.Namespace, remarks: dict[str, str]) -> list[Workload]:
+    for program in (PROGRAMS / "quokka-broker", TOOLS):
+        if not program.exists():
+            raise BenchError(f"there is no {program}: build it with 'make'")
+    names = options.workloads.split(",")
+    chosen = [
+        each
+        for each in all_workloads(options.partitions)
+        if each.name in names or not options.workloads
+    ]
+    possible = [
+        each for each in chosen if APPLICATION.exists() or each.load is not librdkafka_application
+    ]
+    if len(possible) < len(chosen):
+        problem = "the librdkafka workloads need their client: build it with 'make bench-programs'"
+        if options.workloads:
+            raise BenchError(problem)
+        remarks["skipped"] = problem
+    return possible
+
+
+def chosen_systems(options: argparse.Namespace, remarks: dict[str, str]) -> list[System]:
+    trees, problem = lay_out_kafka() if options.lay_out_kafka else ([], "")
+    if problem:
+        remarks["Kafka is missing"] = " ".join(problem.split())
+    baseline = [System(BASELINE, options.baseline.resolve())] if options.baseline else []
+    # The baseline runs next to Quokka, because their difference is the smallest.
+    return [*baseline, System(QUOKKA, PROGRAMS), *kafka_systems([*options.kafka, *trees])]
+
+
+def conditions(options: argparse.Namespace, systems: list[System]) -> dict[str, str]:
+    """Describes the setup, so that a reader can judge and reproduce the figures."""
+    lines = Path("/proc/cpuinfo").read_text().splitlines()
+    models = (line.split(":")[1].strip() for line in lines if line.startswith("model name"))
+    congestion = Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
+    describe = ["git", "describe", "--always", "--dirty", "--exclude=*"]
+    commit = subprocess.run(describe, cwd=TREE, check=False, capture_output=True, text=True).stdout
+    words = ["scripts/bench.py", *["--kafka ..."] * len(options.kafka)]
+    words += ["--lay-out-kafka"] if options.lay_out_kafka else []
+    words += ["--baseline ..."] if options.baseline else []
+    words += [f"--{name} {getattr(options, name.replace('-', '_'))}" for name, *_ in NUMBER_OPTIONS]
+    words += [f"--workloads {options.workloads}"] if options.workloads else []
+    releases = [system.kafka_release for system in systems if system.is_kafka]
+    return {
+        "machine": f"{os.cpu_count()} CPUs ({next(models, platform.machine())}), "
+        f"Linux {platform.release()}, TCP congestion control {congestion}",
+        "commit": commit.strip() or "unknown",
+        "Kafka": " and ".join(releases) or "not measured",
+        "command": " ".join(words),
+        "date": time.strftime("%Y-%m-%d"),
+    }
+
+
+def prepare_directory() -> Path:
+    directory = TREE / "build/bench"
+    directory.mkdir(parents=True, exist_ok=True)
+    for left in directory.iterdir():
+        if left.is_dir():
+            shutil.rmtree(left, ignore_errors=True)
+        elif not left.name.startswith("results."):  # results stay until they are replaced
+            left.unlink()
+    certificates = directory / "certificates"
+    output_of([str(TREE / "scripts/make-certificates.sh"), "--dir", str(certificates), "127.0.0.1"])
+    (directory / "client.properties").write_text(
+        "security.protocol=SSL\nssl.truststore.type=PEM\n"
+        f"ssl.truststore.location={certificates}/authority.pem\n"
+    )
+    return directory
+
+
+def run(options: argparse.Namespace) -> None:
+    remarks: dict[str, str] = {}
+    workloads, systems = chosen_workloads(options, remarks), chosen_systems(options, remarks)
+    for subject, remark in remarks.items():
+        say(f"{subject}: {remark}")
+    about = conditions(options, systems) | remarks
+    about["not complete"] = "the run ended early, so workloads or rounds are missing"
+    directory = prepare_directory()
+    zookeeper = Zookeeper(directory)
+    runner = Runner(options, directory, zookeeper, systems)
+    try:
+        zookeeper.wait_until_ready(zookeeper.serves)
+        runner.run(workloads, lambda: write_results(runner.results, about, directory))
+        del about["not complete"]
+    finally:
+        runner.close()
+        zookeeper.end(signal.SIGKILL)
+        subprocess.Popen(["nice", "rm", "-rf", str(REMOVED)], start_new_session=True)
+        if any(row.rounds for row in runner.results.rows):
+            write_results(runner.results, about, directory)
+            print((directory / "results.md").read_text())
+    if failed := [row.workload.name for row in runner.results.rows if row.failures]:
+        raise BenchError(f"a system has failed in {', '.join(failed)}")
+
+
+def main() -> None:
+    options = parse_options()
+    for each in (signal.SIGTERM, signal.SIGHUP):  # so that the servers are stopped too
+        signal.signal(each, lambda *_: sys.exit("bench.py: terminated"))
+    try:
+        run(options)
+    except BenchError as error:
+        sys.exit(f"bench.py: {error}")
+    except KeyboardInterrupt:
+        sys.exit("bench.py: interrupted")
