@@ -39,7 +39,7 @@ NUMBER_OPTIONS = (
     ("seconds", 5, 1, "how long each measurement takes"),
     ("rounds", 3, 1, "how often each workload is measured"),
     ("partitions", 10000, 1, "the partitions in keyed-events-10000, partitions and fail-over"),
-    ("warm-up", 30, 0, "the most seconds of Kafka's warm-up per workload, times 4 for its first"),
+    ("warm-up", 30, 0, "the most seconds of each warm-up of Kafka, times 4 while it is cold"),
     ("read-gigabytes", 20, 1, "how much the consumer of disk-reader reads over all rounds"),
 )
 

@@ -18,7 +18,7 @@ from .systems import BASELINE, QUOKKA, System
 from .workloads import Workload
 
 WARM_UP_STEP_SECONDS = 2
-FIRST_WARM_UP_FACTOR = 4
+LONG_WARM_UP_FACTOR = 4
 RATE_HALVINGS_MAX = 3
 
 
@@ -144,12 +144,14 @@ class Runner:
             return self._step(row, cluster)
         steps: list[WarmUpStep] = []
         first_began = time.monotonic()
-        # The first workload of a cluster also warms up the code that all later ones share.
-        seconds_max = self.options.warm_up * (1 if cluster.has_run else FIRST_WARM_UP_FACTOR)
-        cluster.has_run = True
+        is_new, cluster.has_run = not cluster.has_run, True
         while not is_warm(steps, row.rate):
             began, compiled = time.monotonic(), compiler_seconds(cluster.pids())
-            if began - first_began >= seconds_max:
+            # A new cluster also warms up the code that all later workloads share. A broker that is
+            # behind may yet reach the rate, which is better than a lower rate for all.
+            is_behind = bool(steps) and not is_sustained(steps[-1].figures, row.rate)
+            factor = LONG_WARM_UP_FACTOR if is_new or is_behind else 1
+            if began - first_began >= factor * self.options.warm_up:
                 row.still_warming.append(cluster.system.name)
                 break
             figures = self._step(row, cluster)
