@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/disk/file.h"
+#include "broker/disk/file_system.h"
 
 namespace quokka {
 
@@ -63,8 +64,12 @@ class Disk {
   virtual Status make_directories(const std::string& path) = 0;
   virtual Status sync_directory(const std::string& path) = 0;
   // Runs `work` and makes durable whatever it did below `directory`, files and names, in one step. All else that is not durable on that file system
-  // is synced with it, so this pays from some dozens of files on.
-  virtual Status sync_all_after(const std::string& directory, const std::function<Status()>& work) = 0;
+  // is synced with it, so this pays from some dozens of files on. `work` adds the files and directories that it has changed to its argument. They
+  // are also synced one by one where a sync of the file system is not reliable.
+  using Changes = std::function<Status(std::vector<std::string>& changed)>;
+  virtual Status sync_all_after(const std::string& directory, const Changes& work) = 0;
+  // Fails with the reason if a sync of the directory's file system cannot replace File::sync.
+  virtual Result<std::unique_ptr<FileSystem>> open_file_system(const std::string& directory) = 0;
   // Takes exclusive locks on the file `path`, which is created if absent, and on the directory that it lies in. nullptr if another process holds one of them.
   virtual Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) = 0;
   // Equal for two names of one directory, by a symbolic link for instance.

@@ -61,6 +61,9 @@ TEST_F(PosixDiskTest, WritesReadsAndTruncates) {
   EXPECT_EQ(*(*file)->read_at(buffer, 6), 5u);
   EXPECT_EQ(text_of({buffer, 5}), "World");
   EXPECT_TRUE((*file)->is_cached(0, 11));
+  EXPECT_TRUE((*file)->read_cached({buffer, 5}, 0));
+  EXPECT_EQ(text_of({buffer, 5}), "hello");
+  EXPECT_FALSE((*file)->read_cached(buffer, 0)) << "the file is shorter";
   (*file)->read_ahead(0, 11);
   (*file)->start_writeback(0, 11);
   EXPECT_TRUE((*file)->sync().ok());
@@ -152,10 +155,10 @@ TEST_F(PosixDiskTest, F41WithoutDescriptorsAnOpenSaysThatItIsNotTheDisk) {
 }
 
 TEST_F(PosixDiskTest, SyncsWhatWasDoneOrTellsWhyNot) {
-  const auto write = [&] { return disk_.replace_file(root_ + "/f", bytes_of("one")); };
+  const auto write = [&](std::vector<std::string>&) { return disk_.replace_file(root_ + "/f", bytes_of("one")); };
   EXPECT_TRUE(disk_.sync_all_after(root_, write).ok());
   EXPECT_EQ(**disk_.read_file(root_ + "/f"), "one");
-  EXPECT_EQ(disk_.sync_all_after(root_, [] { return Status(Error{ErrorCode::KAFKA_STORAGE_ERROR, "full"}); }).error().message, "full");
+  EXPECT_EQ(disk_.sync_all_after(root_, [](auto&) { return Status(Error{ErrorCode::KAFKA_STORAGE_ERROR, "full"}); }).error().message, "full");
   EXPECT_FALSE(disk_.sync_all_after(root_ + "/absent", write).ok());
 }
 

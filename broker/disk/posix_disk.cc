@@ -18,6 +18,7 @@
 #include <cstring>
 
 #include "broker/disk/shortage.h"
+#include "broker/disk/syncfs.h"
 
 namespace quokka {
 
@@ -230,6 +231,24 @@ class PosixFile final : public File {
   mutable std::atomic<bool> reads_without_waiting_{true};  // False once the file system has rejected RWF_NOWAIT.
 };
 
+class PosixFileSystem final : public FileSystem {
+ public:
+  PosixFileSystem(std::string directory, int fd) : directory_(std::move(directory), fd) {}
+  Status sync() override { return sync_file_system(directory_.fd(), directory_.path()); }
+
+ private:
+  const PosixFile directory_;
+};
+
+// Syncs a file or a directory.
+Status sync_path(const std::string& path) {
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return open_error(path, "cannot open", errno);
+  const PosixFile closed_on_return(path, fd);
+  if (::fsync(fd) != 0) return storage_error(path, "cannot sync", errno);
+  return {};
+}
+
 int flags_of(Disk::Open mode) {
   switch (mode) {
     case Disk::Open::read: return O_RDONLY | O_CLOEXEC;
@@ -332,14 +351,26 @@ Status PosixDisk::sync_directory(const std::string& path) {
   return {};
 }
 
-Status PosixDisk::sync_all_after(const std::string& directory, const std::function<Status()>& work) {
+Status PosixDisk::sync_all_after(const std::string& directory, const Changes& work) {
   // Opened first: syncfs reports the errors that the file system had since then.
   const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return open_error(directory, "cannot open directory", errno);
-  Status status = work();
-  if (status.ok() && ::syncfs(fd) != 0) status = storage_error(directory, "cannot sync the file system of", errno);
-  ::close(fd);
-  return status;
+  PosixFileSystem file_system(directory, fd);
+  std::vector<std::string> changed;
+  if (Status status = work(changed); !status) return status;
+  if (Status status = file_system.sync(); !status || check_syncfs_of(fd).ok()) return status;
+  // These syncs are cheap where syncfs has done the work, and they report the errors that it has hidden.
+  for (const std::string& path : changed)
+    if (Status status = sync_path(path); !status) return status;
+  return {};
+}
+
+Result<std::unique_ptr<FileSystem>> PosixDisk::open_file_system(const std::string& directory) {
+  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return open_error(directory, "cannot open directory", errno);
+  std::unique_ptr<FileSystem> file_system = std::make_unique<PosixFileSystem>(directory, fd);
+  if (const Status safe = check_syncfs_of(fd); !safe) return safe.error();
+  return file_system;
 }
 
 Result<int64_t> PosixDisk::free_bytes(const std::string& directory) {

@@ -15,7 +15,8 @@ class PosixDisk final : public Disk {
   Result<std::vector<DirectoryEntry>> list(const std::string& directory) override;
   Status make_directories(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
-  Status sync_all_after(const std::string& directory, const std::function<Status()>& work) override;
+  Status sync_all_after(const std::string& directory, const Changes& work) override;
+  Result<std::unique_ptr<FileSystem>> open_file_system(const std::string& directory) override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
   Result<std::string> identity(const std::string& directory) override;
   Result<int64_t> free_bytes(const std::string& directory) override;

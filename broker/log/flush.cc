@@ -23,7 +23,16 @@ Status Flush::write_file(const std::string& path, Bytes content) const {
   } else if (auto status = (*file)->write_at(content, 0); !status) {
     return status;
   }
-  return syncs_files_ ? (*file)->sync() : Status();
+  if (unsynced_ == nullptr) return (*file)->sync();
+  unsynced_->push_back(path);
+  return {};
+}
+
+Status Flush::sync_batches(const Segment& segment) const { return batches_synced_ ? Status() : segment.lazy_file()->sync(); }
+
+void Flush::on_file_system_synced() {
+  batches_synced_ = true;
+  runs_alone_ = !sealed_.empty();
 }
 
 Status Flush::write_snapshots() const {
@@ -41,15 +50,15 @@ std::vector<Flush::Replacement> Flush::replacements() const {
 
 Status Flush::run() {
   // Recovery takes the indexes and the snapshot of a roll as proof that no segment is missing there (segment_gap.h).
-  if (guard_on("H57 a") && active_ && !sealed_.empty())
+  if (guard_on("H57 a") && active_ && !sealed_.empty() && !batches_synced_)
     if (auto status = disk_->sync_directory(directory_); !status) return status;
   for (const SegmentPtr& segment : sealed_) {
     if (segment->stale() || segment->removed()) continue;
-    if (auto status = segment->lazy_file()->sync(); !status) return status;
+    if (auto status = sync_batches(*segment); !status) return status;
     if (auto status = write_indexes(*segment); !status) return status;
   }
   if (active_)
-    if (auto status = active_->lazy_file()->sync(); !status) return status;
+    if (auto status = sync_batches(*active_); !status) return status;
   if (auto status = write_snapshots(); !status) return status;
   for (const Replacement& each : replacements())
     if (auto status = disk_->replace_file(each.path, bytes_of(each.content)); !status) return status;
@@ -62,7 +71,7 @@ std::vector<Status> Flush::run_all(Disk& disk, const std::string& log_directory,
   std::vector<Status> results(flushes.size());
   std::vector<size_t> together;
   for (size_t i = 0; i < flushes.size(); ++i)
-    if (!flushes[i]->runs_alone_) together.push_back(i);
+    if (!flushes[i]->runs_alone_ && !flushes[i]->is_elsewhere_) together.push_back(i);
   if (together.size() < kTogetherFrom) together.clear();
   for (size_t i = 0, joined = 0; i < flushes.size(); ++i) {
     if (joined < together.size() && together[joined] == i)
@@ -71,20 +80,22 @@ std::vector<Status> Flush::run_all(Disk& disk, const std::string& log_directory,
       results[i] = flushes[i]->run();
   }
   if (together.empty()) return results;
-  const auto for_each = [&](auto step) -> Status {
-    for (const size_t i : together)
-      if (Status status = step(*flushes[i]); !status) return status;
-    return {};
+  const auto sync_after = [&](auto step) {
+    return disk.sync_all_after(log_directory, [&](std::vector<std::string>& changed) -> Status {
+      for (const size_t i : together)
+        if (Status status = (flushes[i]->*step)(changed); !status) return status;
+      return {};
+    });
   };
   // A new file replaces the old one only when its content is durable, so that one of the two is whole after a crash.
-  Status status = disk.sync_all_after(log_directory, [&] { return for_each([](Flush& flush) { return flush.write_unsynced(); }); });
-  if (status) status = disk.sync_all_after(log_directory, [&] { return for_each([](const Flush& flush) { return flush.rename_written(); }); });
+  Status status = sync_after(&Flush::write_unsynced);
+  if (status) status = sync_after(&Flush::rename_written);
   for (const size_t i : together) results[i] = status;
   return results;
 }
 
-Status Flush::write_unsynced() {
-  syncs_files_ = false;
+Status Flush::write_unsynced(std::vector<std::string>& changed) {
+  unsynced_ = &changed;
   for (const SegmentPtr& segment : sealed_)
     if (auto status = write_indexes(*segment); !status) return status;
   if (auto status = write_snapshots(); !status) return status;
@@ -92,11 +103,13 @@ Status Flush::write_unsynced() {
     const auto file = disk_->open(each.path + ".tmp", Disk::Open::create_empty);
     if (!file) return file.error();
     if (auto status = (*file)->write_at(bytes_of(each.content), 0); !status) return status;
+    changed.push_back(each.path + ".tmp");
   }
   return {};
 }
 
-Status Flush::rename_written() const {
+Status Flush::rename_written(std::vector<std::string>& changed) const {
+  changed.push_back(directory_);
   for (const Replacement& each : replacements())
     if (auto status = disk_->rename(each.path + ".tmp", each.path); !status) return status;
   return {};

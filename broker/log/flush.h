@@ -32,6 +32,14 @@ class Flush {
   // Everything below this offset is on the device when run() has succeeded.
   Offset end() const { return end_; }
 
+  // True if a sync of the log directory's file system does not reach this log.
+  bool is_elsewhere() const { return is_elsewhere_; }
+  void set_elsewhere() { is_elsewhere_ = true; }
+  // The file system was synced after this flush began, so the batches and the names of the segments are durable. The flush is complete unless it
+  // has files to write, which run() or run_all() then does.
+  void on_file_system_synced();
+  bool has_files_to_write() const { return !sealed_.empty() || !snapshots_.empty() || epochs_ || topic_; }
+
  private:
   friend class LogFlusher;
   friend class UnsyncedChanges;
@@ -42,14 +50,15 @@ class Flush {
     const std::string& content;
   };
 
+  Status sync_batches(const Segment& segment) const;
   Status write_indexes(const Segment& segment);
   Status write_file(const std::string& path, Bytes content) const;
   Status write_snapshots() const;
   // Small files that take the place of others.
   std::vector<Replacement> replacements() const;
   // The two steps of run_all(). Whoever calls them syncs the file system after each.
-  Status write_unsynced();
-  Status rename_written() const;
+  Status write_unsynced(std::vector<std::string>& changed);
+  Status rename_written(std::vector<std::string>& changed) const;
 
   Disk* disk_;
   std::string directory_;
@@ -60,8 +69,10 @@ class Flush {
   std::optional<std::string> epochs_;  // new content of leader-epoch-checkpoint
   std::optional<std::string> topic_;   // new content of partition.metadata
   bool sync_directory_ = false;
-  bool runs_alone_ = true;  // batches are to be synced, or the log is on another file system than its log directory
-  bool syncs_files_ = true;  // false while run_all() is about to sync the file system
+  bool is_elsewhere_ = false;
+  bool runs_alone_ = true;  // batches are to be synced, or a segment has rolled
+  bool batches_synced_ = false;
+  std::vector<std::string>* unsynced_ = nullptr;  // collects the written files while run_all() is about to sync the file system
 };
 
 }  // namespace quokka

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "broker/log/directory_upkeep.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -16,13 +17,16 @@ LogDirectories::LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& rando
       settings_(std::move(settings)),
       scheduler_(pool, loop),
       logs_(disk, scheduler_, random, directories_),
-      upkeep_(disk, scheduler_, directories_, logs_,
-              settings_.recovery_point_interval.us > 0 ? LogUpkeep::RecoveryPoints::by_timer
-                                                       : LogUpkeep::RecoveryPoints::with_flush),
+      upkeep_(disk, scheduler_, logs_,
+              settings_.recovery_point_interval.us > 0 ? RecoveryPoints::by_timer
+                                                       : RecoveryPoints::with_flush),
       moves_({disk, scheduler_, directories_, logs_, upkeep_},
              std::max(1, settings_.move_threads.value_or(
                              static_cast<int32_t>(settings_.log_dirs.size())))) {
-  for (const std::string& path : settings_.log_dirs) directories_.emplace_back(disk, path);
+  // A disk that hangs must leave threads for the other disks.
+  const size_t threads_max = settings_.pool_threads / (settings_.log_dirs.size() > 1 ? 2 : 1);
+  for (const std::string& path : settings_.log_dirs)
+    upkeep_.add(directories_.emplace_back(disk, path), std::max<size_t>(1, threads_max));
 }
 
 LogDirectories::~LogDirectories() { scheduler_.stop(); }
@@ -39,6 +43,7 @@ Result<LogDirectories::Identity> LogDirectories::open() {
       continue;
     }
     ++usable;
+    upkeep_.of(directory.health()).flusher().open();
     const MetaProperties& meta = directory.meta();
     if (meta.cluster_id && identity.cluster_id && *meta.cluster_id != *identity.cluster_id)
       return Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
@@ -132,25 +137,40 @@ void LogDirectories::load(std::function<LogConfigPtr(const std::string& topic)> 
 
 void LogDirectories::start(Function<void(const Failed&)> on_offline) {
   upkeep_.set_on_offline(std::move(on_offline));
-  const auto every = [this](Duration interval, Task work) {
-    scheduler_.run_every(interval, interval, std::move(work));
-  };
-  every(settings_.flush_interval, [this] {
-    upkeep_.renew_locks();
-    upkeep_.flush_all();
-  });
-  if (settings_.flush_check_interval < settings_.flush_interval)
-    every(settings_.flush_check_interval, [this] { upkeep_.flush_due(); });
-  if (settings_.recovery_point_interval.us > 0)
-    every(settings_.recovery_point_interval,
-          [this] { upkeep_.write_checkpoints(Checkpoint::recovery_point); });
-  every(settings_.high_watermark_interval,
-        [this] { upkeep_.write_checkpoints(Checkpoint::high_watermark); });
-  every(settings_.log_start_interval, [this] { upkeep_.write_checkpoints(Checkpoint::log_start); });
-  scheduler_.run_every(settings_.initial_delay, settings_.retention_interval,
-                       [this] { upkeep_.apply_retention(scheduler_.wall_now()); });
-  every(settings_.producer_expiry_interval, [this] { upkeep_.expire_producers(); });
+  const Duration second = Duration::seconds(1);
+  scheduler_.run_every(scheduler_.pool(), second, second, [this] { upkeep_.report_failures(); });
+  scheduler_.run_every(scheduler_.pool(), second, second,
+                       [this] { upkeep_.give_back_descriptors(); });
+  for (LogDirectory& directory : directories_) start_timers(directory);
   moves_.resume();
+}
+
+// Each directory has its own timers and threads, so that a disk that hangs delays no other.
+void LogDirectories::start_timers(LogDirectory& directory) {
+  DirectoryUpkeep& upkeep = upkeep_.of(directory.health());
+  const auto every = [&](Duration interval, Task work) {
+    scheduler_.run_every(upkeep.pool(), interval, interval, std::move(work));
+  };
+  const auto checkpoint_every = [&](Duration interval, Checkpoint which) {
+    every(interval, [&upkeep, which] { upkeep.write_checkpoint(which); });
+  };
+  every(Duration::seconds(1), [&upkeep] { upkeep.tend_descriptors(); });
+  // One timer serves both intervals, because the background flushes must not overlap.
+  const Duration interval = settings_.flush_interval;
+  const int64_t checks = (interval.us - 1) / settings_.flush_check_interval.us + 1;
+  every(Duration{(interval.us + checks - 1) / checks},
+        [this, &upkeep, interval, due = scheduler_.now() + interval]() mutable {
+          if (scheduler_.now() < due) return upkeep.flush_due();
+          due = scheduler_.now() + interval;
+          upkeep.flush_all();
+        });
+  if (settings_.recovery_point_interval.us > 0)
+    checkpoint_every(settings_.recovery_point_interval, Checkpoint::recovery_point);
+  checkpoint_every(settings_.high_watermark_interval, Checkpoint::high_watermark);
+  checkpoint_every(settings_.log_start_interval, Checkpoint::log_start);
+  scheduler_.run_every(upkeep.pool(), settings_.initial_delay, settings_.retention_interval,
+                       [this, &upkeep] { upkeep.apply_retention(scheduler_.wall_now()); });
+  every(settings_.producer_expiry_interval, [&upkeep] { upkeep.expire_producers(); });
 }
 
 std::vector<DirectoryHealthPtr> LogDirectories::directories() const {

@@ -30,9 +30,11 @@ class LogDirectories {
     int32_t recovery_threads_per_directory = 1;  // num.recovery.threads.per.data.dir
     // The value of num.replica.alter.log.dirs.threads. nullopt means one for each directory.
     std::optional<int32_t> move_threads;
-    // The approximate interval at which records and recovery points are fsynced.
+    size_t pool_threads = 10;  // background.threads
+    // The value of quokka.log.sync.interval.ms, at which records and recovery points are fsynced.
     Duration flush_interval = Duration::seconds(1);
-    // The value of log.flush.scheduler.interval.ms, for topics with flush.ms below flush_interval.
+    // The value of log.flush.scheduler.interval.ms, but at most a second. It paces flush.ms
+    // and the flushes of rolled segments, leader epochs and partition.metadata.
     Duration flush_check_interval = Duration::seconds(1);
     Duration
         recovery_point_interval{};  // log.flush.offset.checkpoint.interval.ms; 0: with every flush
@@ -128,6 +130,7 @@ class LogDirectories {
 
  private:
   Status refuse_duplicates();
+  void start_timers(LogDirectory& directory);
 
   Disk& disk_;
   Random& random_;

@@ -17,7 +17,8 @@ std::optional<Flush> LogFlusher::begin_flush() {
   flush.epochs_ = epochs_.take_checkpoint();
   if (local_.changes().topic_changed())
     flush.topic_ = encode_partition_metadata(*topic_.metadata());
-  flush.runs_alone_ = files_.is_elsewhere() || local_.has_unsynced_batches();
+  flush.is_elsewhere_ = files_.is_elsewhere();
+  flush.runs_alone_ = local_.has_unsynced_batches();
   local_.changes().begin_flush(flush);
   return flush;
 }
@@ -73,8 +74,8 @@ Result<std::optional<Flush>> LogFlusher::begin_close() {
     last.snapshots_.push_back({segment_file_name(local_.end_offset(), ".snapshot"),
                                encode_producer_snapshot(producers_.entries())});
   last.sync_directory_ = true;
-  last.runs_alone_ =
-      files_.is_elsewhere() || local_.changes().recovery_point() < local_.end_offset();
+  last.is_elsewhere_ = files_.is_elsewhere();
+  last.runs_alone_ = local_.changes().recovery_point() < local_.end_offset();
   return std::optional(std::move(last));
 }
 

@@ -28,6 +28,9 @@ class LogFlusher {
     return local_.changes().none(local_.end_offset()) && !epochs_.changed();
   }
 
+  // True if more than batches is due: a roll, leader epochs or partition.metadata.
+  bool has_changed_files() const { return local_.changes().has_files() || epochs_.changed(); }
+
   // Returns nullopt if nothing has changed, a flush is in progress or the log is fenced.
   std::optional<Flush> begin_flush();
   // Takes the result of Flush::run. Raises the recovery point, or fences the log if an fsync has

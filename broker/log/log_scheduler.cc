@@ -16,14 +16,14 @@ void LogScheduler::run_after(Duration delay, Task work) {
   });
 }
 
-void LogScheduler::run_every(Duration initial_delay, Duration interval, Task work) {
+void LogScheduler::run_every(Pool& pool, Duration initial_delay, Duration interval, Task work) {
   loop_.call_after(initial_delay,
-                   [this, running = running_, interval, work = std::move(work)]() mutable {
+                   [this, &pool, running = running_, interval, work = std::move(work)]() mutable {
                      if (!*running) return;
-                     pool_.run([this, interval, work = std::move(work)]() mutable {
+                     pool.run([this, &pool, interval, work = std::move(work)]() mutable {
                        work();
-                       post([this, interval, work = std::move(work)]() mutable {
-                         if (interval.us > 0) run_every(interval, interval, std::move(work));
+                       post([this, &pool, interval, work = std::move(work)]() mutable {
+                         if (interval.us > 0) run_every(pool, interval, interval, std::move(work));
                        });
                      });
                    });

@@ -18,6 +18,7 @@ class LogScheduler {
   LogScheduler& operator=(const LogScheduler&) = delete;
 
   // --- Any thread.
+  Pool& pool() const { return pool_; }
   MonoTime now() const { return loop_.now(); }
   WallTime wall_now() const { return loop_.wall_now(); }
   // Runs the work on the pool, even after stop().
@@ -28,10 +29,10 @@ class LogScheduler {
   void post(Task task);
 
   // --- Loop.
-  // Runs the work on the pool, first after `initial_delay` and then `interval` after the end of
+  // Runs the work on `pool`, first after `initial_delay` and then `interval` after the end of
   // each run, so that runs do not pile up on a slow disk. Without an interval it runs once, as in
   // Kafka.
-  void run_every(Duration initial_delay, Duration interval, Task work);
+  void run_every(Pool& pool, Duration initial_delay, Duration interval, Task work);
   void stop() { *running_ = false; }
 
  private:

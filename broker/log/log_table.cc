@@ -230,7 +230,7 @@ std::vector<const NewLog*> LogTable::make_durable_directories(
   const auto path = [&](const NewLog* log, std::string_view file) {
     return parent + "/" + log->partition.str() + std::string(file);
   };
-  const auto write = [&]() -> Status {
+  const auto write = [&](std::vector<std::string>& changed) -> Status {
     for (const NewLog* each : logs) {
       const Result<bool> is_there = disk_.exists(path(each, ""));
       if (!is_there) return is_there.error();
@@ -248,14 +248,18 @@ std::vector<const NewLog*> LogTable::make_durable_directories(
               (*file)->write_at(bytes_of(encode_partition_metadata(each->topic)), 0);
           !status)
         return status;
+      changed.push_back(path(each, kUnfinished));
     }
+    changed.push_back(parent);
     return {};
   };
-  const auto finish = [&]() -> Status {
-    for (const NewLog* each : made)
+  const auto finish = [&](std::vector<std::string>& changed) -> Status {
+    for (const NewLog* each : made) {
       if (const Status status = disk_.rename(path(each, kUnfinished), path(each, kMetadata));
           !status)
         return status;
+      changed.push_back(path(each, ""));
+    }
     return {};
   };
   // The files get their final names only after their content is durable, so that a crash cannot
@@ -312,6 +316,8 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
     directory.on_error(error);
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, error.message};
   };
+  // A directory that somebody else has made may be a link to another file system.
+  const Result<bool> existed = is_prepared ? Result<bool>(false) : disk_.exists(path);
   if (auto status = is_prepared ? Status() : disk_.make_directories(path); !status) {
     // If something else has that name, the disk is not at fault.
     if (const auto taken = disk_.exists(path); taken && *taken)
@@ -326,6 +332,7 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
   opening.partition = partition;
   opening.config = std::move(config);
   opening.health = directory.health();
+  opening.is_elsewhere = !existed || *existed;
   opening.open_segments = open_segments_;
   opening.now = scheduler_.wall_now();
   opening.jitter_draw = random_.next();

@@ -10,7 +10,7 @@
 namespace quokka {
 
 bool UnsyncedChanges::none(Offset log_end) const {
-  return !flushing_ && recovery_point_ >= log_end && sealed_.empty() && snapshots_.empty() && !topic_changed_ && !names_changed_;
+  return !flushing_ && recovery_point_ >= log_end && !has_files();
 }
 
 void UnsyncedChanges::on_truncated(Offset end) {

@@ -21,6 +21,8 @@ class UnsyncedChanges {
   bool flushing() const { return flushing_; }
   // No flush is running, and none is needed.
   bool none(Offset log_end) const;
+  // Files have to be written, or their names synced.
+  bool has_files() const { return !sealed_.empty() || !snapshots_.empty() || topic_changed_ || names_changed_; }
 
   // --- Changes
   // A sealed segment whose batches are not synced and whose indexes are not written.

@@ -27,8 +27,10 @@ LogDirectories::Settings log_settings(const BrokerConfig& config) {
   settings.producer_expiry_interval =
       Duration::millis(config.producer_id_expiration_check_interval_ms);
   settings.initial_delay = Duration::millis(config.log_initial_task_delay_ms);
-  settings.flush_check_interval = Duration::millis(std::clamp<int64_t>(
-      config.log_flush_scheduler_interval_ms, 10, settings.flush_interval.to_millis()));
+  settings.flush_interval = Duration::millis(config.quokka_log_sync_interval_ms);
+  settings.flush_check_interval =
+      Duration::millis(std::clamp<int64_t>(config.log_flush_scheduler_interval_ms, 10, 1000));
+  settings.pool_threads = static_cast<size_t>(std::max(2, config.background_threads));
   return settings;
 }
 

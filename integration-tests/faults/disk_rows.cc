@@ -43,7 +43,7 @@ struct Plan {
 constexpr std::array plans = {
     Plan{"write", ".log", 400},  Plan{"sync", ".log", 4},          Plan{"write", ".index", 4},      Plan{"write", ".timeindex", 4},
     Plan{"open", ".log", 6},     Plan{"write", ".snapshot", 3},    Plan{"rename", "checkpoint", 3}, Plan{"write", "checkpoint", 3},
-    Plan{"sync", "history-", 6}, Plan{"rename", "leader-epoch", 1}};
+    Plan{"sync", "history-", 6}, Plan{"rename", "leader-epoch", 1}, Plan{"syncfs", "/", 4}};
 
 }  // namespace
 

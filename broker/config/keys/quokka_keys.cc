@@ -49,6 +49,10 @@ constexpr ConfigKey kQuokkaRows[] = {
      "broker, once no broker has joined for 10 seconds. It changes only the defaults of "
      "offsets.topic.replication.factor, transaction.state.log.replication.factor and "
      "transaction.state.log.min.isr."},
+    {"quokka.log.sync.interval.ms", int32, "1000", read_only, between(100, 300000), at_start(FIELD(BrokerConfig, quokka_log_sync_interval_ms)),
+     "How often new records are fsynced in the background. A longer interval saves disk "
+     "operations, but a power failure loses more records and crash recovery reads more. "
+     "flush.messages and flush.ms apply regardless."},
     {"quokka.protocol.version.highest", text, nullptr, read_only, any_value, not_needed,
      "The broker sets this key itself if inter.broker.protocol.version has been lowered. It tells "
      "`quokka preflight` the highest version that the cluster has run with."},

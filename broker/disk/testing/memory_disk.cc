@@ -84,6 +84,7 @@ struct MemoryDisk::State {
   std::function<bool(const Operation&)> fails GUARDED_BY(mutex);
   bool out_of_descriptors GUARDED_BY(mutex) = false;
   std::string only_operation GUARDED_BY(mutex);
+  bool syncs_file_system GUARDED_BY(mutex) = true;
   bool cold GUARDED_BY(mutex) = false;
   bool failed_syncs_drop GUARDED_BY(mutex) = false;
   std::function<int64_t()> now_ms GUARDED_BY(mutex);
@@ -141,9 +142,38 @@ struct MemoryDisk::State {
     }
     return {};
   }
+
+  Status sync_all(const std::string& directory) REQUIRES(mutex) {
+    Status status = ask("sync_all", directory);
+    std::vector<std::string> directories{directory};
+    for (const auto& [path, node] : names) {
+      if (!is_below(path, directory) || path == elsewhere || (elsewhere && is_below(path, *elsewhere))) continue;
+      if (status)
+        node->content.sync();
+      else if (failed_syncs_drop)
+        node->content.drop_unsynced();
+      if (node->directory) directories.push_back(path);
+    }
+    for (const std::string& each : directories)
+      if (status) status = make_names_durable(each);
+    return status;
+  }
 };
 
 namespace {
+
+class MemoryFileSystem final : public FileSystem {
+ public:
+  MemoryFileSystem(std::shared_ptr<MemoryDisk::State> state, std::string directory) : state_(std::move(state)), directory_(std::move(directory)) {}
+  Status sync() override {
+    MutexLock lock(state_->mutex);
+    return state_->sync_all(directory_);
+  }
+
+ private:
+  const std::shared_ptr<MemoryDisk::State> state_;
+  const std::string directory_;
+};
 
 class MemoryFile final : public File {
  public:
@@ -404,19 +434,30 @@ Status MemoryDisk::sync_directory(const std::string& path) {
   return state_->make_names_durable(path);
 }
 
-Status MemoryDisk::sync_all_after(const std::string& directory, const std::function<Status()>& work) {
-  if (auto status = work(); !status) return status;
+Status MemoryDisk::sync_all_after(const std::string& directory, const Changes& work) {
+  std::vector<std::string> changed;
+  if (auto status = work(changed); !status) return status;
   MutexLock lock(state_->mutex);
-  if (auto status = state_->ask("sync_all", directory); !status) return status;
-  std::vector<std::string> directories{directory};
-  for (const auto& [path, node] : state_->names) {
-    if (!is_below(path, directory) || path == state_->elsewhere || (state_->elsewhere && is_below(path, *state_->elsewhere))) continue;
-    node->content.sync();
-    if (node->directory) directories.push_back(path);
+  if (state_->syncs_file_system) return state_->sync_all(directory);
+  for (const std::string& path : changed) {
+    const auto found = state_->names.find(path);
+    if (found == state_->names.end()) return missing(path);
+    if (auto status = state_->ask("sync", path); !status) return status;
+    found->second->content.sync();
+    if (auto status = found->second->directory ? state_->make_names_durable(path) : Status(); !status) return status;
   }
-  for (const std::string& each : directories)
-    if (auto status = state_->make_names_durable(each); !status) return status;
   return {};
+}
+
+void MemoryDisk::disable_file_system_sync() {
+  MutexLock lock(state_->mutex);
+  state_->syncs_file_system = false;
+}
+
+Result<std::unique_ptr<FileSystem>> MemoryDisk::open_file_system(const std::string& directory) {
+  MutexLock lock(state_->mutex);
+  if (!state_->syncs_file_system) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "its file system cannot be synced as a whole"};
+  return std::unique_ptr<FileSystem>(std::make_unique<MemoryFileSystem>(state_, directory));
 }
 
 Result<std::unique_ptr<DirectoryLock>> MemoryDisk::lock(const std::string& path) {

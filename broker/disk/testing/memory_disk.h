@@ -57,6 +57,8 @@ class MemoryDisk final : public Disk {
   void kill();
   // From now on this directory belongs to another file system: sync_all_after() does not reach it.
   void mount_elsewhere(const std::string& directory);
+  // From now on open_file_system() fails, and sync_all_after() syncs only the paths that its work names, as on a FUSE file system.
+  void disable_file_system_sync();
   void set_free_bytes(const std::string& directory, int64_t bytes);
   void set_wall_clock(std::function<int64_t()> now_ms);
 
@@ -68,7 +70,8 @@ class MemoryDisk final : public Disk {
   Result<std::vector<DirectoryEntry>> list(const std::string& directory) override;
   Status make_directories(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
-  Status sync_all_after(const std::string& directory, const std::function<Status()>& work) override;
+  Status sync_all_after(const std::string& directory, const Changes& work) override;
+  Result<std::unique_ptr<FileSystem>> open_file_system(const std::string& directory) override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
   Result<std::string> identity(const std::string& directory) override { return directory; }  // there are no links
   Result<int64_t> free_bytes(const std::string& directory) override;

@@ -2,7 +2,7 @@
 //
 // FAULT_CALLS := "eio" call parts n     the n-th (from 1) call of that kind on a path that contains one of the parts fails with EIO, once
 //              | "kill" any parts n     the process ends by SIGKILL just before its n-th changing call on such a path
-// call := "write" | "sync" | "rename" | "open" | "truncate" | "unlink"; words are separated by blanks.      parts := part ("|" part)*
+// call := "write" | "sync" | "syncfs" | "rename" | "open" | "truncate" | "unlink"; words are separated by blanks.      parts := part ("|" part)*
 // Of a rename either path counts.
 // Says on the standard error when it strikes: "fault: <call> <path>".
 #include <dlfcn.h>
@@ -109,6 +109,10 @@ int fsync(int fd) {
 int fdatasync(int fd) {
   REAL(fdatasync);
   return strikes("sync", fd) ? -1 : next(fd);
+}
+int syncfs(int fd) noexcept {
+  REAL(syncfs);
+  return strikes("syncfs", fd) ? -1 : next(fd);
 }
 int ftruncate(int fd, off_t size) noexcept {
   REAL(ftruncate);

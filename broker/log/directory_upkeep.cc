@@ -1,0 +1,132 @@
+#include "broker/log/directory_upkeep.h"
+
+#include <utility>
+
+#include "protocol/base/log.h"
+
+namespace quokka {
+
+DirectoryUpkeep::DirectoryUpkeep(Disk& disk, LogScheduler& scheduler, LogTable& logs,
+                                 LogDirectory& directory, Settings settings,
+                                 std::function<void()> on_failure)
+    : scheduler_(scheduler),
+      logs_(logs),
+      directory_(directory),
+      recovery_points_(settings.recovery_points),
+      on_failure_(std::move(on_failure)),
+      pool_(scheduler.pool(), settings.threads_max),
+      flusher_(disk, scheduler, pool_, directory, on_failure_) {}
+
+void DirectoryUpkeep::flush_all() {
+  if (directory_.offline()) return;
+  std::vector<PartitionLogPtr> due;
+  const auto logs = logs_.all();
+  for (const PartitionLogPtr& log : *logs) {
+    if (!logs_.is_in(*log, directory_)) continue;
+    MutexLock lock(*log->mutex);
+    if (!log->log->flusher().fully_flushed()) due.push_back(log);
+  }
+  if (!std::exchange(has_flushed_, false) && due.empty()) return;
+  flusher_.flush_in_background(due, [this] {
+    if (recovery_points_ == RecoveryPoints::with_flush)
+      write_checkpoint(Checkpoint::recovery_point);
+  });
+}
+
+void DirectoryUpkeep::flush_due() {
+  if (directory_.offline()) return;
+  std::vector<PartitionLogPtr> due;
+  const MonoTime now = scheduler_.now();
+  const auto logs = logs_.all();
+  for (const PartitionLogPtr& log : *logs) {
+    if (!logs_.is_in(*log, directory_)) continue;
+    MutexLock lock(*log->mutex);
+    const LogFlusher& flusher = log->log->flusher();
+    const bool has_elapsed = (now - log->last_flush).to_millis() >= log->log->config()->flush_ms;
+    if (has_elapsed ? !flusher.fully_flushed() : flusher.has_changed_files()) due.push_back(log);
+  }
+  if (due.empty()) return;
+  has_flushed_ = true;
+  flusher_.flush_in_background(due, [] {});
+}
+
+void DirectoryUpkeep::tend_descriptors() {
+  if (directory_.offline()) return;
+  directory_.renew_lock();
+  if (directory_.offline()) return on_failure_();
+  if (!wants_descriptors_.exchange(false)) return;
+  // This closes the sealed segments that have not been read since the last shortage.
+  for (const PartitionLogPtr& each : logs_.all_in(directory_)) {
+    std::shared_ptr<const SegmentList> segments;
+    {
+      MutexLock lock(*each->mutex);
+      segments = each->log->local().segments();
+    }
+    for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
+  }
+}
+
+void DirectoryUpkeep::write_checkpoint(Checkpoint which) {
+  if (directory_.offline() || !logs_.write_checkpoint(directory_, which)) on_failure_();
+}
+
+void DirectoryUpkeep::apply_retention(WallTime now) {
+  const std::vector<PartitionLogPtr> logs = logs_.all_in(directory_);
+  bool has_risen = false;
+  for (const PartitionLogPtr& each : logs) {
+    if (directory_.offline()) return on_failure_();
+    has_risen = raise_log_start(each, now) || has_risen;
+  }
+  if (has_risen && !logs_.write_checkpoint(directory_, Checkpoint::log_start)) return on_failure_();
+  for (const PartitionLogPtr& each : logs) remove_expired_segments(each, now);
+  if (directory_.offline()) on_failure_();
+}
+
+bool DirectoryUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
+  std::shared_ptr<const SegmentList> segments;
+  LogConfigPtr config;
+  {
+    MutexLock lock(*log->mutex);
+    segments = log->log->local().segments();
+    config = log->log->config();
+  }
+  // Time-based retention needs the timestamps of old segments. Reading them may block, so they are
+  // loaded here, without the lock, for the segments that retention will examine.
+  for (const SegmentPtr& segment : *segments) {
+    if (!segment->sealed() || !config->cleanup_delete || config->retention_ms < 0) break;
+    const auto largest = segment->largest_timestamp();
+    if (!largest || (*largest >= 0 && now.ms - *largest <= config->retention_ms)) break;
+  }
+  for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
+  MutexLock lock(*log->mutex);
+  return log->log->retention().raise_log_start_past_expired(now);
+}
+
+void DirectoryUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now) {
+  RemovedSegments removed;
+  Offset log_start;
+  LogConfigPtr config;
+  {
+    MutexLock lock(*log->mutex);
+    config = log->log->config();
+    if (auto applied = log->log->retention().apply(now); applied.ok())
+      removed = *std::move(applied);
+    log_start = log->log->log_start();
+  }
+  if (removed.segments > 0)
+    log_info(
+        "Deleted {} segments of {} with {} bytes because of retention; the log start offset is {} "
+        "now",
+        removed.segments, log->partition, removed.bytes, log_start);
+  if (!removed.paths.empty())
+    logs_.remove_later(std::move(removed.paths), Duration::millis(config->file_delete_delay_ms));
+}
+
+void DirectoryUpkeep::expire_producers() {
+  for (const PartitionLogPtr& each : logs_.all_in(directory_)) {
+    MutexLock lock(*each->mutex);
+    each->log->retention().expire_producers(scheduler_.wall_now());
+  }
+}
+
+}  // namespace quokka
