@@ -69,7 +69,8 @@ BrokerMachine::BrokerMachine(Surroundings surroundings, int id, Properties prope
   config_.config = *std::move(made);
   disk_.set_wall_clock([this] { return machine_.wall_now().ms; });
   disk_.set_fault([this](const MemoryDisk::Operation& operation) {
-    if (observed_ || disk_fault_.empty() || operation.name != disk_fault_) return false;
+    const std::string name = operation.name == "sync_all" ? "sync" : operation.name;
+    if (observed_ || disk_fault_.empty() || name != disk_fault_) return false;
     if (disk_fault_after_ > 0) return --disk_fault_after_, false;
     if (!around_.may_fail_disk(machine_.id, disk_fault_drops_)) return false;
     disk_fault_.clear();
