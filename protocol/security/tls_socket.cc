@@ -1,7 +1,10 @@
 #include "protocol/security/tls_socket.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -53,6 +56,20 @@ Bytes bytes_from(std::span<const iovec> parts, size_t place) {
   }
   return {};
 }
+
+// While it lives, TCP sends only full packets. OpenSSL writes each record on its own, and each
+// would otherwise pass through the network stack and wake the peer alone.
+class CorkedSocket {
+ public:
+  explicit CorkedSocket(int fd) : fd_(fd) { set(1); }
+  ~CorkedSocket() { set(0); }
+  CorkedSocket(const CorkedSocket&) = delete;
+  CorkedSocket& operator=(const CorkedSocket&) = delete;
+
+ private:
+  void set(int on) const { (void)::setsockopt(fd_, IPPROTO_TCP, TCP_CORK, &on, sizeof on); }
+  const int fd_;
+};
 
 }  // namespace
 
@@ -118,7 +135,19 @@ TlsSocket::Moved TlsSocket::write(std::span<const iovec> from) {
   // because each TLS record has a fixed overhead.
   std::vector<uint8_t> record = std::exchange(unsent_, {});
   size_t total = 0, next = record.size();
+  std::optional<CorkedSocket> corked;
+  if (!bytes_from(from, 2 * kRecordBytes).empty()) corked.emplace(SSL_get_fd(tls_));
   while (true) {
+    if (const Bytes whole = bytes_from(from, next); record.empty() && whole.size() >= kRecordBytes) {
+      // A full record is not copied, unless OpenSSL needs it again for a retry.
+      const Moved moved = write_record(whole.data(), kRecordBytes);
+      if (moved.kind != Moved::Kind::moved) {
+        unsent_.assign(whole.data(), whole.data() + kRecordBytes);
+        return total > 0 ? Moved{Moved::Kind::moved, total} : moved;
+      }
+      next = total += moved.bytes;
+      continue;
+    }
     while (record.size() < kRecordBytes) {
       const Bytes more = bytes_from(from, next);
       if (more.empty()) break;
