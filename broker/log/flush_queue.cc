@@ -6,19 +6,18 @@
 namespace quokka {
 namespace {
 
-// One idempotent producer reaches this number with its requests in flight.
-constexpr size_t kCrowdedFrom = 5;
 constexpr Duration kCrowdedFor = Duration::millis(100);
 
 }  // namespace
 
 void FlushQueue::add(PartitionLogPtr log, MonoTime now) {
   waiting_.push_back(std::move(log));
-  if (waiting_.size() + syncing_ >= kCrowdedFrom) crowded_until_ = now + kCrowdedFor;
+  if (waiting_.size() + syncing_ > workers_max_) crowded_until_ = now + kCrowdedFor;
 }
 
+// While each log can have its own worker, parallel syncs acknowledge more requests than rounds do.
 bool FlushQueue::is_crowded(MonoTime now) const {
-  return waiting_.size() + syncing_ >= kCrowdedFrom || now < crowded_until_;
+  return waiting_.size() + syncing_ > workers_max_ || now < crowded_until_;
 }
 
 bool FlushQueue::claim_worker(bool shares) {
