@@ -7,7 +7,8 @@
 namespace quokka {
 
 // Counts the partitions that all connections of a broker remember (FetchMemory), at about 250 bytes
-// each. FetchReader and the connections share it. Any thread may call it.
+// each. A topic counts as three partitions. FetchReader and the connections share it. Any thread
+// may call it.
 class FetchMemoryBudget {
  public:
   explicit FetchMemoryBudget(size_t partitions_max) : partitions_max_(partitions_max) {}

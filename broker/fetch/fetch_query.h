@@ -32,6 +32,9 @@ struct FetchQuery {
 
   // The fetch waits for `bytes_min` until then.
   MonoTime deadline;
+  // Before this time, a fetch that has only a few records waits for more, even if it has
+  // `bytes_min`. It is not after the deadline.
+  MonoTime gather_until;
   // How long the fetch waits for its cold reads. This is separate from the deadline, because a
   // client that does not want to wait for new records must still get the old ones.
   Duration cold_read_timeout = Duration::seconds(2);

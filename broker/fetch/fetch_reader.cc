@@ -12,6 +12,8 @@
 namespace quokka {
 namespace {
 
+constexpr int64_t kGatheredBytesMax = 64 << 10;
+
 // One fetch from its first pass over the partitions to its result. It runs on one event loop. While
 // it waits, only its timer owns it, so neither a partition nor a hung read keeps it alive.
 class FetchOperation final : public PendingFetch,
@@ -49,15 +51,18 @@ class FetchOperation final : public PendingFetch,
     std::atomic<bool> is_woken_{false};
   };
 
+  enum class Readiness { waiting, gathering, due };
+
   bool look_up_new_partitions();
   bool add_woken_partitions();
   void advance(ColdReadBatch* finished);
-  bool read_all(MonoTime now, ColdReadBatch* finished);
+  Readiness read_all(MonoTime now, ColdReadBatch* finished);
   int64_t read_partition(size_t index, FetchPass& pass, ColdReadBatch* finished);
   int64_t apply_limit(const Partition::Read& request, SourceRecords& records) const;
   bool start_cold_reads();
   void end_cold_reads();
   bool park();
+  void wake_at(MonoTime when);
   void on_woken();
   void cancel_timer();
   void complete(MonoTime now);
@@ -71,8 +76,9 @@ class FetchOperation final : public PendingFetch,
   RunningReads& running_reads_;
   FetchContext context_;
   FetchQuery query_;
-  std::shared_ptr<FetchRequester> requester_;  // nullptr once the fetch has ended
-  std::vector<FetchedPartition> partitions_;   // in the order of context_.wishes
+  std::shared_ptr<FetchRequester> requester_;               // nullptr once the fetch has ended
+  std::vector<FetchedPartition> partitions_;                // in the order of context_.wishes
+  const size_t first_partitions_ = context_.wishes.size();  // the others were idle at first
   bool is_first_pass_ = true;
   // Between passes it is set exactly while the fetch waits for the pool.
   std::shared_ptr<ColdReadBatch> cold_;
@@ -126,25 +132,33 @@ void FetchOperation::advance(ColdReadBatch* finished) {
   do {
     if (!add_woken_partitions()) return cancel();
     const MonoTime now = loop_.now();
-    const bool is_due = read_all(now, finished);
+    const Readiness readiness = read_all(now, finished);
     if (cold_ && finished != nullptr) {
       // Some reads timed out or turned cold meanwhile. The next fetch gets their records.
       cold_.reset();
       return complete(now);
     }
     if (cold_ && start_cold_reads()) return;
-    if (is_due || now >= query_.deadline) return complete(now);
+    if (readiness == Readiness::due || now >= query_.deadline) return complete(now);
+    if (readiness == Readiness::gathering) {
+      if (finished != nullptr) return complete(now);
+      cancel_timer();
+      return wake_at(query_.gather_until);
+    }
     finished = nullptr;
   } while (!park());
-  if (timer_ != 0) return;
-  timer_ = loop_.call_at(query_.deadline, [self = shared_from_this()] {
+  if (timer_ == 0) wake_at(query_.deadline);
+}
+
+void FetchOperation::wake_at(MonoTime when) {
+  timer_ = loop_.call_at(when, [self = shared_from_this()] {
     self->timer_ = 0;
     self->on_woken();
   });
 }
 
-// Returns true if the fetch need not wait for more records. Reads that would block go to cold_.
-bool FetchOperation::read_all(MonoTime now, ColdReadBatch* finished) {
+// Reads that would block go to cold_.
+FetchOperation::Readiness FetchOperation::read_all(MonoTime now, ColdReadBatch* finished) {
   FetchPass pass{now, query_.bytes_max, query_.guarantees_progress && query_.bytes_max > 0,
                  std::exchange(is_first_pass_, false)};
   int64_t bytes = 0;
@@ -156,7 +170,8 @@ bool FetchOperation::read_all(MonoTime now, ColdReadBatch* finished) {
     read = {};
     if (!partition.replica) {
       read.error = partition.lookup_error;
-      is_due = is_due || !partition.is_unknown();
+      // An idle partition that has become unknown was deleted while this fetch waited.
+      is_due = is_due || !partition.is_unknown() || i >= first_partitions_;
       continue;
     }
     can_wait = true;
@@ -164,7 +179,10 @@ bool FetchOperation::read_all(MonoTime now, ColdReadBatch* finished) {
     is_due = is_due || read.error != ErrorCode::NONE || read.diverging || read.preferred_replica ||
              read.records.has_more;
   }
-  return is_due || !can_wait || bytes >= query_.bytes_min;
+  if (is_due || !can_wait) return Readiness::due;
+  if (bytes < query_.bytes_min) return Readiness::waiting;
+  const bool has_few = bytes > 0 && bytes < std::min(kGatheredBytesMax, query_.bytes_max / 2);
+  return has_few && now < query_.gather_until ? Readiness::gathering : Readiness::due;
 }
 
 // Returns the bytes that count towards bytes_min. The partition is checked in every pass, even if a

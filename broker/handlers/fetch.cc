@@ -239,7 +239,9 @@ std::weak_ptr<PendingFetch> FetchCall::read(std::optional<std::vector<FetchWish>
   FetchContext context;
   context.wishes = *std::move(unread);
   if (memory_->has_idle()) context.quiet = memory_;
-  return parts_.reader.fetch(loop_, std::move(context), query(), shared_from_this());
+  FetchQuery terms = query();
+  if (replica_.value < 0) terms.gather_until = std::min(terms.deadline, call_->arrived() + memory_->gathering_time());
+  return parts_.reader.fetch(loop_, std::move(context), terms, shared_from_this());
 }
 
 void FetchCall::run(std::optional<std::vector<FetchWish>> unread) {

@@ -10,6 +10,9 @@
 namespace quokka {
 namespace {
 
+// A topic with the longest name takes as much memory as this many partitions.
+constexpr size_t kSlotsPerTopic = 3;
+
 bool is_same_object(const std::weak_ptr<const void>& a, const std::weak_ptr<const void>& b) {
   return !a.owner_before(b) && !b.owner_before(a);
 }
@@ -31,7 +34,7 @@ FetchWish fetch_wish(std::shared_ptr<const std::string> topic, TopicId topic_id,
 }
 
 void FetchMemory::forget() {
-  budget_->give_back(slots_.size());
+  budget_->give_back(slots_.size() + kSlotsPerTopic * topics_.size());
   // The watches that are still parked must not refer to the slots that replace theirs.
   news_.reset();
   slots_ = std::vector<Slot>();
@@ -111,7 +114,7 @@ FetchMemory::Topic* FetchMemory::find_topic(std::string_view key, Index expected
   if (expected != kNone && slots_[expected].topic->key == key) return slots_[expected].topic;
   if (const auto found = topics_by_key_.find(key); found != topics_by_key_.end())
     return found->second;
-  if (key.size() > kTopicNameBytesMax) return nullptr;
+  if (key.size() > kTopicNameBytesMax || !budget_->try_take(kSlotsPerTopic)) return nullptr;
   const FetchRequest::FetchTopic decoded = format_.decode_key(key);
   Topic& topic = topics_.emplace_back();
   topic.key = key;
@@ -136,6 +139,13 @@ FetchWish FetchMemory::begin_reading(Index index) {
   const Slot& slot = slots_[index];
   return fetch_wish(slot.topic->name, slot.topic->id,
                     format_.decode_entry(Bytes(slot.asked).first(format_.entry_bytes)));
+}
+
+Duration FetchMemory::gathering_time() const {
+  constexpr int64_t kMicrosPerPartition = 2;
+  constexpr Duration kWorthATimer = Duration::micros(500), kGatheringMax = Duration::millis(10);
+  const Duration time{kMicrosPerPartition * static_cast<int64_t>(named_.size() - read_.size())};
+  return time < kWorthATimer ? Duration() : std::min(time, kGatheringMax);
 }
 
 std::vector<FetchWish> FetchMemory::take_woken() {
@@ -208,6 +218,9 @@ Result<Encoded> FetchMemory::encode(const FetchResponse& frame, const FetchResul
   for (size_t i = 0; i < order.size(); ++i)
     rest(read_[order[i]], result.wishes[order[i]], result.partitions[order[i]], encoded[i],
          traffic);
+  // Partitions that do not exist or are denied never become idle, and must not hold the budget.
+  const auto missing = std::ranges::count(result.partitions, nullptr, &FetchedPartition::replica);
+  if (2 * static_cast<size_t>(missing) > named_.size()) forget();
   return joiner.finish();
 }
 

@@ -21,14 +21,16 @@ namespace quokka {
 // and expects all of them in every response. This class keeps the request entry and the response
 // entry of each idle partition as bytes. While the client sends the same entry and the partition
 // has no news, it is not decoded, authorized, looked up, read or encoded again. The response is the
-// same as without the memory.
+// same as without the memory, with two exceptions that fetch sessions have too: a log start offset
+// that retention has raised may be reported `idle_max` late, and a partition that gets records
+// while the fetch waits has the last claim on the fetch's byte limit.
 //
 // The connection owns it (Call::fetch_memory), and its event loop calls it. A connection has one
 // fetch at a time, which calls recognize(), then the methods of IdlePartitions, and then encode().
 class FetchMemory final : public IdlePartitions {
  public:
   // A smaller fetch is cheaper without the memory.
-  static constexpr size_t kPartitionsMin = 8;
+  static constexpr size_t kPartitionsMin = 16;
 
   // A change of any of these makes the memory forget everything.
   struct Client {
@@ -59,6 +61,9 @@ class FetchMemory final : public IdlePartitions {
                                                   const Client& client, Surroundings surroundings,
                                                   MonoTime now);
   bool has_idle() const { return read_.size() < named_.size(); }
+  // Even idle partitions cost both sides their bytes in every request and response. So a wide poll
+  // that finds only a few records at once gathers more for this long after its arrival.
+  Duration gathering_time() const;
   std::vector<FetchWish> take_woken() override;
   bool wait(const FetchWaiterPtr& waiter) override { return news_->wait(waiter); }
 

@@ -203,6 +203,47 @@ TEST_F(FetchMemoryTest, RecordsAndLeaderChangesOfIdlePartitionsEndAWaitingPoll) 
   }
 }
 
+TEST_F(FetchMemoryTest, DeletingAnIdleTopicEndsAWaitingPoll) {
+  (void)poll();
+  request_.max_wait_ms = 60'000;
+  const CallUnderTest call = poll();
+  ClusterUpdate without_topics;
+  without_topics.topics = {*broker_.node.view.get()->topic(kTopics[0])};
+  for (PartitionView& each : without_topics.topics[0].partitions) each.leader = kLeaderDuringDelete;
+  without_topics.brokers = {{BrokerId(1), {}, {}}};
+  broker_.node.view.apply(without_topics);
+  replica(0, 0)->stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  cluster_.loop.run_ready();
+  EXPECT_EQ(call.answer<FetchResponse>()->response.responses.back().partitions.back().error_code,
+            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+}
+
+TEST_F(FetchMemoryTest, AWidePollGathersFewRecordsButDelaysNoErrorAndNoPollThatHasWaited) {
+  constexpr int32_t kWide = 300;
+  ids_[2] = broker_.create_topic(kTopics[2], kWide);
+  for (int32_t index = 0; index < kWide; ++index) {
+    take_role(2, index, BrokerId(1));
+    name(2, index);
+  }
+  (void)poll();
+  request_.max_wait_ms = 500;
+  const CallUnderTest waited = poll();
+  cluster_.loop.advance(Duration::millis(1));
+  append(0, 0);
+  cluster_.loop.run_ready();
+  const size_t one_batch = waited.outcome().file_bytes;
+  ASSERT_GT(one_batch, 0U);
+
+  const CallUnderTest gathering = poll();
+  EXPECT_FALSE(gathering.outcome().is_done());
+  append(0, 1);
+  cluster_.loop.advance(Duration::millis(1));
+  EXPECT_EQ(gathering.outcome().file_bytes, 2 * one_batch);
+
+  named_[5].entry.fetch_offset = Offset(99);
+  EXPECT_TRUE(poll().outcome().is_done());
+}
+
 TEST_F(FetchMemoryTest, ANewAclAppliesToTheNextPoll) {
   (void)poll();
   deny(1, true);
@@ -233,12 +274,21 @@ TEST_F(FetchMemoryTest, IdlePartitionsCountInTheMetersOfTheirTopics) {
 
 TEST_F(FetchMemoryTest, TheBudgetIsReturnedWithTheConnectionAndForPartitionsLeftOut) {
   const FetchMemoryBudget& budget = *broker_.fetch_reader->memory_budget();
+  const std::vector<Named> known = named_;
+  constexpr size_t kPerTopic = 3;
+  for (int32_t index = 0; index < 200; ++index) {
+    named_ = known;
+    name(2, index);
+    (void)poll();
+    EXPECT_GE(budget.used(), named_.size() + 3 * kPerTopic);
+    EXPECT_LE(budget.used(), 4 * named_.size() + 1 + 3 * kPerTopic);
+  }
   for (int32_t index = 0; index < 100; ++index) name(2, index);
   (void)poll();
-  EXPECT_EQ(budget.used(), named_.size());
-  named_.resize(kPartitions);
+  EXPECT_EQ(budget.used(), 0U) << "most partitions are unknown";
+  named_ = known;
   (void)poll();
-  EXPECT_EQ(budget.used(), named_.size());
+  EXPECT_EQ(budget.used(), named_.size() + 2 * kPerTopic);
   remembering_.reset();
   EXPECT_EQ(budget.used(), 0U);
 }
