@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -9,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -110,16 +112,19 @@ class Traffic {
     all_.requests_fetch->mark(partitions);
     topic.requests_fetch->mark(partitions);
   }
-  // Returns the meters of the topic, valid until this thread calls again. Each thread remembers the topics that it has used, so that requests share
-  // no lock.
-  const TopicPtr& of(std::string_view topic) {
-    thread_local struct {
-      uint64_t generation = 0;
-      std::map<std::string, TopicPtr, std::less<>> topics;
-    } cache;
-    if (const uint64_t now = generation_.load(std::memory_order_acquire); std::exchange(cache.generation, now) != now) cache.topics.clear();
-    if (const auto found = cache.topics.find(topic); found != cache.topics.end()) return found->second;
-    return cache.topics.emplace(topic, find_or_add(topic)).first->second;
+  TopicPtr of(std::string_view topic) EXCLUDES(mutex_) {
+    for (;;) {
+      uint64_t removals = 0;
+      {
+        MutexLock lock(mutex_);
+        if (const auto found = topics_.find(topic); found != topics_.end()) return found->second;
+        removals = removals_ended_;
+      }
+      auto made = std::make_shared<Meters>(registry_, Labels{{"topic", std::string(topic)}});
+      MutexLock lock(mutex_);
+      // A removal that overlapped the call of the registry may have removed the meters that it returned.
+      if (removals_begun_ == removals) return topics_.emplace(std::string(topic), std::move(made)).first->second;
+    }
   }
 
   // The topics that have meters.
@@ -136,8 +141,11 @@ class Traffic {
       const auto removed = topics_.extract(topic);
       if (!removed) return;
       removed.mapped()->is_forgotten = true;
-      generation_ = new_generation();
       ++removals_begun_;
+    }
+    for (Cache& cache : caches_) {
+      MutexLock lock(cache.mutex);
+      cache.topics.erase(topic);
     }
     for (const auto& [name, member] : kMeters) registry_.remove_series(kFamily, name, {{"topic", topic}});
     MutexLock lock(mutex_);
@@ -156,35 +164,29 @@ class Traffic {
                                                                                          {"FailedFetchRequestsPerSec", &Meters::failed_fetch},
                                                                                          {"BytesRejectedPerSec", &Meters::bytes_rejected}};
 
+  // The topics that some threads have used. Each thread keeps to one cache, so that event loops rarely share a lock.
+  struct alignas(64) Cache {
+    Mutex mutex;
+    std::map<std::string, TopicPtr, std::less<>> topics GUARDED_BY(mutex);
+  };
+
   // Calls `f` with the meters of the broker and with those of the topic.
   template <class F>
-  void mark(std::string_view topic, F f) {
+  void mark(std::string_view topic, F f) EXCLUDES(mutex_) {
     f(all_);
-    f(*of(topic));
-  }
-  TopicPtr find_or_add(std::string_view topic) EXCLUDES(mutex_) {
-    for (;;) {
-      uint64_t removals = 0;
-      {
-        MutexLock lock(mutex_);
-        if (const auto found = topics_.find(topic); found != topics_.end()) return found->second;
-        removals = removals_ended_;
-      }
-      auto made = std::make_shared<Meters>(registry_, Labels{{"topic", std::string(topic)}});
-      MutexLock lock(mutex_);
-      // A removal that overlapped the call of the registry may have removed the meters that it returned.
-      if (removals_begun_ == removals) return topics_.emplace(std::string(topic), std::move(made)).first->second;
+    Cache& cache = caches_[std::hash<std::thread::id>()(std::this_thread::get_id()) % caches_.size()];
+    {
+      MutexLock lock(cache.mutex);
+      if (const auto found = cache.topics.find(topic); found != cache.topics.end()) return f(*found->second);
     }
-  }
-
-  // No two objects have the same generation, because a thread may serve several brokers in tests.
-  static uint64_t new_generation() {
-    static std::atomic<uint64_t> last{0};
-    return ++last;
+    TopicPtr meters = of(topic);
+    f(*meters);
+    MutexLock lock(cache.mutex);
+    if (!meters->is_forgotten) cache.topics.emplace(topic, std::move(meters));
   }
 
   Registry& registry_;
-  std::atomic<uint64_t> generation_{new_generation()};  // changes when a topic is forgotten
+  std::vector<Cache> caches_{61};
   const Meters all_;
   Meter& produce_conversions_;
   Meter& fetch_conversions_;

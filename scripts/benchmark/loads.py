@@ -17,6 +17,7 @@ from .servers import BenchError
 from .systems import APPLICATION
 
 READER_SECONDS_MAX = 300
+LEAD_IN_SECONDS = 1  # the application produces for this long before it measures
 
 
 @dataclass(frozen=True)
@@ -59,7 +60,7 @@ def librdkafka_application(job: Job) -> Figures:
     command = [str(APPLICATION), *map(str, words)]
     log = cluster.home / "application.log"
     os.sync()
-    disk, launched = disk_counters(cluster.home), time.monotonic()
+    disk = disk_counters(cluster.home)
     with (
         log.open("w") as errors,
         subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True) as client,
@@ -78,7 +79,7 @@ def librdkafka_application(job: Job) -> Figures:
     return {
         **json.loads(line),
         "processor_percent": 100 * (after - before) / (ended - began),
-        **disk_rates(disk, disk_counters(cluster.home), ended - launched),
+        **disk_rates(disk, disk_counters(cluster.home), ended - began + LEAD_IN_SECONDS),
     }
 
 
