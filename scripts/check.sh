@@ -82,10 +82,12 @@ else
   step "mixed cluster" short-mixed-test
   step packages install-test
   end_in_background
+  # The next steps often leave a CPU idle.
+  begin_in_background linters tidy LINTERS=required
   step "unit tests, ASan and UBSan" asan
   step simulation simulation SEEDS=1-1000
   step fuzzers fuzz
-  step linters tidy LINTERS=required
+  end_in_background
 fi
 
 echo
