@@ -15,6 +15,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 
 #include "broker/disk/shortage.h"
@@ -96,6 +97,10 @@ std::optional<bool> cached_by_probe(int fd, int64_t position, int64_t length) {
   return true;
 }
 
+constexpr int64_t kBlockedWriteUs = 5000;
+
+int64_t steady_us() { return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch()).count(); }
+
 class PosixFile final : public File {
  public:
   PosixFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
@@ -128,6 +133,8 @@ class PosixFile final : public File {
 
   bool is_cached(int64_t position, int64_t length) const override {
     if (length <= 0) return true;
+    // On XFS a read waits for a write to the same file, even if its pages are cached.
+    if (const int64_t began = write_began_us_.load(std::memory_order_relaxed); began != 0 && steady_us() - began > kBlockedWriteUs) return false;
     const std::optional<uint64_t> pages = pages_by_cachestat(fd_, position, length);
     if (pages && *pages > 0) return *pages >= pages_of(position, length);
     if (!pages)
@@ -178,6 +185,13 @@ class PosixFile final : public File {
 
   // With one call for many parts, because the page cache takes long writes at less cost.
   Status write_parts_at(std::span<const Bytes> parts, int64_t position) override {
+    write_began_us_.store(steady_us(), std::memory_order_relaxed);
+    Status status = write_parts(parts, position);
+    write_began_us_.store(0, std::memory_order_relaxed);
+    return status;
+  }
+
+  Status write_parts(std::span<const Bytes> parts, int64_t position) {
     if (parts.size() == 1) return write_at(parts.front(), position);
     while (!parts.empty()) {
       std::array<iovec, 64> vectors;
@@ -228,6 +242,7 @@ class PosixFile final : public File {
  private:
   const std::string path_;
   const int fd_;
+  std::atomic<int64_t> write_began_us_{0};  // 0 unless records are being appended
   mutable std::atomic<bool> reads_without_waiting_{true};  // False once the file system has rejected RWF_NOWAIT.
 };
 

@@ -358,16 +358,10 @@ void Produce::append(size_t index, const ClusterView& view) {
   const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
   if (!partition) return fail(outcome, missing_partition_error(parts_.replicas, view, outcome.topic, outcome.partition));
   const std::optional<BatchView> first = BatchCursor(records).next();
-  const std::optional<ProducerBatch> idempotent = first ? idempotent_batch(*first) : std::nullopt;
-  const Result<Partition::AppendPermit> permit = partition->permit_append(acks, idempotent);
-  if (!permit) return fail(outcome, permit.code());
   AppendQueue& queue = AppendQueue::in(call_->append_queue(), loop_);
-  if (queue.is_backlogged(*partition)) {
-    log_warn_every(Duration::seconds(10), "Refusing records for {} until earlier writes to {} have finished. Check the latency of that disk",
-                   partition->name(), partition->log()->health()->path());
-    partition->note_refusal(idempotent, ErrorCode::KAFKA_STORAGE_ERROR);
-    return fail(outcome, ErrorCode::KAFKA_STORAGE_ERROR);
-  }
+  const Result<Partition::AppendPermit> permit =
+      partition->permit_append(acks, first ? idempotent_batch(*first) : std::nullopt, queue.is_backlogged(*partition));
+  if (!permit) return fail(outcome, permit.code());
 
   // The frame is ours to change: offsets are patched in place.
   const MutableBytes writable(const_cast<uint8_t*>(records.data()), records.size());

@@ -94,6 +94,7 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     const MonoTime give_up = loop_.now() + Duration::millis(parts_.settings->config.request_timeout_ms);
     Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { (*once)(error); },
                              {give_up, Partition::AckWhen::committed}};
+    append.marker_ticket = partition->queue_marker(marker.producer_id);
     AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), std::make_shared<MarkerAppend>(once), 0);
   }
 

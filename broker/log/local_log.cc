@@ -59,10 +59,13 @@ Status LocalLog::start_segment(Offset base, std::shared_ptr<File> file, WallTime
   active_.reset(segment, segment->lazy_file(), 0, base, {});
   active_.set_created(now);
   active_.set_modified(now);
-  if (config_->preallocate) active_.reserve_all(config_->segment_bytes);
   changes_.on_names_changed();
   changes_.on_active_changed();
-  return {};
+  if (!config_->preallocate) return {};
+  return files_.while_blocking([this, bytes = config_->segment_bytes] {
+    active_.reserve_all(bytes);
+    return Status();
+  });
 }
 
 Status LocalLog::adopt(SegmentPtr old, int64_t bytes, Offset next_offset, SegmentIndexes indexes) {

@@ -41,7 +41,7 @@ Status LogMoves::move(const PartitionLogPtr& log, const std::string& directory) 
   }
   {
     // A copy that was abandoned too late replaces the log under this lock.
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     if (log->log->files().health() == wanted->health()) return {};
   }
   if (ports_.logs.find_future(log->partition)) return {};
@@ -161,7 +161,7 @@ void LogMoves::collect(MetricSink& sink) const {
   for (const FutureLogPtr& future : ports_.logs.futures()) {
     const PartitionLogPtr original = ports_.logs.find(future->partition);
     if (!original) continue;
-    MutexLock lock(*original->mutex);
+    StateLock lock(*original->mutex);
     lag_max = std::max<int64_t>(lag_max, original->log->log_end() - future->view().log_end);
   }
   sink.gauge("kafka_server_ReplicaAlterLogDirsManager", "MaxLag",

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "broker/disk/disk.h"
+#include "broker/log/bounded_pool.h"
 #include "broker/log/checkpoints.h"
 #include "broker/log/future_log.h"
 #include "broker/log/log_directory.h"
@@ -154,6 +155,8 @@ class LogTable {
   void add_offline(OfflineLog log) EXCLUDES(mutex_);
 
  private:
+  // Each log directory removes files on one thread, so that a disk that hangs takes no more.
+  Pool& removals_in(const std::string& path) EXCLUDES(mutex_);
   // Returns logs_ for modification, and invalidates the list that all() caches.
   std::map<TopicPartition, PartitionLogPtr>& changing_logs() REQUIRES(mutex_) {
     listed_.reset();
@@ -203,6 +206,7 @@ class LogTable {
   std::map<TopicPartition, OfflineLog> offline_logs_ GUARDED_BY(mutex_);
   // The logs that prepare() has set up and create() has not used yet.
   std::map<TopicPartition, LogDirectory*> prepared_ GUARDED_BY(mutex_);
+  std::map<ptrdiff_t, BoundedPool> removals_ GUARDED_BY(mutex_);  // by index in `directories_`
 };
 
 }  // namespace quokka

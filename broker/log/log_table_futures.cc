@@ -37,7 +37,7 @@ Result<FutureLogPtr> LogTable::create_future(const PartitionLogPtr& original,
   LogConfigPtr config;
   std::optional<PartitionMetadata> topic;
   {
-    MutexLock lock(*original->mutex);
+    StateLock lock(*original->mutex);
     config = original->log->config();
     topic = original->log->topic().metadata();
   }

@@ -38,9 +38,13 @@ struct EventLoop::Core {
   // Tasks and disk work run outside of Asio, so that another thread can take over in between.
   void run() {
     while (!stopped) {
-      if (begin_waiting()) io.run_one();
-      const MonoTime until = steady_now() + kPollingMax;
-      while (io.poll_one() > 0 && steady_now() < until) {
+      const MonoTime before = steady_now();
+      const bool waits = begin_waiting();
+      if (waits) io.run_one();
+      // A loop that has slept is not busy, so it saves the system call that would find nothing more.
+      if (const MonoTime now = steady_now(); !waits || now - before < kPollingMax) {
+        while (io.poll_one() > 0 && steady_now() - now < kPollingMax) {
+        }
       }
       run_posted();
       if (!threads.perform()) return;

@@ -70,7 +70,9 @@ void LoopThreads::run_loop() {
 }
 
 bool LoopThreads::perform() {
-  while (!queue_.empty()) {
+  if (queue_.empty()) return true;
+  const WatchClock::time_point until = WatchClock::now() + std::chrono::milliseconds(1);
+  do {
     Work work = std::move(queue_.front());
     queue_.pop_front();
     if (has_slow_disks_.load(std::memory_order_acquire) && pass_to_slow_disk(work)) continue;
@@ -84,7 +86,7 @@ bool LoopThreads::perform() {
       return false;
     }
     loop_thread_.store(std::this_thread::get_id(), std::memory_order_release);
-  }
+  } while (!queue_.empty() && WatchClock::now() < until);
   return true;
 }
 

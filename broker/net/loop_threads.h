@@ -48,7 +48,8 @@ class LoopThreads {
   // --- The loop's thread.
   void add(const void* disk, Task work) { queue_.push_back({disk, std::move(work)}); }
   bool has_work() const { return !queue_.empty(); }
-  // Runs the queued work. Returns false if another thread has taken over the loop meanwhile.
+  // Runs queued work for about a millisecond. Returns false if another thread has taken over the
+  // loop meanwhile.
   [[nodiscard]] bool perform() EXCLUDES(mutex_);
 
  private:

@@ -8,6 +8,7 @@
 #include "broker/disk/testing/holding_loop.h"
 #include "broker/replica/append_queue.h"
 #include "broker/replica/testing/partition_for_test.h"
+#include "protocol/records/control_record.h"
 
 namespace quokka::testing {
 namespace {
@@ -83,6 +84,30 @@ TEST_F(BlockedWriteTest, AnAppendThatIsLateForTheShutdownIsRefused) {
   EXPECT_EQ(broker_.partition()->state().log_end, Offset(0));
 }
 
+TEST_F(BlockedWriteTest, AMarkerThatItsRetryHasOvertakenIsNotAppended) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  const PartitionPtr partition = broker_.partition();
+  const auto append_marker = [&](ProducerId producer, uint64_t ticket) {
+    Partition::Append append{
+        BatchToAppend(write_end_transaction_marker(producer, ProducerEpoch(0),
+                                                   {ControlRecordType::COMMIT, 0}, 1),
+                      1),
+        LeaderEpoch(0), AppendOrigin::COORDINATOR};
+    append.marker_ticket = ticket;
+    return append_one(*partition, std::move(append)).code();
+  };
+  const ProducerId producer(7);
+  const ProducerId other(8);
+  const uint64_t delayed = partition->queue_marker(producer);
+  const uint64_t of_other = partition->queue_marker(other);
+  EXPECT_EQ(append_marker(producer, partition->queue_marker(producer)), ErrorCode::NONE);
+  const uint64_t of_next_transaction = partition->queue_marker(producer);
+  EXPECT_EQ(append_marker(producer, delayed), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(append_marker(producer, of_next_transaction), ErrorCode::NONE);
+  EXPECT_EQ(append_marker(other, of_other), ErrorCode::NONE);
+  EXPECT_EQ(partition->state().log_end, Offset(3));
+}
+
 struct RecordedOffsets final : AppendQueue::Requester {
   void on_appended(size_t index, const Partition::Append& append, Duration /*took*/) override {
     of_index[index] = append.result->result.base_offset.value;
@@ -143,6 +168,8 @@ TEST_F(AppendQueueTest, ADiskIsBackloggedWhenMuchHasWaitedForLong) {
   broker_.loop.advance(Duration::millis(1));
   EXPECT_TRUE(queue_->is_backlogged(*broker_.partition(0)));
   EXPECT_FALSE(queue_->is_backlogged(*broker_.partition(1)));
+  EXPECT_EQ(broker_.partition(0)->permit_append(1, {}, true).code(),
+            ErrorCode::KAFKA_STORAGE_ERROR);
   loop_.unblock();
   broker_.run();
   EXPECT_FALSE(queue_->is_backlogged(*broker_.partition(0)));

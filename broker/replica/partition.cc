@@ -6,6 +6,7 @@
 #include "broker/replica/group_commit.h"
 #include "broker/replica/isr_change.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/log.h"
 #include "protocol/records/record_batch.h"
 
 namespace quokka {
@@ -164,7 +165,7 @@ LogConfigPtr Partition::config() const {
 
 // --- Produce
 
-Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch) {
+Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch, bool is_backlogged) {
   StateLock lock(*log_->mutex);
   if (log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
   if (const Status status = check_appendable(guard_on("H18 b") && acks == -1); !status) {
@@ -172,6 +173,12 @@ Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std
     return status.error();
   }
   if (const Status status = check_refused(batch); !status) return status.error();
+  if (is_backlogged) {
+    log_warn_every(Duration::seconds(10), "Refusing records for {} until earlier writes to {} have finished. Check the latency of that disk", name_,
+                   log_->log->files().health()->path());
+    remember_refusal(batch, ErrorCode::KAFKA_STORAGE_ERROR);
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "too many appends wait for the disk of " + name_.str()};
+  }
   return AppendPermit{leader_epoch_, log_->log->config(), log_->log->log_start()};
 }
 
@@ -182,11 +189,6 @@ Status Partition::check_appendable(bool for_all) const {
   if (!for_all || leading_->has_enough_replicas()) return {};
   return Error{ErrorCode::NOT_ENOUGH_REPLICAS, "the in-sync replicas of " + name_.str() + " are fewer than min.insync.replicas " +
                                                    std::to_string(log_->log->config()->min_insync_replicas)};
-}
-
-void Partition::note_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) {
-  StateLock lock(*log_->mutex);
-  remember_refusal(batch, error);
 }
 
 void Partition::remember_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) {
@@ -206,6 +208,16 @@ Result<Partition::Appended> append_one(Partition& partition, Partition::Append a
   return std::move(append.result);
 }
 
+uint64_t Partition::queue_marker(ProducerId producer) {
+  StateLock lock(*log_->mutex);
+  return marker_tickets_.try_emplace(producer, ++last_marker_ticket_).first->second;
+}
+
+bool Partition::has_valid_ticket(const Append& marker) const {
+  const auto found = marker_tickets_.find(marker.batch.view().producer_id());
+  return found != marker_tickets_.end() && found->second == marker.marker_ticket;
+}
+
 void Partition::append_together(std::span<Append* const> appends) {
   Afterwards after;
   {
@@ -215,6 +227,8 @@ void Partition::append_together(std::span<Append* const> appends) {
     const Offset end_before = log.log_end();
     AppendRun run;
     for (Append* const each : appends) each->result = add(*each, now, run);
+    for (const Append* const each : appends)
+      if (each->marker_ticket != 0 && has_valid_ticket(*each)) marker_tickets_.erase(each->batch.view().producer_id());
     if (const Status written = log.write(run, now); !written) {
       // Of several batches the first ones may be complete on the disk, and clients take KAFKA_STORAGE_ERROR for "not written".
       const ErrorCode code = appends.size() > 1 ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : written.code();
@@ -250,6 +264,8 @@ void Partition::append_together(std::span<Append* const> appends) {
 }
 
 Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendRun& run) {
+  if (append.marker_ticket != 0 && !has_valid_ticket(append))
+    return Error{ErrorCode::REQUEST_TIMED_OUT, "a later marker of this producer was appended to " + name_.str() + " first"};
   const auto idempotent = append.origin == AppendOrigin::CLIENT ? idempotent_batch(append.batch.view()) : std::nullopt;
   // The set may have shrunk since the permit; whoever waits for all must not find the record in the log then.
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;

@@ -7,6 +7,7 @@
 // While this broker follows, PartitionFollower appends to the log and truncates it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -103,11 +104,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset log_start;
   };
   // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR. `batch`: an idempotent client's,
-  // which is refused too if one before it was.
-  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {})
+  // which is refused too if one before it was. `is_backlogged`: see AppendQueue.
+  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false)
       EXCLUDES(*log_->mutex);
-  // The caller refuses a permitted batch for the moment, so the batches behind it are refused alike.
-  void note_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) EXCLUDES(*log_->mutex);
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
   // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::add_as_leader.
   static constexpr MonoTime kNever = ParkedRequests::kNever;
@@ -128,7 +127,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
     AckTerms terms{};
     TransactionGuard guard{};
     Result<Appended> result{Error{}};
+    uint64_t marker_ticket = 0;  // from queue_marker(); 0 for other batches
   };
+  // Called when a transaction marker is queued for appending. If another marker of the producer is appended first, this one fails with
+  // REQUEST_TIMED_OUT: the other may be its retry on another connection, after which this one would end the producer's next transaction.
+  uint64_t queue_marker(ProducerId producer) EXCLUDES(*log_->mutex);
   // Appends the batches in this order, with as few writes as possible, and sets `result` of each. It blocks while the disk does, so a task of
   // an event loop uses AppendQueue instead.
   void append_together(std::span<Append* const> appends) EXCLUDES(*log_->mutex);
@@ -245,6 +248,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Returns an error if an earlier batch of this producer was refused and has not come again.
   Status check_refused(const std::optional<ProducerBatch>& batch) REQUIRES(*log_->mutex);
   Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
+  bool has_valid_ticket(const Append& marker) const REQUIRES(*log_->mutex);
   ErrorCode check_epoch(LeaderEpoch asked) const REQUIRES(*log_->mutex);
   ErrorCode check_readable(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
   Result<OffsetView> view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
@@ -269,6 +273,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
   bool reassigning_ GUARDED_BY(*log_->mutex) = false;
   RefusedBatches refused_ GUARDED_BY(*log_->mutex);
+  std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of the markers that are queued
+  uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;
   ParkedRequests parked_ GUARDED_BY(*log_->mutex);
   PartitionFollower follower_;
 };

@@ -138,7 +138,8 @@ TlsSocket::Moved TlsSocket::write(std::span<const iovec> from) {
   std::optional<CorkedSocket> corked;
   if (!bytes_from(from, 2 * kRecordBytes).empty()) corked.emplace(SSL_get_fd(tls_));
   while (true) {
-    if (const Bytes whole = bytes_from(from, next); record.empty() && whole.size() >= kRecordBytes) {
+    if (const Bytes whole = bytes_from(from, next);
+        record.empty() && whole.size() >= kRecordBytes) {
       // A full record is not copied, unless OpenSSL needs it again for a retry.
       const Moved moved = write_record(whole.data(), kRecordBytes);
       if (moved.kind != Moved::Kind::moved) {
