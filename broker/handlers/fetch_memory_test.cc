@@ -214,8 +214,10 @@ TEST_F(FetchMemoryTest, DeletingAnIdleTopicEndsAWaitingPoll) {
   broker_.node.view.apply(without_topics);
   replica(0, 0)->stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
   cluster_.loop.run_ready();
-  EXPECT_EQ(call.answer<FetchResponse>()->response.responses.back().partitions.back().error_code,
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  const auto answer = call.answer<FetchResponse>();
+  const auto& topics = answer->response.responses;
+  ASSERT_EQ(topics.size(), 3U) << "the unknown partition comes behind all others";
+  EXPECT_EQ(topics[2].partitions[0].error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
 }
 
 TEST_F(FetchMemoryTest, AWidePollGathersFewRecordsButDelaysNoErrorAndNoPollThatHasWaited) {

@@ -259,6 +259,20 @@ TEST(DirectoryFlusherTest, ADirectoryThatHangsDelaysNoOther) {
   EXPECT_TRUE(has_hung);
 }
 
+TEST(DirectoryFlusherTest, TheRemovalsOfADirectoryTakeOneThread) {
+  MemoryDisk disk;
+  FlushingBroker broker(disk);
+  disk.forget_operations();
+  for (const char* path :
+       {"/a/t-0/x.deleted", "/a/t-1/x.deleted", "/a/t-2/x.deleted", "/b/other-0/x.deleted"})
+    broker.directories.logs().remove_later({path}, Duration());
+  broker.loop.run_ready();
+  for (size_t left = broker.pool.waiting(); left > 0; --left) broker.pool.run_one();
+  EXPECT_EQ(broker.pool.waiting(), 2U);
+  broker.run();
+  EXPECT_EQ(broker.count("remove", ".deleted"), 4U);
+}
+
 TEST(DirectoryFlusherTest, ALongIntervalDelaysOnlyBatches) {
   MemoryDisk disk;
   FlushingBroker broker(disk, {}, Duration::seconds(30));

@@ -98,6 +98,19 @@ TEST(Registry, RatesDecayWhenNothingHappens) {
   EXPECT_NEAR(std::stod(text.substr(value + 26)), 100 / 2.718281828, 0.01);
 }
 
+TEST(Timing, ItsPartsCountAndAgeWithIt) {
+  Registry registry;
+  Timing& timing = registry.timing("family", "name");
+  timing.record(1.0);
+  timing.add_part().record(2.0);
+  timing.add_part().record(6.0);
+  EXPECT_EQ(timing.count(), 3u);
+  EXPECT_DOUBLE_EQ(timing.summary().mean, 3.0);
+  EXPECT_DOUBLE_EQ(timing.summary().max, 6.0);
+  for (int minute = 1; minute <= 4; ++minute) registry.tick(MonoTime{} + Duration::seconds(61 * minute));
+  EXPECT_DOUBLE_EQ(timing.summary().max, 0.0);
+}
+
 TEST(Timing, PercentilesAreWithinFourPercent) {
   Timing timing;
   for (int i = 1; i <= 10000; ++i) timing.record(i / 10.0);

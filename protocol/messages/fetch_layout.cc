@@ -1,6 +1,8 @@
 #include "protocol/messages/fetch_layout.h"
 
-#include <cstring>
+#include <algorithm>
+#include <array>
+#include <utility>
 
 #include "protocol/base/check.h"
 #include "protocol/wire/reader.h"

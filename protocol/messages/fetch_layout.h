@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/result.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/wire/arena.h"
 #include "protocol/wire/encoded.h"

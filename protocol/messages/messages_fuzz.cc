@@ -7,6 +7,7 @@
 
 #include "protocol/base/check.h"
 #include "protocol/messages/every_message.h"
+#include "protocol/messages/fetch_layout.h"
 #include "protocol/messages/headers.h"
 #include "protocol/wire/printer.h"
 #include "protocol/wire/reader.h"
@@ -45,6 +46,23 @@ std::string flat(const Encoded& encoded) {
   return bytes;
 }
 
+// The scanner of Fetch requests must survive any bytes, and find the same partitions as the decoder.
+void check_fetch_layout(Bytes input, int16_t version, const FetchRequest* decoded) {
+  FetchRequestLayout layout;
+  if (!layout.scan(input, version)) return;
+  Arena arena = Arena::for_frame(input.size());
+  if (!layout.decode_without_topics(arena) || decoded == nullptr) return;
+  size_t next = 0;
+  for (const FetchRequest::FetchTopic& topic : decoded->topics) {
+    if (topic.partitions.empty()) continue;
+    const FetchRequestLayout::Topic& found = layout.topics.at(next++);
+    QUOKKA_CHECK(layout.decode_key(found.key).topic == topic.topic && layout.decode_key(found.key).topic_id == topic.topic_id, "another topic");
+    QUOKKA_CHECK_EQ(found.entries.size(), topic.partitions.size() * layout.entry_bytes);
+    QUOKKA_CHECK_EQ(layout.decode_entry(found.entries.last(layout.entry_bytes)).fetch_offset, topic.partitions[topic.partitions.size() - 1].fetch_offset);
+  }
+  QUOKKA_CHECK_EQ(next, layout.topics.size());
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
@@ -58,6 +76,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
   Message message(kind.type);
   const Result<size_t> read = decode_object(message.bytes.get(), kind.type, kind.schema, input, version, arena);
   QUOKKA_CHECK_LE(arena.bytes_used(), Arena::kExpansionMax * input.size());
+  if (&kind.type == &type_of<FetchRequest>()) check_fetch_layout(input, version, read ? reinterpret_cast<const FetchRequest*>(message.bytes.get()) : nullptr);
   if (!read) return 0;
   QUOKKA_CHECK_LE(*read, input.size());
   const std::string text = print_object(message.bytes.get(), kind.type, kind.schema, version);
