@@ -25,7 +25,7 @@ class ClusterQueries {
   static constexpr Duration kTimeout = Duration::millis(1500);
   // A leader waits up to 2 s for records that are not in the page cache.
   static constexpr Duration kFetchTimeout = Duration::millis(2200);
-  // The timestamps with which ListOffsets asks for the latest and the earliest offset.
+  // In a ListOffsets request, these special timestamps mean the latest and the earliest offset.
   static constexpr int64_t kLogEnd = -1, kLogStart = -2;
 
   struct OffsetQuery {

@@ -68,7 +68,8 @@ class Disk {
   // are also synced one by one where a sync of the file system is not reliable.
   using Changes = std::function<Status(std::vector<std::string>& changed)>;
   virtual Status sync_all_after(const std::string& directory, const Changes& work) = 0;
-  // Fails with the reason if a sync of the directory's file system cannot replace File::sync.
+  // Opens the file system that holds `directory`, so that one syncfs can make many files durable. Returns an error that says why if syncfs is not
+  // reliable there; the caller must then sync each file.
   virtual Result<std::unique_ptr<FileSystem>> open_file_system(const std::string& directory) = 0;
   // Takes exclusive locks on the file `path`, which is created if absent, and on the directory that it lies in. nullptr if another process holds one of them.
   virtual Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) = 0;

@@ -133,7 +133,7 @@ class PosixFile final : public File {
 
   bool is_cached(int64_t position, int64_t length) const override {
     if (length <= 0) return true;
-    // On XFS a read waits for a write to the same file, even if its pages are cached.
+    // While an append to this file is blocked, the file counts as not cached. On XFS a read would wait for that append, and block the event loop.
     if (const int64_t began = write_began_us_.load(std::memory_order_relaxed); began != 0 && steady_us() - began > kBlockedWriteUs) return false;
     const std::optional<uint64_t> pages = pages_by_cachestat(fd_, position, length);
     if (pages && *pages > 0) return *pages >= pages_of(position, length);

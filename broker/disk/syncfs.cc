@@ -27,7 +27,7 @@ std::pair<int, int> kernel_version(std::string_view release) {
 }  // namespace
 
 Status check_syncfs(int64_t file_system_type, std::string_view kernel_release) {
-  // Stacked, network and FUSE file systems may ignore syncfs or lose its errors.
+  // Other file systems, such as overlayfs, NFS and FUSE, may ignore syncfs or hide failed writes.
   if (file_system_type != EXT4_SUPER_MAGIC && file_system_type != XFS_SUPER_MAGIC)
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, "its file system is neither ext4 nor XFS"};
   // Linux reports failed writes of data since 5.8, and a failed journal commit since 5.17.
@@ -48,9 +48,9 @@ Status check_syncfs_of(int directory_fd) {
 }
 
 Status sync_file_system(int directory_fd, const std::string& path) {
-  // The fsync closes two gaps. On ext4 without a journal, syncfs writes the inodes after it has
-  // flushed the disk's cache. And syncfs succeeds without writing anything if an error has made
-  // the file system read-only.
+  // syncfs alone does not guarantee durability, so an fsync of the directory follows. On ext4
+  // without a journal, syncfs writes the inodes only after it has flushed the disk's cache. It also
+  // reports success if an error has made the file system read-only.
   if (::syncfs(directory_fd) == 0 && ::fsync(directory_fd) == 0) return {};
   return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                fmt::format("cannot sync the file system of {}: {}", path, std::strerror(errno))};

@@ -56,7 +56,8 @@ class FetchReader {
   std::weak_ptr<PendingFetch> fetch(Loop& loop, FetchSessions::Request wanted,
                                     const FetchQuery& query,
                                     std::shared_ptr<FetchRequester> requester);
-  // The same without a session. The caller keeps track of the idle partitions, if there are any.
+  // Like the overload above, for a fetch that has no session. It reads `context.wishes`, and also
+  // those partitions of `context.quiet` that change while it waits.
   std::weak_ptr<PendingFetch> fetch(Loop& loop, FetchContext context, const FetchQuery& query,
                                     std::shared_ptr<FetchRequester> requester);
 

@@ -29,7 +29,8 @@ class IdlePartitions {
 template <class Key>
 class PartitionNews : public std::enable_shared_from_this<PartitionNews<Key>> {
  public:
-  // It is parked at an idle partition, which may keep it for longer than the news exist.
+  // Waits at one idle partition, and adds its key when the partition changes. It may outlive this
+  // PartitionNews.
   class Watch final : public FetchWaiter {
    public:
     Watch(Key key, std::weak_ptr<PartitionNews> news)

@@ -418,7 +418,8 @@ bool can_be_remembered(const FetchRequest& request, Call& call) {
          replica.value >= -2 && (replica.value < 0 || call.peer().may_be_broker);
 }
 
-// Returns the request without its topics, and sets `unread`, if the connection's memory takes it.
+// Passes the request to the connection's FetchMemory. Returns the request without its topics, and sets `unread` to the partitions that must be read.
+// Returns nullopt if the request has to be decoded and served as a whole.
 std::optional<Decoded<FetchRequest>> recognize(Services& services, Call& call, std::optional<std::vector<FetchWish>>& unread) {
   FetchRequestLayout layout;
   if (!layout.scan(call.body(), call.version()) || layout.partitions < FetchMemory::kPartitionsMin || layout.partitions > kPartitionsMax)
@@ -445,7 +446,10 @@ std::optional<Decoded<FetchRequest>> recognize(Services& services, Call& call, s
 void handle_fetch(Services& services, CallPtr call) {
   std::optional<std::vector<FetchWish>> unread;
   std::optional<Decoded<FetchRequest>> decoded = fetch::recognize(services, *call, unread);
-  if (!decoded) decoded = decode_call<FetchRequest>(call);
+  if (!decoded) {
+    call->fetch_memory().reset();  // returns its share of the FetchMemoryBudget
+    decoded = decode_call<FetchRequest>(call);
+  }
   if (!decoded) return;
   Access access(services.get<const Authorizer>(), *call, access_policy(ApiKey::FETCH));
   if (access.check_request({}) != ErrorCode::NONE) return call->close("its request is not authorized");

@@ -10,7 +10,8 @@
 namespace quokka {
 namespace {
 
-// A topic with the longest name takes as much memory as this many partitions.
+// FetchMemoryBudget counts partitions. A remembered topic is charged as this many of them, which
+// covers the memory of the longest topic name.
 constexpr size_t kSlotsPerTopic = 3;
 
 bool is_same_object(const std::weak_ptr<const void>& a, const std::weak_ptr<const void>& b) {

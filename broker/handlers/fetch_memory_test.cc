@@ -291,6 +291,11 @@ TEST_F(FetchMemoryTest, TheBudgetIsReturnedWithTheConnectionAndForPartitionsLeft
   named_ = known;
   (void)poll();
   EXPECT_EQ(budget.used(), named_.size() + 2 * kPerTopic);
+  named_.resize(1);
+  (void)poll();
+  EXPECT_EQ(budget.used(), 0U) << "the fetch is too small for the memory";
+  named_ = known;
+  (void)poll();
   remembering_.reset();
   EXPECT_EQ(budget.used(), 0U);
 }

@@ -1,6 +1,7 @@
 // Produce, Fetch and ListOffsets at a broker that leads one partition.
 #include <gtest/gtest.h>
 
+#include "broker/disk/testing/holding_loop.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/base/testing/log_capture.h"
@@ -8,6 +9,7 @@
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/produce.h"
+#include "protocol/messages/write_txn_markers.h"
 #include "protocol/records/batch_builder.h"
 
 namespace quokka::record_handlers_test {
@@ -275,6 +277,29 @@ TEST_F(RecordHandlersTest, AProduceAboveItsQuotaHoldsTheNextRequestOfItsConnecti
   EXPECT_TRUE(holds_next());
   broker_->quotas.set(*znode_of({{"client-id", "test"}}), {});
   EXPECT_FALSE(holds_next());
+}
+
+TEST_F(RecordHandlersTest, AMarkerThatWaitsForTheDiskIsRefusedAfterItsRetryWasAppended) {
+  using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
+  const std::vector<PartitionIndex> indexes{PartitionIndex(0)};
+  const std::vector<Marker::WritableTxnMarkerTopic> topics{{"orders", indexes}};
+  std::vector<Marker> markers(1);
+  markers[0].producer_id = ProducerId(7);
+  markers[0].producer_epoch = ProducerEpoch(0);
+  markers[0].topics = topics;
+  WriteTxnMarkersRequest request;
+  request.markers = markers;
+  const auto error_of = [](const auto& answer) { return answer->response.markers[0].topics[0].partitions[0].error_code; };
+  const PartitionPtr partition = broker_->replicas->find("orders", PartitionIndex(0));
+  HoldingLoop blocked_loop(cluster_.loop);
+  blocked_loop.block(partition->log()->health().get());
+  CallUnderTest delayed(blocked_loop, request, 1);
+  handle_write_txn_markers(*broker_->services, delayed.take());
+  EXPECT_EQ(error_of(broker_->ask<WriteTxnMarkersResponse>(handle_write_txn_markers, request, 1)), ErrorCode::NONE);
+  blocked_loop.unblock();
+  cluster_.loop.run_ready();
+  EXPECT_EQ(error_of(delayed.answer<WriteTxnMarkersResponse>()), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(partition->state().log_end, Offset(1));
 }
 
 TEST_F(RecordHandlersTest, ACommitThatIsReportedBeforeTheAppendIsNotLost) {

@@ -160,21 +160,20 @@ std::optional<PartitionMetadata> LogTable::offline_topic(const TopicPartition& p
 
 void LogTable::remove_later(std::vector<std::string> paths, Duration delay) {
   if (paths.empty()) return;
-  Pool& pool = removals_in(paths.front());
-  scheduler_.run_after(delay, [&disk = disk_, &pool, paths = std::move(paths)]() mutable {
-    pool.run([&disk, paths = std::move(paths)] {
+  Serial& removals = removals_in(paths.front());
+  scheduler_.run_after(delay, [&disk = disk_, &removals, paths = std::move(paths)]() mutable {
+    removals.run([&disk, paths = std::move(paths)] {
       for (const std::string& path : paths)
         (void)(path.ends_with("-delete") ? disk.remove_tree(path) : disk.remove(path));
     });
   });
 }
 
-Pool& LogTable::removals_in(const std::string& path) {
+Serial& LogTable::removals_in(const std::string& path) {
   const auto directory = std::ranges::find_if(
       directories_, [&](const LogDirectory& each) { return path.starts_with(each.path() + "/"); });
   MutexLock lock(mutex_);
-  return removals_.try_emplace(directory - directories_.begin(), scheduler_.pool(), size_t{1})
-      .first->second;
+  return removals_.try_emplace(directory - directories_.begin(), scheduler_.pool()).first->second;
 }
 
 Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,

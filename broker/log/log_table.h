@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "broker/disk/disk.h"
-#include "broker/log/bounded_pool.h"
 #include "broker/log/checkpoints.h"
 #include "broker/log/future_log.h"
 #include "broker/log/log_directory.h"
@@ -23,6 +22,7 @@
 #include "broker/log/partition_log.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/serial.h"
 
 namespace quokka {
 
@@ -155,8 +155,9 @@ class LogTable {
   void add_offline(OfflineLog log) EXCLUDES(mutex_);
 
  private:
-  // Each log directory removes files on one thread, so that a disk that hangs takes no more.
-  Pool& removals_in(const std::string& path) EXCLUDES(mutex_);
+  // Returns the removal queue of the log directory that contains `path`. Removals run one at a
+  // time, so that a hung disk blocks only one pool thread with them.
+  Serial& removals_in(const std::string& path) EXCLUDES(mutex_);
   // Returns logs_ for modification, and invalidates the list that all() caches.
   std::map<TopicPartition, PartitionLogPtr>& changing_logs() REQUIRES(mutex_) {
     listed_.reset();
@@ -206,7 +207,7 @@ class LogTable {
   std::map<TopicPartition, OfflineLog> offline_logs_ GUARDED_BY(mutex_);
   // The logs that prepare() has set up and create() has not used yet.
   std::map<TopicPartition, LogDirectory*> prepared_ GUARDED_BY(mutex_);
-  std::map<ptrdiff_t, BoundedPool> removals_ GUARDED_BY(mutex_);  // by index in `directories_`
+  std::map<ptrdiff_t, Serial> removals_ GUARDED_BY(mutex_);  // by index in `directories_`
 };
 
 }  // namespace quokka

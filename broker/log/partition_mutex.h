@@ -5,14 +5,13 @@
 
 namespace quokka {
 
-// Protects a log and the replica's state. It has two modes:
+// Protects a log and the replica's state. Only one thread accesses that state at a time, but the
+// lock can be taken in two ways, which differ while its holder is blocked in a disk write:
 //
-// - MutexLock excludes everybody for as long as it is held. Code that appends, truncates, rolls,
-//   flushes, closes or changes the role needs it. It waits for a blocked write, so tasks of an
-//   event loop must not take it.
-// - StateLock also excludes everybody, but it does not wait for a write. It sees the log as it was
-//   before that write began. Its holder may read any state, but must leave the end of the log and
-//   the active segment as they are, and must not give the replica a new role.
+// - A MutexLock waits until that holder has released the lock. Appends, truncation, rolls, flushes,
+//   closing and role changes need it. Tasks of an event loop must not take it.
+// - A StateLock is granted during the write, and sees the log as it was before the write. Its
+//   holder must not change the log end offset or the active segment, or give the replica a role.
 //
 // PartitionLog and its Log share it. Any thread may use it.
 class CAPABILITY("mutex") PartitionMutex {

@@ -54,8 +54,8 @@ class Gauge {
 class Timing {
  public:
   ~Timing();
-  // Returns a timing whose values count as this one's, and which lives as long. Only one thread at a time may record in it, which saves the atomic
-  // operations and the cache lines that threads would share.
+  // Returns a new timing for one thread to record in, without atomic additions or shared cache lines. This timing owns it, and includes its values in
+  // count() and summary().
   Timing& add_part();
   // Stored with three decimals: record(0.021) is 21 us when the unit is ms.
   void record(double value);

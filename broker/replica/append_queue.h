@@ -20,12 +20,14 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   class Requester {
    public:
     virtual ~Requester() = default;
-    // `append.result` is set, and `took` is this batch's share of the time spent appending. The
-    // callback Append::on_done may have been called before this one.
+    // Reports that a batch was appended or refused; `append.result` says which. `index` is the
+    // value given to add(), and `took` is the time of the disk work divided by its batches.
+    // Append::on_done may already have reported that the batch is committed.
     virtual void on_appended(size_t index, const Partition::Append& append, Duration took) = 0;
   };
 
-  // A disk is backlogged if its oldest append has waited this long, and this much waits in all.
+  // A disk is backlogged if its oldest queued append is older than kBacklogAge, and its queued
+  // appends take more than kBacklogBytes.
   static constexpr Duration kBacklogAge = Duration::seconds(1);
   static constexpr size_t kBacklogBytes = 8 << 20;
 
@@ -33,7 +35,8 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   // Returns the queue in `slot`, and creates it on first use.
   static AppendQueue& in(std::shared_ptr<AppendQueue>& slot, Loop& loop);
 
-  // A producer's batch must be refused then. Clients that time out, reconnect and retry would
+  // Returns true if new batches for the partition must be refused, because its disk is backlogged.
+  // Clients that time out, reconnect and retry would
   // otherwise fill queued.max.request.bytes, and stop the producers of all other disks.
   bool is_backlogged(const Partition& partition) const;
   // The requester must keep the bytes of the batch alive until it has been called.

@@ -66,6 +66,7 @@ class PartitionFollower {
  private:
   Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
                         Offset leader_log_start) EXCLUDES(*log_->mutex);
+  // Returns FENCED_LEADER_EPOCH unless this broker still follows in the leader epoch of the fetch.
   Status check_epoch(LeaderEpoch sent_under) const REQUIRES(*log_->mutex);
   // Raises the high watermark and the log start offset to the leader's, as far as this log reaches.
   Status follow_offsets(Offset leader_high_watermark, Offset leader_log_start,

@@ -13,6 +13,7 @@ constexpr size_t kPollEntryBytes = 28, kPollOffsetAt = 8;
 // The entries are followed by an empty array of forgotten topics and an empty rack id.
 constexpr size_t kPollTailBytes = 6;
 
+// The constants below are byte positions in a Fetch response of version 11 for one topic:
 // response := correlation:int32 throttle:int32 error:int16 session:int32 topics:int32
 //             name_length:int16 name partitions:int32 result*
 // result := partition:int32 error:int16 high_watermark:int64 last_stable:int64 log_start:int64
