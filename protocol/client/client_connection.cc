@@ -194,19 +194,17 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
       size_t whole = 4 + static_cast<size_t>(length);
       if (filled < whole) break;
       std::vector<uint8_t> answer;
-      if (filled == whole) {
-        answer = std::move(frame);
-        answer.resize(whole);
-        frame = {};
-      } else if (whole > filled - whole) {
+      const auto end = frame.begin() + static_cast<std::ptrdiff_t>(whole), filled_end = frame.begin() + static_cast<std::ptrdiff_t>(filled);
+      if (whole > std::max(filled - whole, kReadAhead / 4)) {
         // The longer part is not copied.
-        std::vector<uint8_t> rest(frame.begin() + static_cast<std::ptrdiff_t>(whole), frame.begin() + static_cast<std::ptrdiff_t>(filled));
+        std::vector<uint8_t> rest(end, filled_end);
         answer = std::move(frame);
         answer.resize(whole);
         frame = std::move(rest);
       } else {
-        answer.assign(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(whole));
-        frame.erase(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(whole));
+        // Copying a short response is cheaper than allocating and zeroing a new buffer.
+        answer.assign(frame.begin(), end);
+        std::copy(end, filled_end, frame.begin());
       }
       filled -= whole;
       on_answer(std::move(answer));
