@@ -72,6 +72,22 @@ TEST_F(PosixDiskTest, WritesReadsAndTruncates) {
   EXPECT_EQ(*(*file)->read_at(buffer, 5), 0u);
 }
 
+TEST_F(PosixDiskTest, PagesThatAreStillBeingReadAheadDoNotCountAsCached) {
+  constexpr int64_t kBytes = 8 << 20, kWindow = 64 << 10;
+  const auto file = disk_.open(root_ + "/cold", Disk::Open::create);
+  const std::vector<uint8_t> content(kBytes, 7);
+  ASSERT_TRUE((*file)->write_parts_at(std::vector<Bytes>{content}, 0).ok());
+  ASSERT_TRUE((*file)->sync().ok());
+  (*file)->forget_cached(0, kBytes);
+  if ((*file)->is_cached(0, kBytes)) GTEST_SKIP() << "this file system cannot drop its pages";
+  std::vector<uint8_t> window(kWindow);
+  for (int64_t at = 0; at < kBytes; at += kWindow) {
+    ASSERT_EQ(posix_fadvise((*file)->fd(), at, kWindow, POSIX_FADV_WILLNEED), 0);
+    if (!(*file)->is_cached(at, kWindow)) continue;
+    ASSERT_TRUE((*file)->read_cached(window, at)) << "a read at " << at << " would block";
+  }
+}
+
 TEST_F(PosixDiskTest, WritesManyPartsOneAfterAnother) {
   std::vector<std::string> texts;
   std::vector<Bytes> parts;

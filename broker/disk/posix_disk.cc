@@ -17,6 +17,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <limits>
 
 #include "broker/disk/shortage.h"
 #include "broker/disk/syncfs.h"
@@ -84,13 +85,14 @@ bool cached_by_mincore(int fd, int64_t position, int64_t length) {
   return known && std::all_of(resident.begin(), resident.end(), [](unsigned char page) { return (page & 1) != 0; });
 }
 
-// One byte per 128 KiB, the kernel's usual read-ahead. nullopt where reads that do not wait are not supported: tmpfs, overlayfs.
+// One byte per 128 KiB, the kernel's usual read-ahead, and the last. nullopt where reads that do not wait are not supported: tmpfs, overlayfs.
 std::optional<bool> cached_by_probe(int fd, int64_t position, int64_t length) {
   constexpr int64_t kStep = 128 << 10;
-  for (int64_t at = position; at < position + length; at += kStep) {
+  const int64_t last = position + length - 1;
+  for (int64_t at = position; at < last + kStep; at += kStep) {
     uint8_t byte;
     iovec vector{&byte, 1};
-    if (preadv2(fd, &vector, 1, at, RWF_NOWAIT) >= 0) continue;
+    if (preadv2(fd, &vector, 1, std::min(at, last), RWF_NOWAIT) >= 0) continue;
     if (errno == EOPNOTSUPP) return std::nullopt;
     return false;
   }
@@ -135,20 +137,20 @@ class PosixFile final : public File {
     if (length <= 0) return true;
     // While an append to this file is blocked, the file counts as not cached. On XFS a read would wait for that append, and block the event loop.
     if (const int64_t began = write_began_us_.load(std::memory_order_relaxed); began != 0 && steady_us() - began > kBlockedWriteUs) return false;
-    const std::optional<uint64_t> pages = pages_by_cachestat(fd_, position, length);
-    if (pages && *pages > 0) return *pages >= pages_of(position, length);
-    if (!pages)
-      if (const auto known = cached_by_probe(fd_, position, length)) return *known;
-    // Of a stacked file system cachestat finds no page, whatever is cached.
-    return cached_by_mincore(fd_, position, length);
+    const bool cached = has_pages(position, length);
+    if (!cached) note_miss();
+    return cached;
   }
 
   bool read_cached(MutableBytes into, int64_t position) const override {
     if (reads_without_waiting_.load(std::memory_order_relaxed)) {
       const iovec vector{into.data(), into.size()};
       const ssize_t n = preadv2(fd_, &vector, 1, position, RWF_NOWAIT);
-      if (n >= 0) return static_cast<size_t>(n) == into.size();
-      if (errno != EOPNOTSUPP && errno != ENOSYS) return false;
+      if (n >= 0 && static_cast<size_t>(n) == into.size()) return true;
+      if (n >= 0 || (errno != EOPNOTSUPP && errno != ENOSYS)) {
+        note_miss();
+        return false;
+      }
       reads_without_waiting_.store(false, std::memory_order_relaxed);
     }
     return File::read_cached(into, position);
@@ -185,6 +187,7 @@ class PosixFile final : public File {
 
   // With one call for many parts, because the page cache takes long writes at less cost.
   Status write_parts_at(std::span<const Bytes> parts, int64_t position) override {
+    if (appended_from_.load(std::memory_order_relaxed) == kNowhere) appended_from_.store(position, std::memory_order_relaxed);
     write_began_us_.store(steady_us(), std::memory_order_relaxed);
     Status status = write_parts(parts, position);
     write_began_us_.store(0, std::memory_order_relaxed);
@@ -240,8 +243,25 @@ class PosixFile final : public File {
   }
 
  private:
+  static constexpr int64_t kNowhere = std::numeric_limits<int64_t>::max();
+
+  bool has_pages(int64_t position, int64_t length) const {
+    const std::optional<uint64_t> pages = pages_by_cachestat(fd_, position, length);
+    // Of a stacked file system cachestat finds no page, whatever is cached.
+    if (pages == 0u) return cached_by_mincore(fd_, position, length);
+    if (pages && *pages < pages_of(position, length)) return false;
+    // cachestat also counts pages that the kernel is still reading ahead, for which a read would wait.
+    if (pages && position >= appended_from_.load(std::memory_order_relaxed)) return true;
+    if (const auto known = cached_by_probe(fd_, position, length)) return *known;
+    return cached_by_mincore(fd_, position, length);
+  }
+
+  void note_miss() const { appended_from_.store(kNowhere, std::memory_order_relaxed); }
+
   const std::string path_;
   const int fd_;
+  // The position of the first append since the last cache miss. Read-ahead follows a miss, so it is not at work beyond this position.
+  mutable std::atomic<int64_t> appended_from_{kNowhere};
   std::atomic<int64_t> write_began_us_{0};  // 0 unless records are being appended
   mutable std::atomic<bool> reads_without_waiting_{true};  // False once the file system has rejected RWF_NOWAIT.
 };
