@@ -47,7 +47,10 @@ class TestFile final : public File {
     return {};
   }
   void preallocate(int64_t, int64_t) override {}
-  void read_ahead(int64_t, int64_t) const override {}
+  void read_ahead(int64_t, int64_t) const override {
+    if (reader_loop && reader_loop->in_loop()) read_on_loop_while_cold = true;
+    if (keeps_pages) cold = false;
+  }
   void forget_cached(int64_t, int64_t) const override {}
   void start_writeback(int64_t, int64_t) const override {}
   Status set_modified(WallTime) override { return {}; }
@@ -56,7 +59,8 @@ class TestFile final : public File {
   mutable std::atomic<int> reads{0};
   mutable std::atomic<bool> read_on_loop_while_cold{false};
   mutable std::atomic<int> probes{0};
-  std::atomic<bool> cold{false};
+  mutable std::atomic<bool> cold{false};
+  std::atomic<bool> keeps_pages{false};  // read_ahead() makes the file warm.
   std::atomic<bool> broken{false};
   const Loop* reader_loop = nullptr;
 
@@ -161,6 +165,15 @@ TEST_F(FileResponse, ColdRangesAreReadOnThePool) {
     expect_answers(1);
     EXPECT_GT(file->reads, 0) << length << " bytes were sent from a cold file without being read ahead";
   }
+}
+
+TEST_F(FileResponse, ColdRangesGoBySendfileOnceThePoolHasCachedThem) {
+  file->cold = file->keeps_pages = true;
+  ranges = {{5, 3 << 20}, {4000, 100000}};
+  serve(2);
+  expect_answers(2);
+  EXPECT_FALSE(file->read_on_loop_while_cold);
+  EXPECT_EQ(file->reads, 0);
 }
 
 TEST_F(FileResponse, FilesWithoutADescriptorAreRead) {

@@ -32,6 +32,10 @@ dev_t file_system_of(const File& file) {
 
 void ColdRead::fill() {
   for (Part& part : parts) {
+    if (only_caches) {
+      part.slice.file->read_ahead(part.slice.position, part.slice.length);
+      continue;
+    }
     auto length = static_cast<size_t>(part.slice.length);
     part.bytes.reset(new uint8_t[length]);
     Result<size_t> got = part.slice.file->read_at({part.bytes.get(), length}, part.slice.position);
@@ -139,6 +143,8 @@ void ResponseWriter::on_cold_read() {
     error_ = cold->error;
     return;
   }
+  has_just_cached_ = cold->only_caches;
+  if (cold->only_caches) return;
   size_t index = 0;
   for (ColdRead::Part& part : cold->parts) {
     while (!pieces_[index].is_file()) ++index;
@@ -169,7 +175,12 @@ ResponseWriter::Turn ResponseWriter::send_from_file(size_t& budget) {
   const FileSlice& slice = pieces_.front().slice;
   size_t length = std::min(pieces_.front().size(), budget);
   const BorrowedFd borrowed = slice.file->borrow_fd();
-  if (borrowed.fd < 0 || !slice.file->is_cached(slice.position, static_cast<int64_t>(length))) return begin_cold_read();
+  if (borrowed.fd < 0 || !slice.file->is_cached(slice.position, static_cast<int64_t>(length))) {
+    const Turn turn = begin_cold_read();
+    cold_->only_caches = !has_just_cached_;
+    return turn;
+  }
+  has_just_cached_ = false;
   IoResult sent = transport_.send_file(borrowed.fd, slice.position, length);
   switch (sent.kind) {
     case IoResult::Kind::would_block: return Turn::blocked;

@@ -24,6 +24,7 @@ struct ColdRead {
   };
   std::vector<Part> parts;
   std::string error;  // set by fill()
+  bool only_caches = false;  // fill() brings the parts into the page cache for sendfile, and copies nothing.
 
   void fill();
 };
@@ -97,6 +98,9 @@ class ResponseWriter {
   std::deque<Piece> pieces_;
   std::deque<Outgoing> outgoing_;  // pieces refer to their headers, which stay where they are
   std::shared_ptr<ColdRead> cold_;
+  // The last cold read only filled the page cache, and nothing was sent since. If the range still misses, because the read failed or the pages were
+  // evicted at once, the next cold read copies it.
+  bool has_just_cached_ = false;
   std::vector<std::shared_ptr<void>> sent_;
   size_t memory_bytes_ = 0;
   uint64_t sent_bytes_ = 0;
