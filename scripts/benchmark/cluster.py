@@ -199,10 +199,13 @@ class Cluster:
         )
         return {key: value for key, value in figures.items() if isinstance(value, float | int)}
 
-    def _change_topic(self, topic: Topic, *words: str) -> None:
+    def _topics_tool(self, topic: Topic, *words: str) -> str:
         tool = [str(TOOLS), "kafka-topics", "--bootstrap-server", self.bootstrap()]
+        return output_of([*tool, "--topic", topic.name, *words])
+
+    def _change_topic(self, topic: Topic, *words: str) -> None:
         try:
-            output_of([*tool, "--topic", topic.name, *words])
+            self._topics_tool(topic, *words)
         except BenchError as error:
             # With many partitions Kafka exceeds the client's timeout, but completes the request.
             if not any(sign in str(error).lower() for sign in ("timed", "timeout", "time allowed")):
@@ -232,6 +235,9 @@ class Cluster:
         """Returns the time.time() at which all partitions had responsive leaders."""
         wanted = partitions or topic.partitions
         return self.measure("leaders", topic=topic.name, partitions=wanted)["finished_at"]
+
+    def is_in_sync(self, topic: Topic) -> bool:
+        return not self._topics_tool(topic, "--describe", "--under-replicated-partitions").strip()
 
     def _wait_for_removal(self, prefix: str) -> None:
         # A slow removal disturbs the next measurement, but that is no reason to end the run.

@@ -176,7 +176,9 @@ class Runner:
                     server.require_alive()
                 row.rounds.setdefault(system.name, []).append(figures)
                 available = (time.monotonic() - began) * (os.cpu_count() or 1)
-                self.results.foreign_shares.append((foreign_seconds(ours) - foreign) / available)
+                # The machine's total omits time in interrupts, so the difference can be negative.
+                foreign = max(0.0, foreign_seconds(ours) - foreign)
+                self.results.foreign_shares.append(foreign / available)
 
     def _clean_up(self, row: Row, later: list[Workload]) -> None:
         """Closes the clusters that no later workload uses, and deletes topics that would disturb.

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from .cluster import Cluster, Topic
 from .machine import megabytes, processor_seconds
 from .rules import Figures
-from .servers import happens_within
+from .servers import happens_within, wait_until
 
 UNFLUSHED_MEGABYTES = 2147  # 2 GiB
 SETTLE_SECONDS_MAX = 30
@@ -60,6 +60,10 @@ def recovery(cluster: Cluster, _partitions: int, _seconds: int) -> Figures:
 def fail_over(cluster: Cluster, partitions: int, _seconds: int) -> Figures:
     topic = Topic(partitions, replicas=2)
     cluster.create_topic(topic)
+    # Kafka's followers can drop out of the ISR while they create their logs. The kill would then
+    # leave their partitions without a leader.
+    _settle(cluster)
+    wait_until(lambda: cluster.is_in_sync(topic), "the return of all replicas to the ISR", 1)
     cluster.kill_until_session_ends(cluster.controlling_broker())
     began = time.time()
     return {"fail-over": cluster.wait_for_leaders(topic) - began}
