@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "broker/peers/disk_wait.h"
 #include "broker/peers/fetch_retry.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/quota/byte_rate.h"
@@ -25,7 +26,6 @@ constexpr Duration kRegistrationPause = Duration::millis(100);
 // The leader reports a new high watermark only with its next response. If no more records follow, this bounds how long a follower that becomes the
 // leader may lack it: below min.insync.replicas it could not advance the high watermark itself, and would hide acknowledged records.
 constexpr Duration kWaitAfterRecordsMax = Duration::millis(20);
-constexpr Duration kDiskPatience = Duration::millis(100);
 constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is looked at, since retention may have moved the start of its log
 
 }  // namespace
@@ -152,8 +152,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   void append(const std::shared_ptr<const Answer<FetchResponse>>& answer, const void* disk, std::vector<Append> appends);
   void on_disk_appended(const void* disk, const std::vector<Append>& appends);
   void on_appended(const TopicPartition& name, Followed& followed, const Response& data, const Status& status);
-  uint64_t await_disk();  // returns the argument for on_disk_done
-  void on_disk_done(uint64_t round);
+  void on_disk_done(DiskWait::Round round);
   bool waits_for_disk();
   void rest(Followed& followed, Duration duration) {
     followed.resting_until = loop_.now() + duration;
@@ -187,10 +186,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   std::unordered_map<TopicId, std::string> topic_names_;
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
-  // Appends and syncs that the next fetch waits for, and those for which it has given up waiting. Giving up begins a new round.
-  size_t awaited_ = 0, overdue_ = 0;
-  uint64_t round_ = 0;
-  MonoTime awaited_until_;
+  DiskWait disk_wait_;
   bool has_disk_timer_ = false;
   // The disks that are appending a response, each with the partitions (and their turns) that were left out of later ones.
   std::map<const void*, std::vector<std::pair<TopicPartition, uint64_t>>> blocked_disks_;
@@ -367,7 +363,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   } else {
     request.replica_id = settings_.self;
   }
-  const bool is_urgent = reports_progress_ || awaited_ + overdue_ > 0;
+  const bool is_urgent = reports_progress_ || disk_wait_.has_unfinished();
   request.max_wait_ms = static_cast<int32_t>((is_urgent ? std::min(settings_.wait_max, kWaitAfterRecordsMax) : settings_.wait_max).to_millis());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
@@ -499,7 +495,8 @@ void ReplicaFetchers::Fetcher::append(const std::shared_ptr<const Answer<FetchRe
     return;
   }
   blocked_disks_.try_emplace(disk);
-  loop_.run_disk_work(disk, [weak = weak_from_this(), &loop = loop_, answer, disk, appends = std::move(appends), round = await_disk()]() mutable {
+  loop_.run_disk_work(disk, [weak = weak_from_this(), &loop = loop_, answer, disk, appends = std::move(appends),
+                             round = disk_wait_.begin(loop_.now())]() mutable {
     for (Append& each : appends) {
       each.status = each.partition->follower().append_fetched(each.sent_under, *each.data->records.bytes, each.data->high_watermark,
                                                               each.data->log_start_offset);
@@ -545,7 +542,8 @@ void ReplicaFetchers::Fetcher::on_appended(const TopicPartition& name, Followed&
 bool ReplicaFetchers::Fetcher::await_sync(Followed& followed) {
   if (followed.syncing) return true;
   const PartitionPtr& partition = followed.partition;
-  followed.syncing = partition->follower().await_sync([weak = weak_from_this(), &loop = loop_, name = partition->name(), turn = followed.turn, round = round_](ErrorCode) {
+  followed.syncing = partition->follower().await_sync([weak = weak_from_this(), &loop = loop_, name = partition->name(), turn = followed.turn,
+                                                       round = disk_wait_.round()](ErrorCode) {
     loop.post([weak, name, turn, round] {
       const auto self = weak.lock();
       if (!self) return;
@@ -553,37 +551,26 @@ bool ReplicaFetchers::Fetcher::await_sync(Followed& followed) {
       self->on_disk_done(round);
     });
   });
-  if (followed.syncing) await_disk();
+  if (followed.syncing) disk_wait_.begin(loop_.now());
   return followed.syncing;
 }
 
-uint64_t ReplicaFetchers::Fetcher::await_disk() {
-  if (awaited_++ == 0) awaited_until_ = loop_.now() + kDiskPatience;
-  return round_;
-}
-
-void ReplicaFetchers::Fetcher::on_disk_done(uint64_t round) {
-  --(round == round_ ? awaited_ : overdue_);
+void ReplicaFetchers::Fetcher::on_disk_done(DiskWait::Round round) {
+  disk_wait_.end(round);
   wake();
 }
 
-// The next fetch acknowledges what is appended, and synced if the topic is durable, so it waits for that. If a disk takes too long, the partitions
-// of the other disks go on without it.
 bool ReplicaFetchers::Fetcher::waits_for_disk() {
-  if (awaited_ == 0) return false;
-  if (loop_.now() < awaited_until_) {
-    if (std::exchange(has_disk_timer_, true)) return true;
-    loop_.call_at(awaited_until_, [weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->has_disk_timer_ = false;
-      if (self->awaited_ > 0) self->wake();
-    });
-    return true;
-  }
-  overdue_ += std::exchange(awaited_, 0);
-  ++round_;
-  return false;
+  const std::optional<MonoTime> until = disk_wait_.hold_until(loop_.now());
+  if (!until) return false;
+  if (std::exchange(has_disk_timer_, true)) return true;
+  loop_.call_at(*until, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->has_disk_timer_ = false;
+    if (self->disk_wait_.is_waiting()) self->wake();
+  });
+  return true;
 }
 
 template <class Truncation>
