@@ -88,6 +88,16 @@ TEST_F(PosixDiskTest, PagesThatAreStillBeingReadAheadDoNotCountAsCached) {
   }
 }
 
+TEST_F(PosixDiskTest, ReadAheadCachesARangeInTheMiddleOfAFile) {
+  constexpr int64_t kBytes = 8 << 20, kPosition = 3'333'333, kLength = 1 << 20;
+  const auto file = disk_.open(root_ + "/cold", Disk::Open::create);
+  ASSERT_TRUE((*file)->write_at(std::vector<uint8_t>(kBytes, 7), 0).ok());
+  ASSERT_TRUE((*file)->sync().ok());
+  (*file)->forget_cached(0, kBytes);
+  (*file)->read_ahead(kPosition, kLength);
+  EXPECT_TRUE((*file)->is_cached(kPosition, kLength));
+}
+
 TEST_F(PosixDiskTest, WritesManyPartsOneAfterAnother) {
   std::vector<std::string> texts;
   std::vector<Bytes> parts;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -85,23 +86,18 @@ bool cached_by_mincore(int fd, int64_t position, int64_t length) {
   return known && std::all_of(resident.begin(), resident.end(), [](unsigned char page) { return (page & 1) != 0; });
 }
 
-// Reads one byte per 128 KiB, the kernel's usual read-ahead, and the last byte of the range. Returns the errno of the first failure, or 0.
-int touch_pages(int fd, int64_t position, int64_t length, int flags) {
+// One byte per 128 KiB, the kernel's usual read-ahead, and the last. nullopt where reads that do not wait are not supported: tmpfs, overlayfs.
+std::optional<bool> cached_by_probe(int fd, int64_t position, int64_t length) {
   constexpr int64_t kStep = 128 << 10;
   const int64_t last = position + length - 1;
-  for (int64_t at = position; length > 0 && at < last + kStep; at += kStep) {
+  for (int64_t at = position; at < last + kStep; at += kStep) {
     uint8_t byte;
     iovec vector{&byte, 1};
-    if (preadv2(fd, &vector, 1, std::min(at, last), flags) < 0) return errno;
+    if (preadv2(fd, &vector, 1, std::min(at, last), RWF_NOWAIT) >= 0) continue;
+    if (errno == EOPNOTSUPP) return std::nullopt;
+    return false;
   }
-  return 0;
-}
-
-// nullopt where reads that do not wait are not supported: tmpfs, overlayfs.
-std::optional<bool> cached_by_probe(int fd, int64_t position, int64_t length) {
-  const int error = touch_pages(fd, position, length, RWF_NOWAIT);
-  if (error == EOPNOTSUPP) return std::nullopt;
-  return error == 0;
+  return true;
 }
 
 constexpr int64_t kBlockedWriteUs = 5000;
@@ -161,8 +157,14 @@ class PosixFile final : public File {
     return File::read_cached(into, position);
   }
 
-  // Plain reads let the kernel read ahead with large folios. readahead(2) uses single pages, which doubles the CPU time of a cold consumer.
-  void read_ahead(int64_t position, int64_t length) const override { (void)touch_pages(fd_, position, length, 0); }
+  // Sending the range to /dev/null copies nothing, and is a sequential read, which the kernel extends with large folios. readahead(2) does not wait,
+  // and uses single pages, which doubles the CPU time of a cold consumer.
+  void read_ahead(int64_t position, int64_t length) const override {
+    static const int sink = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+    const int64_t end = position + length;
+    for (off_t at = position; at < end;)
+      if (::sendfile(sink, fd_, &at, static_cast<size_t>(end - at)) <= 0) return;
+  }
 
   void forget_cached(int64_t position, int64_t length) const override { (void)posix_fadvise(fd_, position, length, POSIX_FADV_DONTNEED); }
 
