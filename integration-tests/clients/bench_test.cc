@@ -174,11 +174,17 @@ TEST_F(BenchTest, LeavesNoTopicBehindAndUsesOneThatIsThere) {
 
 TEST_F(BenchTest, SaysWhatIsWrongWithItsOptions) {
   EXPECT_NE(
-      run({"--workloads", "produce,fly"}, 1).find("'fly' is none; there are produce, fetch, "),
+      run({"--workloads", "produce,fly"}, 1).find("'fly' is unknown; there are produce, fetch, "),
       std::string::npos);
   EXPECT_NE(run({"--workloads", "leaders"}, 1).find("--topic is needed"), std::string::npos);
   EXPECT_NE(run({"--workloads", "cold-read"}, 1).find("--log-dirs is needed"), std::string::npos);
   EXPECT_NE(run({"--rate", "0"}, 1).find("--rate 0: it must be from 1 to 1000000"),
+            std::string::npos);
+  const std::string early = run({"--output", "/dev/null/results"}, 1);
+  EXPECT_NE(early.find("--output /dev/null/results: Not a directory"), std::string::npos) << early;
+  EXPECT_EQ(early.find("produce "), std::string::npos) << early;
+  EXPECT_NE(run({"--workloads", "connections", "--connections", "1", "--rate", "5"})
+                .find("--rate has no effect on connections"),
             std::string::npos);
 }
 

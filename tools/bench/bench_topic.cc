@@ -33,7 +33,7 @@ Result<std::unique_ptr<BenchTopic>> BenchTopic::create(BlockingClient& client, i
   const auto& created = answer->message.topics.front();
   if (created.error_code != ErrorCode::NONE)
     return Error{created.error_code,
-                 "the topic cannot be made: " +
+                 "the topic cannot be created: " +
                      std::string(created.error_message.value_or(quokka::name(created.error_code)))};
   topic->exists_ = true;
   return topic;

@@ -247,6 +247,15 @@ Result<LoadResult> write_load(const LoadSettings& settings) {
   return result;
 }
 
+Status await_followers(LoadSettings settings) {
+  settings.in_flight = 1;
+  settings.batch_bytes = 1;
+  settings.bytes_max = 1;
+  settings.on_progress = {};
+  const Result<LoadResult> written = write_load(settings);
+  return written ? Status() : written.error();
+}
+
 Result<LoadResult> read_load(const LoadSettings& settings) {
   LoadRun run(settings);
   const auto partitions = run.partitions();

@@ -52,6 +52,9 @@ struct LoadSettings {
 // Sends one batch per request, as fast as the brokers respond. It checks that the offsets are
 // consecutive, and reads the last batches back.
 Result<LoadResult> write_load(const LoadSettings& settings);
+// Writes one record to each partition, and waits until it can be read. Kafka's followers may begin
+// to fetch a new topic a second late, which a measurement must not include.
+Status await_followers(LoadSettings settings);
 // Reads each partition repeatedly, or once with `reads_once`. It checks that the offsets are
 // consecutive, and verifies the checksum of one batch in each response.
 Result<LoadResult> read_load(const LoadSettings& settings);

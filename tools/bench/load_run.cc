@@ -55,7 +55,7 @@ Status LoadRun::wait(MonoTime end) {
   if (interrupted != 0) fail({ErrorCode::UNKNOWN_SERVER_ERROR, "the benchmark was interrupted"});
   if (std::exchange(requests_seen_, result_.requests) != result_.requests) answered_ = now;
   if (now > answered_ + settings_.client.request_timeout)
-    fail({ErrorCode::REQUEST_TIMED_OUT, "no broker answers within the time allowed"});
+    fail({ErrorCode::REQUEST_TIMED_OUT, "no broker has responded within the request timeout"});
   if (settings_.on_progress && now >= progress_due_) {
     settings_.on_progress(result_, now - began_);
     progress_due_ = now + kProgressInterval;

@@ -217,6 +217,20 @@ TEST(Load, AcknowledgedRecordsThatCannotBeReadAreALoss) {
   EXPECT_EQ(error_of(write_load(settings)), "records that were acknowledged cannot be read");
 }
 
+TEST(Load, FollowersAreAwaitedUntilARecordCanBeRead) {
+  OnePartition broker;
+  LoadSettings settings = broker.settings();
+  ASSERT_TRUE(await_followers(settings).ok());
+  settings.reads_once = true;
+  const Result<LoadResult> read = read_load(settings);
+  ASSERT_TRUE(read.ok()) << read.error().message;
+  EXPECT_EQ(read->records, 1);
+
+  broker.unread = 1;
+  settings.client.request_timeout = Duration::millis(200);
+  EXPECT_EQ(await_followers(settings).code(), ErrorCode::REQUEST_TIMED_OUT);
+}
+
 TEST(Load, EndToEndReadsEachRecordOnce) {
   OnePartition broker;
   broker.first = 5;

@@ -4,6 +4,7 @@
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
@@ -53,9 +54,14 @@ void BenchReport::add(const BenchWorkload& workload, const LoadResult& result) {
     print_row(workload, result);
 }
 
-Status BenchReport::write_files(const std::string& directory) const {
+Status BenchReport::make_directory(const std::string& directory) {
   std::error_code failed;
   std::filesystem::create_directories(directory, failed);
+  if (!failed && ::access(directory.c_str(), W_OK) != 0) failed = {errno, std::generic_category()};
+  return failed ? invalid_request("--output " + directory + ": " + failed.message()) : Status();
+}
+
+Status BenchReport::write_files(const std::string& directory) const {
   const auto plot = latency_plot(curves_);
   for (const auto& [name, text] :
        {std::pair{"results.json", &lines_}, std::pair{"latencies.svg", &plot}}) {

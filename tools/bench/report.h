@@ -19,8 +19,10 @@ class BenchReport {
   BenchReport(bool is_json, bool has_brokers);
 
   void add(const BenchWorkload& workload, const LoadResult& result);
-  // Writes results.json, with one line for each workload, and latencies.svg. Fails with
-  // INVALID_REQUEST if the directory cannot be created or written to.
+  // Creates the directory for write_files(). Fails with INVALID_REQUEST if it cannot be created or
+  // written to.
+  static Status make_directory(const std::string& directory);
+  // Writes results.json, with one line for each workload, and latencies.svg.
   Status write_files(const std::string& directory) const;
 
  private:

@@ -1,4 +1,5 @@
 // bench: measures the throughput and latency of a cluster.
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -100,7 +101,7 @@ std::optional<std::string> mistake_in(const Options& options) {
         !options.has("log-dirs"))
       return "--workloads cold-read: --log-dirs is needed";
     if (workload != nullptr) continue;
-    return "--workloads: '" + std::string(each) + "' is none; there are " +
+    return "--workloads: '" + std::string(each) + "' is unknown; there are " +
            joined(workload_names(), ", ");
   }
   return std::nullopt;
@@ -121,9 +122,16 @@ class Bench {
     for (const std::string_view each : between_commas(pids)) {
       const std::optional<int64_t> pid = number_in(each);
       if (!pid || *pid < 1 || *pid > INT32_MAX)
-        return invalid_request("--broker-pids: '" + std::string(each) + "' is no process id");
+        return invalid_request("--broker-pids: '" + std::string(each) + "' is not a process id");
       brokers_.push_back(static_cast<int32_t>(*pid));
     }
+    const auto output = options_.text("output");
+    if (output)
+      if (const Status made = BenchReport::make_directory(*output); !made) return made;
+    using Kind = BenchWorkload::Kind;
+    warn_if_unused("rate", {Kind::END_TO_END, Kind::KEYED_EVENTS});
+    warn_if_unused("groups", {Kind::GROUPS});
+    warn_if_unused("partitions", {Kind::KEYED_EVENTS, Kind::LEADERS});
     BenchReport report(options_.has("json"), !brokers_.empty());
     const std::string workloads = options_.text_or("workloads", kDefaultWorkloads);
     for (const std::string_view name : between_commas(workloads)) {
@@ -132,11 +140,19 @@ class Bench {
       if (!result) return result.error();
       report.add(workload, *result);
     }
-    const auto output = options_.text("output");
     return output ? report.write_files(*output) : Status();
   }
 
  private:
+  void warn_if_unused(const std::string& option,
+                      std::initializer_list<BenchWorkload::Kind> users) const {
+    if (!options_.has(option)) return;
+    const std::string workloads = options_.text_or("workloads", kDefaultWorkloads);
+    for (const std::string_view name : between_commas(workloads))
+      if (std::ranges::find(users, workload_named(name)->kind) != users.end()) return;
+    warn("--" + option + " has no effect on " + workloads + "; --help names its workloads");
+  }
+
   int32_t number(const std::string& name, int32_t otherwise) const {
     return static_cast<int32_t>(options_.number(name).value_or(otherwise));
   }
@@ -172,9 +188,9 @@ class Bench {
       return measure(workload, load);
     }
     BlockingClient admin(client_, warn);
+    const auto replicas = static_cast<int16_t>(number("replication-factor", workload.replicas));
     const Result<std::unique_ptr<BenchTopic>> topic =
-        BenchTopic::create(admin, load.connections,
-                           static_cast<int16_t>(number("replication-factor", workload.replicas)));
+        BenchTopic::create(admin, load.connections, replicas);
     if (!topic) return topic.error();
     load.topic = (*topic)->name();
     if (workload.kind == BenchWorkload::Kind::READ ||
@@ -183,6 +199,9 @@ class Bench {
       filling.bytes_max = kFillBytes;
       filling.on_progress = line.of("filling the topic");
       if (const Result<LoadResult> filled = write_load(filling); !filled) return filled;
+    } else if (replicas > 1 && (workload.kind == BenchWorkload::Kind::WRITE ||
+                                workload.kind == BenchWorkload::Kind::END_TO_END)) {
+      if (const Status replicated = await_followers(load); !replicated) return replicated.error();
     }
     return measure(workload, load);
   }
