@@ -67,6 +67,7 @@ class ResultsTest(unittest.TestCase):
 
     def test_the_table_marks_backlogs_failures_and_absent_counters(self):
         row = Row(WORKLOADS["librdkafka-wide"], 1500, failures={"B": "it ended\nits log"})
+        row.fell_behind = "A"
         row.rounds = {
             "Quokka": [{"records_per_second": 1500, CPU.key: 10}],
             "A": [{"records_per_second": 1000, "seconds": 3, CPU.key: 50}],
@@ -75,7 +76,7 @@ class ResultsTest(unittest.TestCase):
         text = tables(results, {})
         self.assertIn("1,500 records/s | % of a CPU | 10.0 | 50.0 † | failed | 5.0 |\n", text)
         self.assertIn("| disk flushes/s | absent | absent | failed |  |\n", text)
-        self.assertIn("B failed: it ended The rate is lowered", text)
+        self.assertIn("B failed: it ended A fell behind at 3,000 records/s.", text)
         self.assertIn(">50.0<", plot(results))
 
 

@@ -8,6 +8,7 @@ to build/bench/ as results.md, results.json and results.svg. docs/benchmarks.md 
 """
 
 import argparse
+import fcntl
 import os
 import platform
 import shutil
@@ -34,6 +35,7 @@ from .systems import (
 )
 from .workloads import Workload, all_workloads
 
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 # Each has its name, its default, its minimum and its help text.
 NUMBER_OPTIONS = (
     ("seconds", 5, 1, "how long each measurement takes"),
@@ -74,14 +76,14 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if not options.kafka:
         options.kafka = [Path(each) for each in [os.environ.get("KAFKA_DIR")] if each]
-    for name in filter(None, options.workloads.split(",")):
+    for name in options.workloads.split(",") if options.workloads else []:
         if name not in names:
             parser.error(f"--workloads: '{name}' is unknown; there are {', '.join(names)}")
     for name, _, least, _ in NUMBER_OPTIONS:
         if getattr(options, name.replace("-", "_")) < least:
             parser.error(f"--{name} must be at least {least}")
-    if options.baseline and not (options.baseline / "quokka-broker").exists():
-        parser.error(f"--baseline: there is no {options.baseline / 'quokka-broker'}")
+    if options.baseline and not os.access(options.baseline / "quokka-broker", os.X_OK):
+        parser.error(f"--baseline: there is no executable {options.baseline / 'quokka-broker'}")
     return options
 
 
@@ -141,6 +143,10 @@ def conditions(options: argparse.Namespace, systems: list[System]) -> dict[str, 
 def prepare_directory() -> Path:
     directory = TREE / "build/bench"
     directory.mkdir(parents=True, exist_ok=True)
+    try:  # The descriptor stays open, so the lock lasts as long as this process.
+        fcntl.flock(os.open(directory, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        raise BenchError(f"another run uses {directory}: wait for it, or stop it") from None
     for left in directory.iterdir():
         if left.is_dir():
             shutil.rmtree(left, ignore_errors=True)
@@ -170,6 +176,8 @@ def run(options: argparse.Namespace) -> None:
         runner.run(workloads, lambda: write_results(runner.results, about, directory))
         del about["not complete"]
     finally:
+        for each in STOP_SIGNALS:  # A second Ctrl-C must not leave paused brokers behind.
+            signal.signal(each, lambda *_: None)
         runner.close()
         zookeeper.end(signal.SIGKILL)
         subprocess.Popen(["nice", "rm", "-rf", str(REMOVED)], start_new_session=True)
@@ -182,11 +190,9 @@ def run(options: argparse.Namespace) -> None:
 
 def main() -> None:
     options = parse_options()
-    for each in (signal.SIGTERM, signal.SIGHUP):  # so that the servers are stopped too
-        signal.signal(each, lambda *_: sys.exit("bench.py: terminated"))
+    for each in STOP_SIGNALS:  # so that the servers are stopped too
+        signal.signal(each, lambda *_: sys.exit("bench.py: interrupted"))
     try:
         run(options)
     except BenchError as error:
         sys.exit(f"bench.py: {error}")
-    except KeyboardInterrupt:
-        sys.exit("bench.py: interrupted")

@@ -39,8 +39,8 @@ def _markdown(header: list[str], lines: list[list[str]]) -> str:
 
 def _notes(row: Row) -> list[str]:
     notes = [f"{system} failed: {why.splitlines()[0]}" for system, why in row.failures.items()]
-    if row.rate != row.workload.rate:
-        notes.append(f"The rate is lowered, because a system fell behind at {row.workload.rate:,}.")
+    if row.fell_behind:
+        notes.append(f"{row.fell_behind} fell behind at {2 * row.rate:,} records/s.")
     if not all(map(row.has_sustained, row.rounds)):
         notes.append("† This system fell behind the rate in at least one round.")
     if row.still_warming:
@@ -120,8 +120,8 @@ def plot(results: Results) -> str:
 def write_results(results: Results, conditions: dict[str, str], directory: Path) -> None:
     if shares := results.foreign_shares:
         conditions = conditions | {
-            "other programs": f"had {100 * statistics.median(shares):.0f} % of the processors "
-            f"meanwhile, {100 * max(shares):.0f} % at most"
+            "other programs": f"used {100 * statistics.median(shares):.0f}% of the CPUs in the "
+            f"median measurement, and {100 * max(shares):.0f}% at most"
         }
     rows = {row.workload.name: row for row in results.rows}
     everything = {

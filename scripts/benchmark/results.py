@@ -26,6 +26,7 @@ class Row:
     rounds: dict[str, list[Figures]] = field(default_factory=dict)  # by system
     failures: dict[str, str] = field(default_factory=dict)  # by system
     warm_up_seconds: dict[str, float] = field(default_factory=dict)  # by system
+    fell_behind: str = ""  # the system that last failed, at twice `rate`
     still_warming: list[str] = field(default_factory=list)  # the systems that reached --warm-up
 
     def values(self, figure: Figure, system: str) -> list[float]:

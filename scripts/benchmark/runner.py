@@ -127,6 +127,7 @@ class Runner:
                     if row.rate <= row.workload.rate >> RATE_HALVINGS_MAX:
                         break
                     row.rate //= 2
+                    row.fell_behind = system.name
                     say(f"{row.workload.name}: {system.name} fell behind; trying {row.rate:,}/s")
                     figures = self._step(row, one)
 
