@@ -78,6 +78,19 @@ TEST(RefusedBatches, WhatTheLogHasIsNotWaitedFor) {
   EXPECT_EQ(refused.check(batch(44), written, kNow), ErrorCode::NONE) << "its producer's state will say that it is fenced";
 }
 
+// The former leader has written 78 but not 79. Both are sent to its successor before that leads, and 80 just afterwards.
+TEST(RefusedBatches, ALaterRefusedBatchIsAwaitedWhenTheLogHasOnlyTheFirst) {
+  RefusedBatches refused;
+  refused.refuse(batch(78), ErrorCode::NOT_LEADER_OR_FOLLOWER, kNow);
+  refused.refuse(batch(79), ErrorCode::NOT_LEADER_OR_FOLLOWER, kNow);
+  ProducerEntry written;
+  written.producer_epoch = ProducerEpoch(0);
+  written.last_sequence = 78;
+  EXPECT_EQ(refused.check(batch(80), written, kNow), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(refused.check(batch(79), written, kNow), ErrorCode::NONE);
+  EXPECT_TRUE(refused.empty());
+}
+
 TEST(RefusedBatches, AreBounded) {
   RefusedBatches refused;
   for (size_t i = 0; i <= RefusedBatches::kProducersMax; ++i) refused.refuse(batch(1, 0, static_cast<int64_t>(i)), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
