@@ -86,7 +86,8 @@ bool cached_by_mincore(int fd, int64_t position, int64_t length) {
   return known && std::all_of(resident.begin(), resident.end(), [](unsigned char page) { return (page & 1) != 0; });
 }
 
-// One byte per 128 KiB, the kernel's usual read-ahead, and the last. nullopt where reads that do not wait are not supported: tmpfs, overlayfs.
+// Tests the range with non-blocking reads of one byte per 128 KiB (the kernel's usual read-ahead) and of its last byte. Returns nullopt if the file
+// system does not support RWF_NOWAIT, such as tmpfs and overlayfs.
 std::optional<bool> cached_by_probe(int fd, int64_t position, int64_t length) {
   constexpr int64_t kStep = 128 << 10;
   const int64_t last = position + length - 1;
@@ -247,10 +248,10 @@ class PosixFile final : public File {
 
   bool has_pages(int64_t position, int64_t length) const {
     const std::optional<uint64_t> pages = pages_by_cachestat(fd_, position, length);
-    // Of a stacked file system cachestat finds no page, whatever is cached.
+    // On a stacked file system such as overlayfs, cachestat reports 0 pages even for a cached range.
     if (pages == 0u) return cached_by_mincore(fd_, position, length);
     if (pages && *pages < pages_of(position, length)) return false;
-    // cachestat also counts pages that the kernel is still reading ahead, for which a read would wait.
+    // cachestat also counts pages whose read-ahead is still in progress, so its count is reliable only for newly appended data.
     if (pages && position >= appended_from_.load(std::memory_order_relaxed)) return true;
     if (const auto known = cached_by_probe(fd_, position, length)) return *known;
     return cached_by_mincore(fd_, position, length);
@@ -260,7 +261,7 @@ class PosixFile final : public File {
 
   const std::string path_;
   const int fd_;
-  // The position of the first append since the last cache miss. Read-ahead follows a miss, so it is not at work beyond this position.
+  // The position of the first append since the last cache miss. Only a miss starts read-ahead, so none is pending beyond this position.
   mutable std::atomic<int64_t> appended_from_{kNowhere};
   std::atomic<int64_t> write_began_us_{0};  // 0 unless records are being appended
   mutable std::atomic<bool> reads_without_waiting_{true};  // False once the file system has rejected RWF_NOWAIT.

@@ -21,7 +21,7 @@ class DiskWait {
 
   Round round() const { return round_; }
 
-  // Counts an append or sync that has begun. Returns the argument for end().
+  // Registers an append or fsync. Pass the returned round to end() when it has finished.
   Round begin(MonoTime now) {
     if (awaited_++ == 0) deadline_ = now + kPatience;
     return round_;

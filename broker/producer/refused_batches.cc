@@ -38,7 +38,8 @@ ErrorCode RefusedBatches::check(const ProducerBatch& batch, const std::optional<
   const bool is_written = written && (written->producer_epoch > known->producer_epoch ||
                                       (written->producer_epoch == known->producer_epoch && written->last_sequence >= 0 &&
                                        !is_behind(known->base_sequence, written->last_sequence)));
-  // Only the first refused batch is remembered. If the log has that one, a gap after the log's last sequence stands for later ones.
+  // Only the first rejected batch is remembered. If the log has it but this batch skips a sequence, the skipped batch was probably rejected too, so
+  // this one gets the retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
   const bool leaves_gap = written && written->producer_epoch == batch.producer_epoch &&
                           is_behind(batch.base_sequence, static_cast<int32_t>((static_cast<uint32_t>(written->last_sequence) + 1) & 0x7fffffffU));
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {

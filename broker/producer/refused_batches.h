@@ -25,7 +25,8 @@ class RefusedBatches {
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
   // The error that the batch is to be refused with, since one before it was; NONE if it may be looked at. Forgets a refused batch that comes again, or
-  // that the log has by now: another leader may have taken it. `written`: what the log says of the producer.
+  // that the log has by now: another leader may have taken it. In the second case it still rejects a `batch` that skips a sequence.
+  // `written`: what the log says of the producer.
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
 
   bool empty() const { return refused_.empty(); }
