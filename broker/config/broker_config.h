@@ -189,6 +189,13 @@ struct BrokerConfig {
   std::string quokka_health_host;
   int32_t quokka_health_port = -1;  // -1: none
   bool quokka_internal_replication_factor_adaptive = false;
+  int64_t quokka_balance_broker_failure_timeout_ms = 0;
+  int32_t quokka_balance_check_interval_ms = 0;
+  int32_t quokka_balance_disk_max_percent = 0;
+  std::vector<std::string> quokka_balance_exclude_topics;
+  std::string quokka_balance_mode;
+  int32_t quokka_balance_moves_per_broker = 0;
+  int64_t quokka_balance_throttle_bytes_per_second = 0;
 
   // Transactions
   int32_t transaction_state_log_load_buffer_size = 0;

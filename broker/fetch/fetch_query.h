@@ -60,6 +60,8 @@ struct PartitionRead {
   std::optional<EpochEnd> diverging;
   std::optional<BrokerId> preferred_replica;
   SourceRecords records;
+  // A reassignment adds the follower that fetches. It is set only while there is a throttle.
+  bool is_for_new_replica = false;
 };
 
 struct FetchedPartition {

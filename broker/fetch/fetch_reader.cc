@@ -297,7 +297,7 @@ void FetchOperation::complete(MonoTime now) {
   if (context_.session) update_session();
   for (size_t i = 0; query_.is_from_replica() && i < partitions_.size(); ++i) {
     if (partitions_[i].is_reported)
-      reader_.on_replicated(context_.wishes[i], partitions_[i].read.records.bytes(), now);
+      reader_.on_replicated(context_.wishes[i], partitions_[i].read, now);
   }
   const int32_t session_id = context_.session ? context_.session->id() : 0;
   std::exchange(requester_, nullptr)->on_fetched({session_id, context_.wishes, partitions_});
@@ -328,7 +328,7 @@ bool FetchOperation::is_idle(const FetchWish& wish, const FetchedPartition& part
   if (read.error != ErrorCode::NONE || read.diverging || read.preferred_replica) return false;
   if (read.records.bytes() > 0 || wish.fetch_offset != read.end) return false;
   if (read.high_watermark != read.end || query_.redirects_to_rack) return false;
-  return !query_.is_from_replica() || partition.replica->is_in_sync(query_.replica);
+  return !query_.is_from_replica() || partition.replica->standing(query_.replica).is_in_sync;
 }
 
 void FetchOperation::rest(const FetchWish& wish, const FetchedPartition& partition) {

@@ -78,10 +78,13 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   result.end = snapshot->end;
   if (result.diverging) return std::nullopt;
   // A throttled replica outside the ISR gets nothing while the rate is above the limit (KIP-73).
-  if (query.is_from_replica() &&
-      leader_throttle_.holds_back(*wish.topic, wish.partition, pass.now) &&
-      !partition.is_in_sync(query.replica))
-    return std::nullopt;
+  if (query.is_from_replica() && leader_throttle_.has_limit()) {
+    const Partition::Standing follower = partition.standing(query.replica);
+    result.is_for_new_replica = follower.is_adding && !follower.is_in_sync;
+    if (!follower.is_in_sync &&
+        leader_throttle_.holds_back(*wish.topic, wish.partition, pass.now, follower.is_adding))
+      return std::nullopt;
+  }
   return SourceRead{partition, read, *std::move(snapshot), query.into_memory, query.lists_batches};
 }
 
@@ -94,9 +97,11 @@ RecordSource& PartitionReader::source_of(const SourceRead& read) const {
   return *sources_[index];
 }
 
-void PartitionReader::on_replicated(const FetchWish& wish, int64_t bytes, MonoTime now) const {
+void PartitionReader::on_replicated(const FetchWish& wish, const PartitionRead& read,
+                                    MonoTime now) const {
   if (wish.topic)
-    leader_throttle_.record(*wish.topic, wish.partition, static_cast<size_t>(bytes), now);
+    leader_throttle_.record(*wish.topic, wish.partition, static_cast<size_t>(read.records.bytes()),
+                            now, read.is_for_new_replica);
 }
 
 // Returns true if `result` now names a replica in the consumer's rack, or has an error. Only the

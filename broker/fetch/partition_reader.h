@@ -46,7 +46,7 @@ class PartitionReader {
                                  PartitionRead& result) const;
   RecordSource& source_of(const SourceRead& read) const;
   // Counts records that are sent to a follower against the replication throttle.
-  void on_replicated(const FetchWish& wish, int64_t bytes, MonoTime now) const;
+  void on_replicated(const FetchWish& wish, const PartitionRead& read, MonoTime now) const;
 
  private:
   bool redirect(const FetchQuery& query, const FetchWish& wish, const Partition& partition,

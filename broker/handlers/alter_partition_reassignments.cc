@@ -3,6 +3,8 @@
 // Answered when what was asked is recorded; the moves go on. The timeout only limits the wait for the other brokers. NOT_CONTROLLER elsewhere. By partition:
 // INVALID_REPLICA_ASSIGNMENT (no replicas, one twice, one that is not live; or what would remain has no replica in sync, which Kafka allows),
 // NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION.
+//
+// Not in Kafka: a request with tagged field 31 is a command to the balancer, and names no partitions.
 #include <deque>
 #include <map>
 #include <optional>
@@ -13,6 +15,8 @@
 #include "broker/handlers/handlers.h"
 #include "broker/security/audited_changes.h"
 #include "broker/topics/partition_outcomes.h"
+#include "coord/balance/balance_json.h"
+#include "coord/balance/balancer.h"
 #include "coord/controller/runner.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/alter_partition_reassignments.h"
@@ -74,7 +78,27 @@ void respond_denied(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> de
   refuse_all(std::move(call), decoded.request, error);
 }
 
-void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ViewHolder& view, ControllerRunner& controller) {
+void run_balancer(CallPtr call, const AlterPartitionReassignmentsRequest& request, Balancer& balancer) {
+  if (!request.topics.empty()) return answer(std::move(call), invalid_request("A command to the balancer must not name partitions."), {});
+  Result<BalanceCommand> command = parse_balance_command(text_of(request.balance_command));
+  if (!command) return answer(std::move(call), command.error(), {});
+  const Requester requester = requester_of(*call);
+  Loop& loop = call->loop();
+  balancer.run(*std::move(command), requester, [&loop, call = std::move(call)](Result<BalanceReport> report) mutable {
+    loop.post([call = std::move(call), report = std::move(report)]() mutable {
+      if (!report) return answer(std::move(call), report.error(), {});
+      const std::string json = json_of(*report);
+      AlterPartitionReassignmentsResponse response;
+      response.error_message = std::nullopt;
+      response.balance_report = bytes_of(json);
+      reply(std::move(call), response);
+    });
+  });
+}
+
+void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ViewHolder& view, ControllerRunner& controller,
+            Balancer& balancer) {
+  if (!decoded.request.balance_command.empty()) return run_balancer(std::move(call), decoded.request, balancer);
   using Asked = AlterPartitionReassignmentsRequest::ReassignableTopic;
   NamedMemory memory;
   memory.add_all(decoded.request.topics, &Asked::name, &Asked::partitions);

@@ -57,15 +57,17 @@ bool reserve_memory(CallPtr& call, const Decoded<AlterReplicaLogDirsRequest>& de
   return memory.reserve(call, decoded.arena.bytes_used());
 }
 
-void respond_denied(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ErrorCode error) {
-  if (!reserve_memory(call, decoded)) return;
-  run(std::move(call), decoded.request,
-      [error](std::string_view, PartitionIndex, std::string_view) { return error; });
-}
-
 void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTable& replicas,
-            ControlRequests& control, ViewHolder& views) {
+            ControlRequests& control, ViewHolder& views, const Access& access) {
+  // ClusterAction is the only operation that the controller is known to have.
+  const bool is_allowed =
+      (decoded.request.is_from_balancer && access.has_shortcut()) || access.allows_cluster();
   if (!reserve_memory(call, decoded)) return;
+  if (!is_allowed)
+    return run(std::move(call), decoded.request,
+               [](std::string_view, PartitionIndex, std::string_view) {
+                 return ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+               });
   const Requester requester = requester_of(*call);
   control.run([requester, call = std::move(call), decoded = std::move(decoded), &replicas,
                &views]() mutable {
@@ -88,8 +90,7 @@ void handle(CallPtr call, Decoded<AlterReplicaLogDirsRequest> decoded, ReplicaTa
 }  // namespace alter_replica_log_dirs
 
 void handle_alter_replica_log_dirs(Services& services, CallPtr call) {
-  run_handler(&alter_replica_log_dirs::handle, services, std::move(call),
-              &alter_replica_log_dirs::respond_denied);
+  run_handler(&alter_replica_log_dirs::handle, services, std::move(call));
 }
 
 }  // namespace quokka

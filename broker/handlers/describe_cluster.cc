@@ -4,7 +4,8 @@
 // type (KIP-919): only brokers (1) are here.
 //
 // Not in Kafka: the answer lists the problems of the cluster and their causes if the request has tagged field 31 and the client has Describe or
-// ClusterAction on the cluster. With the same permission, tagged field 26 gets the samples for the dashboard's charts instead of the brokers.
+// ClusterAction on the cluster. With the same permission, tagged field 26 gets the samples for the dashboard's charts instead of the brokers,
+// and tagged field 32 gets the balancer's report from the controller.
 #include <string>
 #include <vector>
 
@@ -12,6 +13,8 @@
 #include "broker/handlers/handlers.h"
 #include "broker/metrics/history_messages.h"
 #include "broker/security/authorized_operations.h"
+#include "coord/balance/balance_json.h"
+#include "coord/balance/balancer.h"
 #include "coord/causes/problem_messages.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/describe_cluster.h"
@@ -80,10 +83,35 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
   reply(std::move(call), response);
 }
 
+void refuse_balance(CallPtr call, const Error& error) {
+  DescribeClusterResponse response;
+  response.error_code = error.code;
+  response.error_message = error.message;
+  reply(std::move(call), response);
+}
+
+void report_balance(CallPtr call, BalanceQuery query, const Access& access, Balancer& balancer) {
+  if (!may_ask_why(access))
+    return refuse_balance(std::move(call), {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "The balancer's status needs Describe on the cluster."});
+  if (query != BalanceQuery::status && query != BalanceQuery::proposal)
+    return refuse_balance(std::move(call), invalid_request("The controller does not know this query of the balancer."));
+  Loop& loop = call->loop();
+  balancer.report(query, [&loop, call = std::move(call)](Result<BalanceReport> report) mutable {
+    loop.post([call = std::move(call), report = std::move(report)]() mutable {
+      if (!report) return refuse_balance(std::move(call), report.error());
+      const std::string json = json_of(*report);
+      DescribeClusterResponse response;
+      response.balance_report = bytes_of(json);
+      reply(std::move(call), response);
+    });
+  });
+}
+
 void handle(CallPtr call, Decoded<DescribeClusterRequest> decoded, const BrokerIdentity& identity, ViewHolder& views, const Access& access,
-            Explainer& explainer, Traffic& traffic) {
+            Explainer& explainer, Traffic& traffic, Balancer& balancer) {
   const DescribeClusterRequest& request = decoded.request;
   if (request.endpoint_type != kBrokers) return refuse_endpoint_type(std::move(call), request.endpoint_type);
+  if (request.balance_query != 0) return report_balance(std::move(call), static_cast<BalanceQuery>(request.balance_query), access, balancer);
   if (request.history_after_ms >= 0 && may_ask_why(access)) {
     const HistoryResponse history(request, identity.id, call->loop().wall_now(), traffic);
     return reply(std::move(call), history.message());

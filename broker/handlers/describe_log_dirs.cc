@@ -5,6 +5,7 @@
 // version 4 the size of the volume and what is left of it (KIP-827).
 //
 // An extension of Quokka: a request with tagged field 31 gets the figures that the dashboard shows of this broker, and no directories.
+// With tagged field 29, each partition that the broker leads also has its rates, for the balancer.
 #include <deque>
 #include <map>
 #include <optional>
@@ -17,6 +18,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/log/log_directories.h"
 #include "broker/metrics/traffic.h"
+#include "broker/replica/partition_rates.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/loop.h"
 #include "protocol/messages/describe_log_dirs.h"
@@ -30,6 +32,7 @@ struct Parts {
   ReplicaTable& replicas;
   LogDirectories& log_directories;
   Pool& pool;
+  const PartitionRates* rates;  // nullptr unless the request asks for them
 };
 
 using Directory = LogDirectories::DirectoryView;
@@ -59,6 +62,8 @@ class Listing {
  public:
   Listing(const Parts& parts, const Wanted& wanted, const std::vector<Directory>& directories)
       : parts_(parts), wanted_(wanted), ends_(ends_of(directories)) {
+    if (parts.rates != nullptr) rates_ = parts.rates->estimate(parts.replicas.all());
+    response_.has_rates = parts.rates != nullptr;
     for (const Directory& directory : directories) add(directory);
     response_.results = results_;
   }
@@ -86,7 +91,10 @@ class Listing {
     std::map<std::string_view, Replicas>& replicas = replicas_.emplace_back();
     for (const auto& replica : directory.partitions) {
       if (wanted_ && !wanted_->contains({replica.partition.topic, replica.partition.partition})) continue;
-      replicas[replica.partition.topic].push_back({replica.partition.partition, replica.bytes, lag(replica), replica.future});
+      const auto found = rates_.find(replica.partition);
+      const PartitionRates::Rate rate = found == rates_.end() ? PartitionRates::Rate() : found->second;
+      replicas[replica.partition.topic].push_back(
+          {replica.partition.partition, replica.bytes, lag(replica), replica.future, rate.bytes_in, rate.bytes_out});
     }
     std::vector<Topic>& topics = topics_.emplace_back();
     for (const auto& [name, partitions] : replicas) topics.push_back({name, partitions});
@@ -96,6 +104,7 @@ class Listing {
   const Parts parts_;
   const Wanted& wanted_;
   const std::map<TopicPartition, Offset> ends_;
+  PartitionRates::Rates rates_;
   std::deque<std::map<std::string_view, Replicas>> replicas_;
   std::deque<std::vector<Topic>> topics_;
   std::vector<DirectoryResult> results_;
@@ -114,13 +123,14 @@ void tell_history(CallPtr call, WallTime after, Traffic& traffic) {
 }
 
 void handle(CallPtr call, Decoded<DescribeLogDirsRequest> decoded, ReplicaTable& replicas, LogDirectories& log_directories, Pool& pool,
-            const Access& access, Traffic& traffic) {
+            const Access& access, Traffic& traffic, PartitionRates& rates) {
+  const bool asks_for_rates = decoded.request.include_rates;
   const bool asks_for_history = decoded.request.history_after_ms >= 0;
   // Other brokers ask too, and ClusterAction is the only operation that all of them are known to have.
-  if (!(asks_for_history && access.has_shortcut()) && !access.allows_cluster())
+  if (!((asks_for_history || asks_for_rates) && access.has_shortcut()) && !access.allows_cluster())
     return refuse<DescribeLogDirsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   if (asks_for_history) return tell_history(std::move(call), {decoded.request.history_after_ms}, traffic);
-  const Parts parts{replicas, log_directories, pool};
+  const Parts parts{replicas, log_directories, pool, asks_for_rates ? &rates : nullptr};
   // Looks at volumes and at every log: not on the connection's loop.
   parts.pool.run([parts, wanted = wanted_of(decoded.request), answered = std::move(call)]() mutable {
     const std::vector<Directory> directories = parts.log_directories.describe();

@@ -121,7 +121,7 @@ constexpr HandledApi kHandled[] = {
      {in_handler(Op::alter_configs, On::topic), in_handler(Op::alter_configs, On::cluster)}},
     {ApiKey::ALTER_REPLICA_LOG_DIRS,
      &handle_alter_replica_log_dirs,
-     {before_handler(Op::alter, On::cluster)}},
+     {shortcut(Op::cluster_action), in_handler(Op::alter, On::cluster)}},
     // The shortcut applies only to the dashboard's figures.
     {ApiKey::DESCRIBE_LOG_DIRS,
      &handle_describe_log_dirs,
@@ -182,7 +182,7 @@ constexpr HandledApi kHandled[] = {
     {ApiKey::ENVELOPE, &handle_envelope, {unrestricted("It only closes the connection.")}},
     {ApiKey::DESCRIBE_CLUSTER,
      &handle_describe_cluster,
-     {special("Any client sees the brokers. The problems need Describe or ClusterAction.")}},
+     {special("Any client sees the brokers. The reports need Describe or ClusterAction.")}},
     {ApiKey::DESCRIBE_PRODUCERS, &handle_describe_producers, {in_handler(Op::read, On::topic)}},
     {ApiKey::DESCRIBE_TRANSACTIONS,
      &handle_describe_transactions,

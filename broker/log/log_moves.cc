@@ -1,6 +1,7 @@
 #include "broker/log/log_moves.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -103,8 +104,10 @@ Duration LogMoves::io_pause() const {
 
 void LogMoves::count_io(int64_t bytes) {
   MutexLock lock(mutex_);
+  const bool is_for_balancer = bytes_per_second_ == INT64_MAX && balancer_bytes_per_second_ > 0;
+  const int64_t rate = is_for_balancer ? balancer_bytes_per_second_ : bytes_per_second_;
   const double seconds =
-      static_cast<double>(bytes) / static_cast<double>(std::max<int64_t>(bytes_per_second_, 1));
+      static_cast<double>(bytes) / static_cast<double>(std::max<int64_t>(rate, 1));
   io_free_at_ = std::max(io_free_at_, ports_.scheduler.now()) +
                 Duration::micros(static_cast<int64_t>(seconds * 1e6));
 }
@@ -119,6 +122,12 @@ void LogMoves::set_rate(int64_t bytes_per_second) {
         "No replica moves between log directories while "
         "replica.alter.log.dirs.io.max.bytes.per.second is {}",
         bytes_per_second_);
+}
+
+void LogMoves::set_balancer_rate(int64_t bytes_per_second) {
+  MutexLock lock(mutex_);
+  if (std::exchange(balancer_bytes_per_second_, bytes_per_second) != bytes_per_second)
+    io_free_at_ = ports_.scheduler.now();
 }
 
 void LogMoves::step(const MovePtr& move) {

@@ -58,6 +58,8 @@ class LogMoves {
   Status move(const PartitionLogPtr& log, const std::string& directory);
   // Any thread. Sets replica.alter.log.dirs.io.max.bytes.per.second, which all moves share.
   void set_rate(int64_t bytes_per_second) EXCLUDES(mutex_);
+  // Any thread. The balancer's rate applies while that config is not set. 0 removes it.
+  void set_balancer_rate(int64_t bytes_per_second) EXCLUDES(mutex_);
   void collect(MetricSink& sink) const;
 
  private:
@@ -97,6 +99,7 @@ class LogMoves {
   std::deque<MovePtr> waiting_ GUARDED_BY(mutex_);
   int32_t running_ GUARDED_BY(mutex_) = 0;
   int64_t bytes_per_second_ GUARDED_BY(mutex_) = INT64_MAX;
+  int64_t balancer_bytes_per_second_ GUARDED_BY(mutex_) = 0;
   MonoTime io_free_at_ GUARDED_BY(mutex_);
 };
 

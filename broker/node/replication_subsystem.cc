@@ -79,7 +79,7 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
       lag_check_(Duration::millis(context.config().replica_lag_time_max_ms / 2)) {
   if (const auto link = context.on_control_plane(controller_link(context)))
     controller_channel_.use_control_plane(context.control_plane_streams(), *link);
-  context.services().provide(replicas_, throttles_.leader(), control_requests_,
+  context.services().provide(replicas_, throttles_, throttles_.leader(), control_requests_,
                              controller_channel_);
   context.metrics().collect([this](MetricSink& sink) {
     throttles_.collect(sink, context_.loop().now());

@@ -159,6 +159,9 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
     wake_at(followed.resting_until);
   }
   void rest(Followed& followed) { rest(followed, settings_.backoff); }
+  bool is_throttled_new_replica(const Followed& followed) const {
+    return ports_.throttle.has_limit() && followed.partition->standing(settings_.self).is_adding;
+  }
   bool await_sync(Followed& followed);  // false: there is nothing to wait for
   template <class Truncation>
   void truncate(const TopicPartition& name, Followed& followed, Truncation truncation);
@@ -257,7 +260,7 @@ std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartiti
     truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.truncate_without_epochs(epoch); });
     return std::nullopt;
   }
-  if (!followed.caught_up && ports_.throttle.holds_back(name.topic, name.partition, now)) {
+  if (!followed.caught_up && ports_.throttle.holds_back(name.topic, name.partition, now, is_throttled_new_replica(followed))) {
     holds_back_ = true;
     return std::nullopt;
   }
@@ -288,7 +291,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
       continue;
     }
     // A partition that is behind is looked at each time while there is a throttle, which may hold it back at any time.
-    at = !followed.caught_up && ports_.throttle.limit() != ReplicationThrottle::unlimited ? std::next(at) : changed_.erase(at);
+    at = !followed.caught_up && ports_.throttle.has_limit() ? std::next(at) : changed_.erase(at);
     any = true;
     const bool same = followed.in_session && followed.sent.offset == from->offset && followed.sent.leader_epoch == from->leader_epoch &&
                       followed.sent.last_fetched_epoch == from->last_fetched_epoch && followed.sent.log_start == from->log_start;
@@ -350,7 +353,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   if (!collect_wishes(request)) {
     // The timer that ran out may have been set for a partition that rests less than those that are left.
     const MonoTime now = loop_.now();
-    if (holds_back_) wake_at(now + settings_.backoff);
+    if (holds_back_) wake_at(now + std::min(settings_.backoff, ports_.throttle.retry_interval_max()));
     for (const auto& [name, followed] : partitions_) {
       if (followed.resting_until > now) wake_at(followed.resting_until);
     }
@@ -534,7 +537,7 @@ void ReplicaFetchers::Fetcher::on_appended(const TopicPartition& name, Followed&
     followed.answered = true;
     followed.caught_up = followed.partition->follower().log_end() >= data.high_watermark;
     fetchers_.bytes_in_.mark(bytes);
-    ports_.throttle.record(name.topic, name.partition, bytes, loop_.now());
+    ports_.throttle.record(name.topic, name.partition, bytes, loop_.now(), !followed.caught_up && is_throttled_new_replica(followed));
   }
   await_sync(followed);
 }

@@ -6,6 +6,9 @@
 // never does, or it would fall out for it. What was let through is not cut: the limit holds on average over the windows.
 //
 // Kafka counts the bytes of the answer around the records too.
+//
+// While the balancer moves replicas, it sets a second limit. That one applies to the replicas that a reassignment adds, unless the
+// operator's throttle covers them. It is kept in memory, so the operator's configs never change.
 #pragma once
 
 #include <atomic>
@@ -14,6 +17,7 @@
 
 #include "broker/config/topic_configs.h"
 #include "broker/quota/byte_rate.h"
+#include "broker/quota/quota_account.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -35,11 +39,16 @@ class ReplicationThrottle {
 
   void set_limit(int64_t bytes_per_second) { limit_ = bytes_per_second; }
   int64_t limit() const { return limit_; }
+  // 0 removes the balancer's limit.
+  void set_balancer_limit(int64_t bytes_per_second);
+  bool has_limit() const { return limit_ != unlimited || has_balancer_limit_; }
+  // The longest time for which a replica that is held back may wait without lowering the rate.
+  Duration retry_interval_max() const { return has_balancer_limit_ ? Duration::millis(50) : Duration{Duration::us_max}; }
 
   // Must a replica of this partition wait, if it is not in sync?
-  bool holds_back(const std::string& topic, PartitionIndex partition, MonoTime now) EXCLUDES(mutex_);
+  bool holds_back(const std::string& topic, PartitionIndex partition, MonoTime now, bool is_adding = false) EXCLUDES(mutex_);
   // Counts if the partition is chosen.
-  void record(const std::string& topic, PartitionIndex partition, size_t bytes, MonoTime now) EXCLUDES(mutex_);
+  void record(const std::string& topic, PartitionIndex partition, size_t bytes, MonoTime now, bool is_adding = false) EXCLUDES(mutex_);
   // Of the chosen partitions.
   double bytes_per_second(MonoTime now) EXCLUDES(mutex_);
 
@@ -47,6 +56,9 @@ class ReplicationThrottle {
   const Settings settings_;
   const TopicConfigs& topics_;
   std::atomic<int64_t> limit_{unlimited};
+  std::atomic<bool> has_balancer_limit_{false};
+  // The window exceeds the default replica.fetch.wait.max.ms, for which a fetch that gets no records may wait.
+  QuotaAccount balancer_account_{{Duration::millis(600), Duration::seconds(3600)}};
   Mutex mutex_;
   ByteRate rate_ GUARDED_BY(mutex_);
 };

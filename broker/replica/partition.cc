@@ -73,6 +73,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     leader_epoch_ = role.leader_epoch;
     controller_epoch_ = role.controller_epoch;
     reassigning_ = role.reassigning;
+    adding_ = role.adding;
     // Acknowledgements that are parked stay: leadership was never lost, so their records are where they were.
     collect(leading_->on_appended(log.log_end(), now), after);
     parked_.release_consumers(after.released);  // their epoch has passed
@@ -97,6 +98,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
     controller_epoch_ = role.controller_epoch;
+    adding_ = role.adding;
     parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
     want_flush(after);
   }
@@ -470,11 +472,10 @@ void Partition::on_tick() {
   perform(std::move(after));
 }
 
-bool Partition::is_in_sync(BrokerId replica) const {
+Partition::Standing Partition::standing(BrokerId replica) const {
   StateLock lock(*log_->mutex);
-  if (!leading_) return false;
-  const std::vector<BrokerId>& isr = leading_->committed().isr;
-  return std::find(isr.begin(), isr.end(), replica) != isr.end();
+  const auto names_it = [replica](const std::vector<BrokerId>& ids) { return std::find(ids.begin(), ids.end(), replica) != ids.end(); };
+  return {leading_ && names_it(leading_->committed().isr), names_it(adding_)};
 }
 
 Partition::State Partition::state() const {

@@ -41,6 +41,7 @@ struct PartitionRole {
   bool recovering = false;
   bool is_new = false;
   bool reassigning = false;  // replicas are being added or removed
+  std::vector<BrokerId> adding{};
 };
 
 // Who asks, as far as reading is concerned.
@@ -91,8 +92,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void stop(ErrorCode for_waiters) EXCLUDES(*log_->mutex);
   LeaderEpoch leader_epoch() const EXCLUDES(*log_->mutex);
   void set_config(LogConfigPtr config) EXCLUDES(*log_->mutex);
-  // False unless this broker leads.
-  bool is_in_sync(BrokerId replica) const EXCLUDES(*log_->mutex);
+  struct Standing {
+    bool is_in_sync = false;  // false unless this broker leads
+    bool is_adding = false;   // a reassignment adds the replica
+  };
+  Standing standing(BrokerId replica) const EXCLUDES(*log_->mutex);
   // The registered brokers, ascending, as this broker was told last.
   void on_live_brokers(const std::vector<BrokerId>& live) EXCLUDES(*log_->mutex);
   LogConfigPtr config() const EXCLUDES(*log_->mutex);
@@ -272,6 +276,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   BrokerEpoch role_registration_ GUARDED_BY(*log_->mutex);  // in which the controller gave or confirmed the role last; -1 if it did not say
   bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
   bool reassigning_ GUARDED_BY(*log_->mutex) = false;
+  std::vector<BrokerId> adding_ GUARDED_BY(*log_->mutex);
   RefusedBatches refused_ GUARDED_BY(*log_->mutex);
   std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of the markers that are queued
   uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;

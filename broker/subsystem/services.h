@@ -12,6 +12,7 @@
 namespace quokka {
 
 class Authorizer;
+class Balancer;
 class ClientQuotas;
 class ConfigStore;
 class Configuration;
@@ -24,11 +25,13 @@ class FetchReader;
 class GroupCoordinator;
 class LogDirectories;
 class Loop;
+class PartitionRates;
 class Pool;
 class ProducerIds;
 class Refusals;
 class ReplicaTable;
 class ReplicationThrottle;
+class ReplicationThrottles;
 class RuleStore;
 class ScratchPool;
 class TopicConfigs;
@@ -95,13 +98,15 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      const Authorizer, RuleStore, DelegationTokenStore, Refusals,
                                      ClientQuotas,
                                      // replication and the controller
-                                     ReplicaTable, ReplicationThrottle, ControlRequests,
-                                     ControllerChannel, ControllerRunner,
+                                     ReplicaTable, ReplicationThrottle, ReplicationThrottles,
+                                     ControlRequests, ControllerChannel, ControllerRunner,
                                      // coordinators
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,
                                      // requests
                                      FetchReader, TopicCreator, Traffic, ScratchPool,
+                                     // balancing
+                                     Balancer, PartitionRates,
                                      // diagnosis
                                      Explainer> {};
 

@@ -22,6 +22,7 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
 
 Effects ControllerCore::on(const ControllerElected& event) {
   epoch_ = event.controller_epoch;
+  maintenance_.set_brokers(event.maintenance);
   for (const LiveBroker& broker : event.brokers) {
     // If the broker registered after a state with it in the ISR was written, it restarted while
     // there was no controller. It must not keep leading in the same leader epoch: its log could
@@ -116,6 +117,19 @@ void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
 
 Effects ControllerCore::on(const LogDirsFailed& event) {
   announce_to_.insert(event.brokers.begin(), event.brokers.end());
+  return next();
+}
+
+Effects ControllerCore::on(const MaintenanceChanged& event) {
+  std::set<BrokerId> released = maintenance_.brokers();
+  for (BrokerId id : event.brokers) released.erase(id);
+  maintenance_.set_brokers(event.brokers);
+  for (const TopicPartition& tp : picture_.partitions_on(event.brokers)) mark(tp);
+  std::vector<TopicPartition> preferring = picture_.partitions_on(released);
+  std::erase_if(preferring, [&](const TopicPartition& tp) {
+    return !released.contains(picture_.partition(tp)->assignment.replicas.front());
+  });
+  elections_.request_preferred(preferring);
   return next();
 }
 
@@ -410,7 +424,8 @@ ControllerCounts ControllerCore::counts() const {
       if (deleting) continue;
       tp.partition = index;
       if (!picture_.is_present(partition.state->leader, tp)) ++counts.offline_partitions;
-      if (!has_preferred_leader(partition.assignment, *partition.state))
+      if (!has_preferred_leader(partition.assignment, *partition.state) &&
+          !maintenance_.brokers().contains(partition.assignment.replicas.front()))
         ++counts.preferred_replica_imbalance;
     }
   }

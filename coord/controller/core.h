@@ -16,6 +16,7 @@
 //   that they remove.
 // - RequestedElections runs the elections that clients, tools or the leader imbalance check
 //   request.
+// - Maintenance keeps leaderships away from the brokers that an operator has named.
 //
 // Only one thread at a time may call it.
 #pragma once
@@ -29,6 +30,7 @@
 #include "coord/controller/effects.h"
 #include "coord/controller/events.h"
 #include "coord/controller/log_inquiries.h"
+#include "coord/controller/maintenance.h"
 #include "coord/controller/ongoing_reassignments.h"
 #include "coord/controller/outbox.h"
 #include "coord/controller/picture.h"
@@ -111,6 +113,7 @@ class ControllerCore {
   Effects on(const ReassignmentZnodeChanged& event);
   Effects on(const UncleanElectionEnabled& event);
   Effects on(const LogDirsFailed& event);
+  Effects on(const MaintenanceChanged& event);
   Effects on(const ControlledShutdownRequested& event);
   Effects on(const AlterPartitionRequested& event);
   Effects on(const ReassignmentsRequested& event);
@@ -171,7 +174,8 @@ class ControllerCore {
   TopicDeletions deletions_{picture_, outbox_};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_};
-  RequestedElections elections_{picture_, inquiries_};
+  Maintenance maintenance_{picture_};
+  RequestedElections elections_{picture_, inquiries_, maintenance_};
   MonoTime next_imbalance_check_;
   size_t unclean_leader_elections_ = 0;
 

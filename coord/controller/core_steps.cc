@@ -63,6 +63,9 @@ void ControllerCore::propose_marked(Effects& effects) {
       state = partition->state;  // its znode is gone and must be recreated
       state->leader_epoch = state->leader_epoch.next();
     }
+    if (!state && partition->state && !picture_.is_deleting(tp.topic) && !inquiries_.contains(tp) &&
+        maintenance_.substitute_leader(tp, *partition->state))
+      state = partition->state;  // propose() replaces its leader
     if (state)
       proposals.push_back({tp, Cause::marked, std::move(*state), !partition->state});
     else if (picture_.is_deleting(tp.topic))
@@ -163,6 +166,8 @@ Effects ControllerCore::on(const UncleanElectionsAllowed& event) {
 
 void ControllerCore::propose(Effects& effects, Proposal proposal) {
   const PartitionPicture& before = *picture_.partition(proposal.tp);
+  if (proposal.cause != Cause::alter_partition)
+    maintenance_.replace_leader(proposal.tp, proposal.state);
   const bool ends_outage = before.state && before.state->leader.value < 0 &&
                            proposal.state.leader.value >= 0 &&
                            before.assignment.replicas.size() > 1;
@@ -272,7 +277,11 @@ std::optional<StateChange> ControllerCore::describe_change(const Proposal& propo
     change.kind = StateChange::Kind::unclean_election;
   switch (proposal.cause) {
     case Cause::marked:
-      change.cause = availability_cause(change, picture_, restarted_, inquiry);
+      if (maintenance_.brokers().contains(before->leader) && before->isr == after.isr &&
+          after.leader.value >= 0)
+        change.cause = "broker " + std::to_string(before->leader.value) + " is in maintenance";
+      else
+        change.cause = availability_cause(change, picture_, restarted_, inquiry);
       break;
     case Cause::election:
       change.cause = proposal.election == ElectionType::preferred
@@ -313,6 +322,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
+  if (maintenance_.substitute_leader(proposal.tp, proposal.state)) mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));
   if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))
     reassignments_.resume_after_inquiry(proposal.tp);

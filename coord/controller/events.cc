@@ -87,6 +87,9 @@ struct Describer {
   void operator()(const LogDirsFailed& event) const {
     out << "LogDirsFailed: brokers " << listed(event.brokers);
   }
+  void operator()(const MaintenanceChanged& event) const {
+    out << "MaintenanceChanged: brokers " << listed(event.brokers);
+  }
   void operator()(const ControlledShutdownRequested& event) const {
     out << "ControlledShutdownRequested: broker " << event.broker << "@" << event.broker_epoch;
   }

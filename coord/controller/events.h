@@ -64,6 +64,7 @@ struct ControllerElected {
   std::set<std::string> deletions;                   // children of /admin/delete_topics
   std::vector<TopicPartition> preferred_election;    // content of /admin/preferred_replica_election
   std::map<TopicPartition, Replicas> reassignments;  // content of /admin/reassign_partitions
+  std::set<BrokerId> maintenance;                    // see MaintenanceChanged
   MonoTime now;
 };
 
@@ -118,6 +119,12 @@ struct LogDirsFailed {
   std::set<BrokerId> brokers;
 };
 
+// An operator has changed the set of brokers in maintenance. Such a broker leads a partition only
+// while no other in-sync replica can.
+struct MaintenanceChanged {
+  std::set<BrokerId> brokers;  // all brokers in maintenance
+};
+
 // ---- Requests from brokers and clients. Each response is a field of Effects.
 
 // A broker requests a controlled shutdown, which moves its leaderships to other brokers. The
@@ -156,6 +163,9 @@ struct AlterPartitionRequested {
 struct ReassignRequest {
   TopicPartition tp;
   std::optional<Replicas> target;  // nullopt cancels and restores the original replicas
+  // If it is set and the partition has another assignment, the request fails with
+  // REASSIGNMENT_IN_PROGRESS. The balancer thus never replaces a reassignment that it has not seen.
+  std::optional<Assignment> expected{};
 };
 
 // A client starts, replaces or cancels reassignments (AlterPartitionReassignments). The response,
@@ -232,12 +242,14 @@ struct WritesFinished {
   std::vector<StateOutcome> outcomes;
 };
 
-using ControllerEvent = std::variant<
-    ControllerElected, BrokersChanged, TopicsChanged, TopicChanged, TopicDeletionsRequested,
-    PartitionStatesRepaired, PreferredElectionRequested, ReassignmentZnodeChanged,
-    UncleanElectionEnabled, LogDirsFailed, ControlledShutdownRequested, AlterPartitionRequested,
-    ReassignmentsRequested, ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered,
-    LeaderImbalanceCheckDue, LogInquiryHalfOver, UncleanElectionsAllowed, WritesFinished>;
+using ControllerEvent =
+    std::variant<ControllerElected, BrokersChanged, TopicsChanged, TopicChanged,
+                 TopicDeletionsRequested, PartitionStatesRepaired, PreferredElectionRequested,
+                 ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
+                 MaintenanceChanged, ControlledShutdownRequested, AlterPartitionRequested,
+                 ReassignmentsRequested, ElectionsRequested, LeaderAndIsrAnswered,
+                 StopReplicaAnswered, LeaderImbalanceCheckDue, LogInquiryHalfOver,
+                 UncleanElectionsAllowed, WritesFinished>;
 
 // Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
 // abbreviated.

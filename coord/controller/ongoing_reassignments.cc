@@ -21,6 +21,11 @@ void OngoingReassignments::request(const std::vector<ReassignRequest>& requests)
   for (const ReassignRequest& request : requests) last[request.tp] = &request;
   for (const auto& [tp, request] : last) {
     PartitionOutcome& outcome = (*answer_)[tp];
+    const PartitionPicture* partition = picture_.partition(tp);
+    if (request->expected && partition != nullptr && partition->assignment != *request->expected) {
+      outcome = {ErrorCode::REASSIGNMENT_IN_PROGRESS, "The assignment has changed."};
+      continue;
+    }
     Result<Assignment> to = check(tp, request->target, true);
     if (!to) {
       outcome = {to.code(), to.error().message};

@@ -65,6 +65,9 @@ Result<LeaderAndIsr> RequestedElections::elect(const TopicPartition& tp, Electio
   if (type == ElectionType::preferred) {
     if (partition->state && !replicas.empty() && partition->state->leader == replicas.front())
       return not_needed;
+    if (!replicas.empty() && maintenance_.brokers().contains(replicas.front()))
+      return Error{ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE,
+                   "The preferred leader of " + tp.str() + " is in maintenance."};
     if (partition->state)
       if (auto elected = elect_preferred(*partition->state, replicas, online))
         return *std::move(elected);

@@ -13,6 +13,7 @@
 #include "coord/controller/effects.h"
 #include "coord/controller/events.h"
 #include "coord/controller/log_inquiries.h"
+#include "coord/controller/maintenance.h"
 #include "coord/controller/picture.h"
 #include "protocol/base/result.h"
 
@@ -26,9 +27,10 @@ class RequestedElections {
     LeaderAndIsr state;
   };
 
-  // Both arguments must outlive this object.
-  RequestedElections(const Picture& picture, const LogInquiries& inquiries)
-      : picture_(picture), inquiries_(inquiries) {}
+  // All arguments must outlive this object.
+  RequestedElections(const Picture& picture, const LogInquiries& inquiries,
+                     const Maintenance& maintenance)
+      : picture_(picture), inquiries_(inquiries), maintenance_(maintenance) {}
 
   // Handles ElectLeaders. Once the new leaders are written, take_answer() returns a result for each
   // partition.
@@ -54,6 +56,7 @@ class RequestedElections {
 
   const Picture& picture_;
   const LogInquiries& inquiries_;
+  const Maintenance& maintenance_;
   std::map<TopicPartition, ElectionType> requested_;
   std::optional<PartitionOutcomes> answer_;
 };

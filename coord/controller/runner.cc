@@ -14,6 +14,9 @@ void ControllerRunner::on_registered() { shell_->stand_for_election(); }
 void ControllerRunner::stop() { shell_->stop(); }
 void ControllerRunner::on_refused(Function<void(std::string)> refused) { shell_->refuse_through(std::move(refused)); }
 void ControllerRunner::on_brokers_dealt_with(Function<void(Duration)> told) { shell_->tell_times_through(std::move(told)); }
+std::optional<ControllerRunner::Term> ControllerRunner::term() const { return shell_->term(); }
+void ControllerRunner::on_event_over(Task task) { shell_->notify_events_through(std::move(task)); }
+void ControllerRunner::set_maintenance(std::set<BrokerId> brokers) { shell_->set_maintenance(std::move(brokers)); }
 
 // Everything below comes from any thread and goes on on the loop.
 

@@ -74,6 +74,20 @@ class ControllerRunner {
   // On the loop, for metrics: brokers came, went or changed, which is when leaders are elected, and it took the controller so long to deal with it.
   void on_brokers_dealt_with(Function<void(Duration took)> told);  // before start
 
+  // ---- For the balancer, on the loop.
+
+  struct Term {
+    const Picture& picture;  // valid until the calling task ends
+    ControllerEpoch epoch;
+    int32_t epoch_version;  // of /controller_epoch, for fenced writes
+  };
+  // nullopt unless this broker is the controller and has read the cluster.
+  std::optional<Term> term() const;
+  // `task` runs after each event of the controller.
+  void on_event_over(Task task);
+  // May be called at any time; a later controller of this broker starts with the last value.
+  void set_maintenance(std::set<BrokerId> brokers);
+
   // ---- For request handlers, from any thread. Answers come on the controller's loop, exactly once; NOT_CONTROLLER when this broker is not the
   // controller, or ceases to be.
   //

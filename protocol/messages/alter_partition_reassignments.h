@@ -1,4 +1,7 @@
 // AlterPartitionReassignments (key 45), versions 0, flexible from 0.
+//
+// Not in Kafka: tagged field 31 of the request is a command to the balancer, and tagged field 31 of
+// the response is its report (coord/balance/balance_json.h). Kafka ignores the field.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -20,6 +23,7 @@ struct AlterPartitionReassignmentsRequest {
   };
   int32_t timeout_ms = 60000;
   Array<ReassignableTopic> topics;
+  Bytes balance_command;
 };
 
 inline void fields(Codec& c, AlterPartitionReassignmentsRequest::ReassignableTopic::ReassignablePartition& m) {
@@ -33,6 +37,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsRequest::ReassignableTop
 inline void fields(Codec& c, AlterPartitionReassignmentsRequest& m) {
   c.field(m.timeout_ms, "timeout_ms");
   c.field(m.topics, "topics");
+  c.tag(m.balance_command, 31, "balance_command", always().or_dropped());
 }
 
 struct AlterPartitionReassignmentsResponse {
@@ -52,6 +57,7 @@ struct AlterPartitionReassignmentsResponse {
   ErrorCode error_code = ErrorCode::NONE;
   std::optional<std::string_view> error_message = std::string_view();
   Array<ReassignableTopicResponse> responses;
+  Bytes balance_report;
 };
 
 inline void fields(Codec& c, AlterPartitionReassignmentsResponse::ReassignableTopicResponse::ReassignablePartitionResponse& m) {
@@ -68,6 +74,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsResponse& m) {
   c.field(m.error_code, "error_code");
   c.field(m.error_message, "error_message", always(), always());
   c.field(m.responses, "responses");
+  c.tag(m.balance_report, 31, "balance_report", always().or_dropped());
 }
 
 }  // namespace quokka

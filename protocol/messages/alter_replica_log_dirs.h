@@ -1,4 +1,6 @@
 // AlterReplicaLogDirs (key 34), versions 0-2, flexible from 2.
+//
+// Not in Kafka: with tagged field 31, ClusterAction is enough. The controller's balancer sets it.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -19,6 +21,7 @@ struct AlterReplicaLogDirsRequest {
     Array<AlterReplicaLogDirTopic> topics;
   };
   Array<AlterReplicaLogDir> dirs;
+  bool is_from_balancer = false;
 };
 
 inline void fields(Codec& c, AlterReplicaLogDirsRequest::AlterReplicaLogDir::AlterReplicaLogDirTopic& m) {
@@ -31,6 +34,7 @@ inline void fields(Codec& c, AlterReplicaLogDirsRequest::AlterReplicaLogDir& m) 
 }
 inline void fields(Codec& c, AlterReplicaLogDirsRequest& m) {
   c.field(m.dirs, "dirs");
+  c.tag(m.is_from_balancer, 31, "is_from_balancer", since(2).or_dropped());
 }
 
 struct AlterReplicaLogDirsResponse {

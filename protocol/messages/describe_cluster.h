@@ -5,6 +5,7 @@
 // Not in Kafka: tagged fields 30 and 31 ask for the problems of the cluster and list them. Brokers of Kafka ignore them, and clients get them only if
 // they ask. Tagged fields 26 to 29 request and return the dashboard's metric samples. They travel
 // in this API because a broker that does not know them responds without checking an ACL.
+// Tagged field 32 requests and returns the balancer's report, which only the controller has.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -24,6 +25,7 @@ struct DescribeClusterRequest {
   Array<BrokerId> history_copies_except;
   bool explain_alone = false;                // the broker tells what it knows itself, and asks no other
   std::optional<std::string_view> question;  // "topic=orders&partition=3"; "" asks for whatever is wrong
+  int8_t balance_query = 0;                  // a BalanceQuery (coord/balance/balancer.h)
 };
 
 inline void fields(Codec& c, DescribeClusterRequest& m) {
@@ -35,6 +37,7 @@ inline void fields(Codec& c, DescribeClusterRequest& m) {
   c.tag(m.history_copies_except, 29, "history_copies_except", always().or_dropped());
   c.tag(m.explain_alone, 30, "explain_alone", always().or_dropped());
   c.tag(m.question, 31, "question", always().or_dropped(), always());
+  c.tag(m.balance_query, 32, "balance_query", always().or_dropped());
 }
 
 struct DescribeClusterResponse {
@@ -80,6 +83,7 @@ struct DescribeClusterResponse {
   Array<BusyTopic> busiest_topics;
   int64_t wall_ms = -1;  // the clock of a broker that was asked to explain; -1: it does not explain
   Array<Problem> problems;
+  Bytes balance_report;  // JSON
 };
 
 inline void fields(Codec& c, DescribeClusterResponse::DescribeClusterBroker& m) {
@@ -121,6 +125,7 @@ inline void fields(Codec& c, DescribeClusterResponse& m) {
   c.tag(m.busiest_topics, 29, "busiest_topics", always().or_dropped());
   c.tag(m.wall_ms, 30, "wall_ms", always().or_dropped());
   c.tag(m.problems, 31, "problems", always().or_dropped());
+  c.tag(m.balance_report, 32, "balance_report", always().or_dropped());
 }
 
 }  // namespace quokka

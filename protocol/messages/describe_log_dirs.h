@@ -3,6 +3,7 @@
 // 3: an error for the whole request. 4: total and usable bytes (KIP-827).
 //
 // Not in Kafka: tagged field 31 of the request asks for the broker's figures since a time. They are in tagged fields 30 and 31 of the answer.
+// The balancer sets tagged field 29 to get the rates of the partitions that the broker leads.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -19,6 +20,7 @@ struct DescribeLogDirsRequest {
     Array<PartitionIndex> partitions;
   };
   std::optional<Array<DescribableLogDirTopic>> topics = Array<DescribableLogDirTopic>();
+  bool include_rates = false;
   int64_t history_after_ms = -1;  // 0 or above: the broker tells what it did since then, and nothing of its directories
 };
 
@@ -28,6 +30,7 @@ inline void fields(Codec& c, DescribeLogDirsRequest::DescribableLogDirTopic& m) 
 }
 inline void fields(Codec& c, DescribeLogDirsRequest& m) {
   c.field(m.topics, "topics", always(), always());
+  c.tag(m.include_rates, 29, "include_rates", since(2).or_dropped());
   c.tag(m.history_after_ms, 31, "history_after_ms", since(2).or_dropped());
 }
 
@@ -42,6 +45,7 @@ struct DescribeLogDirsResponse {
         int64_t partition_size = 0;
         int64_t offset_lag = 0;
         bool is_future_key = false;
+        int64_t bytes_in = 0, bytes_out = 0;  // per second
       };
       std::string_view name;
       Array<DescribeLogDirsPartition> partitions;
@@ -60,6 +64,7 @@ struct DescribeLogDirsResponse {
   int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::NONE;
   Array<DescribeLogDirsResult> results;
+  bool has_rates = false;  // the broker knows `include_rates`, and so has the balancer's throttle
   Array<TopicRate> busiest_topics;
   Bytes history;  // JSON, so that brokers of different versions can tell each other different figures
 };
@@ -69,6 +74,8 @@ inline void fields(Codec& c, DescribeLogDirsResponse::DescribeLogDirsResult::Des
   c.field(m.partition_size, "partition_size");
   c.field(m.offset_lag, "offset_lag");
   c.field(m.is_future_key, "is_future_key");
+  c.tag(m.bytes_in, 30, "bytes_in", since(2).or_dropped());
+  c.tag(m.bytes_out, 31, "bytes_out", since(2).or_dropped());
 }
 inline void fields(Codec& c, DescribeLogDirsResponse::DescribeLogDirsResult::DescribeLogDirsTopic& m) {
   c.field(m.name, "name");
@@ -90,6 +97,7 @@ inline void fields(Codec& c, DescribeLogDirsResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms");
   c.field(m.error_code, "error_code", since(3).or_dropped());
   c.field(m.results, "results");
+  c.tag(m.has_rates, 29, "has_rates", since(2).or_dropped());
   c.tag(m.busiest_topics, 30, "busiest_topics", since(2).or_dropped());
   c.tag(m.history, 31, "history", since(2).or_dropped());
 }

@@ -8,6 +8,8 @@ namespace {
 using enum ConfigType;
 using enum UpdateMode;
 
+constexpr std::string_view kBalanceModes[] = {"manual", "auto"};
+
 constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.admin.allowed.hosts", list, "", read_only, any_value, at_start(COMPUTED(BrokerConfig, quokka_admin_allowed_hosts)),
      "Additional host names under which the HTTP port may be reached if it has no password. The "
@@ -31,6 +33,33 @@ constexpr ConfigKey kQuokkaRows[] = {
      "Whether the HTTP port serves HTTPS, with the keystore in ssl.keystore.location."},
     {"quokka.admin.user", text, "admin", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_admin_user)),
      "User name for basic authentication on the HTTP port."},
+    {"quokka.balance.broker.failure.timeout.ms", int64, "1800000", cluster_wide, at_least(1000),
+     at_once(FIELD(BrokerConfig, quokka_balance_broker_failure_timeout_ms)),
+     "With quokka.balance.mode=auto, how long a broker or log directory may be offline before its "
+     "replicas are rebuilt elsewhere."},
+    {"quokka.balance.check.interval.ms", int32, "30000", cluster_wide, at_least(100),
+     at_once(FIELD(BrokerConfig, quokka_balance_check_interval_ms)),
+     "How often the balancer retries blocked moves and, with quokka.balance.mode=auto, checks "
+     "disks and racks. A new broker is filled once no broker has joined or left for this time."},
+    {"quokka.balance.disk.max.percent", int32, "80", cluster_wide, between(1, 100),
+     at_once(FIELD(BrokerConfig, quokka_balance_disk_max_percent)),
+     "Disk usage above which the balancer moves replicas out of a log directory."},
+    {"quokka.balance.exclude.topics", list, "", cluster_wide, any_value,
+     at_once(FIELD(BrokerConfig, quokka_balance_exclude_topics)),
+     "Names or regular expressions of topics that the balancer moves only for a decommission or a "
+     "change of their replication factor."},
+    {"quokka.balance.mode", text, "manual", cluster_wide, one_of(kBalanceModes),
+     at_once(FIELD(BrokerConfig, quokka_balance_mode)),
+     "With `manual`, replicas move only on request. With `auto`, the controller also fills new "
+     "brokers, rebuilds the replicas of failed brokers, relieves full disks and repairs rack "
+     "placement."},
+    {"quokka.balance.moves.per.broker", int32, "5", cluster_wide, between(1, 1000),
+     at_once(FIELD(BrokerConfig, quokka_balance_moves_per_broker)),
+     "Maximum number of replicas that the balancer copies to or from one broker at a time."},
+    {"quokka.balance.throttle.bytes.per.second", int64, "52428800", cluster_wide, at_least(1024),
+     at_once(FIELD(BrokerConfig, quokka_balance_throttle_bytes_per_second)),
+     "Rate at which each broker sends, receives, and copies between its log directories for the "
+     "balancer's moves."},
     {"quokka.connection.bytes.max", int64, "134217728", read_only, at_least(1048576), at_start(FIELD(BrokerConfig, quokka_connection_bytes_max)),
      "Maximum memory for the requests and responses of one connection. At the limit, the broker "
      "stops reading from that connection."},

@@ -28,12 +28,14 @@
 #include "broker/replica/replica_table.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/request/testing/call_for_test.h"
+#include "broker/replica/partition_rates.h"
 #include "broker/security/delegation_token_store.h"
 #include "broker/security/rule_store.h"
 #include "broker/security/security_settings.h"
 #include "broker/subsystem/services.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_verifier.h"
+#include "coord/balance/balancer.h"
 #include "coord/causes/problem.h"
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner/testing/runner_harness.h"
@@ -73,6 +75,20 @@ struct OneProblem final : Explainer {
   void explain(Question question, ExplainScope, Function<void(Problems)> done) override {
     done({{"trouble", Severity::warning, query_of(question), WallTime{7}, "cause", "advice"}});
   }
+};
+
+// Records the last command, and reports that the balancer is paused.
+struct PausedBalancer final : Balancer {
+  void run(BalanceCommand command, Requester, Reported done) override {
+    last_command = std::move(command);
+    report(BalanceQuery::status, std::move(done));
+  }
+  void report(BalanceQuery, Reported done) override { done(BalanceReport{.controller = BrokerId(1), .state = BalanceState::paused}); }
+  void ask_controller(BalanceQuery query, Reported done) override { report(query, std::move(done)); }
+  std::set<BrokerId> decommissioned_brokers() const override { return decommissioned; }
+
+  std::optional<BalanceCommand> last_command;
+  std::set<BrokerId> decommissioned;
 };
 
 // One broker of a RunnerCluster: what its handlers need besides the controller's runner.
@@ -123,6 +139,7 @@ struct BrokerForTest {
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
+    services->provide(balancer, partition_rates);
   }
 
   void set_properties(Properties properties) {
@@ -196,6 +213,8 @@ struct BrokerForTest {
   std::unique_ptr<TopicCreator> topic_creator;
   std::unique_ptr<FetchReader> fetch_reader;
   OneProblem explainer;
+  PausedBalancer balancer;
+  PartitionRates partition_rates{traffic};
   std::unique_ptr<Services> services;
 };
 

@@ -30,6 +30,9 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void stand_for_election();
   void refuse_through(Function<void(std::string)> refused) { refused_ = std::move(refused); }
   void tell_times_through(Function<void(Duration)> told) { brokers_dealt_with_ = std::move(told); }
+  void notify_events_through(Task task) { event_over_ = std::move(task); }
+  std::optional<Term> term() const;
+  void set_maintenance(std::set<BrokerId> brokers);
   Loop& loop() { return ports_.loop; }
 
   void alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered);
@@ -171,6 +174,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   const std::shared_ptr<Published> published_;
   Function<void(std::string)> refused_;
   Function<void(Duration)> brokers_dealt_with_;
+  Task event_over_;
+  std::set<BrokerId> maintenance_;
   bool running_ = false;
   bool registered_ = false;  // in this session: may stand for election
 

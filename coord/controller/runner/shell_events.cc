@@ -92,6 +92,7 @@ void ControllerRunner::Shell::event_over() {
   end_inquiries_later();
   watch_unreadable_states();
   waits_.look();
+  if (event_over_) event_over_();
   pump();
 }
 

@@ -182,6 +182,7 @@ void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
   core_ = std::make_unique<ControllerCore>(config_.controller);
   log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, reading->elected.brokers.size(),
            reading->elected.topics.size(), reading->elected.states.size());
+  reading->elected.maintenance = maintenance_;
   reading->elected.now = ports_.loop.now();
   const std::vector<LiveBroker> brokers = reading->elected.brokers;
   Effects effects = decide(std::move(reading->elected));

@@ -155,6 +155,17 @@ void ControllerRunner::Shell::allocate(BrokerId broker, BrokerEpoch broker_epoch
 
 void ControllerRunner::Shell::unclean_election_enabled(std::optional<std::string> topic) { post(UncleanElectionEnabled{std::move(topic)}); }
 
+std::optional<ControllerRunner::Term> ControllerRunner::Shell::term() const {
+  if (!core_) return std::nullopt;
+  return Term{core_->picture(), epoch_, epoch_version_};
+}
+
+void ControllerRunner::Shell::set_maintenance(std::set<BrokerId> brokers) {
+  if (brokers == maintenance_) return;
+  maintenance_ = std::move(brokers);
+  post(MaintenanceChanged{maintenance_});
+}
+
 ControllerCounts ControllerRunner::Shell::counts() {
   if (core_ && !counts_) counts_ = core_->counts();
   ControllerCounts counts = counts_.value_or(ControllerCounts());
