@@ -7,10 +7,14 @@
 
 // One row for each tool: its name on the command line, and its function in a file of this folder.
 #define QUOKKA_TOOLS(TOOL)                                                   \
+  TOOL("balance", balance)                                                   \
   TOOL("bench", bench)                                                       \
+  TOOL("decommission", decommission)                                         \
   TOOL("doctor", doctor)                                                     \
   TOOL("explain", explain)                                                   \
+  TOOL("maintenance", maintenance)                                           \
   TOOL("preflight", preflight)                                               \
+  TOOL("replication-factor", replication_factor)                             \
   TOOL("kafka-acls", kafka_acls)                                             \
   TOOL("kafka-configs", kafka_configs)                                       \
   TOOL("kafka-broker-api-versions", kafka_broker_api_versions)               \
