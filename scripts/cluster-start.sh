@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# USAGE: cluster-start.sh [--dir DIR] [--brokers N] [--zookeepers N] [--broker-port P] [--zookeeper-port P]
+# USAGE: cluster-start.sh [--dir DIR] [--brokers N | --add-broker] [--zookeepers N] [--broker-port P] [--zookeeper-port P]
 #
 # Starts a local cluster in the background, on loopback only, and waits until it is ready. For an
 # existing cluster, it starts the servers that are not running. cluster-stop.sh stops the cluster.
@@ -7,6 +7,8 @@
 #   --dir DIR           Directory for data, configs and process ids (default: QUOKKA_CLUSTER_DIR,
 #                       or cluster/ in the source tree, or ~/quokka-cluster).
 #   --brokers N         Number of brokers (default: 3). A larger number adds brokers to a cluster.
+#   --add-broker        Start one more broker in a running cluster, with the next id and the
+#                       replication configs of broker 1. Stopped brokers stay stopped.
 #   --zookeepers N      Number of ZooKeeper servers (default: 3). It cannot be changed later.
 #   --broker-port P     Port of the first broker (default: 9092). Its HTTP port is P + 552.
 #   --zookeeper-port P  Client port of the first ZooKeeper server (default: 2181).
@@ -21,9 +23,14 @@ here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 # shellcheck source=scripts/cluster.sh
 . "$here/cluster.sh"
 
-directory="" brokers="" zookeepers="" broker_port="" zookeeper_port=2181
+directory="" brokers="" zookeepers="" broker_port="" zookeeper_port=2181 adds_broker=""
 while [ $# -gt 0 ]; do
   print_help_if_asked "$1"
+  if [ "$1" = --add-broker ]; then
+    adds_broker=yes
+    shift
+    continue
+  fi
   if [ $# -lt 2 ]; then
     sed -n '2s/^# //p' "$0" >&2
     exit 1
@@ -59,6 +66,18 @@ plain_listener() {  # file
 brokers_there=$(count_existing "$directory"/broker-*/server.properties)
 zookeepers_there=$(count_existing "$directory"/zookeeper-*/zookeeper.properties)
 if [ "$brokers_there" -gt 0 ] && [ -z "$broker_port" ]; then broker_port=$(plain_listener "$directory/broker-1/server.properties" | sed 's/.*://'); fi
+if [ -n "$adds_broker" ]; then
+  [ -z "$brokers" ] || fail "--add-broker cannot be used with --brokers"
+  # A new id follows the highest one, since the cluster may remember a broker whose files are gone.
+  running_ids=() brokers=0
+  for file in "$directory"/broker-*/server.properties; do
+    [[ $file =~ /broker-([1-9][0-9]*)/server.properties$ ]] || continue
+    id=${BASH_REMATCH[1]}
+    if [ "$id" -ge "$brokers" ]; then brokers=$((id + 1)); fi
+    if running_pid "$directory/broker-$id" > /dev/null; then running_ids+=("$id"); fi
+  done
+  [ ${#running_ids[@]} -gt 0 ] || fail "--add-broker: no broker runs in $directory. Start the cluster first, without this option"
+fi
 brokers=${brokers:-$((brokers_there > 0 ? brokers_there : 3))}
 zookeepers=${zookeepers:-$((zookeepers_there > 0 ? zookeepers_there : 3))}
 broker_port=${broker_port:-9092}
@@ -69,6 +88,8 @@ need_number --zookeeper-port "$zookeeper_port" 1024 $((65535 - 30))
 if [ "$zookeepers_there" -gt 0 ] && [ "$zookeepers" -ne "$zookeepers_there" ]; then
   fail "--zookeepers $zookeepers: the cluster in $directory has $zookeepers_there, which cannot be changed. Leave the option out, or choose another --dir"
 fi
+# The brokers that run when this script ends.
+mapfile -t broker_ids < <(if [ -n "$adds_broker" ]; then printf '%s\n' "${running_ids[@]}" "$brokers" | sort -n; else seq "$((10#$brokers))"; fi)
 program quokka-broker > /dev/null
 zookeeper_class_path > /dev/null
 java_program > /dev/null
@@ -115,7 +136,7 @@ broker_is_ready() { [[ $(ask_broker "$1" /health/ready) == HTTP/1.?" 200 "* ]]; 
 lacks_brokers_in_metadata() {  # HTTP port
   local page
   page=$(ask_broker "$1" /api/cluster)
-  [[ $page == HTTP/1.?" 200 "* ]] && [ "$(grep -o '"is_live":true' <<< "$page" | wc -l)" -lt "$brokers" ]
+  [[ $page == HTTP/1.?" 200 "* ]] && [ "$(grep -o '"is_live":true' <<< "$page" | wc -l)" -lt ${#broker_ids[@]} ]
 }
 
 wait_until() {  # what, its directory, that of its logs, condition...
@@ -182,16 +203,21 @@ should_show_records() {  # properties file
 }
 
 start_broker() {  # id
-  local server=$directory/broker-$1 copies=$((brokers < 3 ? brokers : 3)) connect="" overrides=() i
+  local server=$directory/broker-$1 copies=$((brokers < 3 ? brokers : 3)) connect="" overrides=() inherited=() i key value
   mkdir -p "$server"
   if [ ! -e "$server/server.properties" ]; then
     for ((i = 1; i <= zookeepers; i++)); do
       connect+="${connect:+,}127.0.0.1:$(configured_port "$directory/zookeeper-$i/zookeeper.properties")"
     done
+    # Brokers that disagree on these configs would treat the same topic differently.
+    for key in {default,offsets.topic,transaction.state.log}.replication.factor min.insync.replicas transaction.state.log.min.isr; do
+      if [ -n "$adds_broker" ] && value=$(property "$directory/broker-1/server.properties" "$key") && [ -n "$value" ]; then inherited+=("$key=$value"); fi
+    done
     write_properties "$base/config/server.properties" "$server/server.properties" "broker.id=$1" \
       "listeners=PLAINTEXT://127.0.0.1:$((broker_port + $1 - 1))" "log.dirs=$server/data" "zookeeper.connect=$connect" \
       "default.replication.factor=$copies" "offsets.topic.replication.factor=$copies" "transaction.state.log.replication.factor=$copies" \
-      "min.insync.replicas=$((copies > 2 ? 2 : 1))" "transaction.state.log.min.isr=$((copies > 1 ? 2 : 1))" "quokka.admin.port=$((broker_port + 552 + $1 - 1))"
+      "min.insync.replicas=$((copies > 2 ? 2 : 1))" "transaction.state.log.min.isr=$((copies > 1 ? 2 : 1))" "quokka.admin.port=$((broker_port + 552 + $1 - 1))" \
+      "${inherited[@]}"
   fi
   running_pid "$server" > /dev/null && return
   if LOG_DIR=$logs/broker-$1 should_show_records "$server/server.properties"; then overrides=(--override quokka.admin.records.enable=true); fi
@@ -203,7 +229,7 @@ start_broker() {  # id
 for ((i = 1; i <= zookeepers; i++)); do
   need_free_ports "$directory/zookeeper-$i" "$directory/zookeeper-$i/zookeeper.properties" $((zookeeper_port + i - 1)) "ZooKeeper server $i"
 done
-for ((i = 1; i <= brokers; i++)); do
+for i in "${broker_ids[@]}"; do
   need_free_ports "$directory/broker-$i" "$directory/broker-$i/server.properties" $((broker_port + i - 1)) "broker $i"
 done
 for ((i = 1; i <= zookeepers; i++)); do start_zookeeper "$i"; done
@@ -211,20 +237,20 @@ for ((i = 1; i <= zookeepers; i++)); do
   wait_until "ZooKeeper server $i" "$directory/zookeeper-$i" "$logs/zookeeper-$i" \
     zookeeper_serves "$(configured_port "$directory/zookeeper-$i/zookeeper.properties")"
 done
-for ((i = 1; i <= brokers; i++)); do start_broker "$i"; done
+for i in "${broker_ids[@]}"; do start_broker "$i"; done
 bootstrap=""
-for ((i = 1; i <= brokers; i++)); do
+for i in "${broker_ids[@]}"; do
   wait_until "broker $i" "$directory/broker-$i" "$logs/broker-$i" \
     broker_is_ready "$(property "$directory/broker-$i/server.properties" quokka.admin.port)"
   bootstrap+="${bootstrap:+,}$(plain_listener "$directory/broker-$i/server.properties")"
 done
 # A broker can be ready before the others know of it. Until they do, a topic with a replica on every broker is rejected.
 metadata_deadline=$((SECONDS + 10))
-for ((i = 1; i <= brokers; i++)); do
+for i in "${broker_ids[@]}"; do
   port=$(property "$directory/broker-$i/server.properties" quokka.admin.port)
   while lacks_brokers_in_metadata "$port"; do
     if [ "$SECONDS" -ge "$metadata_deadline" ]; then
-      echo "$PROGRAM: warning: broker $i does not know all $brokers brokers yet. Check that all have the same zookeeper.connect, and read $logs/broker-$i" >&2
+      echo "$PROGRAM: warning: broker $i does not know all ${#broker_ids[@]} brokers yet. Check that all have the same zookeeper.connect, and read $logs/broker-$i" >&2
       break
     fi
     sleep 0.1
@@ -232,8 +258,11 @@ for ((i = 1; i <= brokers; i++)); do
 done
 
 echo "Bootstrap servers: $bootstrap"
-echo "Web page:          http://127.0.0.1:$(property "$directory/broker-1/server.properties" quokka.admin.port)"
+echo "Web page:          http://127.0.0.1:$(property "$directory/broker-${broker_ids[0]}/server.properties" quokka.admin.port)"
 echo "ZooKeeper:         $(property "$directory/broker-1/server.properties" zookeeper.connect)"
 echo "Data and settings: $directory"
 echo "Logs:              $logs"
 echo "Stop it with:      $stop_command"
+if [ -n "$adds_broker" ]; then
+  echo "Broker $brokers is empty. To move replicas to it: $here/quokka.sh balance --bootstrap-server $bootstrap --execute --wait"
+fi
