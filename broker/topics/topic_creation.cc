@@ -73,7 +73,7 @@ void TopicCreator::create_reserved(std::string_view name, const Requester& reque
   if (wanted.replication_factor < replication_factor)
     log_warn_every_for(std::string(name) + " adapted", Duration::seconds(10),
                        "Creating {} with replication factor {} instead of {}, because no more brokers are alive. If you add "
-                       "brokers, add replicas with kafka-reassign-partitions.sh",
+                       "brokers, add replicas with `quokka replication-factor --internal --to 3`",
                        name, wanted.replication_factor, replication_factor);
   Result<TopicPlan> plan = plan_topic(std::move(wanted), *view, *settings, ports_.random);
   if (!plan) {
