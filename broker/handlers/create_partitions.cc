@@ -19,7 +19,7 @@
 #include "broker/quota/mutation_quota.h"
 #include "broker/request/gathering.h"
 #include "broker/security/audited_changes.h"
-#include "broker/topics/topic_plans.h"
+#include "broker/topics/topic_creation.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/topics/topic_writer.h"
@@ -41,6 +41,7 @@ struct Parts {
   ControllerRunner& controller;
   Loop& coordination;
   ZookeeperSession& session;
+  ReplicaPlacer& placer;
   const Access access;
   const Requester requester;
 };
@@ -132,12 +133,13 @@ class Growth {
       assignments.emplace();
       for (const auto& each : *wanted.assignments) assignments->emplace_back(each.broker_ids.begin(), each.broker_ids.end());
     }
-    Result<znodes::ReplicaLists> added = plan_more_partitions(wanted.name, stored, wanted.count, assignments, *self->parts_.view.get());
+    Result<znodes::ReplicaLists> added = plan_more_partitions(wanted.name, stored, wanted.count, assignments, *self->parts_.view.get(), self->parts_.placer);
     if (!added) return settle(added.error());
     if (const auto refusal = why_not_to_grow(wanted.name)) return settle(*refusal);
     if (self->decoded_.request.validate_only) return settle({ErrorCode::NONE, ""});
     if (!self->quota_.admit(added->size(), self->parts_.coordination.now())) return settle({ErrorCode::THROTTLING_QUOTA_EXCEEDED, ""});
     const std::string change = fmt::format("Partition count of topic {} changed from {} to {}", wanted.name, stored.partitions.size(), wanted.count);
+    self->parts_.placer.expect(std::string(wanted.name), *added);
     add_partitions(self->parts_.session, std::string(wanted.name), *std::move(added), [self, i, change, settle = std::move(settle)](Status status) mutable {
       if (!status) return settle(status.error());
       audit_request(change, self->parts_.requester);
@@ -185,8 +187,8 @@ void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request)
 }
 
 void handle(CallPtr call, Decoded<CreatePartitionsRequest> decoded, ViewHolder& view, ControllerRunner& controller, Loop& coordination,
-            ZookeeperSession& session, ClientQuotas& quotas, const Access& access) {
-  const Parts parts{view, controller, coordination, session, access, requester_of(*call)};
+            ZookeeperSession& session, TopicCreator& topic_creator, ClientQuotas& quotas, const Access& access) {
+  const Parts parts{view, controller, coordination, session, topic_creator.placer(), access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto growth = std::make_shared<Growth>(parts, quota, std::move(call), std::move(decoded));

@@ -122,9 +122,10 @@ class Creation {
         fail(i, {ErrorCode::INVALID_PARTITIONS, "The topics before this one have more than " + std::to_string(kPartitionsOfRequestMax) +
                                                     " partitions together: create them in several requests."});
       } else {
-        Result<TopicPlan> planned = plan_topic(wanted_of(topic), *view, *parts_.settings, parts_.topic_creator.random());
+        Result<TopicPlan> planned = plan_topic(wanted_of(topic), *view, *parts_.settings, parts_.topic_creator.placer());
         if (planned) {
           partitions += planned->assignment.size();
+          if (!decoded_.request.validate_only) parts_.topic_creator.placer().expect(planned->name, planned->assignment);
           items_[i].plan = *std::move(planned);
         } else {
           fail(i, planned.error());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/security/audited_changes.h"
+#include "coord/balance/balancer.h"
 #include "coord/topics/topic_writer.h"
 #include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
@@ -21,18 +22,24 @@ TopicId draw_topic_id(Random& random) {
 }
 
 // Consumers would wait in silence (and their users in vain) for a coordinator that cannot be.
-void warn_of_missing_brokers(std::string_view name, int replication_factor, size_t live_brokers) {
+void warn_of_missing_brokers(std::string_view name, int replication_factor, size_t live_brokers, size_t decommissioned) {
   const std::string_view key =
       name == kGroupMetadataTopic ? "offsets.topic.replication.factor" : "transaction.state.log.replication.factor";
   log_warn_every_for(name, Duration::seconds(10),
-                     "Topic {} cannot be created: {} requires replication factor {}, but the number of alive brokers is {}. Start "
+                     "Topic {} cannot be created: {} requires replication factor {}, but the number of alive brokers is {}{}. Start "
                      "more brokers, or lower it on every broker",
-                     name, key, replication_factor, live_brokers);
+                     name, key, replication_factor, live_brokers,
+                     decommissioned > 0 ? fmt::format(", not counting {} that are decommissioned", decommissioned) : "");
 }
 
 NewTopic new_topic_of(TopicPlan plan, TopicId id) { return {std::move(plan.name), id, std::move(plan.configs), std::move(plan.assignment)}; }
 
 }  // namespace
+
+TopicCreator::TopicCreator(Ports ports)
+    : ports_(ports),
+      replication_(ports.coordination.now()),
+      placer_([this] { return ports_.balancer.decommissioned_brokers(); }, [this] { return ports_.coordination.now(); }, ports.random) {}
 
 void TopicCreator::create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done) {
   if (!check_only) return write(std::move(plan), "created", requester, std::move(done));
@@ -64,23 +71,25 @@ void TopicCreator::create_reserved(std::string_view name, const Requester& reque
   WantedTopic wanted = automatic_topic(name, settings->config);
   const int replication_factor = wanted.replication_factor;
   const ClusterViewPtr view = ports_.view.get();
-  const Status adapted = replication_.adapt(wanted, *settings, view->brokers().size(), ports_.coordination.now());
+  const size_t available = placer_.available_brokers(*view);
+  const Status adapted = replication_.adapt(wanted, *settings, available, ports_.coordination.now());
   if (!adapted) {
     log_warn_every_for(name, Duration::seconds(10), "Delaying the creation of {}: {} of {} brokers are alive, and {}", name,
-                       view->brokers().size(), replication_factor, adapted.error().message);
+                       available, replication_factor, adapted.error().message);
     return finished(adapted.error());
   }
   if (wanted.replication_factor < replication_factor)
     log_warn_every_for(std::string(name) + " adapted", Duration::seconds(10),
                        "Creating {} with replication factor {} instead of {}, because no more brokers are alive. If you add "
-                       "brokers, add replicas with `quokka replication-factor --internal --to 3`",
-                       name, wanted.replication_factor, replication_factor);
-  Result<TopicPlan> plan = plan_topic(std::move(wanted), *view, *settings, ports_.random);
+                       "brokers, add replicas with `quokka replication-factor --internal --to {}`",
+                       name, wanted.replication_factor, replication_factor, replication_factor);
+  Result<TopicPlan> plan = plan_topic(std::move(wanted), *view, *settings, placer_);
   if (!plan) {
     if (is_internal_topic(name) && plan.code() == ErrorCode::INVALID_REPLICATION_FACTOR)
-      warn_of_missing_brokers(name, replication_factor, view->brokers().size());
+      warn_of_missing_brokers(name, replication_factor, available, view->brokers().size() - available);
     return finished(plan.error());
   }
+  placer_.expect(plan->name, plan->assignment);
   write(*std::move(plan), "created automatically", requester, std::move(finished));
 }
 

@@ -13,6 +13,7 @@
 
 namespace quokka {
 
+class Balancer;
 class ViewHolder;
 class ZookeeperSession;
 
@@ -25,15 +26,16 @@ class TopicCreator {
     const Configuration& configuration;
     const ViewHolder& view;
     Random& random;
+    const Balancer& balancer;
   };
-  explicit TopicCreator(Ports ports) : ports_(ports), replication_(ports.coordination.now()) {}
+  explicit TopicCreator(Ports ports);
 
   // On the loop of coordination, where `done` runs too. Gives the new topic's id; with `check_only` nothing is written and the id is zero. Errors:
   // TOPIC_ALREADY_EXISTS (also one that is being deleted), INVALID_TOPIC_EXCEPTION (collides), and what ZooKeeper is unable to do.
   void create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done);
 
-  // What places replicas. On the loop of coordination.
-  Random& random() const { return ports_.random; }
+  // It may be used only on the coordination loop.
+  ReplicaPlacer& placer() { return placer_; }
 
   // Any thread: a topic that somebody asked for by name, with the settings of automatic_topic. False if it is being created already.
   bool reserve(std::string_view name) { return automatic_.add(name); }
@@ -49,6 +51,7 @@ class TopicCreator {
   const Ports ports_;
   NamesInFlight automatic_;  // that are being created because somebody asked for them
   AdaptiveReplication replication_;
+  ReplicaPlacer placer_;
 };
 
 }  // namespace quokka

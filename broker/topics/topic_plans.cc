@@ -61,18 +61,13 @@ Status check_given_assignment(const WantedTopic& wanted, const ClusterView& view
   return check_brokers_live(*wanted.assignment, view);
 }
 
-Result<znodes::ReplicaLists> replicas_of(const WantedTopic& wanted, const ClusterView& view, const BrokerConfig& config, Random& random) {
+Result<znodes::ReplicaLists> replicas_of(const WantedTopic& wanted, const ClusterView& view, const BrokerConfig& config, ReplicaPlacer& placer) {
   if (wanted.assignment) return *wanted.assignment;
   const int32_t partitions = wanted.partitions == -1 ? config.num_partitions : wanted.partitions;
   const int32_t replication_factor = wanted.replication_factor == -1 ? config.default_replication_factor : wanted.replication_factor;
   const auto brokers_max = static_cast<int64_t>(view.brokers().size());
   if (!can_fit_znode(partitions, std::min<int64_t>(replication_factor, brokers_max))) return too_many_partitions(partitions);
-  PlacementStart start;
-  if (const size_t brokers = view.brokers().size(); brokers > 0) {
-    start.index = static_cast<uint32_t>(random.next() % brokers);
-    start.shift = static_cast<uint32_t>(random.next() % brokers);
-  }
-  return place_replicas(racks_of(view), partitions, replication_factor, start);
+  return placer.place(view, {}, partitions, replication_factor);
 }
 
 }  // namespace
@@ -98,14 +93,14 @@ WantedTopic automatic_topic(std::string_view name, const BrokerConfig& config) {
   return topic;
 }
 
-Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const ConfigSnapshot& settings, Random& random) {
+Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const ConfigSnapshot& settings, ReplicaPlacer& placer) {
   if (view.topic(wanted.name) != nullptr) return error(ErrorCode::TOPIC_ALREADY_EXISTS, "Topic '" + wanted.name + "' already exists.");
   if (!wanted.configs_without_value.empty())
     return error(ErrorCode::INVALID_CONFIG, "Null value not supported for topic configs: " + joined(wanted.configs_without_value, ","));
   if (wanted.assignment && (wanted.partitions != -1 || wanted.replication_factor != -1))
     return error(ErrorCode::INVALID_REQUEST,
                  "Both numPartitions or replicationFactor and replicasAssignments were set. Both cannot be used at the same time.");
-  Result<znodes::ReplicaLists> assignment = replicas_of(wanted, view, settings.config, random);
+  Result<znodes::ReplicaLists> assignment = replicas_of(wanted, view, settings.config, placer);
   if (!assignment) return assignment.error();
   if (guard_on("H41") && !fits_znode(*assignment)) return too_many_partitions(static_cast<int64_t>(assignment->size()));
   if (Status status = validate_topic_name(wanted.name); !status) return status.error();
@@ -116,7 +111,8 @@ Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const 
 }
 
 Result<znodes::ReplicaLists> plan_more_partitions(std::string_view name, const znodes::Topic& topic, int32_t count,
-                                                  const std::optional<std::vector<std::vector<BrokerId>>>& assignments, const ClusterView& view) {
+                                                  const std::optional<std::vector<std::vector<BrokerId>>>& assignments, const ClusterView& view,
+                                                  ReplicaPlacer& placer) {
   if (!topic.adding.empty() || !topic.removing.empty())
     return error(ErrorCode::REASSIGNMENT_IN_PROGRESS, "A partition reassignment is in progress for the topic '" + std::string(name) + "'.");
   const auto before = static_cast<int32_t>(topic.partitions.size());
@@ -128,18 +124,16 @@ Result<znodes::ReplicaLists> plan_more_partitions(std::string_view name, const z
   if (first == topic.partitions.end()) return error(ErrorCode::UNKNOWN_SERVER_ERROR, "Topic '" + std::string(name) + "' has no partition 0.");
 
   const int32_t more = count - before;
-  const std::vector<BrokerRack> brokers = racks_of(view);
   const auto replication_factor = static_cast<int32_t>(first->second.size());
   if (!can_fit_znode(count, replication_factor)) return too_many_partitions(count);
-  if (!assignments)
-    return place_replicas(brokers, more, replication_factor, start_of_added_partitions(brokers, first->second), PartitionIndex(before));
+  if (!assignments) return placer.place(view, topic.partitions, more, replication_factor);
   znodes::ReplicaLists added;
   for (size_t i = 0; i < assignments->size(); ++i) added[PartitionIndex(before + static_cast<int32_t>(i))] = (*assignments)[i];
   if (Status status = check_brokers_live(added, view); !status) return status.error();
   if (static_cast<int64_t>(assignments->size()) != more)
     return error(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Increasing the number of partitions by " + std::to_string(more) + " but " +
                                                             std::to_string(assignments->size()) + " assignments provided.");
-  if (Status status = validate_added_assignment(added, before, replication_factor, brokers); !status) return status.error();
+  if (Status status = validate_added_assignment(added, before, replication_factor, racks_of(view)); !status) return status.error();
   return added;
 }
 

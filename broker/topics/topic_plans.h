@@ -1,5 +1,5 @@
-// What a topic that is asked for becomes: its replicas and settings, or why not. For CreateTopics, CreatePartitions and automatic creation. PURE but
-// for the random place where the first replica goes; what only ZooKeeper knows (names that are being deleted or collide) is not looked at here.
+// What a topic that is asked for becomes: its replicas and settings, or why not. For CreateTopics, CreatePartitions and automatic creation. ReplicaPlacer
+// chooses the replicas; what only ZooKeeper knows (names that are being deleted or collide) is not looked at here.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "broker/config/configuration.h"
+#include "broker/topics/replica_placer.h"
 #include "coord/view/cluster_view.h"
 #include "coord/znodes/topic.h"
-#include "protocol/base/loop.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -39,11 +39,12 @@ WantedTopic automatic_topic(std::string_view name, const BrokerConfig& config);
 
 // Errors in Kafka's order: TOPIC_ALREADY_EXISTS, INVALID_CONFIG (no value), INVALID_REQUEST, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
 // INVALID_TOPIC_EXCEPTION, INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG.
-Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const ConfigSnapshot& settings, Random& random);
+Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const ConfigSnapshot& settings, ReplicaPlacer& placer);
 
 // `assignments`: the replicas of each new partition; nullopt places them. Gives the new partitions. Errors: REASSIGNMENT_IN_PROGRESS,
 // INVALID_PARTITIONS, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR.
 Result<znodes::ReplicaLists> plan_more_partitions(std::string_view name, const znodes::Topic& topic, int32_t count,
-                                                  const std::optional<std::vector<std::vector<BrokerId>>>& assignments, const ClusterView& view);
+                                                  const std::optional<std::vector<std::vector<BrokerId>>>& assignments, const ClusterView& view,
+                                                  ReplicaPlacer& placer);
 
 }  // namespace quokka

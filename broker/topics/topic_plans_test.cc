@@ -37,11 +37,12 @@ class TopicPlansTest : public testing::Test {
     EXPECT_TRUE(config.ok()) << (config.ok() ? "" : config.error().message);
     if (config) config_ = *config;
   }
-  Result<TopicPlan> plan(WantedTopic wanted) { return plan_topic(std::move(wanted), *view_, {sources_, config_}, random_); }
+  Result<TopicPlan> plan(WantedTopic wanted) { return plan_topic(std::move(wanted), *view_, {sources_, config_}, placer_); }
 
   ConfigSources sources_;
   BrokerConfig config_;
   Counter random_;
+  ReplicaPlacer placer_{[] { return std::set<BrokerId>(); }, [] { return MonoTime(); }, random_};
   ClusterViewPtr view_ = sample_view();
 };
 
@@ -139,7 +140,7 @@ TEST_F(TopicPlansTest, MorePartitions) {
   znodes::Topic topic;
   topic.partitions = {{PartitionIndex(0), k12}, {PartitionIndex(1), k12}};
   using Assignments = std::optional<std::vector<Replicas>>;
-  const auto code = [&](int32_t count, const Assignments& assignments) { return plan_more_partitions("t", topic, count, assignments, *view_).code(); };
+  const auto code = [&](int32_t count, const Assignments& assignments) { return plan_more_partitions("t", topic, count, assignments, *view_, placer_).code(); };
   EXPECT_EQ(code(2, std::nullopt), ErrorCode::INVALID_PARTITIONS);
   EXPECT_EQ(code(1, std::nullopt), ErrorCode::INVALID_PARTITIONS);
   EXPECT_EQ(code(-1, std::nullopt), ErrorCode::INVALID_PARTITIONS);
@@ -150,7 +151,7 @@ TEST_F(TopicPlansTest, MorePartitions) {
   EXPECT_EQ(code(3, Assignments({k1})), ErrorCode::INVALID_REPLICA_ASSIGNMENT) << "another replication factor";
   EXPECT_EQ(code(3, Assignments({kNone})), ErrorCode::INVALID_REPLICA_ASSIGNMENT);
   EXPECT_EQ(code(3, Assignments(std::vector<Replicas>())), ErrorCode::INVALID_REPLICA_ASSIGNMENT);
-  const Result<znodes::ReplicaLists> added = plan_more_partitions("t", topic, 4, std::nullopt, *view_);
+  const Result<znodes::ReplicaLists> added = plan_more_partitions("t", topic, 4, std::nullopt, *view_, placer_);
   ASSERT_TRUE(added.ok());
   EXPECT_EQ(added->size(), 2u);
   EXPECT_EQ(added->at(PartitionIndex(3)).size(), 2u);

@@ -125,7 +125,7 @@ struct BrokerForTest {
                                                      TransactionVerifier::Ports{loop, streams, n.view, *transactions});
     configs = std::make_unique<ConfigStore>(*n.session, loop);
     control_requests = std::make_unique<ControlRequests>(ControlRequests::Ports{control, pool, loop, *n.session, broker_epoch});
-    topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random});
+    topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random, balancer});
     authorizer = std::make_unique<Authorizer>(authorizer_settings(configuration.get()->config));
     rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
     token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->config),
