@@ -4,6 +4,7 @@
 #include <string>
 
 #include "broker/log/log_metrics.h"
+#include "broker/replica/under_replication.h"
 
 namespace quokka {
 namespace {
@@ -28,7 +29,7 @@ PartitionGaugeValues partition_gauge_values(const Partition& partition) {
   const Result<Partition::OffsetView> offsets = partition.offsets(LeaderEpoch(), false);
   return {static_cast<int64_t>(state.replicas),
           static_cast<int64_t>(state.in_sync),
-          state.in_sync < state.replicas ? 1 : 0,
+          is_under_replicated(partition, state) ? 1 : 0,
           state.under_min_isr ? 1 : 0,
           state.at_min_isr ? 1 : 0,
           offsets ? offsets->high_watermark - offsets->last_stable_offset : 0};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/replica/under_replication.h"
 #include "coord/state_change/observed_changes.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -82,7 +83,7 @@ void ReplicaTable::collect(MetricSink& sink) const {
     const Partition::State state = partition->state();
     all_of_them += 1;
     led += state.is_leader ? 1 : 0;
-    under_replicated += state.is_leader && state.in_sync < state.replicas ? 1 : 0;
+    under_replicated += is_under_replicated(*partition, state) ? 1 : 0;
     under_min += state.under_min_isr ? 1 : 0;
     at_min += state.at_min_isr ? 1 : 0;
     reassigning += state.reassigning ? 1 : 0;
