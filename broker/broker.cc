@@ -14,6 +14,7 @@
 #include "broker/config/config_key.h"
 #include "broker/config/control_plane.h"
 #include "broker/connection_limit_updater.h"
+#include "broker/dashboard/balance_page.h"
 #include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/detail_pages.h"
 #include "broker/dashboard/insight_pages.h"
@@ -375,6 +376,7 @@ Status Broker::Parts::start_admin() {
   make_detail_pages();
   std::map<std::string, AdminEndpoint::PrivatePage> private_pages;
   detail_pages->add_to(pages, private_pages);
+  pages["/api/balance"] = [this](const std::string& query) { return balance_page(node.context().services().get<Balancer>(), *page_threads, query); };
   AdminSettings settings;
   settings.host = config.quokka_admin_host;
   settings.port = static_cast<uint16_t>(config.quokka_admin_port);

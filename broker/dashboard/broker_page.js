@@ -1,5 +1,5 @@
 // The page of one broker: its plots, its replicas by topic, its log directories and its listeners.
-import {addressesOf, diskUsage, name, orUnknown, topicLink} from './cells.js';
+import {addressesOf, diskUsage, name, orUnknown, outOfSyncCell, topicLink} from './cells.js';
 import {HistoryPlots} from './history_plots.js';
 import {hasFailedDisk, isSilent, known} from './known.js';
 import {Loader, ask} from './requests.js';
@@ -62,7 +62,7 @@ function topicRow({topic, replicas, leaders, out_of_sync: outOfSync, bytes: size
       topicLink(topic),
       count(replicas),
       count(leaders),
-      outOfSync ? {text: count(outOfSync), kind: 'poor'} : '0',
+      outOfSyncCell(described.broker, outOfSync),
       orUnknown(size, bytes),
     ],
   };

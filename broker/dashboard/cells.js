@@ -1,5 +1,5 @@
 // The texts that several pages show in the same way: links, states and incomplete figures.
-import {isSilent} from './known.js';
+import {isOnlyCopying, isSilent} from './known.js';
 import {separated} from './rows.js';
 import {bytes, count, counted, duration} from './words.js';
 
@@ -55,6 +55,7 @@ export const PARTITION_STATES = {
   'under-min-isr': {text: 'rejecting acks=all', kind: 'bad'},
   'follower-silent': {text: 'delaying acks=all', kind: 'poor'},
   'under-replicated': {text: 'under-replicated', kind: 'poor'},
+  copying: quiet('being copied'),
   'in-sync': quiet('in sync'),
 };
 
@@ -64,6 +65,13 @@ export function topicState(counts) {
     .filter(([state]) => counts[state] > 0 && state !== 'in-sync')
     .map(([state, {text, kind}]) => ({text: `${count(counts[state])} ${text}`, kind}));
   return found.length > 0 ? separated(found) : [PARTITION_STATES['in-sync']];
+}
+
+// A broker's replicas that are not in the ISR are no fault while reassignments are filling them.
+export function outOfSyncCell(broker, replicas) {
+  if (!replicas) return '0';
+  if (isOnlyCopying(broker)) return quiet(`${count(replicas)} copying`);
+  return {text: count(replicas), kind: 'poor'};
 }
 
 export const DISK_FULL_PERCENT = 95;

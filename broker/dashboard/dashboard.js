@@ -2,9 +2,11 @@
 //
 //   #search=orders    the overview        #group=billing    a consumer group
 //   #topic=orders     a topic             #broker=2         a broker
+//   #balance          the balancer
 //
 // A page is an object {place, open(address), title(), refresh(histories)}. `histories` is a promise
 // that settles when known.js has the latest samples.
+import {balancePage} from './balance_page.js';
 import {brokerPage} from './broker_page.js';
 import {addressOf, name} from './cells.js';
 import {groupPage} from './group_page.js';
@@ -17,7 +19,7 @@ import {topicPage} from './topic_page.js';
 
 const INTERVAL = 5000;
 const INTERVAL_AFTER_CHANGE = 500;
-const PAGES = {topic: topicPage, group: groupPage, broker: brokerPage};
+const PAGES = {topic: topicPage, group: groupPage, broker: brokerPage, balance: balancePage};
 
 let page = overviewPage;
 let heardAt = null; // the last time that the broker responded

@@ -38,6 +38,7 @@ function affectedTopic({topic, affected, partitions}) {
 function ofIncident({kind, brokers, consequences, advice, ...rest}) {
   const offline = consequences.find((each) => each.kind === 'offline')?.topics[0].topic;
   const links = brokers.slice(0, 5).map((id) => brokerLink(id, `Broker ${id}`));
+  if (kind === 'reassignment') links.unshift({text: 'Moves of the balancer', link: '#balance'});
   if (offline)
     links.push({
       text: 'If the replicas are lost',

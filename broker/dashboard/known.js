@@ -19,6 +19,21 @@ const hasIncident = (wanted, broker) =>
 export const isSilent = (broker) => hasIncident('broker-silent', broker);
 export const hasFailedDisk = (broker) => hasIncident('disk-failed', broker);
 
+// Returns a map from a topic to the number of its partitions that have this kind of consequence.
+export function affectedBy(wanted) {
+  const affected = (known.report?.incidents ?? [])
+    .flatMap(({consequences}) => consequences)
+    .find(({kind}) => kind === wanted);
+  return new Map((affected?.topics ?? []).map((each) => [each.topic, each.affected]));
+}
+
+// Reassignments are filling replicas of the broker, and it has no fault.
+export const isOnlyCopying = (broker) =>
+  hasIncident('reassignment', broker) &&
+  known.report.incidents.every(
+    ({kind, brokers}) => kind === 'reassignment' || !brokers.includes(broker),
+  );
+
 // Requests the samples that `known.histories` lacks, and adds them.
 export async function updateHistories() {
   const {histories} = known;

@@ -10,12 +10,13 @@ import {
   lagOf,
   name,
   orUnknown,
+  outOfSyncCell,
   quiet,
   topicLink,
   topicState,
 } from './cells.js';
 import {HistoryPlots} from './history_plots.js';
-import {hasFailedDisk, isSilent, known} from './known.js';
+import {affectedBy, hasFailedDisk, isSilent, known} from './known.js';
 import {Loader, ask} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
 import {bytesPerSecond, count, counted, perSecond} from './words.js';
@@ -77,27 +78,23 @@ function showFacts() {
   show(at('facts'), separated(facts));
 }
 
-// Returns a map from a topic to the number of its partitions that have this kind of consequence.
-function affectedBy(wanted) {
-  const affected = (known.report?.incidents ?? [])
-    .flatMap(({consequences}) => consequences)
-    .find(({kind}) => kind === wanted);
-  return new Map((affected?.topics ?? []).map((each) => [each.topic, each.affected]));
-}
-
 function showTopics() {
   if (!topics) return;
   const [unreachable, delaying] = ['leader-silent', 'follower-silent'].map(affectedBy);
+  const copied = affectedBy('copying');
   const isIncomplete = topics.rates_are_incomplete;
   const rate = (value, format) =>
     value === 0 ? quiet(isIncomplete ? '–' : '0') : atLeast(value, format, isIncomplete);
   const rows = topics.topics.map((each) => {
+    const lacking = each.under_replicated - each.under_min_isr;
+    const copying = Math.min(lacking, copied.get(each.topic) ?? 0);
     const state = topicState({
       offline: each.leaderless,
       'leader-silent': unreachable.get(each.topic),
       'follower-silent': delaying.get(each.topic),
       'under-min-isr': each.under_min_isr,
-      'under-replicated': each.under_replicated - each.under_min_isr,
+      'under-replicated': lacking - copying,
+      copying,
     });
     return {
       key: each.topic,
@@ -186,7 +183,7 @@ function brokerRow(entry) {
       ],
       count(counts.leaders),
       count(counts.replicas),
-      counts.out_of_sync ? {text: count(counts.out_of_sync), kind: 'poor'} : '0',
+      outOfSyncCell(broker, counts.out_of_sync),
       failure ? '–' : disk,
     ],
   };

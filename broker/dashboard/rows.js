@@ -4,7 +4,7 @@
 // Content is always inserted as text and never as markup, because users choose the names of topics,
 // groups and clients. A text is a string or a list of parts, and a part is a string or
 // {text, kind, link, title}. `kind` is a CSS class. The class 'name' isolates right-to-left text
-// from the rest.
+// from the rest. A part of the class 'bar' also has the `fraction` that is filled.
 import {count} from './words.js';
 
 const ROWS = 50;
@@ -26,6 +26,7 @@ function element(part) {
   made.textContent = part.text;
   if (part.title) made.title = part.title;
   if (part.link) made.href = part.link;
+  if ('fraction' in part) made.style.setProperty('--filled', `${100 * part.fraction}%`);
   return made;
 }
 

@@ -14,7 +14,7 @@ import {
   topicState,
   unknown,
 } from './cells.js';
-import {isSilent} from './known.js';
+import {isOnlyCopying, isSilent} from './known.js';
 import {recordViewer} from './record_viewer.js';
 import {Loader, ask, withQuery} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
@@ -54,19 +54,25 @@ const configTable = new Table(
 const topicLoader = new Loader(at('topic-content'));
 const groupLoader = new Loader(at('topic-groups'));
 
-function stateOf({state, leader, isr}) {
+function stateOf({state, leader, isr, replicas}) {
   if (isSilent(leader)) return 'leader-silent';
   const isWritable = ['in-sync', 'under-replicated'].includes(state);
-  return isWritable && isr.some(isSilent) ? 'follower-silent' : state;
+  if (isWritable && isr.some(isSilent)) return 'follower-silent';
+  const isCopied = replicas.every((id) => isr.includes(id) || isOnlyCopying(id));
+  return state === 'under-replicated' && isCopied ? 'copying' : state;
 }
 
 function partitionRow(each) {
   const {partition, leader, replicas, isr} = each;
   const state = PARTITION_STATES[stateOf(each)];
+  const isCopied = state === PARTITION_STATES.copying;
+  const missing = isCopied
+    ? {kind: 'quiet', title: 'This new replica is copying the partition.'}
+    : {kind: 'poor missing', title: 'This replica is not in sync.'};
   const replica = (id) =>
     isr.includes(id) && !each.offline_replicas.includes(id)
       ? brokerLink(id)
-      : {...brokerLink(id), kind: 'poor missing', title: 'This replica is not in sync.'};
+      : {...brokerLink(id), ...missing};
   const hasRecords = described.records_access !== 'off' && leader !== null;
   const records = addressOf({topic, view: 'records', partition});
   return {
@@ -74,7 +80,7 @@ function partitionRow(each) {
     kind: state.kind === 'bad' ? 'broken' : '',
     cells: [
       hasRecords ? {text: partition, link: records, title: 'Show its records'} : partition,
-      separated([state, each.is_reassigning && 'reassigning']),
+      separated([state, each.is_reassigning && !isCopied && 'reassigning']),
       leader === null ? {text: 'none', kind: 'bad'} : brokerLink(leader),
       separated(replicas.map(replica)),
       orUnknown(each.log_start, count),
@@ -120,7 +126,9 @@ function showFacts() {
 function showTopic() {
   if (!described) return;
   showFacts();
-  const hasMissing = described.partitions.some(({state}) => state !== 'in-sync');
+  const hasMissing = described.partitions.some(
+    (each) => each.state !== 'in-sync' && stateOf(each) !== 'copying',
+  );
   partitionTable.show(described.partitions.map(partitionRow), {
     total: described.total,
     note: hasMissing && 'Replicas that are struck through are not in sync.',

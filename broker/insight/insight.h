@@ -30,7 +30,7 @@ class ZookeeperSession;
 
 class Insight final : public Explainer {
  public:
-  static constexpr size_t kProblemsMax = 1000;  // per report; the most severe come first
+  static constexpr size_t kProblemsMax = kReportedProblemsMax;  // the most severe come first
   // The timeout of requests to other brokers. It is short because a user is waiting.
   static constexpr Duration kPatience = Duration::millis(1500);
 

@@ -44,10 +44,15 @@ constexpr std::array<HarmWording, 5> kHarmWordings{{
      "are under-replicated, but can be read and written"},
 }};
 
-Consequence consequence_of(Harm harm, std::vector<AffectedTopic> topics) {
-  const HarmWording& wording = kHarmWordings.at(static_cast<size_t>(harm));
+size_t affected_partitions(const std::vector<AffectedTopic>& topics) {
   size_t partitions = 0;
   for (const AffectedTopic& each : topics) partitions += each.affected;
+  return partitions;
+}
+
+Consequence consequence_of(Harm harm, std::vector<AffectedTopic> topics) {
+  const HarmWording& wording = kHarmWordings.at(static_cast<size_t>(harm));
+  const size_t partitions = affected_partitions(topics);
   std::ranges::sort(topics, {}, [](const AffectedTopic& each) {
     return std::tuple(each.topic.starts_with("__"),
                       -static_cast<double>(each.affected) / static_cast<double>(each.partitions),
@@ -89,7 +94,9 @@ class DamageSurvey {
  public:
   DamageSurvey(const ClusterView& view, const Problems& problems,
                const MinInsyncReplicasOf& min_insync_replicas)
-      : view_(view), silent_(brokers_with("broker-silent", view, problems)) {
+      : view_(view),
+        silent_(brokers_with("broker-silent", view, problems)),
+        may_be_cut_(problems.size() >= kReportedProblemsMax) {
     for (const Problem& each : problems) {
       if (!is_part_of_incident(each)) continue;
       reported_.emplace(each.subject, &each);
@@ -121,6 +128,11 @@ class DamageSurvey {
     if (found->cause == RootCause::replica_behind && found->harm == Harm::under_replicated &&
         (problem != nullptr ? problem->severity == Severity::notice : has_reassignments_))
       found->cause = RootCause::reassignment;
+    // The metadata is newer than the leaders' reports. If they name no replica that is behind, a
+    // reassignment has probably just begun, and the next report decides.
+    if (found->cause == RootCause::replica_behind && found->harm == Harm::under_replicated &&
+        problem == nullptr && !may_be_cut_)
+      return;
 
     Damage& damage = damages_[found->cause];
     damage.brokers.insert(found->brokers.begin(), found->brokers.end());
@@ -136,6 +148,7 @@ class DamageSurvey {
 
   const ClusterView& view_;
   const std::set<BrokerId> silent_;
+  const bool may_be_cut_;
   std::map<std::string_view, const Problem*> reported_;  // by subject
   bool has_reassignments_ = false;
   std::map<RootCause, Damage> damages_;
@@ -213,9 +226,16 @@ Incident incident_of(RootCause cause, Damage damage, const ClusterView& view,
                       : cause == RootCause::reassignment ? Severity::notice
                                                          : Severity::warning;
   for (auto& [harm, topics] : damage.topics) {
+    const size_t partitions = affected_partitions(topics);
     Consequence& added =
         incident.consequences.emplace_back(consequence_of(harm, std::move(topics)));
-    if (cause == RootCause::reassignment) added.severity = Severity::notice;
+    if (cause == RootCause::reassignment) {
+      added.kind = "copying";
+      added.severity = Severity::notice;
+      added.text = std::to_string(partitions) +
+                   (partitions == 1 ? " partition is" : " partitions are") +
+                   " being copied to new replicas";
+    }
     incident.severity = std::min(incident.severity, added.severity);
   }
   return incident;
@@ -268,9 +288,9 @@ std::vector<Incident> find_incidents(const ClusterView& view, const Problems& pr
 }
 
 bool is_part_of_incident(const Problem& problem) {
-  constexpr std::array<std::string_view, 6> kKinds{"offline",          "under-min-isr",
-                                                   "under-replicated", "broker-silent",
-                                                   "disk-failed",      "zookeeper-unreachable"};
+  constexpr std::array<std::string_view, 7> kKinds{
+      "reassigning",   "offline",     "under-min-isr",        "under-replicated",
+      "broker-silent", "disk-failed", "zookeeper-unreachable"};
   return std::ranges::find(kKinds, problem.kind) != kKinds.end();
 }
 

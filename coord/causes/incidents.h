@@ -13,6 +13,9 @@
 
 namespace quokka {
 
+// A report with this many problems may have been cut off.
+inline constexpr size_t kReportedProblemsMax = 1000;
+
 struct AffectedTopic {
   std::string topic;
   size_t affected = 0, partitions = 0;  // the affected partitions, and all partitions

@@ -146,11 +146,13 @@ TEST_F(IncidentsTest, AReassignmentIsOnlyANotice) {
   add("clicks", 1, {1}, {1, 2});
   add("views", 1, {1}, {1, 3});
   // The problem of clicks-1 was cut from the report.
-  problems_ = {{"under-replicated", Severity::notice, "clicks-0", {}, "", ""},
+  problems_ = {{"reassigning", Severity::notice, "clicks-0", {}, "", ""},
                {"under-replicated", Severity::warning, "views-0", {}, "", ""}};
   EXPECT_EQ(outline(),
             "warning: Broker 3 is out of sync; under-replicated: views 1/1\n"
-            "notice: Partitions are being reassigned; under-replicated: clicks 2/2\n");
+            "notice: Partitions are being reassigned; copying: clicks 2/2\n");
+  problems_.clear();
+  EXPECT_EQ(outline(), "") << "the reassignments began after the leaders had reported";
 }
 
 TEST_F(IncidentsTest, ZookeeperAndTheControllerComeFirst) {

@@ -62,6 +62,7 @@ Problem explain(const UnderReplicated& facts) {
     return each.is_registered && each.silence && *each.silence < kSilentInReassignmentAfter;
   };
   const bool is_being_copied = facts.is_reassigning && std::ranges::all_of(facts.missing, copies);
+  if (is_being_copied) problem.kind = "reassigning";
   problem.severity = is_being_copied ? Severity::notice : Severity::warning;
   if (static_cast<int64_t>(facts.in_sync) < facts.min_insync_replicas) {
     problem.kind = "under-min-isr";

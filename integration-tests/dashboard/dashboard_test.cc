@@ -50,6 +50,38 @@ class DashboardTest : public BrowserFixture<DashboardTest> {
   }
 };
 
+TEST_F(DashboardTest, TheBalancePageShowsSharesAndMoves) {
+  // One of the two brokers has to ask the controller.
+  for (const int broker : {1, 2}) {
+    open(broker);
+    browser().follow_link("Balance");
+    ASSERT_TRUE(shows("#balance-facts", "idle · mode: manual"));
+    EXPECT_TRUE(shows("#balance-brokers", "Broker 2"));
+  }
+  // The page's next request gets a report with work.
+  browser().resize(360, 800);
+  browser().run(std::string("const markup = `") + kMarkup + R"(`;
+    const realFetch = window.fetch;
+    window.fetch = async (url, options) => {
+      const response = await realFetch(url, options);
+      if (!url.pathname.endsWith('/balance')) return response;
+      const report = await response.json();
+      const move = {topic: 'orders', partition: 3, reason: 'decommission'};
+      report.notes = [markup];
+      report.brokers[0].is_decommissioned = true;
+      report.blocked = [{...move, message: markup}];
+      report.moves = [{...move, from: [1], to: [2], is_running: true, bytes: 8, copied_bytes: 2,
+                       stall: markup}];
+      return new Response(JSON.stringify(report));
+    };
+    document.dispatchEvent(new Event('visibilitychange'));)");
+  EXPECT_TRUE(shows("#balance-moves", "25 %"));
+  for (const char* place : {"#balance-notes", "#balance-blocked", "#balance-moves"})
+    EXPECT_TRUE(shows(place, kMarkup));
+  EXPECT_TRUE(shows("#balance-brokers", "Broker 1 decommissioned"));
+  expect_that_it_fits_a_phone();
+}
+
 TEST_F(DashboardTest, LinksLeadToEveryPageAndNamesStayText) {
   const std::string topic(249, 'x');
   fill(topic, {"a", "b", "c", "d", kMarkup});
