@@ -67,13 +67,15 @@ Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers)
        "Set it to false, unless lost records do not matter."},
       [](const TopicSafety& each) { return each.has_unclean_elections; });
   if (brokers < 2) return problems;
+  const size_t wanted = std::min(brokers, kInternalReplicas);
   add({"one-replica",
        Severity::warning,
        "",
        {},
        "Partitions have one replica only: nobody can use them while its broker is stopped, and the "
        "records are lost with its disk.",
-       "Add replicas with kafka-reassign-partitions.sh."},
+       "Add replicas with `quokka replication-factor --topic NAME --to " + std::to_string(wanted) +
+           "`. If the controller runs Apache Kafka, use kafka-reassign-partitions.sh."},
       [](const TopicSafety& each) { return each.replicas == 1; });
   add({"min-isr-too-high",
        Severity::warning,
@@ -94,14 +96,14 @@ Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers)
        "only the leader has.",
        "Set min.insync.replicas=2 if acknowledged records must outlive the loss of a disk."},
       [](const TopicSafety& each) { return each.replicas > 2 && each.min_insync_replicas <= 1; });
-  const size_t wanted = std::min(brokers, kInternalReplicas);
   add({"internal-replicas",
        Severity::warning,
        "",
        {},
        "Internal topics have fewer replicas than " + std::to_string(wanted) +
            ": groups or transactions stop when a broker does.",
-       "Add replicas with kafka-reassign-partitions.sh."},
+       "Add replicas with `quokka replication-factor --internal --to " + std::to_string(wanted) +
+           "`. If the controller runs Apache Kafka, use kafka-reassign-partitions.sh."},
       [wanted](const TopicSafety& each) {
         return (each.topic == kGroupMetadataTopic || each.topic == kTransactionStateTopic) &&
                each.replicas < wanted;

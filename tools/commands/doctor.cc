@@ -14,6 +14,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "tools/cli/client_tool.h"
+#include "tools/commands/doctor_balancer.h"
 #include "tools/commands/explanations.h"
 #include "tools/commands/metadata_view.h"
 #include "tools/commands/tools.h"
@@ -50,6 +51,8 @@ class Examination {
     look_at_settings();
     look_at_topics();
     if (const Status asked = ask_brokers(); !asked) return asked;
+    if (std::ranges::count(reachable_, view_->controller()) > 0)
+      for (Problem& each : find_balancer_problems(client_)) add(std::move(each));
     put_in_order(problems_);
     return {};
   }
