@@ -115,6 +115,26 @@ class PreflightTest : public testing::Test {
   Intent intent_;
 };
 
+TEST_F(PreflightTest, TheWayBackWarnsOfBalancerStateThatKafkaIgnores) {
+  go_back({3, 9}, KafkaRelease{3, 9});
+  const auto warnings = [&] {
+    std::string found;
+    for (const Problem& each : assess(facts_, intent_).problems)
+      if (each.severity == Severity::warning) found += each.kind + " " + each.subject + ", ";
+    return found;
+  };
+  BalanceReport& status = cluster().balancer.emplace();
+  status.brokers = {{.id = BrokerId(4), .is_live = false, .is_decommissioned = true}};
+  EXPECT_EQ(warnings(), "");
+  status.is_automatic = true;
+  status.progress.moves_left = 1;
+  status.brokers.push_back({.id = BrokerId(1), .is_decommissioned = true});
+  status.brokers.push_back({.id = BrokerId(2), .is_in_maintenance = true});
+  EXPECT_EQ(warnings(),
+            "balancer-automatic cluster, balancer-unfinished cluster, "
+            "broker-decommissioned broker 1, broker-in-maintenance broker 2, ");
+}
+
 TEST_F(PreflightTest, ReplacesTheControllerLast) {
   EXPECT_THAT(findings(), IsEmpty());
   EXPECT_EQ(assessed().verdict, Verdict::ready);

@@ -7,6 +7,7 @@
 #include "coord/causes/stop_safety.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/client/kafka_release.h"
+#include "tools/commands/preflight/balancer_rules.h"
 #include "tools/commands/preflight/config_rules.h"
 #include "tools/commands/preflight/findings.h"
 
@@ -189,6 +190,7 @@ void check_cluster(const ClusterFacts& cluster, const Intent& intent, const Rout
   check_health(cluster, intent, route, problems);
   if (route.way == Way::live) check_stops(cluster, route, problems);
   check_topics(cluster, intent, route, problems);
+  if (cluster.balancer) check_balancer_for_kafka(*cluster.balancer, problems);
   if (route.target) {
     check_groups_for_kafka(cluster, *route.target, problems);
     check_lowered_version(cluster, *route.target, problems);

@@ -12,6 +12,7 @@
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/list_partition_reassignments.h"
 #include "tools/cli/client_tool.h"
+#include "tools/commands/balance/balancer_client.h"
 #include "tools/commands/metadata_view.h"
 #include "tools/commands/preflight/findings.h"
 
@@ -69,6 +70,7 @@ class ClusterSurvey {
     }
     read_topic_configs();
     read_reassignments();
+    if (intent.is_back) read_balancer();
     find_hidden_topics();
   }
 
@@ -222,6 +224,17 @@ class ClusterSurvey {
     for (const auto& topic : answer->message.topics)
       for (const auto& partition : topic.partitions)
         cluster_.reassignments.push_back({std::string(topic.name), partition.partition_index});
+  }
+
+  void read_balancer() {
+    const auto controller =
+        std::ranges::find(cluster_.brokers, cluster_.view->controller(), &BrokerFacts::id);
+    if (controller == cluster_.brokers.end() || controller->kind != BrokerKind::quokka) return;
+    Result<BalanceReport> status = query_balancer(client_, BalanceQuery::status);
+    if (status)
+      cluster_.balancer = *std::move(status);
+    else if (status.code() != ErrorCode::UNSUPPORTED_VERSION)
+      add_gap("cluster", "The balancer", status.error(), kDescribeCluster);
   }
 
   // The metadata silently omit the topics that the user may not describe, but the log directories

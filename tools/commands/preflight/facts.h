@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "coord/balance/report.h"
 #include "coord/causes/problem.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/properties.h"
@@ -59,6 +60,7 @@ struct ClusterFacts {
   std::map<std::string, TopicFacts> topics;
   std::vector<ConsumerProtocolGroup> consumer_protocol_groups;
   std::vector<TopicPartition> reassignments;
+  std::optional<BalanceReport> balancer;  // only for the way back, if the controller has one
 };
 
 // One entry of log.dirs.
