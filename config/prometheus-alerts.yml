@@ -85,6 +85,27 @@ groups:
           summary: >-
             Under-replicated partitions with their leader on {{ $labels.instance }}: {{ $value }}.
             A follower is down or lagging
+      # Only Quokka has the balancer's metrics. They are 0 on all brokers but the controller.
+      - alert: KafkaBalancerMoveStalled
+        expr: max by (job) (kafka_controller_balancer_movesstalled) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Moves of the balancer that make no progress: {{ $value }}. `quokka balance --status`
+            shows the causes
+      - alert: KafkaBalancerBlocked
+        expr: >-
+          max by (job) (
+            kafka_controller_balancer_partitionsblocked
+            + kafka_controller_balancer_automaticrepairstopped
+          ) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The balancer cannot move partitions that must move, or has stopped automatic repair.
+            `quokka balance --status` shows the causes
       - alert: KafkaUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m

@@ -113,6 +113,14 @@ class AlertsTest : public PrometheusTest {
     producer.send("orders", 0, "value");
     producer.flush_all_delivered();
   }
+  // Executes a command of the balancer. The exit status of a blocked command does not matter here.
+  static void run_tool(std::vector<std::string> command) {
+    command.insert(command.begin(), program_directory() + "/quokka-tools");
+    command.insert(command.end(), {"--execute", "--bootstrap-server", cluster->bootstrap()});
+    Child tool;
+    tool.start(command, cluster->directory() + "/tool.log");
+    tool.wait(kAlertTimeoutMs);
+  }
   static void restart(int broker) {
     cluster->stop_broker(broker);
     cluster->start_all_brokers();
@@ -314,6 +322,35 @@ TEST_F(AlertsTest, KafkaOfflinePartitionsWhenTheOnlyReplicaStops) {
     return prometheus->count(panels.find("Offline partitions")->second) == 0;
   })) << "Grafana must show that the number is unknown";
   cluster->zookeeper(1).resume();
+}
+
+TEST_F(AlertsTest, KafkaBalancerBlockedWhenADecommissionLacksBrokers) {
+  run_tool({"decommission", "--broker", "3"});
+  expect_alert("KafkaBalancerBlocked", "cannot move partitions that must move");
+  run_tool({"decommission", "--broker", "3", "--undo"});
+}
+
+TEST_F(AlertsTest, KafkaBalancerMoveStalledWhenItsTargetStops) {
+  create_topic(3, 1);
+  // One partition takes hours at this throttle. Its leader is not the broker that stops.
+  const int target = not_the_controller();
+  const int partition = leader_of(0) == target ? 1 : 0;
+  KafkaProducer producer(cluster->bootstrap());
+  for (int i = 0; i < 20; ++i) producer.send("outage", partition, std::string(500'000, 'x'));
+  producer.flush_all_delivered();
+  run_tool({"replication-factor", "--topic", "outage", "--to", "3", "--throttle", "1024"});
+  ASSERT_TRUE(prometheus_shows([] {
+    return prometheus->count("kafka_server_replicamanager_reassigningpartitions > 0") > 0 &&
+           prometheus->count("kafka_controller_balancer_movesrunning == 1") == 1 &&
+           prometheus->count("kafka_server_replicamanager_underreplicatedpartitions > 0") == 0 &&
+           prometheus->alerts().empty();
+  })) << "An ordinary move must fire nothing. "
+      << prometheus->state();
+  cluster->stop_broker(target);
+  expect_alert("KafkaBalancerMoveStalled", R"(no progress: 1\.)",
+               {"KafkaBrokerDown", "KafkaUnderReplicatedPartitions"});
+  cluster->start_all_brokers();
+  run_tool({"balance", "--cancel"});
 }
 
 TEST_F(AlertsTest, KafkaNoControllerWhenAllBrokersHang) {
