@@ -376,7 +376,9 @@ Status Broker::Parts::start_admin() {
   make_detail_pages();
   std::map<std::string, AdminEndpoint::PrivatePage> private_pages;
   detail_pages->add_to(pages, private_pages);
-  pages["/api/balance"] = [this](const std::string& query) { return balance_page(node.context().services().get<Balancer>(), *page_threads, query); };
+  pages["/api/balance"] = [this](const std::string& query) {
+    return balance_page(node.context().services().get<Balancer>(), *page_threads, query);
+  };
   AdminSettings settings;
   settings.host = config.quokka_admin_host;
   settings.port = static_cast<uint16_t>(config.quokka_admin_port);

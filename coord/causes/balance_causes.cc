@@ -72,8 +72,7 @@ Problems explain(const BalancerFacts& facts) {
   Problems problems;
   balance_causes::add_obstructions(
       facts.stalled, "move-stalled", "The move of the partition makes no progress.",
-      "`quokka balance --status` shows all moves, and `quokka balance --cancel` stops them.",
-      problems);
+      "`quokka balance --status` shows all moves, and `--cancel --execute` stops them.", problems);
   balance_causes::add_obstructions(
       facts.blocked, "move-blocked", "The partition must move, but cannot.",
       "`quokka balance --status` lists all such partitions.", problems);

@@ -108,16 +108,6 @@ Result<znodes::ReplicaLists> place_replicas(const std::vector<BrokerRack>& broke
   return lists;
 }
 
-PlacementStart start_of_added_partitions(const std::vector<BrokerRack>& brokers, const std::vector<BrokerId>& replicas_of_partition_0) {
-  PlacementStart start;
-  for (size_t i = 0; i < brokers.size() && !replicas_of_partition_0.empty(); ++i) {
-    if (brokers[i].id < replicas_of_partition_0[0]) continue;
-    start.index = start.shift = static_cast<uint32_t>(i);
-    break;
-  }
-  return start;
-}
-
 Status validate_new_assignment(const znodes::ReplicaLists& assignment) {
   if (assignment.empty()) return invalid_assignment("The assignment has no partitions.");
   int32_t expected = 0;

@@ -21,8 +21,7 @@ struct BrokerRack {
   std::optional<std::string> rack;
 };
 
-// Where placement begins: for a new topic both are random below the number of brokers; for further partitions of a topic see
-// start_of_added_partitions.
+// Where placement begins: for a new topic both are random below the number of brokers.
 struct PlacementStart {
   uint32_t index = 0;
   uint32_t shift = 0;
@@ -32,9 +31,6 @@ struct PlacementStart {
 // UNKNOWN_SERVER_ERROR if only some brokers have a rack.
 Result<znodes::ReplicaLists> place_replicas(const std::vector<BrokerRack>& brokers, int32_t partitions, int32_t replication_factor,
                                             PlacementStart start, PartitionIndex first_partition = PartitionIndex(0));
-
-// Goes on where partition 0 began.
-PlacementStart start_of_added_partitions(const std::vector<BrokerRack>& brokers, const std::vector<BrokerId>& replicas_of_partition_0);
 
 // Brokers so ordered that racks take turns, racks by name, brokers of a rack by id. All must have a rack.
 std::vector<BrokerId> alternate_racks(const std::vector<BrokerRack>& brokers);

@@ -85,17 +85,6 @@ TEST(Placement, LeadersAndReplicasAreEven) {
   }
 }
 
-TEST(Placement, AddedPartitionsGoOn) {
-  auto brokers = brokers_without_racks(5);
-  auto all = place_replicas(brokers, 10, 3, {2, 2}).value();
-  PlacementStart start = start_of_added_partitions(brokers, all.at(PartitionIndex(0)));
-  EXPECT_EQ(start.index, 2u);
-  auto added = place_replicas(brokers, 2, 3, start, PartitionIndex(3)).value();
-  EXPECT_EQ(replicas(added, 3), replicas(all, 3));
-  EXPECT_EQ(replicas(added, 4), replicas(all, 4));
-  EXPECT_EQ(start_of_added_partitions(brokers, {BrokerId(99)}).index, 0u) << "its broker is gone";
-}
-
 TEST(Placement, Refusals) {
   EXPECT_EQ(place_replicas(brokers_without_racks(3), 0, 1, {}).code(), ErrorCode::INVALID_PARTITIONS);
   EXPECT_EQ(place_replicas(brokers_without_racks(3), 1, 0, {}).code(), ErrorCode::INVALID_REPLICATION_FACTOR);
