@@ -5,7 +5,7 @@
 // Not in Kafka: tagged fields 30 and 31 ask for the problems of the cluster and list them. Brokers of Kafka ignore them, and clients get them only if
 // they ask. Tagged fields 26 to 29 request and return the dashboard's metric samples. They travel
 // in this API because a broker that does not know them responds without checking an ACL.
-// Tagged field 32 requests and returns the balancer's report, which only the controller has.
+// Tagged field 25 requests and returns the balancer's report, which only the controller has.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -31,13 +31,13 @@ struct DescribeClusterRequest {
 inline void fields(Codec& c, DescribeClusterRequest& m) {
   c.field(m.include_cluster_authorized_operations, "include_cluster_authorized_operations");
   c.field(m.endpoint_type, "endpoint_type", since(1));
+  c.tag(m.balance_query, 25, "balance_query", always().or_dropped());
   c.tag(m.history_after_ms, 26, "history_after_ms", always().or_dropped());
   c.tag(m.include_busiest_topics, 27, "include_busiest_topics", always().or_dropped());
   c.tag(m.include_history_copies, 28, "include_history_copies", always().or_dropped());
   c.tag(m.history_copies_except, 29, "history_copies_except", always().or_dropped());
   c.tag(m.explain_alone, 30, "explain_alone", always().or_dropped());
   c.tag(m.question, 31, "question", always().or_dropped(), always());
-  c.tag(m.balance_query, 32, "balance_query", always().or_dropped());
 }
 
 struct DescribeClusterResponse {
@@ -119,13 +119,13 @@ inline void fields(Codec& c, DescribeClusterResponse& m) {
   c.field(m.controller_id, "controller_id");
   c.field(m.brokers, "brokers");
   c.field(m.cluster_authorized_operations, "cluster_authorized_operations");
+  c.tag(m.balance_report, 25, "balance_report", always().or_dropped());
   c.tag(m.history_wall_ms, 26, "history_wall_ms", always().or_dropped());
   c.tag(m.is_history_restored, 27, "is_history_restored", always().or_dropped());
   c.tag(m.histories, 28, "histories", always().or_dropped());
   c.tag(m.busiest_topics, 29, "busiest_topics", always().or_dropped());
   c.tag(m.wall_ms, 30, "wall_ms", always().or_dropped());
   c.tag(m.problems, 31, "problems", always().or_dropped());
-  c.tag(m.balance_report, 32, "balance_report", always().or_dropped());
 }
 
 }  // namespace quokka
