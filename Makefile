@@ -84,7 +84,7 @@ LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOA
 COLD_OPTIMIZATION := -O1 -g0 -fno-inline-functions-called-once
 HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
   replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
-  tools/client
+  tools/client coord/balance/planner
 HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc fetch_memory.cc produce.cc)
 
 # Up to BATCH sources of one folder are compiled as one translation unit, because most of the time
