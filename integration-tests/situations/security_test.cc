@@ -8,6 +8,7 @@
 #include "broker/security/testing/token_issuer_for_test.h"
 #include "integration-tests/clients/secure_clients.h"
 #include "integration-tests/cluster/local_cluster.h"
+#include "tools/commands/balance/balancer_client.h"
 
 namespace quokka {
 namespace {
@@ -30,6 +31,19 @@ ClusterOptions secured(const Certificates& certificates) {
                       {"super.users", "User:broker;User:admin"}};
   };
   return options;
+}
+
+// `user` is alice, who has no ACL on the cluster yet.
+void expect_balancer_to_need_acls(BlockingClient& admin, BlockingClient& user) {
+  const BalanceCommand pause{.action = BalanceAction::pause, .execute = true};
+  EXPECT_EQ(query_balancer(user, BalanceQuery::status).code(),
+            ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  allow(admin, "User:alice", ResourceType::cluster, "kafka-cluster", Operation::describe);
+  EXPECT_TRUE(eventually(20'000, [&] { return query_balancer(user, BalanceQuery::status).ok(); }));
+  EXPECT_EQ(command_balancer(user, pause).code(), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  EXPECT_EQ(query_balancer(admin, BalanceQuery::status)->state, BalanceState::idle);
+  allow(admin, "User:alice", ResourceType::cluster, "kafka-cluster", Operation::alter);
+  EXPECT_TRUE(eventually(20'000, [&] { return command_balancer(user, pause).ok(); }));
 }
 
 TEST(Security, OnlyWhoLogsInAndMayWritesAndReads) {
@@ -65,6 +79,9 @@ TEST(Security, OnlyWhoLogsInAndMayWritesAndReads) {
   }));
   EXPECT_EQ(metadata_error(cluster.bootstrap(), certificates, login, "others"),
             ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+  BlockingClient user(secure_settings(cluster.bootstrap(), certificates, login),
+                      [](const std::string&) {});
+  expect_balancer_to_need_acls(admin, user);
 }
 
 bool all_in_sync(const LocalCluster& cluster, const std::string& topic, size_t replicas) {
