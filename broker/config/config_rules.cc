@@ -5,6 +5,7 @@
 
 #include "broker/config/broker_keys.h"
 #include "broker/config/protocol_version.h"
+#include "protocol/base/java_pattern.h"
 
 namespace quokka {
 namespace {
@@ -50,6 +51,12 @@ void check_internal_topics(const BrokerConfig& config, Errors& errors) {
   if (config.offsets_topic_compression_codec >= 0 && config.offsets_topic_compression_codec <= 4) return;
   errors.push_back("offsets.topic.compression.codec=" + std::to_string(config.offsets_topic_compression_codec) +
                    " is no codec: 0 is none, 1 gzip, 2 snappy, 3 lz4, 4 zstd");
+}
+
+void check_balancer(const BrokerConfig& config, Errors& errors) {
+  for (const std::string& topic : config.quokka_balance_exclude_topics)
+    if (const Result<JavaPattern> pattern = JavaPattern::compile(topic); !pattern)
+      errors.push_back("quokka.balance.exclude.topics has an entry that is no regular expression, " + topic + ": " + pattern.error().message);
 }
 
 void check_replication(const BrokerConfig& config, Errors& errors) {
@@ -135,6 +142,7 @@ std::vector<std::string> check_together(const BrokerConfig& config, const Proper
   check_consumer_groups(config, errors);
   check_logs(config, effective, errors);
   check_replication(config, errors);
+  check_balancer(config, errors);
   check_internal_topics(config, errors);
   check_network(config, effective, errors);
   return errors;

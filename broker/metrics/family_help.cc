@@ -15,6 +15,7 @@ constexpr FamilyHelp kHelp[] = {
     {"kafka_cluster_Partition",
      "The replicas and the ISR of each partition, which are 0 on all brokers but the leader, and the records in its open transactions"},
     {"kafka_consumergroup", "Members of a group that this broker coordinates, and how far it is behind: in records, and in seconds"},
+    {"kafka_controller_Balancer", "The moves of the balancer, and the intentions that it has stored; 0 on all brokers but the controller"},
     {"kafka_controller_ControllerEventManager", "Events that wait for the controller"},
     {"kafka_controller_ControllerStats",
      "What this broker did as the controller: changes of the set of live brokers in ms, unclean leader elections"},

@@ -1,6 +1,7 @@
 // The order in which the subsystems of a broker are created, started and stopped.
 #include "broker/node/node.h"
 
+#include "broker/balance/balance_subsystem.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/diagnosis_subsystem.h"
 #include "broker/node/config_subsystem.h"
@@ -55,6 +56,7 @@ Node::~Node() = default;
 void Node::add_serving_subsystems() {
   subsystems_->add<ReplicationSubsystem>();
   controller_ = &subsystems_->add<ControllerSubsystem>();
+  subsystems_->add<BalanceSubsystem>();
   subsystems_->add<CoordinatorSubsystem>();
   subsystems_->add<RequestSubsystem>();
   insight_ = &subsystems_->add<DiagnosisSubsystem>(storage_.cleaner()).insight();

@@ -21,6 +21,8 @@ enum class MoveReason : uint8_t {
   leader,  // only the order of the replicas or the leader changes
 };
 std::string_view name(MoveReason reason);  // "replication-factor"
+// The balancer's work is not finished until such moves are.
+constexpr bool is_mandatory(MoveReason reason) { return reason <= MoveReason::replication_factor; }
 
 struct ReplicaDirectory {
   BrokerId broker;

@@ -45,7 +45,7 @@ constexpr ConfigKey kQuokkaRows[] = {
      at_once(FIELD(BrokerConfig, quokka_balance_disk_max_percent)),
      "Disk usage above which the balancer moves replicas out of a log directory."},
     {"quokka.balance.exclude.topics", list, "", cluster_wide, any_value,
-     at_once(FIELD(BrokerConfig, quokka_balance_exclude_topics)),
+     at_once(COMPUTED(BrokerConfig, quokka_balance_exclude_topics)),
      "Names or regular expressions of topics that the balancer moves only for a decommission or a "
      "change of their replication factor."},
     {"quokka.balance.mode", text, "manual", cluster_wide, one_of(kBalanceModes),

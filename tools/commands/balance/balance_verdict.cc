@@ -20,10 +20,6 @@ std::string with_notes(std::string sentence, const BalanceReport& report) {
   return sentence;
 }
 
-bool is_mandatory(MoveReason reason) {
-  return reason == MoveReason::repair || reason == MoveReason::decommission ||
-         reason == MoveReason::replication_factor;
-}
 bool is_leadership(MoveReason reason) { return reason == MoveReason::leader; }
 bool is_any(MoveReason) { return true; }
 
@@ -100,7 +96,7 @@ Status check_accepted(const BalanceReport& response) {
 
 Status check_not_blocked(const BalanceCommand& command, const BalanceReport& response) {
   const std::string blocked =
-      balance_verdict::blocked_text(response, balance_verdict::is_mandatory);
+      balance_verdict::blocked_text(response, is_mandatory);
   if (blocked.empty() || balance_verdict::stops_work(command)) return {};
   return balance_verdict::failure("The command is in effect, but the work cannot finish yet. " +
                                   blocked);

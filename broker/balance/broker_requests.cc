@@ -1,0 +1,148 @@
+#include "broker/balance/broker_requests.h"
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "broker/request/gathering.h"
+#include "protocol/base/log.h"
+#include "protocol/client/typed_call.h"
+#include "protocol/messages/alter_replica_log_dirs.h"
+#include "protocol/messages/api_versions.h"
+#include "protocol/messages/describe_log_dirs.h"
+
+namespace quokka {
+namespace broker_requests {
+namespace {
+
+using IndexesByTopic = std::map<std::string_view, std::vector<PartitionIndex>>;
+
+int16_t version_of_describe_log_dirs(const ApiVersionsResponse& response) {
+  for (const ApiVersionsResponse::ApiVersion& api : response.api_keys)
+    if (api.api_key == static_cast<int16_t>(ApiKey::DESCRIBE_LOG_DIRS))
+      return std::clamp<int16_t>(api.max_version, 0, DescribeLogDirsRequest::kVersionMax);
+  return 0;
+}
+
+BrokerSurvey survey_of(const DescribeLogDirsResponse& response) {
+  BrokerSurvey survey{response.has_rates};
+  for (const auto& result : response.results) {
+    if (survey.dirs.size() == INT16_MAX) break;
+    const auto dir = static_cast<int16_t>(survey.dirs.size());
+    survey.dirs.push_back({std::string(result.log_dir), result.total_bytes, result.usable_bytes,
+                           result.error_code != ErrorCode::NONE});
+    for (const auto& topic : result.topics)
+      for (const auto& replica : topic.partitions)
+        survey.replicas.push_back({{std::string(topic.name), replica.partition_index},
+                                   dir,
+                                   replica.is_future_key,
+                                   std::max<int64_t>(replica.partition_size, 0),
+                                   replica.bytes_in,
+                                   replica.bytes_out});
+  }
+  return survey;
+}
+
+void send_describe_log_dirs(ClientConnection& connection, int16_t version,
+                            const std::set<TopicPartition>& partitions,
+                            Function<void(std::optional<BrokerSurvey>)> done) {
+  IndexesByTopic indexes;
+  for (const TopicPartition& tp : partitions) indexes[tp.topic].push_back(tp.partition);
+  std::vector<DescribeLogDirsRequest::DescribableLogDirTopic> topics;
+  for (const auto& [topic, of_topic] : indexes) topics.push_back({topic, of_topic});
+  DescribeLogDirsRequest request;
+  request.include_rates = true;
+  request.topics = std::nullopt;
+  if (!topics.empty()) request.topics = topics;
+  send<DescribeLogDirsResponse>(
+      connection, request, version,
+      [done = std::move(done)](Result<Answer<DescribeLogDirsResponse>> answer) mutable {
+        done(answer ? std::optional(survey_of(answer->message)) : std::nullopt);
+      });
+}
+
+void log_failed_placements(BrokerId broker,
+                           const Result<Answer<AlterReplicaLogDirsResponse>>& answer) {
+  if (!answer)
+    return log_warn("AlterReplicaLogDirs failed on broker {}: {}", broker, answer.error().message);
+  for (const auto& topic : answer->message.results)
+    for (const auto& partition : topic.partitions)
+      // This is the response for a replica that the broker is going to create.
+      if (partition.error_code != ErrorCode::NONE &&
+          partition.error_code != ErrorCode::REPLICA_NOT_AVAILABLE)
+        log_warn_every(Duration::seconds(1), "Broker {} rejected the log directory for {}-{}: {}",
+                       broker, topic.topic_name, partition.partition_index,
+                       name(partition.error_code));
+}
+
+}  // namespace
+}  // namespace broker_requests
+
+// Only version 4 reports free space, and an older Kafka closes the connection if it gets that one.
+void BrokerRequests::describe_log_dirs(BrokerId broker, std::set<TopicPartition> partitions,
+                                       Function<void(std::optional<BrokerSurvey>)> done) {
+  ClientConnection* connection = links_.to(broker);
+  if (connection == nullptr) return done(std::nullopt);
+  send<ApiVersionsResponse>(
+      *connection, ApiVersionsRequest(), 0,
+      [this, broker, partitions = std::move(partitions),
+       done = std::move(done)](Result<Answer<ApiVersionsResponse>> answer) mutable {
+        ClientConnection* again = answer ? links_.to(broker) : nullptr;
+        if (again == nullptr) return done(std::nullopt);
+        broker_requests::send_describe_log_dirs(
+            *again, broker_requests::version_of_describe_log_dirs(answer->message), partitions,
+            std::move(done));
+      });
+}
+
+void BrokerRequests::survey(const Targets& targets, Duration timeout, Function<void(Survey)> done) {
+  const auto survey = std::make_shared<Survey>();
+  const auto gathering = Gathering::begin(
+      loop_, [survey, done = std::move(done)]() mutable { done(std::move(*survey)); });
+  gathering->end_within(timeout);
+  for (const auto& [id, partitions] : targets) {
+    survey->silent.insert(id);
+    describe_log_dirs(id, partitions,
+                      gathering->expect<std::optional<BrokerSurvey>>(
+                          [survey, broker = id](std::optional<BrokerSurvey> found) {
+                            if (!found) return;
+                            survey->silent.erase(broker);
+                            survey->brokers[broker] = *std::move(found);
+                          }));
+  }
+  gathering->all_are_asked();
+}
+
+void BrokerRequests::place(const std::vector<MoveActions::Placement>& placements, Task done) {
+  using Directory = AlterReplicaLogDirsRequest::AlterReplicaLogDir;
+  std::map<BrokerId, std::map<std::string_view, broker_requests::IndexesByTopic>> wanted;
+  for (const auto& [tp, directory] : placements)
+    wanted[directory.broker][directory.path][tp.topic].push_back(tp.partition);
+  const auto gathering = Gathering::begin(loop_, std::move(done));
+  for (const auto& [id, paths] : wanted) {
+    ClientConnection* connection = links_.to(id);
+    if (connection == nullptr) continue;
+    std::deque<std::vector<Directory::AlterReplicaLogDirTopic>> topics;
+    std::vector<Directory> directories;
+    for (const auto& [path, indexes] : paths) {
+      topics.emplace_back();
+      for (const auto& [topic, of_topic] : indexes) topics.back().push_back({topic, of_topic});
+      directories.push_back({path, topics.back()});
+    }
+    AlterReplicaLogDirsRequest request;
+    request.dirs = directories;
+    request.is_from_balancer = true;
+    send<AlterReplicaLogDirsResponse>(
+        *connection, request, 2,
+        [broker = id, answered = gathering->expect()](
+            const Result<Answer<AlterReplicaLogDirsResponse>>& answer) mutable {
+          broker_requests::log_failed_placements(broker, answer);
+          answered();
+        });
+  }
+  gathering->all_are_asked();
+}
+
+}  // namespace quokka

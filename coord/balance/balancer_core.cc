@@ -1,0 +1,291 @@
+#include "coord/balance/balancer_core.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "coord/balance/intention_changes.h"
+#include "coord/controller/reassignment.h"
+
+namespace quokka {
+namespace balancer_core {
+namespace {
+
+// Returns those of `brokers` that are not live, or have a replica that is catching up.
+std::set<BrokerId> unready(const std::set<BrokerId>& brokers, const Picture& picture) {
+  std::set<BrokerId> found;
+  for (BrokerId id : brokers)
+    if (!picture.is_eligible(id)) found.insert(id);
+  for (const auto& [name, topic] : picture.topics()) {
+    if (picture.is_deleting(name)) continue;
+    for (const auto& [index, partition] : topic.partitions) {
+      const Assignment& assignment = partition.assignment;
+      if (!partition.state || partition.state->isr.size() == assignment.replicas.size()) continue;
+      for (BrokerId id : difference(origin_of(assignment), partition.state->isr))
+        if (brokers.contains(id) && picture.is_present(id, {name, index})) found.insert(id);
+    }
+  }
+  return found;
+}
+
+}  // namespace
+}  // namespace balancer_core
+
+BalancerCore::BalancerCore(BalancerSettings settings, BalanceIntentions intentions,
+                           const std::vector<StoredMove>& moves, MonoTime now)
+    : settings_(std::move(settings)), intentions_(std::move(intentions)), executor_(moves, now) {}
+
+void BalancerCore::set_settings(BalancerSettings settings) {
+  if (settings == settings_) return;
+  settings_ = std::move(settings);
+  outdate_plan();
+}
+
+MoveQueue::Limits BalancerCore::limits() const {
+  const int64_t requested = intentions_.requested_throttle;
+  return {settings_.moves_per_broker, requested > 0 ? requested : settings_.throttle};
+}
+
+void BalancerCore::outdate_plan() {
+  is_outdated_ = true;
+  retry_after_ = kFirstRetry;
+}
+
+// ---- Following the cluster
+
+BalancerCore::Effects BalancerCore::advance(const Picture& picture, MonoTime now) {
+  Effects effects;
+  if (brokers_.update(picture, now)) outdate_plan();
+  brokers_.expect(intentions_.evening_out, now);
+  if (executor_.follow(picture, brokers_, settings_, now, effects.actions)) is_outdated_ = true;
+  if (!is_outdated_ && !intentions_.is_paused &&
+      executor_.start_moves(picture, limits(), now, effects.actions))
+    is_outdated_ = true;
+  // The next plan must see the results of these actions.
+  if (effects.actions.empty()) {
+    end_finished_work();
+    if (is_check_due(picture, now)) effects.job = check(picture, false, now);
+  }
+  // The rate stays between two plans, so that the brokers read the znode only twice.
+  if (!executor_.running().empty())
+    intentions_.throttle = limits().throttle;
+  else if (!effects.job && !is_outdated_ && (executor_.is_idle() || intentions_.is_paused))
+    intentions_.throttle = 0;
+  if (!effects.job && effects.actions.empty() && state(now) == BalanceState::idle)
+    intentions_.requested_throttle = 0;
+  return effects;
+}
+
+void BalancerCore::end_finished_work() {
+  if (is_outdated_ || !executor_.is_idle()) return;
+  if (last_plan_.evens_out) {
+    intentions_.evening_out.clear();
+    intentions_.is_filling = false;
+    last_plan_.evens_out = false;
+  }
+  // A last plan confirms that nothing is left.
+  if (std::exchange(was_busy_, false)) outdate_plan();
+}
+
+bool BalancerCore::is_check_due(const Picture& picture, MonoTime now) {
+  if (is_outdated_) return true;
+  const Duration interval = settings_.check_interval, elapsed = now - checked_at_;
+  if (settings_.is_automatic && !is_repair_stopped_) {
+    const bool is_stable = brokers_.stable_for(now) >= interval;
+    if (is_stable && !was_stable_) return true;
+    for (BrokerId id : brokers_.failed_for(settings_.failure_timeout, now))
+      if (!failed_.contains(id)) return true;
+  }
+  if (!awaited_.empty() || blocked_count_ > 0)
+    if (executor_.queue().empty() && elapsed >= std::min(retry_after_, interval)) return true;
+  // Waiting for brokers needs no survey, so it is checked often.
+  if (!awaited_.empty() && last_plan_.silent.empty() && elapsed >= kFirstRetry &&
+      balancer_core::unready(awaited_, picture).empty())
+    return true;
+  // A balancing plan is carried out as it was printed, unless that takes long.
+  const bool is_executing = !executor_.queue().empty() || last_plan_.evens_out;
+  return elapsed.us / (is_executing ? kChecksPerLongPlan : 1) >= interval.us;
+}
+
+// ---- Planning
+
+void BalancerCore::apply(const AutomaticVerdict& verdict, const Picture& picture) {
+  is_repair_stopped_ = verdict.is_stopped;
+  if (intentions_.is_filling && !settings_.is_automatic) {
+    intentions_.evening_out.clear();
+    intentions_.is_filling = false;
+  }
+  for (BrokerId id : verdict.failed) {
+    if (picture.broker(id) != nullptr || intentions_.decommissioned.contains(id)) continue;
+    intentions_.settled.erase(id);
+    intentions_.lost.insert(id);
+  }
+  for (BrokerId id : verdict.newly_settled) {
+    intentions_.settled.insert(id);
+    intentions_.lost.erase(id);
+  }
+  if (verdict.to_fill.empty()) return;
+  intentions_.is_filling = intentions_.is_filling || intentions_.evening_out.empty();
+  intentions_.evening_out = usable_brokers(picture, intentions_);
+}
+
+// A plan that is made while a broker restarts would leave that broker out, and end the work.
+bool BalancerCore::may_even_out(const Picture& picture, MonoTime now) {
+  std::set<BrokerId> expected = intentions_.evening_out;
+  std::erase_if(expected, [&](BrokerId id) {
+    return intentions_.decommissioned.contains(id) ||
+           (settings_.is_automatic && picture.broker(id) == nullptr && failed_.contains(id));
+  });
+  awaited_ = balancer_core::unready(expected, picture);
+  if (awaited_.empty()) return true;
+  if (!awaited_since_) awaited_since_ = now;
+  if (now - *awaited_since_ < kBalancerWaitMax) return false;
+  awaited_.clear();
+  return true;
+}
+
+bool BalancerCore::has_decommission_left(const std::map<BrokerId, size_t>& replicas) const {
+  return std::ranges::any_of(intentions_.decommissioned, [&](BrokerId id) {
+    const auto found = replicas.find(id);
+    return found != replicas.end() && found->second > 0;
+  });
+}
+
+std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_command,
+                                               MonoTime now) {
+  checked_at_ = now;
+  is_outdated_ = false;
+  was_stable_ = brokers_.stable_for(now) >= settings_.check_interval;
+  failed_ = brokers_.failed_for(settings_.failure_timeout, now);
+  const bool is_needed = settings_.is_automatic || !intentions_.decommissioned.empty();
+  const auto replicas = is_needed ? count_replicas(picture) : std::map<BrokerId, size_t>();
+  const AutomaticVerdict verdict = judge_brokers(replicas, brokers_, intentions_, settings_, now);
+  apply(verdict, picture);
+
+  const bool is_automatic = settings_.is_automatic && !verdict.is_stopped;
+  const bool is_wanted =
+      !intentions_.evening_out.empty() && !(intentions_.is_filling && verdict.is_stopped);
+  awaited_.clear();
+  const bool evens_out = is_wanted && (is_command || may_even_out(picture, now));
+  if (!is_wanted || is_command) awaited_since_.reset();
+  if (!is_command && !is_automatic && !evens_out && intentions_.replication_factors.empty() &&
+      !has_decommission_left(replicas)) {
+    PlanningOutcome nothing;
+    nothing.measured = std::move(last_plan_.measured);
+    on_planned(std::move(nothing), now);
+    return std::nullopt;
+  }
+  PlanningJob job = measuring_job(picture);
+  const bool is_requested = evens_out && !intentions_.is_filling;
+  job.goals = {is_automatic || evens_out, is_automatic || evens_out, evens_out,
+               settings_.disk_max_percent};
+  for (BrokerLoad& broker : job.load.brokers)
+    broker.has_lost_replicas = verdict.failed.contains(broker.id) ||
+                               (is_requested && picture.broker(broker.id) != nullptr);
+  const bool has_waited = awaited_since_ && now - *awaited_since_ >= kBalancerWaitMax;
+  if (evens_out && !is_command && !has_waited) job.awaited = intentions_.evening_out;
+  job.excluded_topics = settings_.excluded_topics;
+  job.replication_factors = intentions_.replication_factors;
+  return job;
+}
+
+PlanningJob BalancerCore::measuring_job(const Picture& picture) const {
+  PlanningJob job;
+  job.load = load_of(picture);
+  executor_.annotate(job.load);
+  for (BrokerLoad& broker : job.load.brokers)
+    broker.is_decommissioned = intentions_.decommissioned.contains(broker.id);
+  return job;
+}
+
+void BalancerCore::on_measured(const PlanningOutcome& outcome) {
+  last_plan_.measured = outcome.measured;
+}
+
+void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {
+  std::vector<ReplicationFactorChange> unfinished;
+  for (size_t i = 0; i < outcome.changes.size(); ++i)
+    if (!outcome.changes[i].is_finished)
+      unfinished.push_back(intentions_.replication_factors.at(i));
+  intentions_.replication_factors = std::move(unfinished);
+  if (outcome.evens_out) {
+    awaited_since_.reset();
+  } else {
+    for (BrokerId id : outcome.silent)
+      if (intentions_.evening_out.contains(id)) awaited_.insert(id);
+    if (!awaited_.empty() && !awaited_since_) awaited_since_ = now;
+  }
+  BalancePlan plan = std::exchange(outcome.plan, {});
+  // The controller would reject these elections.
+  std::erase_if(plan.moves, [&](const PlannedMove& move) {
+    return move.from == move.to && intentions_.maintenance.contains(move.to.front());
+  });
+  outcome.plan.blocked = std::exchange(plan.blocked, {});
+  blocked_count_ = 0;
+  may_unblock_itself_ = false;
+  for (const BlockedMove& blocked : outcome.plan.blocked) {
+    if (!is_mandatory(blocked.reason)) continue;
+    ++blocked_count_;
+    may_unblock_itself_ = may_unblock_itself_ || blocked.obstacle == Obstacle::manual_move ||
+                          blocked.obstacle == Obstacle::cancelled;
+  }
+  const bool was_idle = executor_.is_idle() && !has_unfinished_work_;
+  executor_.adopt(std::move(plan), outcome.kafka_brokers);
+  if (was_idle && !executor_.is_idle()) executor_.reset_totals();
+  was_busy_ = !executor_.is_idle();
+  has_unfinished_work_ = was_busy_ || blocked_count_ > 0 || !awaited_.empty();
+  retry_after_ = std::min(retry_after_ + retry_after_, Duration::seconds(3600));
+  last_plan_ = std::move(outcome);
+  checked_at_ = now;
+}
+
+// ---- Commands
+
+Result<BalancerCore::Effects> BalancerCore::on_command(const BalanceCommand& command,
+                                                       const Picture& picture, MonoTime now) {
+  Result<BalanceIntentions> changed = after_command(intentions_, command, picture);
+  if (!changed) return changed.error();
+  intentions_ = *std::move(changed);
+  Effects effects;
+  if (brokers_.update(picture, now)) outdate_plan();
+  switch (command.action) {
+    case BalanceAction::pause:
+    case BalanceAction::maintenance:
+      break;
+    case BalanceAction::cancel:
+      executor_.cancel_all(picture, effects.actions);
+      // Otherwise the next plan would start the same moves again.
+      intentions_.is_paused =
+          settings_.is_automatic || has_decommission_left(count_replicas(picture));
+      outdate_plan();
+      break;
+    default:
+      outdate_plan();
+      executor_.forget_holds();
+      effects.job = check(picture, true, now);
+  }
+  return effects;
+}
+
+// ---- For reports
+
+BalanceState BalancerCore::state(MonoTime now) const {
+  if (intentions_.is_paused) return BalanceState::paused;
+  if (!executor_.is_idle() || was_busy_ || last_plan_.evens_out) return BalanceState::working;
+  const bool has_intentions = !intentions_.evening_out.empty() ||
+                              !intentions_.replication_factors.empty() ||
+                              !intentions_.decommissioned.empty();
+  if (is_outdated_ && (has_unfinished_work_ || has_intentions)) return BalanceState::working;
+  if (!awaited_.empty()) return BalanceState::waiting;
+  if (blocked_count_ == 0) return is_repair_stopped_ ? BalanceState::blocked : BalanceState::idle;
+  const bool is_restarting = std::ranges::any_of(brokers_.offline_since(), [&](const auto& each) {
+    return now - each.second < kRestartTime && !intentions_.decommissioned.contains(each.first) &&
+           !failed_.contains(each.first);
+  });
+  // An election or a deletion may have been in progress, so the first result is not final.
+  const bool is_first_result = retry_after_ <= kFirstRetry + kFirstRetry;
+  return may_unblock_itself_ || is_restarting || is_first_result || !last_plan_.silent.empty()
+             ? BalanceState::waiting
+             : BalanceState::blocked;
+}
+
+}  // namespace quokka

@@ -1,0 +1,195 @@
+#include "coord/balance/planning_job.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "coord/balance/broker_history.h"
+#include "coord/balance/topic_patterns.h"
+#include "coord/controller/reassignment.h"
+
+namespace quokka {
+namespace planning_job {
+namespace {
+
+PartitionLoad load_of_partition(const Picture& picture, const TopicPartition& tp,
+                                const PartitionPicture& partition) {
+  const Assignment& assignment = partition.assignment;
+  PartitionLoad load;
+  load.index = tp.partition;
+  if (partition.state) load.leader = partition.state->leader;
+  if (is_reassigned(assignment)) load.hold = PartitionHold::manual_move;
+  if (picture.is_deleting(tp.topic)) load.hold = PartitionHold::deleting;
+  load.replicas.reserve(assignment.replicas.size());
+  for (BrokerId id : assignment.replicas) {
+    ReplicaLoad& replica = load.replicas.emplace_back();
+    replica.broker = id;
+    replica.is_offline = !picture.is_present(id, tp);
+    replica.is_in_sync =
+        !replica.is_offline && partition.state && contains(partition.state->isr, id);
+    replica.is_adding = contains(assignment.adding, id);
+    replica.is_removing = contains(assignment.removing, id);
+  }
+  return load;
+}
+
+// A replica that a broker reports but is not assigned to it is ignored.
+void add_replica(ClusterLoad& load, BrokerId broker, const SurveyedReplica& surveyed) {
+  PartitionLoad* partition = find_partition(load, surveyed.partition);
+  if (partition == nullptr) return;
+  const auto replica = std::ranges::find(partition->replicas, broker, &ReplicaLoad::broker);
+  if (replica == partition->replicas.end()) return;
+  if (surveyed.is_future) {
+    replica->future_dir = surveyed.dir;
+    return;
+  }
+  replica->dir = surveyed.dir;
+  replica->bytes = surveyed.bytes;
+  partition->bytes_in = std::max(partition->bytes_in, surveyed.bytes_in);
+  partition->bytes_out = std::max(partition->bytes_out, surveyed.bytes_out);
+}
+
+// A new replica copies the leader's log. A replica that nobody has reported is assumed to be whole.
+void complete_sizes(PartitionLoad& partition) {
+  for (const ReplicaLoad& replica : partition.replicas)
+    partition.bytes = std::max(partition.bytes, replica.bytes);
+  for (const ReplicaLoad& replica : partition.replicas)
+    if (replica.broker == partition.leader && replica.dir >= 0) partition.bytes = replica.bytes;
+  for (ReplicaLoad& replica : partition.replicas)
+    if (replica.dir < 0 && !replica.is_adding) replica.bytes = partition.bytes;
+}
+
+void add_survey(ClusterLoad& load, const Survey& survey, PlanningOutcome& outcome) {
+  outcome.silent = survey.silent;
+  for (BrokerLoad& broker : load.brokers) {
+    const auto found = survey.brokers.find(broker.id);
+    // A broker that does not report its free space, or has joined since, gets no new replicas.
+    if (found == survey.brokers.end()) {
+      broker.is_live = false;
+      continue;
+    }
+    broker.dirs = found->second.dirs;
+    broker.can_move_between_dirs = found->second.has_balancer;
+    if (!found->second.has_balancer) outcome.kafka_brokers.insert(broker.id);
+    for (const SurveyedReplica& replica : found->second.replicas)
+      add_replica(load, broker.id, replica);
+  }
+  for (PartitionLoad& partition : load.partitions) complete_sizes(partition);
+}
+
+int32_t disk_percent_of(const BrokerLoad& broker) {
+  int32_t fullest = -1;
+  for (const LogDirLoad& dir : broker.dirs) {
+    if (dir.total_bytes <= 0 || dir.free_bytes < 0) continue;
+    const double free = static_cast<double>(dir.free_bytes) / static_cast<double>(dir.total_bytes);
+    fullest = std::max(fullest, static_cast<int32_t>(100 - 100 * std::min(free, 1.0)));
+  }
+  return fullest;
+}
+
+Status exclude_topics(ClusterLoad& load, const std::vector<std::string>& patterns) {
+  const Result<std::vector<size_t>> excluded = select_topics(load.topics, patterns);
+  if (!excluded) {
+    for (TopicLoad& topic : load.topics) topic.is_excluded = true;
+    return excluded.error();
+  }
+  for (size_t index : *excluded) load.topics[index].is_excluded = true;
+  return {};
+}
+
+std::vector<PlanningOutcome::Change> set_replication_factors(
+    ClusterLoad& load, const std::vector<ReplicationFactorChange>& wanted) {
+  std::vector<PlanningOutcome::Change> changes(wanted.size());
+  std::map<size_t, size_t> change_of_topic;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    const Result<std::vector<size_t>> topics = select_topics(load.topics, wanted[i].topic_patterns);
+    if (!topics) {
+      changes[i].selection = topics.error();
+      continue;
+    }
+    if (topics->empty())
+      changes[i].selection = Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                                   "No topic has this name or matches this pattern."};
+    for (size_t topic : *topics) {
+      load.topics[topic].wanted_replication_factor = wanted[i].replication_factor;
+      change_of_topic[topic] = i;
+    }
+  }
+  for (const PartitionLoad& partition : load.partitions) {
+    const TopicLoad& topic = load.topics[partition.topic];
+    const int32_t factor = topic.wanted_replication_factor;
+    if (factor == 0 || partition.hold == PartitionHold::deleting) continue;
+    const auto replicas = static_cast<int32_t>(partition.replicas.size());
+    // The planner reports this once. Waiting would not help.
+    if (factor < replicas && factor < topic.min_insync_replicas) continue;
+    // A move in progress may still be cancelled.
+    if (replicas != factor || std::ranges::any_of(partition.replicas, &ReplicaLoad::is_adding))
+      changes[change_of_topic.at(partition.topic)].is_finished = false;
+  }
+  return changes;
+}
+
+}  // namespace
+}  // namespace planning_job
+
+ClusterLoad load_of(const Picture& picture) {
+  ClusterLoad load;
+  for (const auto& [id, count] : count_replicas(picture)) {
+    BrokerLoad& broker = load.brokers.emplace_back();
+    broker.id = id;
+    broker.is_live = picture.is_eligible(id);
+    if (const LiveBroker* live = picture.broker(id)) broker.rack = live->view.rack;
+  }
+  for (const auto& [name, topic] : picture.topics()) {
+    TopicPartition tp{name, {}};
+    for (const auto& [index, partition] : topic.partitions) {
+      if (partition.assignment.replicas.empty()) continue;
+      tp.partition = index;
+      load.partitions.push_back(planning_job::load_of_partition(picture, tp, partition));
+      load.partitions.back().topic = static_cast<uint32_t>(load.topics.size());
+    }
+    load.topics.emplace_back().name = name;
+  }
+  return load;
+}
+
+PartitionLoad* find_partition(ClusterLoad& load, const TopicPartition& tp) {
+  const auto topic = std::ranges::lower_bound(load.topics, tp.topic, {}, &TopicLoad::name);
+  if (topic == load.topics.end() || topic->name != tp.topic) return nullptr;
+  const std::pair wanted(static_cast<uint32_t>(topic - load.topics.begin()), tp.partition.value);
+  const auto key = [](const PartitionLoad& each) {
+    return std::pair(each.topic, each.index.value);
+  };
+  const auto found = std::ranges::lower_bound(load.partitions, wanted, {}, key);
+  return found != load.partitions.end() && key(*found) == wanted ? &*found : nullptr;
+}
+
+PlanningOutcome run_planning_job(PlanningJob job, const Survey& survey,
+                                 const std::map<std::string, int32_t>& min_insync_replicas,
+                                 int32_t min_insync_replicas_default) {
+  PlanningOutcome outcome;
+  ClusterLoad& load = job.load;
+  planning_job::add_survey(load, survey, outcome);
+  const std::vector<BrokerShare> shares = current_shares(load);
+  for (size_t i = 0; i < shares.size(); ++i)
+    outcome.measured[load.brokers[i].id] = {shares[i],
+                                            planning_job::disk_percent_of(load.brokers[i])};
+  if (!job.goals) return outcome;
+
+  for (TopicLoad& topic : load.topics) {
+    const auto found = min_insync_replicas.find(topic.name);
+    topic.min_insync_replicas =
+        found == min_insync_replicas.end() ? min_insync_replicas_default : found->second;
+  }
+  outcome.exclusion = planning_job::exclude_topics(load, job.excluded_topics);
+  outcome.changes = planning_job::set_replication_factors(load, job.replication_factors);
+  if (std::ranges::any_of(job.awaited, [&](BrokerId id) { return survey.silent.contains(id); }))
+    job.goals->even_out = false;
+  outcome.evens_out = job.goals->even_out;
+  outcome.plan = plan_moves(load, *job.goals);
+  for (size_t i = 0; i < outcome.plan.shares_after.size(); ++i)
+    outcome.shares_after[load.brokers[i].id] = outcome.plan.shares_after[i];
+  return outcome;
+}
+
+}  // namespace quokka

@@ -1,0 +1,33 @@
+// The brokers' responses to DescribeLogDirs, as plain values.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "coord/balance/cluster_load.h"
+
+namespace quokka {
+
+struct SurveyedReplica {
+  TopicPartition partition;
+  int16_t dir = 0;  // the index in BrokerSurvey::dirs
+  bool is_future = false;
+  int64_t bytes = 0;
+  int64_t bytes_in = 0, bytes_out = 0;  // per second; only the leader reports them
+};
+
+struct BrokerSurvey {
+  bool has_balancer = false;  // false for Apache Kafka and for older releases of Quokka
+  std::vector<LogDirLoad> dirs{};
+  std::vector<SurveyedReplica> replicas{};
+};
+
+struct Survey {
+  // A Kafka broker that denies the request is here too, without directories.
+  std::map<BrokerId, BrokerSurvey> brokers;
+  std::set<BrokerId> silent;  // registered brokers that did not respond in time
+};
+
+}  // namespace quokka
