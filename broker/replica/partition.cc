@@ -17,6 +17,13 @@ Error not_leader(const TopicPartition& name) {
   return {ErrorCode::NOT_LEADER_OR_FOLLOWER, "this broker does not lead " + name.str()};
 }
 
+// min.insync.replicas is capped at the number of replicas. A replica that a reassignment adds must not raise that cap, or a partition
+// with a single replica would reject acks=all until the copy has caught up.
+Leader::Settings without_adding(Leader::Settings settings, size_t replicas, size_t adding) {
+  if (adding > 0 && adding < replicas) settings.min_insync_replicas = std::min(settings.min_insync_replicas, static_cast<int32_t>(replicas - adding));
+  return settings;
+}
+
 }  // namespace
 
 Partition::Partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log, Surroundings& surroundings)
@@ -66,7 +73,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
                               log.high_watermark(),
                               log.local().recovery_point()};
     following_.reset();
-    Leader leader(start, leader_settings(*log.config()), now);
+    Leader leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now);
     if (leading_) leader.remember_brokers(*leading_);
     leading_.emplace(std::move(leader));
     leader_id_ = role.leader;
@@ -144,7 +151,10 @@ void Partition::set_config(LogConfigPtr config) {
   {
     StateLock lock(*log_->mutex);
     log_->log->set_config(config);
-    if (leading_) collect(leading_->on_settings(leader_settings(*config), surroundings_.clock.now()), after);
+    if (leading_) {
+      const Leader::Settings settings = without_adding(leader_settings(*config), leading_->replicas().size(), adding_.size());
+      collect(leading_->on_settings(settings, surroundings_.clock.now()), after);
+    }
     want_flush(after);
   }
   perform(std::move(after));

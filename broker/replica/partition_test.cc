@@ -22,6 +22,20 @@ LogConfig with_min_isr(int32_t min_insync_replicas) {
   return config;
 }
 
+TEST(PartitionTest, ReplicasThatAreBeingAddedDoNotRaiseTheEffectiveMinIsr) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 0, {kOne}), ErrorCode::NONE);
+  broker.set_config(with_min_isr(2));
+  PartitionRole role = broker.role(kOne, 1, {kOne});
+  role.adding = {kTwo, kThree};
+  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  EXPECT_TRUE(broker.produce().ok());
+  broker.set_config(with_min_isr(3));
+  EXPECT_TRUE(broker.produce().ok());
+  ASSERT_TRUE(broker.partition()->take_role(broker.role(kOne, 2, {kOne})).ok());
+  EXPECT_EQ(broker.produce().code(), ErrorCode::NOT_ENOUGH_REPLICAS);
+}
+
 TEST(PartitionTest, AnAcknowledgementWaitsUntilAllInSyncReplicasHaveTheRecord) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
