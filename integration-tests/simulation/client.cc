@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "integration-tests/simulation/broker_server.h"
+#include "coord/balance/balance_json.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/create_topics.h"
@@ -128,6 +129,18 @@ void Operator::reassign() {
     AlterPartitionReassignmentsRequest request;
     request.topics = topics;
     send<AlterPartitionReassignmentsResponse>(connection(any_broker()), request, 0, [](auto) {});
+  });
+}
+
+void Operator::command_balancer(int controller) {
+  loop_.post([this, controller] {
+    using enum BalanceAction;
+    const std::vector<BalanceAction> actions{balance, balance, decommission, decommission, maintenance, maintenance, pause, resume, resume, cancel};
+    const BalanceCommand command{draw().one_of(actions), true, {BrokerId(any_broker())}, draw().one_in(2)};
+    const std::string json = json_of(command);
+    AlterPartitionReassignmentsRequest request;
+    request.balance_command = bytes_of(json);
+    send<AlterPartitionReassignmentsResponse>(connection(controller != 0 ? controller : any_broker()), request, 0, [](auto) {});
   });
 }
 

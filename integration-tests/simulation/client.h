@@ -90,6 +90,8 @@ class Operator final : public Client {
   void move(const std::vector<std::string>& directories);
   // Creates or deletes a topic that nobody uses.
   void change_topics();
+  // Sends a command that is drawn to the balancer. `controller` is 0 if there is none.
+  void command_balancer(int controller);
 
  private:
   void create(const std::string& topic);

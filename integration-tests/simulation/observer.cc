@@ -43,6 +43,7 @@ void Observer::read_writes() {
   for (const FakeZookeeper::Write& write : zookeeper_.writes()) {
     if (write.op.kind != ZkOp::Kind::create && write.op.kind != ZkOp::Kind::set) continue;
     if (write.op.path == znodes::topic_path(shape_.topic)) on_topic_written(write.op.data.value_or(""));
+    if (const Status status = balancer_.on_written(write.op.path, write.op.data.value_or("")); !status) history_.violated(status.error().message);
     const auto name = partition_of_path(write.op.path);
     if (name && name->topic == shape_.topic) on_state_written(*name, write.op.data.value_or(""), write.session);
   }

@@ -22,6 +22,7 @@
 #include "broker/replica/partition.h"
 #include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/topic.h"
+#include "integration-tests/simulation/balancer_observer.h"
 #include "integration-tests/simulation/broker_machine.h"
 #include "integration-tests/simulation/client.h"
 #include "integration-tests/simulation/history.h"
@@ -52,6 +53,7 @@ class Observer {
   LeaderEpoch leads(const TopicPartition& name, int broker) const;
   // The broker named by /controller; 0 none.
   int controller() const;
+  const BalancerObserver& balancer() const { return balancer_; }
 
  private:
   // What was seen of one replica.
@@ -85,6 +87,7 @@ class Observer {
   const ClusterShape& shape_;  // what is said is said of its topic
   const std::function<void(const std::string&)> trace_;
   znodes::Topic topic_;
+  BalancerObserver balancer_;
   std::map<TopicPartition, znodes::PartitionState> states_;
   std::map<TopicPartition, std::map<int, Replica>> replicas_;
   std::map<std::pair<TopicPartition, LeaderEpoch>, int> leaders_;

@@ -37,6 +37,16 @@ TEST_F(SimulationTest, WhatIsAcknowledgedIsKept) {
   EXPECT_GT(faults, 30u);
 }
 
+TEST_F(SimulationTest, TheBalancerMovesReplicasAndComesToRest) {
+  uint64_t moves = 0;
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    const RunReport report = run_seed({seed, Duration::seconds(20), false, Fault::command_balancer});
+    EXPECT_FALSE(report.violation) << seed << ": " << report.violation.value_or("");
+    moves += report.balancer_moves;
+  }
+  EXPECT_GT(moves, 0u);
+}
+
 // The reads hang for two minutes, so a step of the failover that waits for one cannot pass.
 TEST_F(SimulationTest, HungColdReadsDoNotDelayAFailover) {
   RunSettings settings;

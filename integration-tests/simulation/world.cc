@@ -13,10 +13,12 @@ namespace quokka::simulation {
 namespace {
 
 constexpr Duration kSettle = Duration::seconds(180);  // healed, everything is well within this
+// It is short enough that faults often make the balancer rebuild a broker's replicas.
+constexpr Duration kFailureTimeout = Duration::seconds(4);
 
 const std::vector<std::string> kDirectories{"/data", "/data-2"};
 
-Properties properties_of(int id, bool has_two_disks) {
+Properties properties_of(int id, bool has_two_disks, bool is_automatic) {
   return {
       {"broker.id", std::to_string(id)},
       {"zookeeper.connect", "zookeeper:2181"},
@@ -37,6 +39,10 @@ Properties properties_of(int id, bool has_two_disks) {
       {"transaction.state.log.num.partitions", "2"},
       {"offsets.topic.num.partitions", "2"},
       {"group.initial.rebalance.delay.ms", "500"},
+      {"quokka.balance.mode", is_automatic ? "auto" : "manual"},
+      {"quokka.balance.broker.failure.timeout.ms", std::to_string(kFailureTimeout.to_millis())},
+      {"quokka.balance.check.interval.ms", "3000"},
+      {"quokka.balance.throttle.bytes.per.second", "30000"},
   };
 }
 
@@ -65,6 +71,7 @@ const char* name(Fault fault) {
     case Fault::elect_preferred: return "elect_preferred";
     case Fault::change_topics: return "change_topics";
     case Fault::reads_hang: return "reads_hang";
+    case Fault::command_balancer: return "command_balancer";
   }
   return "";
 }
@@ -110,7 +117,7 @@ World::World(RunSettings settings)
         BrokerMachine::Surroundings{agenda_, network_, zookeeper_, [this](const std::string& what) { trace(what); },
                                     [this](int broker, bool drops) { return !is_delicate() && (!drops || may_lose_data(broker)); },
                                     [this](int broker) { observer_.on_data_lost(broker); }},
-        id, properties_of(id, has_two_disks_)));
+        id, properties_of(id, has_two_disks_, settings_.seed % 5 != 0)));
   }
 }
 
@@ -243,6 +250,7 @@ bool World::cause(Fault fault) {
     case Fault::graceful_stop: return end_broker(fault);
     case Fault::reassign:
     case Fault::elect_preferred:
+    case Fault::command_balancer:
     case Fault::change_topics: return operate(fault), true;
     default: return disturb_broker(fault);
   }
@@ -292,6 +300,7 @@ void World::operate(Fault fault) {
   trace(name(fault));
   if (fault == Fault::reassign) return operator_->reassign();
   if (fault == Fault::elect_preferred) return operator_->elect_preferred();
+  if (fault == Fault::command_balancer) return operator_->command_balancer(observer_.controller());
   operator_->change_topics();
 }
 
@@ -420,6 +429,8 @@ void World::check_end() {
   for (auto& each : producers_) each->finish();
   const auto done = [&] { return all_up() && std::all_of(producers_.begin(), producers_.end(), [](const auto& each) { return each->is_done(); }); };
   if (!run_until(deadline, done)) return history_.violated("liveness: records wait for an acknowledgement long after all faults were healed");
+  check_balancer_rests();
+  if (history_.violation()) return;
   const auto at_rest = [&] { return all_up() && observer_.unrest(static_cast<size_t>(shape_.partitions)).empty(); };
   if (!run_until(deadline, at_rest)) return history_.violated("liveness: " + observer_.unrest(static_cast<size_t>(shape_.partitions)));
   history_.check_promises();
@@ -428,6 +439,23 @@ void World::check_end() {
   group_->settle();
   if (!run_until(deadline + Duration::seconds(90), [this] { return group_->is_done(); }))
     history_.violated("liveness: the group does not get to the end: " + group_->progress());
+}
+
+// The quiet time exceeds every delay after which the mode `auto` acts.
+void World::check_balancer_rests() {
+  const Duration quiet = kFailureTimeout + kFailureTimeout;
+  const MonoTime deadline = agenda_.now() + Duration::seconds(100);
+  MonoTime busy_at = agenda_.now();
+  uint64_t moves = observer_.balancer().moves();
+  const auto rests = [&] {
+    for (auto& each : brokers_) {
+      if (each->state() == BrokerMachine::State::down) each->start();
+    }
+    if (observer_.balancer().is_busy() || moves != observer_.balancer().moves()) busy_at = agenda_.now();
+    moves = observer_.balancer().moves();
+    return agenda_.now() - busy_at >= quiet;
+  };
+  if (!run_until(deadline, rests)) history_.violated("liveness: the balancer does not come to rest: " + observer_.balancer().describe());
 }
 
 void World::check_transactions(MonoTime deadline) {
@@ -480,6 +508,7 @@ RunReport World::run() {
     report.group_commits = group_->history().commits();
   }
   report.faults = faults_;
+  report.balancer_moves = observer_.balancer().moves();
   if (report.violation) trace("VIOLATED " + *report.violation);
   return report;
 }

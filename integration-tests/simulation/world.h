@@ -40,8 +40,9 @@ enum class Fault {
   elect_preferred,
   change_topics,       // others than the one that is written to
   reads_hang,          // cold reads of one broker time out or are rejected
+  command_balancer,    // balance, decommission, maintenance, pause, and their opposites
 };
-inline constexpr size_t kFaults = 21;
+inline constexpr size_t kFaults = 22;
 const char* name(Fault fault);
 
 struct RunSettings {
@@ -62,6 +63,7 @@ struct RunReport {
   uint64_t lost_unpromised = 0;
   uint64_t resent = 0;
   uint64_t ids_given_up = 0;              // producers that could not know what became of a batch
+  uint64_t balancer_moves = 0;
   int64_t leader_epochs = 0;              // elections
   uint64_t transactions_committed = 0, transactions_aborted = 0, transactions_unknown = 0;
   uint64_t group_generations = 0, group_commits = 0;
@@ -106,6 +108,7 @@ class World {
   void restart_later(int broker, Duration least, Duration most);
   void heal();
   void check_end();
+  void check_balancer_rests();
   void check_transactions(MonoTime deadline);
   BrokerMachine& broker(int id) { return *brokers_[static_cast<size_t>(id - 1)]; }
   int any_broker();
