@@ -271,6 +271,23 @@ TEST(LogMoveLives, KeepToTheirRate) {
   EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
 }
 
+TEST(LogMoveLives, B2KeepToTheBalancersRateUnlessTheOperatorHasSetOne) {
+  MemoryDisk disk;
+  LogConfig config;
+  config.segment_bytes = 1 << 30;
+  TwoDisks broker(disk, config);
+  ASSERT_TRUE(broker.start());
+  ASSERT_NE(broker.create(), nullptr);
+  for (int i = 0; i < 60; ++i) ASSERT_TRUE(broker.append({.value_bytes = 100'000}));
+  broker.directories.moves().set_balancer_rate(500'000);
+  ASSERT_TRUE(broker.move("/b").ok());
+  broker.advance(Duration::seconds(3));
+  EXPECT_EQ(broker.log().files().directory(), "/a/t-0");
+  broker.directories.moves().set_rate(100'000'000);
+  broker.advance(Duration::seconds(2));
+  EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
+}
+
 TEST_F(LogMoves, AnotherDestinationReplacesAMoveAndTheCurrentOneEndsIt) {
   ASSERT_TRUE(broker.append());
   broker.directories.moves().set_rate(0);

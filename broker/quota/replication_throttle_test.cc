@@ -43,6 +43,23 @@ class ReplicationThrottleTest : public ::testing::Test {
   TopicConfigs topics_{sources_};
 };
 
+TEST_F(ReplicationThrottleTest, B1B3TheBalancersLimitCoversOnlyNewReplicasThatTheOperatorDoesNotThrottle) {
+  ReplicationThrottle throttle = make(ReplicaSide::leader);
+  topics_.set("t", {{leader_replicas, "1:7"}});
+  throttle.set_limit(1'000'000);
+  throttle.set_balancer_limit(1000);
+  throttle.record("t", zero, 5000, at(0), false);
+  throttle.record("t", one, 5000, at(0), true);
+  EXPECT_FALSE(throttle.holds_back("t", zero, at(0), true));
+  throttle.record("t", zero, 5000, at(0), true);
+  EXPECT_TRUE(throttle.holds_back("t", zero, at(4000), true));
+  EXPECT_FALSE(throttle.holds_back("t", zero, at(4000), false));
+  EXPECT_FALSE(throttle.holds_back("t", one, at(4000), true));
+  EXPECT_FALSE(throttle.holds_back("t", zero, at(5000), true));
+  throttle.set_balancer_limit(0);
+  EXPECT_FALSE(throttle.holds_back("t", zero, at(4000), true));
+}
+
 TEST_F(ReplicationThrottleTest, AboveTheLimitChosenPartitionsWaitUntilTheRateHasFallen) {
   ReplicationThrottle throttle = make(ReplicaSide::leader);
   topics_.set("t", {{leader_replicas, "0:7, 1:8"}});

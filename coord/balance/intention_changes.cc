@@ -15,12 +15,11 @@ Status mark_brokers(std::set<BrokerId>& marked, const BalanceCommand& command, c
                     const Picture& picture) {
   if (command.brokers.empty()) return invalid_request("The command names no broker.");
   const std::map<BrokerId, size_t> known = count_replicas(picture);
-  const std::set<BrokerId> before = marked;
   for (BrokerId id : command.brokers) {
-    if (!known.contains(id) && !before.contains(id))
+    // A tool may send its command twice, so --undo accepts a broker that is unknown by now.
+    if (!command.undo && !known.contains(id) && !marked.contains(id))
       return invalid_request(
-          fmt::format("Broker {} is not live, has no replicas, and is not {}. Check the broker id.",
-                      id.value, state));
+          fmt::format("Broker {} is not live and has no replicas. Check the broker id.", id.value));
     if (command.undo)
       marked.erase(id);
     else

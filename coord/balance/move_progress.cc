@@ -8,10 +8,10 @@ void MoveProgress::on_sizes(int64_t bytes, int64_t copied, MonoTime now) {
   copied = std::min(copied, bytes);
   const int64_t left = bytes - copied;
   if (copied > copied_) copied_at_ = now;
+  const bool has_gained = !least_left_ || left < *least_left_;
+  if (has_gained) progressed_at_ = now;
   // After a stall, the least value may be out of reach for long although the move gains again.
-  if (!least_left_ || left < *least_left_) progressed_at_ = now;
-  if (!least_left_ || left < *least_left_ || now - progressed_at_ > Duration::seconds(300))
-    least_left_ = left;
+  if (has_gained || now - progressed_at_ > Duration::seconds(60)) least_left_ = left;
   bytes_ = bytes;
   copied_ = copied;
 }

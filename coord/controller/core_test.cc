@@ -62,6 +62,35 @@ TEST(ControllerCore, AlterPartitionWritesAndTellsEverybody) {
   EXPECT_TRUE(std::holds_alternative<MetadataSend>(cluster.sent[0])) << "no LeaderAndIsr";
 }
 
+TEST(ControllerCore, ABrokerInMaintenanceLeadsOnlyWhileNoOtherReplicaCan) {
+  Cluster cluster;
+  const TopicPartition first{"t", PartitionIndex(0)};
+  cluster.handle(MaintenanceChanged{{BrokerId(1)}});
+  EXPECT_EQ(str(cluster.at(0)), "leader 2 epoch 1 isr 1,2,3");
+  cluster.handle(ElectionsRequested{ElectionType::preferred, {first}});
+  EXPECT_EQ(cluster.answered->at(first).error, ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE);
+  EXPECT_EQ(cluster.core->counts().preferred_replica_imbalance, 0u);
+  for (const auto& [failed, leader] : {std::pair(2, 3), std::pair(3, 1)}) {
+    cluster.registered.erase(BrokerId(failed));
+    cluster.brokers();
+    EXPECT_EQ(cluster.at(0).leader, BrokerId(leader));
+  }
+  cluster.registered[BrokerId(2)] = BrokerEpoch(200);
+  cluster.brokers();
+  ASSERT_EQ(cluster.alter(1, cluster.ask(0, ids({1, 2}))), ErrorCode::NONE);
+  EXPECT_EQ(cluster.at(0).leader, BrokerId(2));
+  cluster.handle(MaintenanceChanged{});
+  EXPECT_EQ(cluster.at(0).leader, BrokerId(1));
+}
+
+TEST(ControllerCore, AReassignmentThatExpectsAnotherAssignmentIsRejected) {
+  Cluster cluster;
+  const TopicPartition first{"t", PartitionIndex(0)};
+  cluster.handle(ReassignmentsRequested{{{first, ids({1, 2}), Assignment{ids({3, 2, 1}), {}, {}}}}});
+  EXPECT_EQ(cluster.answered->at(first).error, ErrorCode::REASSIGNMENT_IN_PROGRESS);
+  EXPECT_EQ(cluster.state_writes, 0u);
+}
+
 TEST(ControllerCore, AlterPartitionRetryIsSuccessWithAStalePartitionEpoch_H12) {
   Cluster cluster;
   const AlterIsr asked = cluster.ask(0, ids({1, 2}));

@@ -95,8 +95,7 @@ Status check_accepted(const BalanceReport& response) {
 }
 
 Status check_not_blocked(const BalanceCommand& command, const BalanceReport& response) {
-  const std::string blocked =
-      balance_verdict::blocked_text(response, is_mandatory);
+  const std::string blocked = balance_verdict::blocked_text(response, is_mandatory);
   if (blocked.empty() || balance_verdict::stops_work(command)) return {};
   return balance_verdict::failure("The command is in effect, but the work cannot finish yet. " +
                                   blocked);
