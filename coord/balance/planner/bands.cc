@@ -8,7 +8,7 @@ namespace band_widths {
 namespace {
 
 constexpr double kTolerance = 0.10;
-constexpr double kAim = 0.05;
+constexpr double kAim = 0.07;
 // Rates fluctuate, so precision in traffic is not worth many copied bytes.
 constexpr double kTrafficAim = 0.08;
 // With these, a broker may always differ from its target by 512 KiB and by 50 KiB/s.

@@ -9,7 +9,7 @@ namespace exchange_rules {
 namespace {
 
 // A partner gives or takes what separates it from its own target, but at least this much.
-constexpr double kQuotaMin = 0.02;
+constexpr double kQuotaMin = 0.04;
 // A run that achieves less, and does not reach the band, is not worth its moves.
 constexpr double kProgressMin = 0.01;
 constexpr double kRoundingError = 1e-13;
@@ -77,8 +77,17 @@ void Exchange::collect_offers(uint8_t side) {
   Shift per_amount;
   for (const Dimension dimension : kDimensions)
     per_amount[dimension] = (side == 0 ? 1 : -1) / bands_.units[dimension];
-  for (const Holding& holding : holdings_.of_broker(from)) {
+  const std::vector<Holding>& held = holdings_.of_broker(from);
+  for (size_t i = 0; i < held.size(); ++i) {
+    const Holding& holding = held[i];
     if (!holding.may_move) continue;
+    // A broker's partitions are scattered in memory, and this loop is most of a large plan's time.
+    if (i + 16 < held.size()) {
+      __builtin_prefetch(&layout_.partition(held[i + 16].partition).first_slot);
+      __builtin_prefetch(&layout_.partition(held[i + 16].partition).bytes);
+      __builtin_prefetch(layout_.origin(held[i + 8].partition).data());
+      __builtin_prefetch(&layout_.target(held[i + 8].partition).back());
+    }
     const uint32_t p = holding.partition;
     ++work_;
     if (!may_move_to(layout_, p, from, to)) continue;
@@ -115,12 +124,12 @@ double Exchange::score(const Shift& shift, double copied_bytes, double topic_fac
            square(relative_bands_[0][dimension].excess(loads_[0][dimension] - shift[dimension])) -
            square(relative_bands_[1][dimension].excess(loads_[1][dimension] + shift[dimension]));
   };
+  if (focus_ == kTraffic && gain_in(kTraffic) <= kRoundingError) return 0;
   const double bytes_gain = gain_in(kBytes);
   double gain = gain_in(kReplicas) + bytes_gain + gain_in(kSoleReplicas);
   if (focus_ == kTraffic) {
     if (gain < 0 || copied_bytes > kBytesPerTrafficMax * std::abs(shift[kTraffic])) return 0;
     gain = gain_in(kTraffic);
-    if (gain <= kRoundingError) return 0;
   } else {
     if (gain <= kRoundingError) return 0;
     gain = std::max(gain + kTrafficWeight * gain_in(kTraffic), gain / 16);
@@ -128,7 +137,11 @@ double Exchange::score(const Shift& shift, double copied_bytes, double topic_fac
   // A swap has no net replicas, but it is not free of effort.
   const double length = std::sqrt(square(1 / bands_.units[kReplicas]) + square(shift[kBytes]) +
                                   kTrafficWeight * square(shift[kTraffic]));
-  const double wasted_bytes = copied_bytes - (bytes_gain > 0 ? std::abs(shift[kBytes]) : 0);
+  const double needed_bytes =
+      std::max(std::abs(relative_bands_[0][kBytes].excess(loads_[0][kBytes])),
+               std::abs(relative_bands_[1][kBytes].excess(loads_[1][kBytes])));
+  const double wasted_bytes =
+      copied_bytes - (bytes_gain > 0 ? std::min(std::abs(shift[kBytes]), needed_bytes) : 0);
   // The spread of a topic is not worth any copied bytes.
   if (wasted_bytes > 0)
     return gain * (0.3 + topic_factor / 100) / (length + kWastedBytesWeight * wasted_bytes);

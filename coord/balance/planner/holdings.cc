@@ -22,8 +22,11 @@ bool may_move_to(const Layout& layout, uint32_t p, int32_t from, int32_t to) {
   if (layout.brokers()[from].rack != layout.brokers()[to].rack &&
       layout.rack_mates(slots, to, from) > layout.rack_mates(slots, from, from))
     return false;
-  // A replica returns to a broker only if evening out has taken it away.
-  return layout.partition(p).reason == MoveReason::balance || !has_broker(layout.origin(p), to);
+  if (layout.partition(p).reason == MoveReason::balance || !has_broker(layout.origin(p), to))
+    return true;
+  // A replica that an urgent step has removed returns only if that undoes no repair or relief.
+  return layout.partition(p).is_movable &&
+         layout.disks().room_in(layout.slot_on(p, to).dir, 0) <= Room::under_limit;
 }
 
 bool has_space_for_move(const Layout& layout, uint32_t p, int32_t from, int32_t to) {

@@ -14,7 +14,7 @@ namespace {
 // A broker tries this many partners in its own rack, and as many in other racks.
 constexpr size_t kPartnersMax = 8;
 // In units of Exchange::work. A plan that reaches it is valid, and the next plan continues it.
-constexpr int64_t kWorkMax = 12'000'000;
+constexpr int64_t kWorkMax = 5'000'000;
 constexpr int kRoundsMax = 8;
 
 // Whether every partition has one replica in each rack, so that no replica can change its rack.
