@@ -1,7 +1,6 @@
 // kafka-reassign-partitions: moves partitions to other brokers and directories.
 #include <algorithm>
 #include <iostream>
-#include <random>
 
 #include "coord/topics/placement.h"
 #include "protocol/base/text_parts.h"
@@ -14,6 +13,7 @@
 #include "tools/cli/client_tool.h"
 #include "tools/cli/tool_properties.h"
 #include "tools/commands/reassignment_plan.h"
+#include "tools/commands/reassignment_proposal.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {
@@ -229,27 +229,12 @@ class ReassignTool {
     std::erase_if(*there, [&](const BrokerRack& broker) { return !wanted.contains(broker.id); });
     if (options_.has("disable-rack-aware"))
       for (BrokerRack& broker : *there) broker.rack.reset();
-    ReplicaAssignments proposed;
-    std::random_device random;
-    for (const std::string& topic : *topics) {
-      const auto first = now->lower_bound({topic, PartitionIndex(0)});
-      const auto count = std::count_if(now->begin(), now->end(),
-                                       [&](const auto& each) { return each.first.topic == topic; });
-      const Result<znodes::ReplicaLists> placed =
-          place_replicas(*there, static_cast<int32_t>(count),
-                         static_cast<int32_t>(first->second.size()), {random(), random()});
-      if (!placed)
-        return placed.code() == ErrorCode::UNKNOWN_SERVER_ERROR
-                   ? invalid_request(
-                         "Not all brokers have rack information. Add --disable-rack-aware in "
-                         "command "
-                         "line to make replica assignment without rack information.")
-                   : placed.error();
-      for (const auto& [index, replicas] : *placed) proposed[{topic, index}] = replicas;
-    }
+    const Result<ReplicaAssignments> proposed =
+        propose_assignments(*now, *there, partition_sizes(client_, *now));
+    if (!proposed) return proposed.error();
     std::cout << "Current partition replica assignment\n"
               << text_of(*now) << "\n\nProposed partition reassignment configuration\n"
-              << text_of(proposed) << "\n";
+              << text_of(*proposed) << "\n";
     return {};
   }
 
