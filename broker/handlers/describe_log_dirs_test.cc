@@ -32,5 +32,17 @@ TEST(DescribeLogDirs, TellsWhatTheBrokerDidInsteadOfItsDirectories) {
   EXPECT_EQ(directories->response.results.size(), 1u);
 }
 
+TEST(DescribeLogDirs, OnlyTheBalancerLearnsThatTheBrokerHasItsThrottle) {
+  RunnerCluster cluster;
+  BrokerForTest broker(cluster, cluster.start(1), Properties{});
+  for (const bool is_balancer : {false, true}) {
+    DescribeLogDirsRequest request;
+    request.include_rates = is_balancer;
+    const auto answer = broker.ask<DescribeLogDirsResponse>(handle_describe_log_dirs, request, 4);
+    EXPECT_EQ(answer->response.has_rates, is_balancer);
+    EXPECT_EQ(answer->response.results.size(), 1u);
+  }
+}
+
 }  // namespace
 }  // namespace quokka::describe_log_dirs_test

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "coord/balance/planner.h"
+#include "coord/topics/even_placement.h"
 #include "protocol/client/blocking_client.h"
 #include "protocol/messages/describe_log_dirs.h"
 
@@ -20,10 +21,12 @@ std::set<BrokerId> holders_of(const ReplicaAssignments& assignments) {
 
 // The placement of a new partition has the same preconditions, and reports them in Kafka's words.
 Status check_brokers(const ReplicaAssignments& current, const std::vector<BrokerRack>& brokers) {
+  std::vector<PlacementCandidate> candidates;
+  for (const BrokerRack& broker : brokers) candidates.push_back({broker.id, broker.rack});
   std::set<size_t> factors;
   for (const auto& [partition, replicas] : current) {
     if (!factors.insert(replicas.size()).second) continue;
-    const auto placed = place_replicas(brokers, 1, static_cast<int32_t>(replicas.size()), {});
+    const auto placed = place_evenly(candidates, {}, 1, static_cast<int32_t>(replicas.size()), 0);
     if (placed) continue;
     if (placed.code() != ErrorCode::UNKNOWN_SERVER_ERROR) return placed.error();
     return invalid_request(
