@@ -331,12 +331,12 @@ TEST_F(AlertsTest, KafkaBalancerBlockedWhenADecommissionLacksBrokers) {
 }
 
 TEST_F(AlertsTest, KafkaBalancerMoveStalledWhenItsTargetStops) {
-  create_topic(3, 1);
-  // One partition takes hours at this throttle. Its leader is not the broker that stops.
-  const int target = not_the_controller();
-  const int partition = leader_of(0) == target ? 1 : 0;
+  create_topic(1, 1);
+  // The move takes hours at this throttle. The broker that stops is neither leader nor controller.
+  int target = not_the_controller();
+  if (target == leader_of(0)) target = target % 3 + 1;
   KafkaProducer producer(cluster->bootstrap());
-  for (int i = 0; i < 20; ++i) producer.send("outage", partition, std::string(500'000, 'x'));
+  for (int i = 0; i < 20; ++i) producer.send("outage", 0, std::string(500'000, 'x'));
   producer.flush_all_delivered();
   run_tool({"replication-factor", "--topic", "outage", "--to", "3", "--throttle", "1024"});
   ASSERT_TRUE(prometheus_shows([] {

@@ -93,12 +93,13 @@ TEST_F(BalanceCommands, MovesAreThrottledReassignmentsAndLeaveTheOperatorsConfig
       "kafka-configs --alter --entity-type brokers --entity-name 2 --add-config "
       "follower.replication.throttled.rate=123456789");
   const std::string configs = dynamic_configs();
-  const int64_t begin_ns = monotonic_ns();
-  cluster().run("balance --execute --throttle " + std::to_string(kRate));
+  // At this rate the moves last until they are listed, however slow the machine is.
+  cluster().run("balance --execute --throttle 10000");
   EXPECT_TRUE(eventually_slowly(kTimeoutMs, [&] {
     return cluster().run("kafka-reassign-partitions --list").find(topic_) != std::string::npos;
   }));
-  cluster().run("balance --status --wait");
+  const int64_t begin_ns = monotonic_ns();
+  cluster().run("balance --resume --execute --wait --throttle " + std::to_string(kRate));
   // Broker 1 sends four partitions, which takes 4 s. The quota allows a burst at the start.
   EXPECT_GT(monotonic_ns() - begin_ns, 2'000'000'000);
   for (const int id : {1, 2, 3}) EXPECT_EQ(led_by(id), 2) << "broker " << id;
@@ -153,8 +154,7 @@ TEST_F(BalanceCommands, MaintenanceKeepsLeadershipsAwayUntilItIsUndone) {
   EXPECT_EQ(led_by(2), 0);
   EXPECT_EQ(replicas(), before);
   cluster().run("maintenance --broker 2 --undo --execute --wait");
-  cluster().tool("kafka-leader-election --election-type preferred --all-topic-partitions");
-  EXPECT_EQ(led_by(2), kPartitions);
+  EXPECT_TRUE(eventually(kTimeoutMs, [&] { return led_by(2) == kPartitions; }));
 }
 
 TEST_F(BalanceCommands, MaintenanceNamesAPartitionWithASingleReplica) {

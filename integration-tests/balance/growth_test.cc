@@ -24,9 +24,10 @@ std::optional<int64_t> requested_mib() {
   return text ? number_in(text) : std::nullopt;
 }
 
-// A measurement runs with the defaults of the configs that the tests otherwise shrink.
+// The test saves round trips, which are slow on a busy machine. A measurement uses the defaults.
 BrokerKeys broker_keys() {
-  if (!requested_mib()) return {};
+  if (!requested_mib())
+    return {{"quokka.balance.moves.per.broker", "20"}, {"replica.fetch.max.bytes", "65536"}};
   return {{"replica.fetch.max.bytes", "1048576"},
           {"replica.fetch.backoff.ms", "1000"},
           {"replication.quota.window.num", "11"}};
@@ -51,6 +52,7 @@ class BalanceUnderLoad : public testing::Test {
     options.topic = "history";
     options.partitions = kLoadPartitions;
     options.producers = 2;
+    if (!requested_mib()) options.records_per_s = 50;
     load_ = std::make_unique<Workload>(options);
   }
 
@@ -70,7 +72,7 @@ class BalanceUnderLoad : public testing::Test {
 
   void measure_quiet(const std::string& title) {
     measure(title, [&] {
-      const int64_t count = load_->acknowledgements().count() + (requested_mib() ? 5000 : 500);
+      const int64_t count = load_->acknowledgements().count() + (requested_mib() ? 5000 : 100);
       EXPECT_TRUE(load_->wait_for_acknowledged(count, kTimeoutMs));
     });
   }
@@ -131,7 +133,7 @@ class BalanceUnderLoad : public testing::Test {
     }
   }
 
-  const int64_t mib_ = requested_mib().value_or(16);
+  const int64_t mib_ = requested_mib().value_or(8);
   const int timeout_s_ = 90 + static_cast<int>(mib_ / 4);
   BalancedCluster cluster_{1, broker_keys()};
   std::unique_ptr<Workload> load_;
@@ -158,12 +160,13 @@ TEST_F(BalanceUnderLoad, AClusterGrowsLosesABrokerAndShrinks) {
   EXPECT_GT(broker_in(cluster_.status(), 5).now.replicas, 20);
   measure_quiet("quiet, five brokers");
 
-  const int lost = cluster_.status().controller.value;
+  // Broker 1 stays, because it is the workload's only bootstrap server.
+  const int lost = std::max(2, cluster_.status().controller.value);
   cluster_.servers().remove_broker(lost);
   execute(fmt::format("decommission --broker {}", lost));
   settle();
 
-  const int leaving = cluster_.servers().broker_ids().front();
+  const int leaving = cluster_.servers().broker_ids().back();
   ASSERT_NO_FATAL_FAILURE(
       execute_across_failover(fmt::format("decommission --broker {}", leaving)));
   EXPECT_EQ(cluster_.servers().stop_broker(leaving), 0);
