@@ -39,6 +39,11 @@ void QuotaAccount::set_limit(double limit) {
   limit_ = limit;
 }
 
+void QuotaAccount::clear() {
+  MutexLock lock(mutex_);
+  taken_ = 0;
+}
+
 Duration QuotaAccount::charge(int64_t amount, MonoTime now) {
   MutexLock lock(mutex_);
   taken_ = taken_at(now) + static_cast<double>(amount);

@@ -21,6 +21,8 @@ class QuotaAccount {
 
   // Sets the quota, in units per second.
   void set_limit(double limit) EXCLUDES(mutex_);
+  // Empties the bucket.
+  void clear() EXCLUDES(mutex_);
 
   // Charges `amount` and returns the throttle time.
   Duration charge(int64_t amount, MonoTime now) EXCLUDES(mutex_);

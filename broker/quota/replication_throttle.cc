@@ -4,6 +4,8 @@ namespace quokka {
 
 void ReplicationThrottle::set_balancer_limit(int64_t bytes_per_second) {
   if (bytes_per_second > 0) balancer_account_.set_limit(static_cast<double>(bytes_per_second));
+  // What was copied at a high rate would otherwise stop all moves for a long time at a low rate.
+  balancer_account_.clear();
   has_balancer_limit_ = bytes_per_second > 0;
 }
 

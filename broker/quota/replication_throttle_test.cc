@@ -60,6 +60,14 @@ TEST_F(ReplicationThrottleTest, B1B3TheBalancersLimitCoversOnlyNewReplicasThatTh
   EXPECT_FALSE(throttle.holds_back("t", zero, at(4000), true));
 }
 
+TEST_F(ReplicationThrottleTest, ALowerLimitOfTheBalancerDoesNotCountEarlierCopies) {
+  ReplicationThrottle throttle = make(ReplicaSide::leader);
+  throttle.set_balancer_limit(50'000'000);
+  throttle.record("t", zero, 30'000'000, at(0), true);
+  throttle.set_balancer_limit(1000);
+  EXPECT_FALSE(throttle.holds_back("t", zero, at(1000), true));
+}
+
 TEST_F(ReplicationThrottleTest, AboveTheLimitChosenPartitionsWaitUntilTheRateHasFallen) {
   ReplicationThrottle throttle = make(ReplicaSide::leader);
   topics_.set("t", {{leader_replicas, "0:7, 1:8"}});
