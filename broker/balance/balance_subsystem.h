@@ -25,6 +25,7 @@ class BalanceSubsystem final : public Subsystem, public Balancer {
   void report(BalanceQuery query, Reported done) override;
   void ask_controller(BalanceQuery query, Reported done) override;
   std::set<BrokerId> decommissioned_brokers() const override { return watch_.decommissioned(); }
+  std::set<BrokerId> brokers_in_maintenance() const override { return watch_.in_maintenance(); }
 
  private:
   void apply_intentions();

@@ -294,6 +294,15 @@ void BalancerShell::finish_command(Request request, const CorePtr& core, MoveAct
   report.controller = context_.self();
   report.is_dry_run = !command.execute || refusal;
   if (refusal) report.notes = {*refusal};
+  if (command.undo) {
+    const BalanceIntentions& before = core_->intentions();
+    const bool is_maintenance = command.action == BalanceAction::maintenance;
+    for (BrokerId id : command.brokers)
+      if (!(is_maintenance ? before.maintenance : before.decommissioned).contains(id))
+        report.notes.push_back(fmt::format("Broker {} is not {}, so there is nothing to undo.",
+                                           id.value,
+                                           is_maintenance ? "in maintenance" : "decommissioned"));
+  }
   if (command.action == BalanceAction::cancel) {
     const MoveExecutor& before = core_->executor();
     report.notes.insert(report.notes.begin(),

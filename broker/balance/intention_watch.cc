@@ -65,6 +65,7 @@ void IntentionWatch::on_data(ZkOutcome outcome, const ZnodeData& data) {
     intentions_ = *std::move(parsed);
     MutexLock lock(mutex_);
     decommissioned_ = intentions_.decommissioned;
+    in_maintenance_ = intentions_.maintenance;
   } else {
     log_error("Keeping the balancer's last known intentions. {} Correct or delete the znode",
               parsed.error().message);
@@ -75,6 +76,11 @@ void IntentionWatch::on_data(ZkOutcome outcome, const ZnodeData& data) {
 std::set<BrokerId> IntentionWatch::decommissioned() const {
   MutexLock lock(mutex_);
   return decommissioned_;
+}
+
+std::set<BrokerId> IntentionWatch::in_maintenance() const {
+  MutexLock lock(mutex_);
+  return in_maintenance_;
 }
 
 }  // namespace quokka

@@ -30,6 +30,7 @@ class IntentionWatch final : public ZookeeperListener {
   const BalanceIntentions& intentions() const { return intentions_; }
   // Any thread.
   std::set<BrokerId> decommissioned() const EXCLUDES(mutex_);
+  std::set<BrokerId> in_maintenance() const EXCLUDES(mutex_);
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
@@ -47,6 +48,7 @@ class IntentionWatch final : public ZookeeperListener {
   std::vector<Task> waiting_;  // for the next read
   mutable Mutex mutex_;
   std::set<BrokerId> decommissioned_ GUARDED_BY(mutex_);
+  std::set<BrokerId> in_maintenance_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

@@ -80,7 +80,12 @@ std::set<KafkaThrottle> needed_kafka_throttles(const std::vector<StoredMove>& mo
   for (const StoredMove& move : moves)
     for (BrokerId id : move.kafka_brokers) {
       need({id, 0, move.partition});
-      if (!has_default_rate) need({id, rate});
+      const auto earlier = owned.lower_bound({id, 1});
+      // The broker's config may still show the balancer's earlier rate.
+      if (earlier != owned.end() && earlier->broker == id)
+        needed.insert({id, rate});
+      else if (!has_default_rate)
+        need({id, rate});
     }
   return needed;
 }

@@ -182,6 +182,10 @@ std::multimap<ApiKey, SampleRequest> handmade_samples(const TopicId& topic_id) {
   DescribeLogDirsRequest history;
   history.history_after_ms = 0;
   add_sample(samples, " for the dashboard", history, 4);
+
+  AlterReplicaLogDirsRequest move;
+  move.is_from_balancer = true;
+  add_sample(samples, " of the balancer", move, 2);
   return samples;
 }
 

@@ -29,6 +29,14 @@ Result<znodes::ReplicaLists> ReplicaPlacer::place(const ClusterView& view,
     else
       candidates.push_back({broker.id, broker.rack, load.replicas, load.leaders});
   }
+  // Brokers in maintenance may be switched off, so they should not get all replicas of a partition.
+  const std::set<BrokerId> in_maintenance = in_maintenance_();
+  const auto may_stop = [&](const PlacementCandidate& each) {
+    return in_maintenance.contains(each.id);
+  };
+  const int64_t stopping = std::ranges::count_if(candidates, may_stop);
+  if (replication_factor <= std::min(stopping, std::ssize(candidates) - stopping))
+    std::erase_if(candidates, may_stop);
   Result<znodes::ReplicaLists> placed =
       place_evenly(candidates, existing, partitions, replication_factor, random_.next());
   if (placed.code() != ErrorCode::INVALID_REPLICATION_FACTOR || replication_factor <= 0 ||

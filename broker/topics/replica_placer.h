@@ -27,9 +27,14 @@ class ReplicaPlacer {
   // small share of the loop's time in a cluster of any size.
   static constexpr int64_t kKeptMicrosPerPartition = 200;
 
-  ReplicaPlacer(std::function<std::set<BrokerId>()> decommissioned, std::function<MonoTime()> now,
+  using Brokers = std::function<std::set<BrokerId>()>;
+
+  ReplicaPlacer(Brokers decommissioned, Brokers in_maintenance, std::function<MonoTime()> now,
                 Random& random)
-      : decommissioned_(std::move(decommissioned)), now_(std::move(now)), random_(random) {}
+      : decommissioned_(std::move(decommissioned)),
+        in_maintenance_(std::move(in_maintenance)),
+        now_(std::move(now)),
+        random_(random) {}
 
   size_t available_brokers(const ClusterView& view) const;
   // Returns the new partitions of a topic that has the `existing` ones, or an error of
@@ -53,7 +58,7 @@ class ReplicaPlacer {
   void add_loads(const Loads& loads, int64_t sign);
   void recount_if_old(const ClusterView& view);
 
-  const std::function<std::set<BrokerId>()> decommissioned_;
+  const Brokers decommissioned_, in_maintenance_;
   const std::function<MonoTime()> now_;
   Random& random_;
   Loads loads_;

@@ -36,7 +36,9 @@ class ReplicaPlacerTest : public testing::Test {
   std::set<BrokerId> decommissioned_;
   MonoTime now_;
   Constant random_;
-  ReplicaPlacer placer_{[this] { return decommissioned_; }, [this] { return now_; }, random_};
+  std::set<BrokerId> in_maintenance_;
+  ReplicaPlacer placer_{[this] { return decommissioned_; }, [this] { return in_maintenance_; },
+                        [this] { return now_; }, random_};
 };
 
 TEST_F(ReplicaPlacerTest, SpreadsABurstThatTheMetadataDoesNotShowYet) {
@@ -68,6 +70,13 @@ TEST_F(ReplicaPlacerTest, DoesNotCountTheMetadataForEachTopic) {
   EXPECT_EQ(next_broker(), 3);
   pass(Duration::seconds(1));
   EXPECT_NE(next_broker(), 3);
+}
+
+TEST_F(ReplicaPlacerTest, ABrokerInMaintenanceGetsNoPartitionAlone) {
+  publish({{"a", 1}, {"b", 2}});
+  in_maintenance_ = {BrokerId(3)};
+  EXPECT_NE(next_broker(), 3);
+  EXPECT_TRUE(placer_.place(*view_.get(), {}, 1, 3).ok());
 }
 
 TEST_F(ReplicaPlacerTest, AvoidsDecommissionedBrokers) {

@@ -39,7 +39,8 @@ NewTopic new_topic_of(TopicPlan plan, TopicId id) { return {std::move(plan.name)
 TopicCreator::TopicCreator(Ports ports)
     : ports_(ports),
       replication_(ports.coordination.now()),
-      placer_([this] { return ports_.balancer.decommissioned_brokers(); }, [this] { return ports_.coordination.now(); }, ports.random) {}
+      placer_([this] { return ports_.balancer.decommissioned_brokers(); }, [this] { return ports_.balancer.brokers_in_maintenance(); },
+              [this] { return ports_.coordination.now(); }, ports.random) {}
 
 void TopicCreator::create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done) {
   if (!check_only) return write(std::move(plan), "created", requester, std::move(done));

@@ -42,7 +42,7 @@ class TopicPlansTest : public testing::Test {
   ConfigSources sources_;
   BrokerConfig config_;
   Counter random_;
-  ReplicaPlacer placer_{[] { return std::set<BrokerId>(); }, [] { return MonoTime(); }, random_};
+  ReplicaPlacer placer_{[] { return std::set<BrokerId>(); }, [] { return std::set<BrokerId>(); }, [] { return MonoTime(); }, random_};
   ClusterViewPtr view_ = sample_view();
 };
 

@@ -58,6 +58,10 @@ AutomaticVerdict judge_brokers(const std::map<BrokerId, size_t>& replicas,
                   "Broker {} is offline. Its replicas are rebuilt in {} unless it returns.",
                   id.value,
                   duration_text({settings.failure_timeout.us - history.offline_for(id, now).us})));
+  if (!verdict.failed.empty() && !settings.excluded_topics.empty())
+    verdict.notes.emplace_back(
+        "Replicas of the topics in quokka.balance.exclude.topics are rebuilt only by `quokka "
+        "decommission`.");
   for (BrokerId id : live) {
     if (intentions.settled.contains(id)) continue;
     const bool needs_replicas =

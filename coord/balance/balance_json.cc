@@ -93,6 +93,7 @@ void members(auto& visit, BalanceReport& m) {
 void members(auto& visit, ReplicationFactorChange& m) {
   visit("topic_patterns", m.topic_patterns);
   visit("replication_factor", m.replication_factor);
+  visit("newest_topic", m.newest_topic);
 }
 
 void members(auto& visit, BalanceIntentions& m) {

@@ -37,6 +37,7 @@ class Balancer {
 
   // The brokers that get no new partitions.
   virtual std::set<BrokerId> decommissioned_brokers() const = 0;
+  virtual std::set<BrokerId> brokers_in_maintenance() const = 0;
 };
 
 // The error for a controller that ignores the balancer's tagged fields. It says what to do.

@@ -165,8 +165,8 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
   const bool is_wanted =
       !intentions_.evening_out.empty() && !(intentions_.is_filling && verdict.is_stopped);
   awaited_.clear();
-  const bool evens_out = is_wanted && (is_command || may_even_out(picture, now));
-  if (!is_wanted || is_command) awaited_since_.reset();
+  const bool evens_out = is_wanted && may_even_out(picture, now);
+  if (!is_wanted) awaited_since_.reset();
   if (!is_command && !is_automatic && !evens_out && intentions_.replication_factors.empty() &&
       !has_decommission_left(replicas)) {
     PlanningOutcome nothing;
@@ -179,10 +179,12 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
   job.goals = {is_automatic || evens_out, is_automatic || evens_out, evens_out,
                settings_.disk_max_percent};
   for (BrokerLoad& broker : job.load.brokers)
-    broker.has_lost_replicas = verdict.failed.contains(broker.id) ||
-                               (is_requested && picture.broker(broker.id) != nullptr);
+    broker.has_lost_replicas =
+        verdict.failed.contains(broker.id) || (is_requested && picture.is_eligible(broker.id));
   const bool has_waited = awaited_since_ && now - *awaited_since_ >= kBalancerWaitMax;
-  if (evens_out && !is_command && !has_waited) job.awaited = intentions_.evening_out;
+  if (evens_out && !has_waited) job.awaited = intentions_.evening_out;
+  job.in_maintenance = intentions_.maintenance;
+  for (const auto& [name, topic] : picture.topics()) job.topics_created.push_back(topic.created);
   job.excluded_topics = settings_.excluded_topics;
   job.replication_factors = intentions_.replication_factors;
   return job;
@@ -215,10 +217,6 @@ void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {
     if (!awaited_.empty() && !awaited_since_) awaited_since_ = now;
   }
   BalancePlan plan = std::exchange(outcome.plan, {});
-  // The controller would reject these elections.
-  std::erase_if(plan.moves, [&](const PlannedMove& move) {
-    return move.from == move.to && intentions_.maintenance.contains(move.to.front());
-  });
   outcome.plan.blocked = std::exchange(plan.blocked, {});
   blocked_count_ = 0;
   may_unblock_itself_ = false;
@@ -249,18 +247,23 @@ Result<BalancerCore::Effects> BalancerCore::on_command(const BalanceCommand& com
   if (brokers_.update(picture, now)) outdate_plan();
   switch (command.action) {
     case BalanceAction::pause:
+      break;
     case BalanceAction::maintenance:
+      outdate_plan();
       break;
     case BalanceAction::cancel:
       executor_.cancel_all(picture, effects.actions);
       // Otherwise the next plan would start the same moves again.
-      intentions_.is_paused =
-          settings_.is_automatic || has_decommission_left(count_replicas(picture));
+      last_plan_.shares_after.clear();
+      intentions_.is_paused = intentions_.is_paused || settings_.is_automatic ||
+                              has_decommission_left(count_replicas(picture));
       outdate_plan();
       break;
     default:
       outdate_plan();
       executor_.forget_holds();
+      // Only a new request to balance ends the wait for a broker.
+      if (command.action == BalanceAction::balance) awaited_since_ = now - kBalancerWaitMax;
       effects.job = check(picture, true, now);
   }
   return effects;

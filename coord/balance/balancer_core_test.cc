@@ -239,6 +239,47 @@ TEST(BalancerCore, AReplicationFactorChangeOutlastsAMissingBroker) {
   EXPECT_EQ(h.balancer->intentions(), BalanceIntentions());
 }
 
+TEST(BalancerCore, TheLaterOfTwoReplicationFactorsAppliesAndLaterTopicsStay) {
+  Harness h(3);
+  for (const char* name : {"a", "b", "__consumer_offsets"}) h.create_topic(name, 1, 1, 1);
+  ASSERT_TRUE(h.command({BalanceAction::pause}).ok());
+  ASSERT_TRUE(h.command(factor(".*", 3)).ok());
+  ASSERT_TRUE(h.command(factor("b", 1)).ok());
+  ASSERT_TRUE(h.command({BalanceAction::resume}).ok());
+  h.create_topic("later", 1, 1, 1);
+  h.fail_over();
+  h.run(5);
+  EXPECT_THAT(h.picture().partitions_on({BrokerId(3)}),
+              ElementsAre(TopicPartition{"a", PartitionIndex(0)}));
+  EXPECT_EQ(h.balancer->intentions(), BalanceIntentions());
+}
+
+TEST(BalancerCore, ABrokerInMaintenanceNeverBecomesTheOnlyHolder) {
+  Harness h(3);
+  h.create_topic("single", 12, 1, 2);
+  ASSERT_TRUE(h.command(command_for(BalanceAction::maintenance, 3)).ok());
+  ASSERT_TRUE(h.command({}).ok());
+  ASSERT_TRUE(h.command(decommission(2)).ok());
+  h.run(10);
+  EXPECT_EQ(h.replicas_on(1), 12u);
+  ASSERT_TRUE(h.command(decommission(1)).ok());
+  h.run(10);
+  EXPECT_EQ(h.replicas_on(3), 0u);
+  EXPECT_EQ(h.report().state, BalanceState::blocked);
+}
+
+TEST(BalancerCore, CancellingRestoresTheReplicaOrderAndKeepsAPause) {
+  Growing h;
+  h.create_topic("two", 3, 2, 2);
+  const auto before = h.cluster.topics.at("two").partitions;
+  ASSERT_TRUE(h.command(factor("two", 4)).ok());
+  ASSERT_FALSE(h.reassignments().empty());
+  ASSERT_TRUE(h.command({BalanceAction::pause}).ok());
+  ASSERT_TRUE(h.command({BalanceAction::cancel}).ok());
+  EXPECT_EQ(h.report().state, BalanceState::paused);
+  EXPECT_TRUE(h.cluster.topics.at("two").partitions == before);
+}
+
 TEST(BalancerCore, InvalidCommandsChangeNothing) {
   Harness h(1);
   EXPECT_THAT(h.command(decommission(7)).error().message, HasSubstr("Check the broker id"));
@@ -335,7 +376,8 @@ TEST(BalanceJson, RejectsWhatItCannotObey) {
 TEST(BalanceJson, TheZnodesKeepTheirFormat) {
   const std::string intentions =
       R"({"version":1,"decommissioned":[4],"maintenance":[2],"is_paused":true,"evening_out":[1,2],)"
-      R"("is_filling":true,"replication_factors":[{"topic_patterns":["t"],"replication_factor":3}],)"
+      R"("is_filling":true,"replication_factors":[{"topic_patterns":["t"],"replication_factor":3,)"
+      R"("newest_topic":9}],)"
       R"("settled":[1],"lost":[5],"requested_throttle":2000,"throttle":2000})";
   const std::string moves =
       R"({"version":1,"moves":[{"topic":"t","partition":1,"reason":"repair","from":[5],"to":[1],)"

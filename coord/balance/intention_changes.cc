@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 
 #include "coord/balance/broker_history.h"
@@ -46,7 +47,8 @@ Status decommission(BalanceIntentions& intentions, const BalanceCommand& command
       "No live broker would remain to take the replicas. Start another broker first.");
 }
 
-Status change_replication_factor(BalanceIntentions& intentions, const BalanceCommand& command) {
+Status change_replication_factor(BalanceIntentions& intentions, const BalanceCommand& command,
+                                 const Picture& picture) {
   if (command.replication_factor < 1)
     return invalid_request("The replication factor must be at least 1.");
   if (command.topic_patterns.empty()) return invalid_request("The command names no topic.");
@@ -54,7 +56,9 @@ Status change_replication_factor(BalanceIntentions& intentions, const BalanceCom
   std::erase_if(changes, [&](const ReplicationFactorChange& each) {
     return each.topic_patterns == command.topic_patterns;
   });
-  changes.push_back({command.topic_patterns, command.replication_factor});
+  int64_t newest = -1;
+  for (const auto& [name, topic] : picture.topics()) newest = std::max(newest, topic.created);
+  changes.push_back({command.topic_patterns, command.replication_factor, newest});
   size_t bytes = 0;
   for (const ReplicationFactorChange& change : changes)
     for (const std::string& pattern : change.topic_patterns) bytes += pattern.size() + 50;
@@ -75,7 +79,7 @@ Status apply(BalanceIntentions& intentions, const BalanceCommand& command, const
     case BalanceAction::maintenance:
       return mark_brokers(intentions.maintenance, command, "in maintenance", picture);
     case BalanceAction::replication_factor:
-      return change_replication_factor(intentions, command);
+      return change_replication_factor(intentions, command, picture);
     case BalanceAction::pause:
     case BalanceAction::resume:
       intentions.is_paused = command.action == BalanceAction::pause;

@@ -8,6 +8,18 @@
 
 namespace quokka {
 
+namespace move_executor {
+namespace {
+
+// A plain cancellation would keep the target's order, and so change the preferred leader.
+std::optional<Replicas> original_order(const StoredMove& move, const Assignment& assignment) {
+  if (!std::ranges::is_permutation(move.from, origin_of(assignment))) return std::nullopt;
+  return move.from;
+}
+
+}  // namespace
+}  // namespace move_executor
+
 MoveExecutor::MoveExecutor(const std::vector<StoredMove>& inherited, MonoTime now) {
   for (const StoredMove& move : inherited)
     if (!move.to.empty()) running_.add({move, MoveProgress(move.bytes, now), 0, true});
@@ -95,7 +107,9 @@ void MoveExecutor::cancel(const StoredMove& move, const Picture& picture, MoveAc
   if (move.is_between_dirs())
     actions.placements.push_back({move.partition, {move.to.front(), move.from_dir}});
   else if (partition != nullptr && target_of(partition->assignment) == move.to)
-    actions.reassignments.push_back({move.partition, std::nullopt, partition->assignment});
+    actions.reassignments.push_back({move.partition,
+                                     move_executor::original_order(move, partition->assignment),
+                                     partition->assignment});
   running_.set_cancelled(RunningMoves::key_of(move), true);
 }
 
@@ -116,7 +130,8 @@ void MoveExecutor::on_rejected(const ReassignRequest& request, ErrorCode error,
   const auto is_online = [&](BrokerId id) { return picture.is_eligible(id); };
   const bool has_cluster_changed =
       error == ErrorCode::REASSIGNMENT_IN_PROGRESS ||
-      (request.target && !std::ranges::all_of(*request.target, is_online));
+      (request.target && request.expected &&
+       !std::ranges::all_of(difference(*request.target, origin_of(*request.expected)), is_online));
   if (!has_cluster_changed) held_[request.tp] = now + kBalancerWaitMax;
 }
 
@@ -184,16 +199,17 @@ std::string MoveExecutor::stall_of(const RunningMove& move, const Picture& pictu
 BalanceProgress MoveExecutor::progress(const Picture& picture, MoveQueue::Limits limits,
                                        MonoTime now) const {
   BalanceProgress progress;
-  progress.moves_running = std::ssize(running_.all());
-  progress.moves_left = progress.moves_running + static_cast<int64_t>(queue_.size());
   progress.moves_done = moves_done_;
   progress.bytes_left = queue_.bytes();
   progress.bytes_done = bytes_done_;
   for (const auto& [key, move] : running_.all()) {
+    if (move.is_cancelled) continue;
+    ++progress.moves_running;
     progress.bytes_left += move.progress.bytes() - move.progress.copied();
     progress.bytes_done += move.progress.copied();
     if (!stall_of(move, picture, limits, now).empty()) ++progress.moves_stalled;
   }
+  progress.moves_left = progress.moves_running + static_cast<int64_t>(queue_.size());
   int64_t copied = 0;
   for (const auto& [at, bytes] : copied_) copied += now - at <= kRateWindow ? bytes : 0;
   const Duration span =

@@ -7,6 +7,7 @@
 #include "coord/balance/broker_history.h"
 #include "coord/balance/topic_patterns.h"
 #include "coord/controller/reassignment.h"
+#include "protocol/base/topic_name.h"
 
 namespace quokka {
 namespace planning_job {
@@ -24,7 +25,7 @@ PartitionLoad load_of_partition(const Picture& picture, const TopicPartition& tp
   for (BrokerId id : assignment.replicas) {
     ReplicaLoad& replica = load.replicas.emplace_back();
     replica.broker = id;
-    replica.is_offline = !picture.is_present(id, tp);
+    replica.is_offline = !picture.is_online(id, tp);
     replica.is_in_sync =
         !replica.is_offline && partition.state && contains(partition.state->isr, id);
     replica.is_adding = contains(assignment.adding, id);
@@ -97,36 +98,88 @@ Status exclude_topics(ClusterLoad& load, const std::vector<std::string>& pattern
   return {};
 }
 
-std::vector<PlanningOutcome::Change> set_replication_factors(
-    ClusterLoad& load, const std::vector<ReplicationFactorChange>& wanted) {
-  std::vector<PlanningOutcome::Change> changes(wanted.size());
-  std::map<size_t, size_t> change_of_topic;
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    const Result<std::vector<size_t>> topics = select_topics(load.topics, wanted[i].topic_patterns);
+// An internal topic changes only if it is named, because a pattern such as `.*` is meant for the
+// topics of applications. It need not exist.
+std::set<size_t> topics_of(const ReplicationFactorChange& change, const PlanningJob& job,
+                           Status& status) {
+  std::set<size_t> selected;
+  for (const std::string& pattern : change.topic_patterns) {
+    Result<std::vector<size_t>> topics = select_topics(job.load.topics, {pattern});
     if (!topics) {
-      changes[i].selection = topics.error();
+      status = topics.error();
       continue;
     }
-    if (topics->empty())
-      changes[i].selection = Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-                                   "No topic has this name or matches this pattern."};
-    for (size_t topic : *topics) {
-      load.topics[topic].wanted_replication_factor = wanted[i].replication_factor;
+    std::erase_if(*topics, [&](size_t topic) {
+      const std::string& name = job.load.topics[topic].name;
+      return job.topics_created.at(topic) > change.newest_topic ||
+             (is_internal_topic(name) && name != pattern);
+    });
+    if (topics->empty() && !is_internal_topic(pattern))
+      status = invalid_request("No topic is named '" + pattern.substr(0, 300) +
+                               "' or matches it as a regular expression.");
+    selected.insert(topics->begin(), topics->end());
+  }
+  if (selected.empty() && status) status = invalid_request("No internal topic exists yet.");
+  return selected;
+}
+
+std::vector<PlanningOutcome::Change> set_replication_factors(PlanningJob& job) {
+  ClusterLoad& load = job.load;
+  std::vector<PlanningOutcome::Change> changes(job.replication_factors.size());
+  std::vector<std::set<size_t>> selected;
+  std::map<size_t, size_t> change_of_topic;
+  for (size_t i = 0; i < changes.size(); ++i) {
+    selected.push_back(topics_of(job.replication_factors[i], job, changes[i].selection));
+    for (size_t topic : selected.back()) {
+      load.topics[topic].wanted_replication_factor = job.replication_factors[i].replication_factor;
       change_of_topic[topic] = i;
     }
   }
   for (const PartitionLoad& partition : load.partitions) {
-    const TopicLoad& topic = load.topics[partition.topic];
-    const int32_t factor = topic.wanted_replication_factor;
+    const int32_t factor = load.topics[partition.topic].wanted_replication_factor;
     if (factor == 0 || partition.hold == PartitionHold::deleting) continue;
-    const auto replicas = static_cast<int32_t>(partition.replicas.size());
-    // The planner reports this once. Waiting would not help.
-    if (factor < replicas && factor < topic.min_insync_replicas) continue;
     // A move in progress may still be cancelled.
-    if (replicas != factor || std::ranges::any_of(partition.replicas, &ReplicaLoad::is_adding))
+    if (std::ssize(partition.replicas) != factor ||
+        std::ranges::any_of(partition.replicas, &ReplicaLoad::is_adding))
       changes[change_of_topic.at(partition.topic)].is_finished = false;
   }
+  // A change must outlive the earlier ones that it overrides, or they would apply again.
+  std::set<size_t> pending;
+  const auto is_pending = [&](size_t topic) { return pending.contains(topic); };
+  for (size_t i = 0; i < changes.size(); ++i) {
+    if (std::ranges::any_of(selected[i], is_pending)) changes[i].is_finished = false;
+    if (!changes[i].is_finished) pending.insert(selected[i].begin(), selected[i].end());
+  }
   return changes;
+}
+
+// A broker in maintenance may be switched off at any time. It gets replicas only if a mandatory
+// move has no other destination, and never all replicas of a partition.
+BalancePlan plan_around_maintenance(PlanningJob& job) {
+  std::vector<BrokerLoad*> avoided;
+  for (BrokerLoad& broker : job.load.brokers)
+    if (job.in_maintenance.contains(broker.id) && std::exchange(broker.is_live, false))
+      avoided.push_back(&broker);
+  BalancePlan plan = plan_moves(job.load, *job.goals);
+  const bool lacks_brokers = std::ranges::any_of(plan.blocked, [](const BlockedMove& blocked) {
+    return is_mandatory(blocked.reason) && (blocked.obstacle == Obstacle::too_few_brokers ||
+                                            blocked.obstacle == Obstacle::no_space);
+  });
+  if (!avoided.empty() && lacks_brokers) {
+    for (BrokerLoad* broker : avoided) broker->is_live = true;
+    plan = plan_moves(job.load, *job.goals);
+  }
+  const auto is_in_maintenance = [&](BrokerId id) { return job.in_maintenance.contains(id); };
+  std::erase_if(plan.moves, [&](const PlannedMove& move) {
+    // The controller would reject this election.
+    if (move.from == move.to) return is_in_maintenance(move.to.front());
+    if (!std::ranges::all_of(move.to, is_in_maintenance)) return false;
+    plan.blocked.push_back({move.partition, move.reason, Obstacle::too_few_brokers,
+                            "All its replicas would be on brokers in maintenance. Undo the "
+                            "maintenance of one."});
+    return true;
+  });
+  return plan;
 }
 
 }  // namespace
@@ -182,11 +235,11 @@ PlanningOutcome run_planning_job(PlanningJob job, const Survey& survey,
         found == min_insync_replicas.end() ? min_insync_replicas_default : found->second;
   }
   outcome.exclusion = planning_job::exclude_topics(load, job.excluded_topics);
-  outcome.changes = planning_job::set_replication_factors(load, job.replication_factors);
+  outcome.changes = planning_job::set_replication_factors(job);
   if (std::ranges::any_of(job.awaited, [&](BrokerId id) { return survey.silent.contains(id); }))
     job.goals->even_out = false;
   outcome.evens_out = job.goals->even_out;
-  outcome.plan = plan_moves(load, *job.goals);
+  outcome.plan = planning_job::plan_around_maintenance(job);
   for (size_t i = 0; i < outcome.plan.shares_after.size(); ++i)
     outcome.shares_after[load.brokers[i].id] = outcome.plan.shares_after[i];
   return outcome;

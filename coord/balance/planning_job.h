@@ -22,7 +22,9 @@ struct PlanningJob {
   std::optional<PlanGoals> goals;  // nullopt: the job only measures the brokers' shares
   // Balancing is skipped if one of these brokers does not respond to the survey.
   std::set<BrokerId> awaited;
+  std::set<BrokerId> in_maintenance;
   std::vector<std::string> excluded_topics;
+  std::vector<int64_t> topics_created;  // the zxids, in the order of ClusterLoad::topics
   std::vector<ReplicationFactorChange> replication_factors;
 };
 
@@ -41,7 +43,7 @@ struct PlanningOutcome {
   bool evens_out = false;
   // For each of PlanningJob::replication_factors.
   struct Change {
-    Status selection;  // an error if no topic matches, or if a pattern cannot be used
+    Status selection;  // an error if a pattern matches no topic, or cannot be used
     bool is_finished = true;
   };
   std::vector<Change> changes;

@@ -183,6 +183,12 @@ std::vector<std::string> notes_of(const BalancerCore& core, const Brokers& broke
     notes.emplace_back(
         "The balancer is paused, so it starts no move. Continue with `quokka balance --resume "
         "--execute`.");
+  for (const auto& [id, broker] : brokers)
+    if (!broker.is_live && !broker.is_decommissioned && broker.now.replicas > 0)
+      notes.push_back(fmt::format(
+          "The {} partitions of broker {} cannot be balanced while it is offline. Start it, or run "
+          "`quokka decommission --broker {}`.",
+          broker.now.replicas, id.value, id.value));
   if (intentions.is_filling) notes.emplace_back("A new broker is being filled.");
   for (const ReplicationFactorChange& change : intentions.replication_factors)
     notes.push_back(fmt::format("The replication factor of {} changes to {}.",

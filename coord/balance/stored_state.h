@@ -22,6 +22,8 @@ inline constexpr std::string_view kBalanceMovesPath = "/cluster/quokka_balance_m
 struct ReplicationFactorChange {
   std::vector<std::string> topic_patterns;
   int32_t replication_factor = 0;
+  // The zxid that created the newest topic when the command was given. Later topics do not change.
+  int64_t newest_topic = -1;
 
   bool operator==(const ReplicationFactorChange&) const = default;
 };

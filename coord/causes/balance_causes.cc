@@ -81,7 +81,8 @@ Problems explain(const BalancerFacts& facts) {
                         "The balancer is paused with " + std::to_string(facts.moves_left) +
                             (facts.moves_left == 1 ? " move left." : " moves left."),
                         "Continue with `quokka balance --resume --execute`, or drop the moves with "
-                        "`quokka balance --cancel --execute`."});
+                        "`quokka balance --cancel --execute`. Those of a decommission end only "
+                        "with `quokka decommission --undo`."});
   if (!facts.repair_stop.empty())
     problems.push_back({"repair-stopped", Severity::warning, "cluster", std::nullopt,
                         facts.repair_stop,

@@ -86,6 +86,7 @@ struct PausedBalancer final : Balancer {
   void report(BalanceQuery, Reported done) override { done(BalanceReport{.controller = BrokerId(1), .state = BalanceState::paused}); }
   void ask_controller(BalanceQuery query, Reported done) override { report(query, std::move(done)); }
   std::set<BrokerId> decommissioned_brokers() const override { return decommissioned; }
+  std::set<BrokerId> brokers_in_maintenance() const override { return {}; }
 
   std::optional<BalanceCommand> last_command;
   std::set<BrokerId> decommissioned;

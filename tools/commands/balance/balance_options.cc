@@ -74,8 +74,8 @@ Status read_topics(const Options& options, BalanceCommand& command) {
                              ". For all topics, write --topic '.*'.");
   }
   if (options.has("internal"))
-    command.topic_patterns.push_back(
-        fmt::format("{}|{}", kGroupMetadataTopic, kTransactionStateTopic));
+    for (const std::string_view topic : {kGroupMetadataTopic, kTransactionStateTopic})
+      command.topic_patterns.emplace_back(topic);
   if (command.topic_patterns.empty())
     return invalid_request("Name the topics with --topic or --internal.");
   const std::optional<int64_t> factor = options.number("to");

@@ -58,7 +58,8 @@ Verdict by_leaderships(const std::vector<BrokerId>& leaders, const BalanceReport
            std::ranges::find_first_of(move.from, leaders) != move.from.end();
   });
   const std::string blocked = blocked_text(status, is_leadership);
-  if (is_moving && status.state != BalanceState::paused) return std::nullopt;
+  // The controller moves these leaderships even while the balancer is paused.
+  if (is_moving) return std::nullopt;
   if (blocked.empty()) return by_state(status);
   return failure(fmt::format("Some partitions would be offline without {}. {}",
                              brokers_text(leaders), blocked));
