@@ -58,20 +58,28 @@ void ActionRunner::run(const BalancerCore& core, MoveActions actions,
   owned_.insert(needed.begin(), needed.end());
   moves.kafka_throttles = owned_;
   const bool changes_intentions = core.intentions() != store_.intentions();
-  store_.write(core.intentions(), std::move(moves), controller_epoch_version,
-               [this, changes_intentions, needed = std::move(needed), actions = std::move(actions),
-                done = std::move(done)](const Status& written) mutable {
-                 if (!written) return done(written.error());
-                 Task next = [this, needed = std::move(needed), actions = std::move(actions),
-                              done = std::move(done)]() mutable {
-                   update_kafka_throttles(needed, [this, actions = std::move(actions),
-                                                   done = std::move(done)]() mutable {
-                     perform(std::move(actions), std::move(done));
-                   });
-                 };
-                 if (changes_intentions) return watch_.refresh(std::move(next));
-                 next();
-               });
+  // The first moves wait until the brokers have read the throttle, and until the long fetches that
+  // they sent before have ended.
+  const bool begins_work = core.intentions().throttle > 0 && store_.intentions().throttle == 0;
+  const Duration delay = Duration::millis(
+      begins_work ? std::clamp(context_.config().replica_fetch_wait_max_ms, 0, 500) : 0);
+  store_.write(
+      core.intentions(), std::move(moves), controller_epoch_version,
+      [this, changes_intentions, delay, needed = std::move(needed), actions = std::move(actions),
+       done = std::move(done)](const Status& written) mutable {
+        if (!written) return done(written.error());
+        Task next = [this, needed = std::move(needed), actions = std::move(actions),
+                     done = std::move(done)]() mutable {
+          update_kafka_throttles(
+              needed, [this, actions = std::move(actions), done = std::move(done)]() mutable {
+                perform(std::move(actions), std::move(done));
+              });
+        };
+        if (!changes_intentions) return next();
+        watch_.refresh([this, delay, next = std::move(next)]() mutable {
+          context_.loop().call_after(delay, std::move(next));
+        });
+      });
 }
 
 // A change that fails is repeated in the next run.

@@ -154,6 +154,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   void on_appended(const TopicPartition& name, Followed& followed, const Response& data, const Status& status);
   void on_disk_done(DiskWait::Round round);
   bool waits_for_disk();
+  Duration wait_max() const;
   void rest(Followed& followed, Duration duration) {
     followed.resting_until = loop_.now() + duration;
     wake_at(followed.resting_until);
@@ -267,6 +268,16 @@ std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartiti
   return from;
 }
 
+Duration ReplicaFetchers::Fetcher::wait_max() const {
+  Duration wait = settings_.wait_max;
+  if (reports_progress_ || disk_wait_.has_unfinished()) wait = std::min(wait, kWaitAfterRecordsMax);
+  if (!ports_.throttle.has_balancer_limit()) return wait;
+  // A partition that changes its leader joins only the next fetch, and acks=all waits for that. The balancer changes many leaders, so
+  // fetches are short meanwhile. The time grows with the cluster, so that all idle fetchers together send at most 500 requests a second.
+  const auto fetchers = std::ssize(ports_.view.get()->brokers()) * std::max(1, settings_.fetchers_per_source);
+  return std::min(wait, Duration::millis(std::max<int64_t>(10, 2 * fetchers)));
+}
+
 // Names what changed since the session's last request; false if there is nothing to fetch now.
 bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
   const MonoTime now = loop_.now();
@@ -366,8 +377,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   } else {
     request.replica_id = settings_.self;
   }
-  const bool is_urgent = reports_progress_ || disk_wait_.has_unfinished();
-  request.max_wait_ms = static_cast<int32_t>((is_urgent ? std::min(settings_.wait_max, kWaitAfterRecordsMax) : settings_.wait_max).to_millis());
+  request.max_wait_ms = static_cast<int32_t>(wait_max().to_millis());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
   request.session_id = session_id_;

@@ -207,6 +207,15 @@ TEST_F(ReplicaFetchersTest, ASessionNamesPartitionsOnceAndThenWhatChanged) {
   EXPECT_EQ(leader_.unanswered(), 1u) << "one fetch in flight";
 }
 
+TEST_F(ReplicaFetchersTest, FetchesAreShortWhileTheBalancerChangesLeaders) {
+  throttle_.set_balancer_limit(1000);
+  follow(3, {0});
+  EXPECT_EQ(expect().max_wait_ms, 10);
+  throttle_.set_balancer_limit(0);
+  answer({});
+  EXPECT_GT(expect().max_wait_ms, 100);
+}
+
 TEST_F(ReplicaFetchersTest, TheFetchAfterRecordsWaitsBrieflySoThatTheHighWatermarkArrivesSoon) {
   follow(3, {0});
   const int32_t idle_wait_ms = expect().max_wait_ms;

@@ -41,6 +41,7 @@ class ReplicationThrottle {
   int64_t limit() const { return limit_; }
   // 0 removes the balancer's limit.
   void set_balancer_limit(int64_t bytes_per_second);
+  bool has_balancer_limit() const { return has_balancer_limit_; }
   bool has_limit() const { return limit_ != unlimited || has_balancer_limit_; }
   // The longest time for which a replica that is held back may wait without lowering the rate.
   Duration retry_interval_max() const { return has_balancer_limit_ ? Duration::millis(50) : Duration{Duration::us_max}; }
@@ -58,7 +59,8 @@ class ReplicationThrottle {
   std::atomic<int64_t> limit_{unlimited};
   std::atomic<bool> has_balancer_limit_{false};
   // The window exceeds the default replica.fetch.wait.max.ms, for which a fetch that gets no records may wait.
-  QuotaAccount balancer_account_{{Duration::millis(600), Duration::seconds(3600)}};
+  static constexpr QuotaAccount::Rules kBalancerRules{Duration::millis(600), Duration::seconds(3600)};
+  QuotaAccount balancer_account_{kBalancerRules};
   Mutex mutex_;
   ByteRate rate_ GUARDED_BY(mutex_);
 };

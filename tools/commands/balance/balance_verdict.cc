@@ -109,6 +109,9 @@ std::optional<Result<std::string>> wait_verdict(const std::optional<BalanceComma
     if (status.progress.moves_running > 0) return std::nullopt;
     return std::string("No move is running.");
   }
+  if (command->undo && command->action == BalanceAction::maintenance)
+    return std::string(
+        "The maintenance has ended. Replicas that are in sync take back their leaderships.");
   if (command->brokers.empty() || command->undo) return balance_verdict::by_state(status);
   return balance_verdict::by_brokers(*command, status);
 }
