@@ -269,11 +269,15 @@ TEST(BalancerCore, ABrokerInMaintenanceNeverBecomesTheOnlyHolder) {
 }
 
 TEST(BalancerCore, CancellingRestoresTheReplicaOrderAndKeepsAPause) {
-  Growing h;
-  h.create_topic("two", 3, 2, 2);
+  Harness h(3);
+  h.create_topic("two", 5, 2, 2);
+  for (const TopicPartition& tp : h.picture().partitions_on({BrokerId(1)}))
+    h.cluster.handle(ReassignmentsRequested{{{tp, Harness::ids({1, 2})}}});
   const auto before = h.cluster.topics.at("two").partitions;
-  ASSERT_TRUE(h.command(factor("two", 4)).ok());
-  ASSERT_FALSE(h.reassignments().empty());
+  ASSERT_TRUE(h.command(factor("two", 3)).ok());
+  ASSERT_TRUE(std::ranges::any_of(h.reassignments(), [](const auto& each) {
+    return origin_of(each.second) == Harness::ids({2, 1});
+  }));
   ASSERT_TRUE(h.command({BalanceAction::pause}).ok());
   ASSERT_TRUE(h.command({BalanceAction::cancel}).ok());
   EXPECT_EQ(h.report().state, BalanceState::paused);
