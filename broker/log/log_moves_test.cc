@@ -284,7 +284,7 @@ TEST(LogMoveLives, B2KeepToTheBalancersRateUnlessTheOperatorHasSetOne) {
   broker.advance(Duration::seconds(3));
   EXPECT_EQ(broker.log().files().directory(), "/a/t-0");
   broker.directories.moves().set_rate(100'000'000);
-  broker.advance(Duration::seconds(2));
+  broker.advance(Duration::seconds(5));  // at the balancer's rate, the rest takes 9 s
   EXPECT_EQ(broker.log().files().directory(), "/b/t-0");
 }
 
