@@ -25,13 +25,13 @@ constexpr int kTimeoutMs = BalancedCluster::kTimeoutMs;
 // The tests share three brokers. Each has one topic, and leaves the balancer idle.
 class BalanceCommands : public testing::Test {
  public:
-  static void SetUpTestSuite() { shared_ = std::make_unique<BalancedCluster>(3); }
-  static void TearDownTestSuite() { shared_.reset(); }
+  static void SetUpTestSuite() { shared_cluster = std::make_unique<BalancedCluster>(3); }
+  static void TearDownTestSuite() { shared_cluster.reset(); }
 
  protected:
-  void SetUp() override { ASSERT_TRUE(shared_) << "The cluster did not start."; }
+  void SetUp() override { ASSERT_TRUE(shared_cluster) << "The cluster did not start."; }
   void TearDown() override {
-    if (!shared_) return;
+    if (!shared_cluster) return;
     if (HasFailure()) std::cout << cluster().tool("balance --status").output;
     for (const char* words : {"decommission --broker 1,2,3 --undo", "balance --cancel",
                               "maintenance --broker 1,2,3 --undo", "balance --resume"})
@@ -41,7 +41,7 @@ class BalanceCommands : public testing::Test {
                            [&] { return !cluster().znodes().stat("/brokers/topics/" + topic_); }));
   }
 
-  static BalancedCluster& cluster() { return *shared_; }
+  static BalancedCluster& cluster() { return *shared_cluster; }
   // Every partition gets the same replicas, such as "1:2".
   void create(const std::string& replicas, int64_t bytes) {
     std::string assignment = replicas;
@@ -65,7 +65,7 @@ class BalanceCommands : public testing::Test {
   const std::string topic_ = testing::UnitTest::GetInstance()->current_test_info()->name();
 
  private:
-  static inline std::unique_ptr<BalancedCluster> shared_;
+  static inline std::unique_ptr<BalancedCluster> shared_cluster;
 };
 
 TEST_F(BalanceCommands, NothingChangesWithoutExecute) {
