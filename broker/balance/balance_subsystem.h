@@ -1,4 +1,4 @@
-// The subsystem that moves replicas and leaderships for the cluster, and takes part in such moves.
+// The subsystem that runs the balancer on the controller and applies its throttle on every broker.
 #pragma once
 
 #include "broker/balance/balancer_shell.h"

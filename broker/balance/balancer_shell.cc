@@ -197,7 +197,7 @@ void BalancerShell::report(BalanceQuery query, Balancer::Reported done) {
 
 void BalancerShell::enqueue(Request request) {
   if (!controller_.is_active()) return request.done(balancer_shell::not_controller());
-  // Status requests need only Describe, and must not keep an operator's commands out or waiting.
+  // Commands go first and have their own limit, so that status requests cannot delay a pause.
   const auto is_query = [](const Request& each) { return each.query != BalanceQuery::none; };
   const bool is_command = !is_query(request);
   const auto first_query = std::ranges::find_if(waiting_, is_query);

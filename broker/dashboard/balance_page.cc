@@ -20,7 +20,7 @@ AdminAnswer balance_page(Balancer& balancer, Pool& pool, const std::string& quer
                                   status.error().message));
     // Formatting thousands of moves would delay the coordination loop.
     pool.run([late, limit, report = *std::move(status)]() mutable {
-      // A short list must not hide the moves that need attention.
+      // Only the first moves are printed, so those that need attention come first.
       std::stable_partition(report.moves.begin(), report.moves.end(),
                             [](const MoveReport& each) { return !each.stall.empty(); });
       report.moves.resize(std::min(report.moves.size(), limit));

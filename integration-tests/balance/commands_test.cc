@@ -22,7 +22,7 @@ using testing::Not;
 constexpr int kPartitions = 6;
 constexpr int kTimeoutMs = BalancedCluster::kTimeoutMs;
 
-// The tests share three brokers. Each has one topic, and leaves the balancer idle.
+// The tests share three brokers. Each test uses its own topic and leaves the balancer idle.
 class BalanceCommands : public testing::Test {
  public:
   static void SetUpTestSuite() { shared_cluster = std::make_unique<BalancedCluster>(3); }
