@@ -22,6 +22,7 @@ class ControllerRunner;
 class DelegationTokenStore;
 class Explainer;
 class FetchReader;
+class GroupConfigs;
 class GroupCoordinator;
 class LogDirectories;
 class Loop;
@@ -34,6 +35,10 @@ class ReplicationThrottle;
 class ReplicationThrottles;
 class RuleStore;
 class ScratchPool;
+class ShareCoordinator;
+class ShareDelivery;
+class ShareStateStore;
+class ShareStatusSource;
 class TopicConfigs;
 class TopicCreator;
 class Traffic;
@@ -51,6 +56,12 @@ struct FinalizedFeatures {
 };
 struct ConsumerProtocol {
   const std::atomic<bool>& offered;  // every registered broker has it
+};
+
+// The features of Kafka 4 that every broker must have: share groups, group configs, subscriptions
+// by regular expression, and the migration of live groups.
+struct Kafka4Features {
+  const std::atomic<bool>& offered;
 };
 
 template <class Part>
@@ -93,7 +104,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      LogDirectories,
                                      // coordination and configs
                                      ZookeeperSession, const BrokerIdentity, const FinalizedFeatures,
-                                     const ConsumerProtocol, ConfigStore,
+                                     const ConsumerProtocol, const Kafka4Features, ConfigStore, const GroupConfigs,
                                      // security and quotas
                                      const Authorizer, RuleStore, DelegationTokenStore, Refusals,
                                      ClientQuotas,
@@ -105,7 +116,9 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      ProducerIds,
                                      // requests
                                      FetchReader, TopicCreator, Traffic, ScratchPool,
-                                     // balancing
+                                     // share groups
+ ShareCoordinator, ShareStateStore, ShareDelivery, ShareStatusSource,
+ // balancing
                                      Balancer, PartitionRates,
                                      // diagnosis
                                      Explainer> {};

@@ -40,19 +40,21 @@ INCLUDES = {
     "broker/peers": BROKER_REPLICA + ["broker/replica", "broker/quota"],
     "broker/replica": BROKER_REPLICA,
     "broker/journal": BROKER_REPLICA + ["broker/replica"],
-    "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal"],
+    "broker/share_state": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
+    "broker/share": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/fetch", "broker/share_state"],
+    "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/share_state"],
     "broker/txn": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
     "broker/fetch": BROKER_REPLICA + ["broker/replica", "broker/quota"],
 
     "broker/topics": BROKER_REPLICA + ["broker/security"],
 
-    "broker/control": BROKER_REPLICA + ["broker/security", "broker/subsystem", "broker/replica", "broker/group", "broker/txn"],
+    "broker/control": BROKER_REPLICA + ["broker/security", "broker/subsystem", "broker/replica", "broker/group", "broker/txn", "broker/share", "broker/share_state"],
 
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
-    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
+    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
-    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers"],
-    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota"],
+    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers", "broker/share", "broker/share_state"],
+    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
     "tools/cli": ["protocol/*", "coord/*"],
     "tools/client": ["protocol/*", "tools/cli"],
@@ -63,7 +65,7 @@ INCLUDES = {
 }
 
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
+PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/share/core/|broker/share_state/(share_state|state_batches|\w*core)\.|broker/group/share/(share_core|share_group|share_assignor|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
 PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
 PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)
@@ -74,6 +76,7 @@ LIBRARIES = [
     (re.compile(r"^spdlog/"), re.compile(r"^protocol/base/log\.cc$")),
     (re.compile(r"^zookeeper"), re.compile(r"^coord/session/.*\.cc$")),
     (re.compile(r"^curl/"), re.compile(r"^protocol/client/libcurl\.h$")),
+    (re.compile(r"^re2/"), re.compile(r"^protocol/base/re2_pattern\.cc$")),
     (re.compile(r"^xxhash"), re.compile(r"^protocol/records/compression(_test)?\.cc$")),
     (re.compile(r"^boost/(asio|beast)"), re.compile(r"^(broker/(net|admin)|protocol/client|tools|integration-tests)/")),
     (re.compile(r"^boost/json"), re.compile(r"\.cc$")),
