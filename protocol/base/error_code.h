@@ -1,4 +1,4 @@
-// Kafka's error codes, release 3.9: one enum from disk to wire. A switch over it has no default.
+// Kafka's error codes, release 4.4: one enum from disk to wire. A switch over it has no default.
 #pragma once
 
 #include <cstdint>
@@ -137,7 +137,16 @@ namespace quokka {
   X(FENCED_STATE_EPOCH, 124, false, false) \
   X(INVALID_VOTER_KEY, 125, false, false) \
   X(DUPLICATE_VOTER, 126, false, false) \
-  X(VOTER_NOT_FOUND, 127, false, false)
+  X(VOTER_NOT_FOUND, 127, false, false) \
+  X(INVALID_REGULAR_EXPRESSION, 128, false, false) \
+  X(REBOOTSTRAP_REQUIRED, 129, false, false) \
+  X(STREAMS_INVALID_TOPOLOGY, 130, false, false) \
+  X(STREAMS_INVALID_TOPOLOGY_EPOCH, 131, false, false) \
+  X(STREAMS_TOPOLOGY_FENCED, 132, false, false) \
+  X(SHARE_SESSION_LIMIT_REACHED, 133, true, false) \
+  X(GROUP_DELETION_FAILED, 134, false, false) \
+  X(STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, 135, false, false) \
+  X(CONTROLLER_ID_NOT_REGISTERED, 136, false, false)
 
 enum class ErrorCode : int16_t {
 #define X(name, code, retriable, invalidates) name = code,

@@ -1,7 +1,9 @@
-// AlterPartitionReassignments (key 45), versions 0, flexible from 0.
+// AlterPartitionReassignments (key 45), versions 0-1, flexible from 0.
 //
 // Not in Kafka: tagged field 31 of the request is a command to the balancer, and tagged field 31 of
 // the response is its report (coord/balance/balance_json.h). Kafka ignores the field.
+//
+// Version 1 can forbid a change of the replication factor (KIP-860).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -12,7 +14,7 @@ namespace quokka {
 struct AlterPartitionReassignmentsRequest {
   static constexpr const char* kName = "AlterPartitionReassignmentsRequest";
   static constexpr ApiKey kApiKey = ApiKey::ALTER_PARTITION_REASSIGNMENTS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 0, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
   struct ReassignableTopic {
     struct ReassignablePartition {
       PartitionIndex partition_index;
@@ -24,6 +26,7 @@ struct AlterPartitionReassignmentsRequest {
   int32_t timeout_ms = 60000;
   Array<ReassignableTopic> topics;
   Bytes balance_command;
+  bool allow_replication_factor_change = true;
 };
 
 inline void fields(Codec& c, AlterPartitionReassignmentsRequest::ReassignableTopic::ReassignablePartition& m) {
@@ -36,6 +39,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsRequest::ReassignableTop
 }
 inline void fields(Codec& c, AlterPartitionReassignmentsRequest& m) {
   c.field(m.timeout_ms, "timeout_ms");
+  c.field(m.allow_replication_factor_change, "allow_replication_factor_change", since(1));
   c.field(m.topics, "topics");
   c.tag(m.balance_command, 31, "balance_command", always().or_dropped());
 }
@@ -43,7 +47,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsRequest& m) {
 struct AlterPartitionReassignmentsResponse {
   static constexpr const char* kName = "AlterPartitionReassignmentsResponse";
   static constexpr ApiKey kApiKey = ApiKey::ALTER_PARTITION_REASSIGNMENTS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 0, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
   struct ReassignableTopicResponse {
     struct ReassignablePartitionResponse {
       PartitionIndex partition_index;
@@ -58,6 +62,7 @@ struct AlterPartitionReassignmentsResponse {
   std::optional<std::string_view> error_message = std::string_view();
   Array<ReassignableTopicResponse> responses;
   Bytes balance_report;
+  bool allow_replication_factor_change = true;
 };
 
 inline void fields(Codec& c, AlterPartitionReassignmentsResponse::ReassignableTopicResponse::ReassignablePartitionResponse& m) {
@@ -71,6 +76,8 @@ inline void fields(Codec& c, AlterPartitionReassignmentsResponse::ReassignableTo
 }
 inline void fields(Codec& c, AlterPartitionReassignmentsResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms");
+  c.field(m.allow_replication_factor_change, "allow_replication_factor_change",
+          since(1).or_dropped());
   c.field(m.error_code, "error_code");
   c.field(m.error_message, "error_message", always(), always());
   c.field(m.responses, "responses");

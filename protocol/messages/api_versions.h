@@ -1,7 +1,9 @@
-// ApiVersions (key 18), versions 0-4, flexible from 3.
+// ApiVersions (key 18), versions 0-5, flexible from 3.
 //
 // 3: name and version of the client's software, features. 4: features may have a smallest version of 0. The answer always has response header 0, so
 // that a client can read it whose version we lack (KIP-511).
+//
+// Version 5 names the cluster and the broker that the client expects (KIP-1242).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -12,20 +14,24 @@ namespace quokka {
 struct ApiVersionsRequest {
   static constexpr const char* kName = "ApiVersionsRequest";
   static constexpr ApiKey kApiKey = ApiKey::API_VERSIONS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 4, kFlexibleFrom = 3;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 5, kFlexibleFrom = 3;
   std::string_view client_software_name;
   std::string_view client_software_version;
+  std::optional<std::string_view> cluster_id{};
+  BrokerId node_id{};
 };
 
 inline void fields(Codec& c, ApiVersionsRequest& m) {
   c.field(m.client_software_name, "client_software_name", since(3).or_dropped());
   c.field(m.client_software_version, "client_software_version", since(3).or_dropped());
+  c.field(m.cluster_id, "cluster_id", since(5).or_dropped(), since(5));
+  c.field(m.node_id, "node_id", since(5).or_dropped());
 }
 
 struct ApiVersionsResponse {
   static constexpr const char* kName = "ApiVersionsResponse";
   static constexpr ApiKey kApiKey = ApiKey::API_VERSIONS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 4, kFlexibleFrom = 3;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 5, kFlexibleFrom = 3;
   struct ApiVersion {
     int16_t api_key = 0;
     int16_t min_version = 0;

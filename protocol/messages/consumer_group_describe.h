@@ -1,4 +1,6 @@
-// ConsumerGroupDescribe (key 69), versions 0, flexible from 0.
+// ConsumerGroupDescribe (key 69), versions 0-1, flexible from 0.
+//
+// Version 1 says which protocol each member uses (KIP-1099).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -9,7 +11,7 @@ namespace quokka {
 struct ConsumerGroupDescribeRequest {
   static constexpr const char* kName = "ConsumerGroupDescribeRequest";
   static constexpr ApiKey kApiKey = ApiKey::CONSUMER_GROUP_DESCRIBE;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 0, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
   Array<std::string_view> group_ids;
   bool include_authorized_operations = false;
 };
@@ -22,7 +24,7 @@ inline void fields(Codec& c, ConsumerGroupDescribeRequest& m) {
 struct ConsumerGroupDescribeResponse {
   static constexpr const char* kName = "ConsumerGroupDescribeResponse";
   static constexpr ApiKey kApiKey = ApiKey::CONSUMER_GROUP_DESCRIBE;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 0, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
   struct TopicPartitions {
     Uuid topic_id;
     std::string_view topic_name;
@@ -47,6 +49,7 @@ struct ConsumerGroupDescribeResponse {
       std::optional<std::string_view> subscribed_topic_regex;
       Assignment assignment;
       Assignment target_assignment;
+      int8_t member_type = -1;  // -1 unknown, 0 classic, 1 consumer
     };
     ErrorCode error_code = ErrorCode::NONE;
     std::optional<std::string_view> error_message;
@@ -81,6 +84,7 @@ inline void fields(Codec& c, ConsumerGroupDescribeResponse::DescribedGroup::Memb
   c.field(m.subscribed_topic_regex, "subscribed_topic_regex", always(), always());
   c.field(m.assignment, "assignment");
   c.field(m.target_assignment, "target_assignment");
+  c.field(m.member_type, "member_type", since(1).or_dropped());
 }
 inline void fields(Codec& c, ConsumerGroupDescribeResponse::DescribedGroup& m) {
   c.field(m.error_code, "error_code");

@@ -1,4 +1,4 @@
-// DescribeCluster (key 60), versions 0-1, flexible from 0.
+// DescribeCluster (key 60), versions 0-2, flexible from 0.
 //
 // 1: brokers or controllers (KIP-919).
 //
@@ -6,6 +6,8 @@
 // they ask. Tagged fields 26 to 29 request and return the dashboard's metric samples. They travel
 // in this API because a broker that does not know them responds without checking an ACL.
 // Tagged field 25 requests and returns the balancer's report, which only the controller has.
+//
+// Version 2 can include fenced brokers (KIP-1073).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -16,7 +18,7 @@ namespace quokka {
 struct DescribeClusterRequest {
   static constexpr const char* kName = "DescribeClusterRequest";
   static constexpr ApiKey kApiKey = ApiKey::DESCRIBE_CLUSTER;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 2, kFlexibleFrom = 0;
   bool include_cluster_authorized_operations = false;
   int8_t endpoint_type = 1;
   int64_t history_after_ms = -1;  // 0 or above requests the broker's samples since then
@@ -26,11 +28,13 @@ struct DescribeClusterRequest {
   bool explain_alone = false;                // the broker tells what it knows itself, and asks no other
   std::optional<std::string_view> question;  // "topic=orders&partition=3"; "" asks for whatever is wrong
   int8_t balance_query = 0;                  // a BalanceQuery (coord/balance/balancer.h)
+  bool include_fenced_brokers = false;
 };
 
 inline void fields(Codec& c, DescribeClusterRequest& m) {
   c.field(m.include_cluster_authorized_operations, "include_cluster_authorized_operations");
   c.field(m.endpoint_type, "endpoint_type", since(1));
+  c.field(m.include_fenced_brokers, "include_fenced_brokers", since(2));
   c.tag(m.balance_query, 25, "balance_query", always().or_dropped());
   c.tag(m.history_after_ms, 26, "history_after_ms", always().or_dropped());
   c.tag(m.include_busiest_topics, 27, "include_busiest_topics", always().or_dropped());
@@ -43,12 +47,13 @@ inline void fields(Codec& c, DescribeClusterRequest& m) {
 struct DescribeClusterResponse {
   static constexpr const char* kName = "DescribeClusterResponse";
   static constexpr ApiKey kApiKey = ApiKey::DESCRIBE_CLUSTER;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 2, kFlexibleFrom = 0;
   struct DescribeClusterBroker {
     BrokerId broker_id{0};
     std::string_view host;
     int32_t port = 0;
     std::optional<std::string_view> rack;
+    bool is_fenced = false;
   };
   struct Problem {
     std::string_view kind;
@@ -91,6 +96,7 @@ inline void fields(Codec& c, DescribeClusterResponse::DescribeClusterBroker& m) 
   c.field(m.host, "host");
   c.field(m.port, "port");
   c.field(m.rack, "rack", always(), always());
+  c.field(m.is_fenced, "is_fenced", since(2));
 }
 inline void fields(Codec& c, DescribeClusterResponse::Problem& m) {
   c.field(m.kind, "kind");

@@ -1,6 +1,8 @@
-// DescribeGroups (key 15), versions 0-5, flexible from 5.
+// DescribeGroups (key 15), versions 0-6, flexible from 5.
 //
 // Not in Kafka: tag 31 asks for the last rebalances and answers them. Whoever does not know it passes over it, and is never sent it unasked.
+//
+// Version 6 reports an unknown group as GROUP_ID_NOT_FOUND, with a message (KIP-1043).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -11,7 +13,7 @@ namespace quokka {
 struct DescribeGroupsRequest {
   static constexpr const char* kName = "DescribeGroupsRequest";
   static constexpr ApiKey kApiKey = ApiKey::DESCRIBE_GROUPS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 5, kFlexibleFrom = 5;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 6, kFlexibleFrom = 5;
   Array<std::string_view> groups;
   bool include_authorized_operations = false;
   bool include_rebalances = false;
@@ -26,7 +28,7 @@ inline void fields(Codec& c, DescribeGroupsRequest& m) {
 struct DescribeGroupsResponse {
   static constexpr const char* kName = "DescribeGroupsResponse";
   static constexpr ApiKey kApiKey = ApiKey::DESCRIBE_GROUPS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 5, kFlexibleFrom = 5;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 6, kFlexibleFrom = 5;
   struct DescribedGroup {
     struct DescribedGroupMember {
       std::string_view member_id;
@@ -51,6 +53,7 @@ struct DescribeGroupsResponse {
     Array<DescribedGroupMember> members;
     int32_t authorized_operations = INT32_MIN;
     Array<Rebalance> rebalances;  // oldest first
+    std::optional<std::string_view> error_message{};
   };
   int32_t throttle_time_ms = 0;
   Array<DescribedGroup> groups;
@@ -74,6 +77,7 @@ inline void fields(Codec& c, DescribeGroupsResponse::DescribedGroup::Rebalance& 
 }
 inline void fields(Codec& c, DescribeGroupsResponse::DescribedGroup& m) {
   c.field(m.error_code, "error_code");
+  c.field(m.error_message, "error_message", since(6).or_dropped(), since(6));
   c.field(m.group_id, "group_id");
   c.field(m.group_state, "group_state");
   c.field(m.protocol_type, "protocol_type");

@@ -1,9 +1,11 @@
-// DescribeLogDirs (key 35), versions 0-4, flexible from 2.
+// DescribeLogDirs (key 35), versions 0-5, flexible from 2.
 //
 // 3: an error for the whole request. 4: total and usable bytes (KIP-827).
 //
 // Not in Kafka: tagged field 31 of the request asks for the broker's figures since a time. They are in tagged fields 30 and 31 of the answer.
 // The balancer sets tagged field 29 to get the rates of the partitions that the broker leads.
+//
+// Version 5 reports whether a directory is cordoned (KIP-1066).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -14,7 +16,7 @@ namespace quokka {
 struct DescribeLogDirsRequest {
   static constexpr const char* kName = "DescribeLogDirsRequest";
   static constexpr ApiKey kApiKey = ApiKey::DESCRIBE_LOG_DIRS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 4, kFlexibleFrom = 2;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 5, kFlexibleFrom = 2;
   struct DescribableLogDirTopic {
     std::string_view topic;
     Array<PartitionIndex> partitions;
@@ -37,7 +39,7 @@ inline void fields(Codec& c, DescribeLogDirsRequest& m) {
 struct DescribeLogDirsResponse {
   static constexpr const char* kName = "DescribeLogDirsResponse";
   static constexpr ApiKey kApiKey = ApiKey::DESCRIBE_LOG_DIRS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 4, kFlexibleFrom = 2;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 5, kFlexibleFrom = 2;
   struct DescribeLogDirsResult {
     struct DescribeLogDirsTopic {
       struct DescribeLogDirsPartition {
@@ -55,6 +57,7 @@ struct DescribeLogDirsResponse {
     Array<DescribeLogDirsTopic> topics;
     int64_t total_bytes = -1;
     int64_t usable_bytes = -1;
+    bool is_cordoned = false;
   };
   struct TopicRate {
     std::string_view topic;
@@ -87,6 +90,7 @@ inline void fields(Codec& c, DescribeLogDirsResponse::DescribeLogDirsResult& m) 
   c.field(m.topics, "topics");
   c.field(m.total_bytes, "total_bytes", since(4).or_dropped());
   c.field(m.usable_bytes, "usable_bytes", since(4).or_dropped());
+  c.field(m.is_cordoned, "is_cordoned", since(5).or_dropped());
 }
 inline void fields(Codec& c, DescribeLogDirsResponse::TopicRate& m) {
   c.field(m.topic, "topic");

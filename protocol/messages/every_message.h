@@ -9,6 +9,7 @@
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
+#include "protocol/messages/alter_share_group_offsets.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/consumer_group_describe.h"
@@ -21,6 +22,8 @@
 #include "protocol/messages/delete_acls.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/delete_records.h"
+#include "protocol/messages/delete_share_group_offsets.h"
+#include "protocol/messages/delete_share_group_state.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_acls.h"
 #include "protocol/messages/describe_client_quotas.h"
@@ -30,6 +33,8 @@
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/describe_producers.h"
+#include "protocol/messages/describe_share_group_offsets.h"
+#include "protocol/messages/describe_topic_partitions.h"
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
 #include "protocol/messages/elect_leaders.h"
@@ -41,9 +46,11 @@
 #include "protocol/messages/heartbeat.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/init_producer_id.h"
+#include "protocol/messages/initialize_share_group_state.h"
 #include "protocol/messages/join_group.h"
 #include "protocol/messages/leader_and_isr.h"
 #include "protocol/messages/leave_group.h"
+#include "protocol/messages/list_config_resources.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/list_partition_reassignments.h"
@@ -54,19 +61,29 @@
 #include "protocol/messages/offset_fetch.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
 #include "protocol/messages/produce.h"
+#include "protocol/messages/read_share_group_state.h"
+#include "protocol/messages/read_share_group_state_summary.h"
 #include "protocol/messages/renew_delegation_token.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
+#include "protocol/messages/share_acknowledge.h"
+#include "protocol/messages/share_fetch.h"
+#include "protocol/messages/share_group_describe.h"
+#include "protocol/messages/share_group_heartbeat.h"
 #include "protocol/messages/stop_replica.h"
 #include "protocol/messages/sync_group.h"
 #include "protocol/messages/txn_offset_commit.h"
 #include "protocol/messages/update_features.h"
 #include "protocol/messages/update_metadata.h"
+#include "protocol/messages/write_share_group_state.h"
 #include "protocol/messages/write_txn_markers.h"
+#include "protocol/records/stored/consumer_group_regular_expression.h"
 #include "protocol/records/stored/consumer_protocol.h"
 #include "protocol/records/stored/default_principal.h"
 #include "protocol/records/stored/group_metadata.h"
 #include "protocol/records/stored/offset_commit.h"
+#include "protocol/records/stored/share_group.h"
+#include "protocol/records/stored/share_group_state.h"
 #include "protocol/records/stored/transaction_log.h"
 
 // X(type): requests and responses, then the records of internal topics.
@@ -195,10 +212,56 @@
   X(ConsumerGroupHeartbeatResponse) \
   X(ConsumerGroupDescribeRequest) \
   X(ConsumerGroupDescribeResponse) \
+  X(ListConfigResourcesRequest) \
+  X(ListConfigResourcesResponse) \
+  X(DescribeTopicPartitionsRequest) \
+  X(DescribeTopicPartitionsResponse) \
+  X(ShareGroupHeartbeatRequest) \
+  X(ShareGroupHeartbeatResponse) \
+  X(ShareGroupDescribeRequest) \
+  X(ShareGroupDescribeResponse) \
+  X(ShareFetchRequest) \
+  X(ShareFetchResponse) \
+  X(ShareAcknowledgeRequest) \
+  X(ShareAcknowledgeResponse) \
+  X(InitializeShareGroupStateRequest) \
+  X(InitializeShareGroupStateResponse) \
+  X(ReadShareGroupStateRequest) \
+  X(ReadShareGroupStateResponse) \
+  X(WriteShareGroupStateRequest) \
+  X(WriteShareGroupStateResponse) \
+  X(DeleteShareGroupStateRequest) \
+  X(DeleteShareGroupStateResponse) \
+  X(ReadShareGroupStateSummaryRequest) \
+  X(ReadShareGroupStateSummaryResponse) \
+  X(DescribeShareGroupOffsetsRequest) \
+  X(DescribeShareGroupOffsetsResponse) \
+  X(AlterShareGroupOffsetsRequest) \
+  X(AlterShareGroupOffsetsResponse) \
+  X(DeleteShareGroupOffsetsRequest) \
+  X(DeleteShareGroupOffsetsResponse) \
   X(OffsetCommitKey) \
   X(OffsetCommitValue) \
   X(GroupMetadataKey) \
   X(GroupMetadataValue) \
+  X(ShareGroupMemberMetadataKey) \
+  X(ShareGroupMemberMetadataValue) \
+  X(ShareGroupMetadataKey) \
+  X(ShareGroupMetadataValue) \
+  X(ShareGroupTargetAssignmentMetadataKey) \
+  X(ShareGroupTargetAssignmentMetadataValue) \
+  X(ShareGroupTargetAssignmentMemberKey) \
+  X(ShareGroupTargetAssignmentMemberValue) \
+  X(ShareGroupCurrentMemberAssignmentKey) \
+  X(ShareGroupCurrentMemberAssignmentValue) \
+  X(ShareGroupStatePartitionMetadataKey) \
+  X(ShareGroupStatePartitionMetadataValue) \
+  X(ConsumerGroupRegularExpressionKey) \
+  X(ConsumerGroupRegularExpressionValue) \
+  X(ShareSnapshotKey) \
+  X(ShareSnapshotValue) \
+  X(ShareUpdateKey) \
+  X(ShareUpdateValue) \
   X(TransactionLogKey) \
   X(TransactionLogValue) \
   X(ConsumerProtocolSubscription) \

@@ -1,7 +1,9 @@
-// ListOffsets (key 2), versions 0-9, flexible from 6.
+// ListOffsets (key 2), versions 0-10, flexible from 6.
 //
 // 0: a list of offsets, by segment. 1: one offset with its timestamp. 2: isolation level. 4: leader epochs. 7: -3, the offset of the largest timestamp
 // (KIP-734). 8: -4, earliest local; 9: -5, last tiered offset (KIP-405).
+//
+// Version 10 adds a timeout for lookups in remote storage (KIP-1075).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -12,7 +14,7 @@ namespace quokka {
 struct ListOffsetsRequest {
   static constexpr const char* kName = "ListOffsetsRequest";
   static constexpr ApiKey kApiKey = ApiKey::LIST_OFFSETS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 9, kFlexibleFrom = 6;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 6;
   struct ListOffsetsTopic {
     struct ListOffsetsPartition {
       PartitionIndex partition_index;
@@ -26,6 +28,7 @@ struct ListOffsetsRequest {
   BrokerId replica_id{0};
   int8_t isolation_level = 0;
   Array<ListOffsetsTopic> topics;
+  int32_t timeout_ms = 0;
 };
 
 inline void fields(Codec& c, ListOffsetsRequest::ListOffsetsTopic::ListOffsetsPartition& m) {
@@ -42,12 +45,13 @@ inline void fields(Codec& c, ListOffsetsRequest& m) {
   c.field(m.replica_id, "replica_id");
   c.field(m.isolation_level, "isolation_level", since(2));
   c.field(m.topics, "topics");
+  c.field(m.timeout_ms, "timeout_ms", since(10).or_dropped());
 }
 
 struct ListOffsetsResponse {
   static constexpr const char* kName = "ListOffsetsResponse";
   static constexpr ApiKey kApiKey = ApiKey::LIST_OFFSETS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 9, kFlexibleFrom = 6;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 6;
   struct ListOffsetsTopicResponse {
     struct ListOffsetsPartitionResponse {
       PartitionIndex partition_index;

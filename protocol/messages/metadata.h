@@ -1,7 +1,9 @@
-// Metadata (key 3), versions 0-12, flexible from 9.
+// Metadata (key 3), versions 0-13, flexible from 9.
 //
 // 1: null asks for all topics, an empty list for none; rack, controller, internal topics. 2: cluster id. 4: automatic creation can be refused. 5: offline
 // replicas. 7: leader epoch. 8: authorised operations; those of the cluster end with 10. 10: topic ids; 12: topics may be asked for by id.
+//
+// Version 13 adds a top-level error code (KIP-1102).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -12,7 +14,7 @@ namespace quokka {
 struct MetadataRequest {
   static constexpr const char* kName = "MetadataRequest";
   static constexpr ApiKey kApiKey = ApiKey::METADATA;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 12, kFlexibleFrom = 9;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 13, kFlexibleFrom = 9;
   struct MetadataRequestTopic {
     Uuid topic_id;
     std::optional<std::string_view> name = std::string_view();
@@ -37,7 +39,7 @@ inline void fields(Codec& c, MetadataRequest& m) {
 struct MetadataResponse {
   static constexpr const char* kName = "MetadataResponse";
   static constexpr ApiKey kApiKey = ApiKey::METADATA;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 12, kFlexibleFrom = 9;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 13, kFlexibleFrom = 9;
   struct MetadataResponseBroker {
     BrokerId node_id{0};
     std::string_view host;
@@ -67,6 +69,7 @@ struct MetadataResponse {
   BrokerId controller_id;
   Array<MetadataResponseTopic> topics;
   int32_t cluster_authorized_operations = INT32_MIN;
+  ErrorCode error_code = ErrorCode::NONE;
 };
 
 inline void fields(Codec& c, MetadataResponse::MetadataResponseBroker& m) {
@@ -99,6 +102,7 @@ inline void fields(Codec& c, MetadataResponse& m) {
   c.field(m.controller_id, "controller_id", since(1).or_dropped());
   c.field(m.topics, "topics");
   c.field(m.cluster_authorized_operations, "cluster_authorized_operations", between(8, 10));
+  c.field(m.error_code, "error_code", since(13).or_dropped());
 }
 
 }  // namespace quokka

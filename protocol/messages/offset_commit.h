@@ -1,6 +1,8 @@
-// OffsetCommit (key 8), versions 0-9, flexible from 8.
+// OffsetCommit (key 8), versions 0-10, flexible from 8.
 //
 // 1: generation, member, commit timestamp (gone in 2). 2-4: retention time. 6: leader epoch. 7: static members (KIP-345). 9: member epochs (KIP-848).
+//
+// Version 10 has topic ids instead of names (KIP-848).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -11,7 +13,7 @@ namespace quokka {
 struct OffsetCommitRequest {
   static constexpr const char* kName = "OffsetCommitRequest";
   static constexpr ApiKey kApiKey = ApiKey::OFFSET_COMMIT;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 9, kFlexibleFrom = 8;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 8;
   struct OffsetCommitRequestTopic {
     struct OffsetCommitRequestPartition {
       PartitionIndex partition_index;
@@ -22,6 +24,7 @@ struct OffsetCommitRequest {
     };
     std::string_view name;
     Array<OffsetCommitRequestPartition> partitions;
+    Uuid topic_id{};
   };
   std::string_view group_id;
   int32_t generation_id_or_member_epoch = -1;
@@ -39,7 +42,8 @@ inline void fields(Codec& c, OffsetCommitRequest::OffsetCommitRequestTopic::Offs
   c.field(m.committed_metadata, "committed_metadata", always(), always());
 }
 inline void fields(Codec& c, OffsetCommitRequest::OffsetCommitRequestTopic& m) {
-  c.field(m.name, "name");
+  c.field(m.name, "name", until(9).or_dropped());
+  c.field(m.topic_id, "topic_id", since(10).or_dropped());
   c.field(m.partitions, "partitions");
 }
 inline void fields(Codec& c, OffsetCommitRequest& m) {
@@ -54,7 +58,7 @@ inline void fields(Codec& c, OffsetCommitRequest& m) {
 struct OffsetCommitResponse {
   static constexpr const char* kName = "OffsetCommitResponse";
   static constexpr ApiKey kApiKey = ApiKey::OFFSET_COMMIT;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 9, kFlexibleFrom = 8;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 8;
   struct OffsetCommitResponseTopic {
     struct OffsetCommitResponsePartition {
       PartitionIndex partition_index;
@@ -62,6 +66,7 @@ struct OffsetCommitResponse {
     };
     std::string_view name;
     Array<OffsetCommitResponsePartition> partitions;
+    Uuid topic_id{};
   };
   int32_t throttle_time_ms = 0;
   Array<OffsetCommitResponseTopic> topics;
@@ -72,7 +77,8 @@ inline void fields(Codec& c, OffsetCommitResponse::OffsetCommitResponseTopic::Of
   c.field(m.error_code, "error_code");
 }
 inline void fields(Codec& c, OffsetCommitResponse::OffsetCommitResponseTopic& m) {
-  c.field(m.name, "name");
+  c.field(m.name, "name", until(9).or_dropped());
+  c.field(m.topic_id, "topic_id", since(10).or_dropped());
   c.field(m.partitions, "partitions");
 }
 inline void fields(Codec& c, OffsetCommitResponse& m) {

@@ -1,7 +1,9 @@
-// OffsetFetch (key 9), versions 0-9, flexible from 6.
+// OffsetFetch (key 9), versions 0-10, flexible from 6.
 //
 // 2: null asks for all topics; an error for the group. 5: leader epoch. 7: stable offsets only (KIP-447). 8: many groups at once. 9: member epochs
 // (KIP-848).
+//
+// Version 10 has topic ids instead of names (KIP-848).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -12,7 +14,7 @@ namespace quokka {
 struct OffsetFetchRequest {
   static constexpr const char* kName = "OffsetFetchRequest";
   static constexpr ApiKey kApiKey = ApiKey::OFFSET_FETCH;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 9, kFlexibleFrom = 6;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 6;
   struct OffsetFetchRequestTopic {
     std::string_view name;
     Array<PartitionIndex> partition_indexes;
@@ -21,6 +23,7 @@ struct OffsetFetchRequest {
     struct OffsetFetchRequestTopics {
       std::string_view name;
       Array<PartitionIndex> partition_indexes;
+      Uuid topic_id{};
     };
     std::string_view group_id;
     std::optional<std::string_view> member_id;
@@ -38,7 +41,8 @@ inline void fields(Codec& c, OffsetFetchRequest::OffsetFetchRequestTopic& m) {
   c.field(m.partition_indexes, "partition_indexes", until(7));
 }
 inline void fields(Codec& c, OffsetFetchRequest::OffsetFetchRequestGroup::OffsetFetchRequestTopics& m) {
-  c.field(m.name, "name", since(8));
+  c.field(m.name, "name", between(8, 9).or_dropped());
+  c.field(m.topic_id, "topic_id", since(10).or_dropped());
   c.field(m.partition_indexes, "partition_indexes", since(8));
 }
 inline void fields(Codec& c, OffsetFetchRequest::OffsetFetchRequestGroup& m) {
@@ -57,7 +61,7 @@ inline void fields(Codec& c, OffsetFetchRequest& m) {
 struct OffsetFetchResponse {
   static constexpr const char* kName = "OffsetFetchResponse";
   static constexpr ApiKey kApiKey = ApiKey::OFFSET_FETCH;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 9, kFlexibleFrom = 6;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 6;
   struct OffsetFetchResponseTopic {
     struct OffsetFetchResponsePartition {
       PartitionIndex partition_index;
@@ -80,6 +84,7 @@ struct OffsetFetchResponse {
       };
       std::string_view name;
       Array<OffsetFetchResponsePartitions> partitions;
+      Uuid topic_id{};
     };
     std::string_view group_id;
     Array<OffsetFetchResponseTopics> topics;
@@ -110,7 +115,8 @@ inline void fields(Codec& c, OffsetFetchResponse::OffsetFetchResponseGroup::Offs
   c.field(m.error_code, "error_code", since(8));
 }
 inline void fields(Codec& c, OffsetFetchResponse::OffsetFetchResponseGroup::OffsetFetchResponseTopics& m) {
-  c.field(m.name, "name", since(8));
+  c.field(m.name, "name", between(8, 9).or_dropped());
+  c.field(m.topic_id, "topic_id", since(10).or_dropped());
   c.field(m.partitions, "partitions", since(8));
 }
 inline void fields(Codec& c, OffsetFetchResponse::OffsetFetchResponseGroup& m) {

@@ -1,4 +1,6 @@
-// UpdateFeatures (key 57), versions 0-1, flexible from 0.
+// UpdateFeatures (key 57), versions 0-2, flexible from 0.
+//
+// Version 2 has one error for the whole request, and no result for each feature.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -9,7 +11,7 @@ namespace quokka {
 struct UpdateFeaturesRequest {
   static constexpr const char* kName = "UpdateFeaturesRequest";
   static constexpr ApiKey kApiKey = ApiKey::UPDATE_FEATURES;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 2, kFlexibleFrom = 0;
   struct FeatureUpdateKey {
     std::string_view feature;
     int16_t max_version_level = 0;
@@ -36,7 +38,7 @@ inline void fields(Codec& c, UpdateFeaturesRequest& m) {
 struct UpdateFeaturesResponse {
   static constexpr const char* kName = "UpdateFeaturesResponse";
   static constexpr ApiKey kApiKey = ApiKey::UPDATE_FEATURES;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 1, kFlexibleFrom = 0;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 2, kFlexibleFrom = 0;
   struct UpdatableFeatureResult {
     std::string_view feature;
     ErrorCode error_code = ErrorCode::NONE;
@@ -57,7 +59,7 @@ inline void fields(Codec& c, UpdateFeaturesResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms");
   c.field(m.error_code, "error_code");
   c.field(m.error_message, "error_message", always(), always());
-  c.field(m.results, "results");
+  c.field(m.results, "results", until(1).or_dropped());
 }
 
 }  // namespace quokka

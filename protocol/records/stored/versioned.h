@@ -28,4 +28,19 @@ Result<M> read_versioned(Bytes bytes, Arena& arena) {
   return decode<M>(bytes.subspan(2), std::min(version, M::kVersionMax), arena);
 }
 
+// Encodes a key that begins with its record type, K::kType, instead of a version.
+template <class K>
+std::vector<uint8_t> typed_key(const K& key) {
+  std::vector<uint8_t> bytes = versioned(key, 0);
+  store_be<int16_t>(bytes.data(), K::kType);
+  return bytes;
+}
+
+template <class K>
+Result<K> read_typed_key(Bytes bytes, Arena& arena) {
+  if (bytes.size() < 2 || load_be<int16_t>(bytes.data()) != K::kType)
+    return Error{ErrorCode::INVALID_RECORD, std::string("The key is not a ") + K::kName};
+  return decode<K>(bytes.subspan(2), 0, arena);
+}
+
 }  // namespace quokka
