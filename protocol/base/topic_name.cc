@@ -34,7 +34,9 @@ Status validate_topic_name(std::string_view name) {
   return Error{ErrorCode::INVALID_TOPIC_EXCEPTION, "Topic name is invalid: " + reason_against(name)};
 }
 
-bool is_internal_topic(std::string_view name) { return name == kGroupMetadataTopic || name == kTransactionStateTopic; }
+bool is_internal_topic(std::string_view name) {
+  return name == kGroupMetadataTopic || name == kTransactionStateTopic || name == kShareGroupStateTopic;
+}
 
 bool topic_names_collide(std::string_view a, std::string_view b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) { return unified(x) == unified(y); });

@@ -13,6 +13,7 @@ inline constexpr size_t kTopicNameBytesMax = 249;
 
 inline constexpr std::string_view kGroupMetadataTopic = "__consumer_offsets";
 inline constexpr std::string_view kTransactionStateTopic = "__transaction_state";
+inline constexpr std::string_view kShareGroupStateTopic = "__share_group_state";
 
 bool is_valid_topic_name(std::string_view name);
 // INVALID_TOPIC_EXCEPTION with the sentence Kafka's clients show.
