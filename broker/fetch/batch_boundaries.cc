@@ -35,7 +35,9 @@ Result<std::vector<BatchBoundary>> find_batch_boundaries(const SourceRecords& re
       return Error{ErrorCode::CORRUPT_MESSAGE, "the records do not begin with a batch header"};
     }
     if (bytes > left) break;
-    batches.push_back({header.base_offset(), header.last_offset(), position, bytes});
+    batches.push_back({header.base_offset(), header.last_offset(), position, bytes,
+                       header.is_transactional() ? header.producer_id() : ProducerId(),
+                       header.is_control(), !header.is_v2()});
     position += bytes;
     loaded = loaded.subspan(std::min(static_cast<size_t>(bytes), loaded.size()));
   }

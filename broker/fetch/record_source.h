@@ -18,6 +18,9 @@ struct BatchBoundary {
   Offset base_offset, last_offset;
   int64_t position = 0;  // from the start of the slice or buffer
   int64_t bytes = 0;
+  ProducerId transaction{};  // the producer of a transactional batch or marker, else -1
+  bool is_control = false;
+  bool is_legacy = false;  // magic 0 or 1
 
   bool operator==(const BatchBoundary&) const = default;
 };

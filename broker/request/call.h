@@ -72,6 +72,8 @@ class Call {
   // second belongs to this connection. The connection's own loop only.
   virtual std::shared_ptr<AppendQueue>& append_queue() = 0;
   virtual std::shared_ptr<FetchMemory>& fetch_memory() = 0;
+  // The pointer expires when the connection has closed and its last call has ended. Any thread may check it.
+  virtual std::weak_ptr<const void> connection() = 0;
 
   // Appends end after the handler has returned. The handler then reports the time that they took, which counts as local time and goes to the callback
   // that set_work_account() was given. The connection's own loop only.

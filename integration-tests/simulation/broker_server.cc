@@ -139,6 +139,7 @@ class BrokerServer::ServedCall final : public Call {
   }
   std::shared_ptr<AppendQueue>& append_queue() override { return exchange_->state->append_queue; }
   std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->state->fetch_memory; }
+  std::weak_ptr<const void> connection() override { return exchange_->state; }
   void hold_next() override {
     if (const auto connection = exchange_->connection.lock()) connection->on_hold(*exchange_);
   }

@@ -73,6 +73,7 @@ class CallForTest final : public Call {
   void on_departure(Function<void(Departure)> told) override { outcome_->departs = std::move(told); }
   std::shared_ptr<AppendQueue>& append_queue() override { return outcome_->connection->append_queue; }
   std::shared_ptr<FetchMemory>& fetch_memory() override { return outcome_->connection->fetch_memory; }
+  std::weak_ptr<const void> connection() override { return outcome_->connection; }
   void hold_next() override { outcome_->holds_next = true; }
   void throttle(Duration time) override { outcome_->throttled = std::max(outcome_->throttled, time); }
   Duration throttled() const override { return outcome_->throttled; }
