@@ -127,6 +127,16 @@ void set_where_given(BrokerConfig& config, const ConfigSources& sources) {
   config.replica_socket_receive_buffer_bytes = number("replica.socket.receive.buffer.bytes");
 }
 
+// A cluster that is too small for the default replication factor has lowered that of
+// __consumer_offsets already. __share_group_state follows it, so that the file needs no new keys.
+void follow_offsets_topic(BrokerConfig& config, const ConfigSources& sources) {
+  if (!sources.fixed.contains("share.coordinator.state.topic.replication.factor"))
+    config.share_coordinator_state_topic_replication_factor = config.offsets_topic_replication_factor;
+  if (!sources.fixed.contains("share.coordinator.state.topic.min.isr") &&
+      config.share_coordinator_state_topic_replication_factor < 3)
+    config.share_coordinator_state_topic_min_isr = 1;
+}
+
 // Kafka's default, which its sample file repeats and so nearly every file does, keeps the kernel from sizing the buffers by the speed of a
 // connection.
 void leave_buffers_to_kernel(BrokerConfig& config) {
@@ -293,6 +303,8 @@ ConfigDraft draft_broker_config(ConfigSources given, std::set<std::string> rejec
 
   set_where_given(config, sources);
   leave_buffers_to_kernel(config);
+  follow_offsets_topic(config, sources);
+  config.group_consumer_migration_policy_given = sources.fixed.contains("group.consumer.migration.policy");
 
   set_or_reject(draft, "max.connections.per.ip.overrides", config.max_connections_per_ip_overrides,
                 parse_ip_overrides(effective["max.connections.per.ip.overrides"]));

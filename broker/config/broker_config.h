@@ -68,6 +68,7 @@ struct BrokerConfig {
   int32_t max_connections_per_ip = 0;
   std::map<std::string, int32_t> max_connections_per_ip_overrides;
   int32_t request_timeout_ms = 0;
+  int32_t max_request_partition_size_limit = 0;
 
   // Topics
   bool auto_create_topics_enable = true;
@@ -155,9 +156,41 @@ struct BrokerConfig {
   int32_t group_consumer_max_size = 0;
   std::vector<std::string> group_consumer_assignors;  // "uniform", "range"; the first is the default
   std::string group_consumer_migration_policy;        // in any case
+  bool group_consumer_migration_policy_given = false;
   int32_t offset_metadata_max_bytes = 0;
   int32_t offsets_retention_minutes = 0;
   int64_t offsets_retention_check_interval_ms = 0;
+
+  // Share groups. GroupConfigs has the values that a group can override.
+  bool errors_deadletterqueue_auto_create_topics_enable = false;
+  std::string errors_deadletterqueue_topic_name_prefix;
+  int32_t group_share_delivery_count_limit = 0;
+  int32_t group_share_heartbeat_interval_ms = 0;
+  int32_t group_share_max_delivery_count_limit = 0;
+  int32_t group_share_max_heartbeat_interval_ms = 0;
+  int32_t group_share_max_partition_max_record_locks = 0;
+  int32_t group_share_max_record_lock_duration_ms = 0;
+  int32_t group_share_max_session_timeout_ms = 0;
+  int32_t group_share_max_share_sessions = 0;
+  int32_t group_share_max_size = 0;
+  int32_t group_share_min_delivery_count_limit = 0;
+  int32_t group_share_min_heartbeat_interval_ms = 0;
+  int32_t group_share_min_partition_max_record_locks = 0;
+  int32_t group_share_min_record_lock_duration_ms = 0;
+  int32_t group_share_min_session_timeout_ms = 0;
+  int32_t group_share_partition_max_record_locks = 0;
+  int32_t group_share_record_lock_duration_ms = 0;
+  int32_t group_share_session_timeout_ms = 0;
+  int32_t share_coordinator_cold_partition_snapshot_interval_ms = 0;
+  int32_t share_coordinator_load_buffer_size = 0;
+  int32_t share_coordinator_snapshot_update_records_per_snapshot = 0;
+  int32_t share_coordinator_state_topic_compression_codec = 0;
+  int32_t share_coordinator_state_topic_min_isr = 0;
+  int32_t share_coordinator_state_topic_num_partitions = 0;
+  int32_t share_coordinator_state_topic_prune_interval_ms = 0;
+  int32_t share_coordinator_state_topic_replication_factor = 0;
+  int32_t share_coordinator_state_topic_segment_bytes = 0;
+  int32_t share_coordinator_write_timeout_ms = 0;
 
   // Security. The TLS and SASL configs of each listener are in listener_security_config.h.
   bool has_authorizer = false;

@@ -171,7 +171,7 @@ TEST(BrokerConfigTest, WhatDoesNotFitTogetherStopsTheStart) {
   EXPECT_EQ(error_of({{"connections.max.idle.ms", "-1"}}), "");
   expect_error({{"controller.listener.names", "C"}}, "controller.listener.names must be empty");
   expect_error({{"group.coordinator.rebalance.protocols", "consumer"}}, "it must contain classic");
-  expect_error({{"group.coordinator.rebalance.protocols", "classic,share"}}, "share is not served");
+  expect_error({{"group.coordinator.rebalance.protocols", "consumer,share"}}, "it must contain classic");
   EXPECT_EQ(error_of({{"group.coordinator.rebalance.protocols", "classic,consumer"}}), "");
   expect_error({{"group.consumer.assignors", "uniform,x.Y"}}, "uniform and range are built in");
   expect_error({{"group.consumer.session.timeout.ms", "1000"}}, "group.consumer.session.timeout.ms=1000 must be between");

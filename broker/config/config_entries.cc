@@ -97,6 +97,7 @@ std::vector<ConfigEntry> describe_topic(const Properties& overrides, const Confi
   std::vector<ConfigEntry> entries;
   for (const auto& [name, value] : effective) {
     const ConfigKey* key = find_topic_key(name);
+    if (key && key->shown == ShownMode::when_set && !overrides.contains(name)) continue;
     ConfigEntry entry;
     entry.name = name;
     entry.type = key ? key->type : ConfigType::unknown;

@@ -19,6 +19,7 @@ enum class ConfigSource : int8_t {
   fixed = 4,           // server.properties
   built_in = 5,
   broker_logger = 6,
+  group = 8,
 };
 
 struct ConfigEntry {

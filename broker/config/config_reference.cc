@@ -50,9 +50,12 @@ reports Kafka's.
 // Keys that behave differently when unset than when set to Kafka's default, which DescribeConfigs
 // reports. The second text is what applies while the key is unset.
 constexpr std::pair<std::string_view, std::string_view> kOwnDefaults[] = {
+    {"group.consumer.migration.policy", "`bidirectional`"},
     {"group.coordinator.rebalance.protocols", "`classic,consumer`"},
     {"log.flush.offset.checkpoint.interval.ms", "every flush"},
     {"replica.socket.receive.buffer.bytes", "`-1`"},
+    {"share.coordinator.state.topic.min.isr", "`2`, or `1` with fewer than 3 replicas"},
+    {"share.coordinator.state.topic.replication.factor", "`offsets.topic.replication.factor`"},
     {"ssl.allow.dn.changes", "`true`"},
     {"ssl.allow.san.changes", "`true`"},
     {"zookeeper.max.in.flight.requests", "`256`"}};

@@ -91,8 +91,8 @@ void check_network(const BrokerConfig& config, const Properties& effective, Erro
 
 void check_mode(const Properties& effective, Errors& errors) {
   std::string protocols = "," + effective.at("group.coordinator.rebalance.protocols") + ",";
-  if (protocols.find(",classic,") == std::string::npos || protocols.find(",share,") != std::string::npos)
-    errors.push_back(key_and_value(effective, "group.coordinator.rebalance.protocols") + ": it must contain classic, and share is not served");
+  if (protocols.find(",classic,") == std::string::npos)
+    errors.push_back(key_and_value(effective, "group.coordinator.rebalance.protocols") + ": it must contain classic");
 }
 
 void check_consumer_groups(const BrokerConfig& config, Errors& errors) {

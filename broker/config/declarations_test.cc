@@ -61,7 +61,7 @@ std::string name_of(UpdateMode mode) {
 
 TEST(DeclarationsTest, BrokerKeysAreKafkas) {
   std::map<std::string, std::string> kafkas = facts("broker/config/testdata/broker_keys.tsv");
-  EXPECT_EQ(kafkas.size(), 331u);
+  EXPECT_EQ(kafkas.size(), 365u);
   // Kafka takes 0, with which it does not work.
   for (const char* name : {"num.replica.fetchers", "replica.lag.time.max.ms"}) {
     std::string& line = kafkas.at(name);

@@ -57,6 +57,9 @@ struct LogConfig {
   int32_t min_insync_replicas = 1;                 // min.insync.replicas
   bool unclean_leader_election = false;            // unclean.leader.election.enable
 
+  // Share groups
+  bool errors_deadletterqueue_group_enable = false;  // errors.deadletterqueue.group.enable
+
   // Producers (broker-wide keys)
   int64_t producer_id_expiration_ms = 86'400'000;  // producer.id.expiration.ms
   size_t producers_max = 100'000;                  // of one partition

@@ -15,7 +15,11 @@
 namespace quokka {
 
 ConfigSubsystem::ConfigSubsystem(NodeContext& context, Subsystem& all, ListenerSubsystem& listeners)
-    : context_(context), all_(all), listeners_(listeners) {
+    : context_(context),
+      all_(all),
+      listeners_(listeners),
+      group_configs_(default_group_config(context.config())) {
+  context.services().provide(group_configs_);
   context.configuration().on_change(
       [this](const ConfigSnapshotPtr& now) { all_.reconfigure(now->config); });
 }

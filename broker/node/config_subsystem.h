@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/config/group_config.h"
 #include "broker/config/stored_settings.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/configs/config_store.h"
@@ -57,6 +58,7 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   ListenerSubsystem& listeners_;
   std::unique_ptr<ConfigStore> store_;
   StoredSettings stored_;
+  GroupConfigs group_configs_;
   std::string protocol_version_;
   znodes::ClusterVersion cluster_version_;
   bool is_watching_ = false;

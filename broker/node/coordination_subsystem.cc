@@ -34,7 +34,7 @@ std::string connection_timeout_text(const std::string& servers) {
 
 CoordinationSubsystem::CoordinationSubsystem(NodeContext& context, Subsystem& all)
     : context_(context), all_(all) {
-  context.services().provide(identity_, finalized_features_, consumer_protocol_);
+  context.services().provide(identity_, finalized_features_, consumer_protocol_, kafka4_features_);
 }
 
 void CoordinationSubsystem::join(const LogDirectories::Identity& on_disk, StepDone done) {
@@ -166,6 +166,8 @@ znodes::Broker CoordinationSubsystem::registration_of(
   znode.has_consumer_protocol =
       context_.config().consumer_protocol &&
       may_store_consumer_groups(context_.config().inter_broker_protocol_version);
+  znode.has_kafka4_features =
+      context_.config().inter_broker_protocol_version == kNewestProtocolVersion;
   return znode;
 }
 
@@ -193,6 +195,9 @@ void CoordinationSubsystem::register_broker(StepDone done) {
   });
   registered_brokers_ = std::make_unique<RegisteredBrokers>(*session_, consumer_protocol_offered_);
   registered_brokers_->start();
+  kafka4_support_ = std::make_unique<Kafka4Support>(
+      *session_, [this](std::string obstacle) { kafka4_gate_.set_obstacle(std::move(obstacle)); });
+  kafka4_support_->start();
   registration_->start([done = std::move(done)](Result<BrokerEpoch> epoch) mutable {
     done(epoch ? Status() : Status(epoch.error()));
   });
@@ -213,6 +218,7 @@ void CoordinationSubsystem::close(Task done) {
   registration_.reset();
   features_.reset();
   registered_brokers_.reset();
+  kafka4_support_.reset();
   session_->close(std::move(done));
 }
 

@@ -6,11 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "broker/config/kafka4_features.h"
 #include "broker/log/log_directories.h"
 #include "broker/node/feature_epoch.h"
 #include "broker/node/zookeeper_metrics.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/registration/broker_registration.h"
+#include "coord/registration/kafka4_support.h"
 #include "coord/registration/registered_brokers.h"
 
 namespace quokka {
@@ -62,6 +64,8 @@ class CoordinationSubsystem final : public Subsystem {
   std::atomic<bool> consumer_protocol_offered_{false};
   const FinalizedFeatures finalized_features_{features_epoch_};
   const ConsumerProtocol consumer_protocol_{consumer_protocol_offered_};
+  Kafka4Gate kafka4_gate_;
+  const Kafka4Features kafka4_features_{kafka4_gate_.offered(), &kafka4_gate_};
 
   std::unique_ptr<ZookeeperSession> root_session_;  // exists only while the chroot is created
   std::unique_ptr<ZookeeperSession> session_;
@@ -69,6 +73,7 @@ class CoordinationSubsystem final : public Subsystem {
   std::unique_ptr<BrokerRegistration> registration_;
   std::unique_ptr<FeatureEpoch> features_;
   std::unique_ptr<RegisteredBrokers> registered_brokers_;
+  std::unique_ptr<Kafka4Support> kafka4_support_;
   bool features_known_ = false;
   StepDone on_features_known_;
 };

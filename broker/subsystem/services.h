@@ -24,6 +24,7 @@ class Explainer;
 class FetchReader;
 class GroupConfigs;
 class GroupCoordinator;
+class Kafka4Gate;
 class LogDirectories;
 class Loop;
 class PartitionRates;
@@ -62,6 +63,7 @@ struct ConsumerProtocol {
 // by regular expression, and the migration of live groups.
 struct Kafka4Features {
   const std::atomic<bool>& offered;
+  const Kafka4Gate* gate = nullptr;  // lets why_not_offered() name the cause
 };
 
 template <class Part>

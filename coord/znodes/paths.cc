@@ -45,6 +45,7 @@ std::string_view name(ConfigType type) {
     case ConfigType::clients: return "clients";
     case ConfigType::users: return "users";
     case ConfigType::ips: return "ips";
+    case ConfigType::groups: return "groups";
   }
   return "";
 }

@@ -47,8 +47,8 @@ std::string config_change_prefix();
 // The number at the end of a sequential child's name ("config_change_0000000014" with prefix "config_change_": 14).
 std::optional<int64_t> sequence_number(std::string_view child, std::string_view prefix);
 
-// Entities of /config. Names of users, clients and ips are sanitized by the caller (config.h), topics and brokers stand raw.
-enum class ConfigType { topics, brokers, clients, users, ips };
+// Entities of /config. Names of users, clients, ips and groups are sanitized by the caller (config.h), topics and brokers stand raw.
+enum class ConfigType { topics, brokers, clients, users, ips, groups };
 std::string_view name(ConfigType type);
 std::optional<ConfigType> config_type(std::string_view name);
 inline constexpr std::string_view kDefaultEntity = "<default>";

@@ -17,10 +17,10 @@ struct KeyTable {
 };
 
 extern const KeyTable kClusterKeys, kNetworkKeys, kLogKeys, kCleanerKeys, kReplicationKeys, kGroupKeys, kTransactionKeys, kMetricsKeys, kSecurityKeys,
-    kTieredStorageKeys, kKraftKeys;
-inline constexpr const KeyTable* kKafkasBrokerKeys[] = {&kClusterKeys,     &kNetworkKeys,       &kLogKeys,         &kCleanerKeys,
-                                                        &kReplicationKeys, &kGroupKeys,         &kTransactionKeys, &kMetricsKeys,
-                                                        &kSecurityKeys,    &kTieredStorageKeys, &kKraftKeys};
+    kTieredStorageKeys, kKraftKeys, kShareKeys;
+inline constexpr const KeyTable* kKafkasBrokerKeys[] = {
+    &kClusterKeys, &kNetworkKeys,     &kLogKeys,     &kCleanerKeys,  &kReplicationKeys,   &kGroupKeys,
+    &kShareKeys,   &kTransactionKeys, &kMetricsKeys, &kSecurityKeys, &kTieredStorageKeys, &kKraftKeys};
 extern const KeyTable kQuokkaKeys;  // of our own: they begin with "quokka."
 extern const KeyTable kTopicKeys;
 

@@ -48,7 +48,8 @@ constexpr ConfigKey kNetworkRows[] = {
      "Exceptions to max.connections.per.ip, as comma-separated host:count pairs."},
     {"max.incremental.fetch.session.cache.slots", int32, "1000", read_only, at_least(0),
      at_start(FIELD(BrokerConfig, max_incremental_fetch_session_cache_slots)), "Maximum number of incremental fetch sessions."},
-    {"max.request.partition.size.limit", int32, "2000", read_only, at_least(1), kraft_only,
+    {"max.request.partition.size.limit", int32, "2000", read_only, at_least(1),
+     at_start(FIELD(BrokerConfig, max_request_partition_size_limit)),
      "Maximum number of partitions in one DescribeTopicPartitions response."},
     {"num.io.threads", int32, "8", cluster_wide, at_least(1), at_once(FIELD(BrokerConfig, num_io_threads)),
      "Together with num.network.threads, the number of event loops. Quokka runs as many as their "

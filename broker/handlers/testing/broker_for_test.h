@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/config/configuration.h"
+#include "broker/config/group_config.h"
 #include "broker/config/topic_configs.h"
 #include "broker/control/control_requests.h"
 #include "broker/disk/cold_read_pool.h"
@@ -136,6 +137,7 @@ struct BrokerForTest {
     services = std::make_unique<Services>();
     services->provide(loop, pool, configuration, topic_configs, n.view, *directories);
     services->provide(*n.session, identity, features, consumer_protocol, *configs);
+    services->provide(kafka4_features, group_configs);
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
@@ -149,6 +151,7 @@ struct BrokerForTest {
     Result<BrokerConfig> made = make_broker_config(sources);
     ASSERT_TRUE(made.ok()) << made.error().message;
     topic_configs.set_broker(sources);
+    group_configs.set_defaults(default_group_config(*made));
     configuration.set({std::move(sources), *std::move(made)});
   }
 
@@ -183,6 +186,7 @@ struct BrokerForTest {
   NoFetchers fetchers;
   Configuration configuration{ConfigSnapshot()};
   TopicConfigs topic_configs{ConfigSources()};
+  GroupConfigs group_configs;
   Serial control{pool};
   FetchSessions fetch_sessions{{}, random};
   Registry metrics;
@@ -191,7 +195,7 @@ struct BrokerForTest {
   ClientQuotas quotas;
   ScratchPool scratches;
   std::atomic<int64_t> features_epoch{0}, broker_epoch{-1};
-  std::atomic<bool> consumer_protocol_offered{true};
+  std::atomic<bool> consumer_protocol_offered{true}, kafka4_offered{true};
   std::unique_ptr<LogDirectories> directories;
   std::unique_ptr<ReplicaTable> replicas;
   std::unique_ptr<ProducerIds> producer_ids;
@@ -206,6 +210,7 @@ struct BrokerForTest {
   BrokerIdentity identity{node.id_, "cluster-id"};
   FinalizedFeatures features{features_epoch};
   ConsumerProtocol consumer_protocol{consumer_protocol_offered};
+  Kafka4Features kafka4_features{kafka4_offered};
   std::unique_ptr<ControlRequests> control_requests;
   std::unique_ptr<Authorizer> authorizer;
   std::unique_ptr<RuleStore> rules;
