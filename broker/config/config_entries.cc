@@ -3,6 +3,7 @@
 #include <set>
 
 #include "broker/config/broker_keys.h"
+#include "broker/config/group_overrides.h"
 #include "broker/config/topic_keys.h"
 #include "broker/config/topic_settings.h"
 
@@ -108,6 +109,25 @@ std::vector<ConfigEntry> describe_topic(const Properties& overrides, const Confi
     if (!entry.synonyms.empty()) entry.source = entry.synonyms.front().source;
     if (key) entry.documentation = key->documentation;
     entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
+std::vector<ConfigEntry> describe_group(const Properties& usable, const ConfigSources& broker) {
+  std::vector<ConfigEntry> entries;
+  for (const ConfigKey& key : group_keys()) {
+    const auto own = usable.find(key.name);
+    if (key.shown == ShownMode::when_set && own == usable.end()) continue;
+    ConfigEntry& entry = entries.emplace_back();
+    entry.name = key.name;
+    entry.type = key.type;
+    entry.documentation = key.documentation;
+    if (*key.counterpart != '\0') entry.synonyms = synonyms_of(key.counterpart, broker, false);
+    else entry.synonyms = {{key.name, key.default_value, ConfigSource::built_in}};
+    if (own != usable.end())
+      entry.synonyms.insert(entry.synonyms.begin(), {key.name, own->second, ConfigSource::group});
+    entry.source = entry.synonyms.front().source;
+    entry.value = canonical_value(key, entry.synonyms.front().value.value_or(""));
   }
   return entries;
 }

@@ -46,5 +46,7 @@ std::vector<ConfigEntry> describe_broker(const ConfigSources& sources);
 // Of the entity for all brokers: the dynamic defaults only.
 std::vector<ConfigEntry> describe_broker_default(const ConfigSources& sources);
 std::vector<ConfigEntry> describe_topic(const Properties& overrides, const ConfigSources& broker);
+// `usable` comes from usable_group_overrides().
+std::vector<ConfigEntry> describe_group(const Properties& usable, const ConfigSources& broker);
 
 }  // namespace quokka

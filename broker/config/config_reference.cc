@@ -14,7 +14,8 @@ namespace {
 constexpr std::string_view kIntroduction =
     R"(# Configuration reference
 
-This page lists every broker and topic config of Apache Kafka 3.9, Quokka's own keys, the
+This page lists every broker and topic config of Apache Kafka 3.9, those of Kafka 4.4 for consumer
+groups and share groups, the [group configs](#group-configs), Quokka's own keys, the
 [authorizer's keys](#authorization), [quotas](#client-quotas) and [JVM options](#jvm-options).
 [Configuration](configuration.md) explains files, precedence and validation. The page is generated
 by `quokka-broker --config-reference`.
@@ -178,9 +179,13 @@ std::string with_escaped_tags(std::string_view sentence) {
 
 std::string table_of(const KeyTable& table) {
   // Topic settings may always change, and stand in the topic's znode.
-  const bool of_topics = &table == &kTopicKeys;
+  const bool of_groups = &table == &kGroupConfigKeys, of_topics = &table == &kTopicKeys || of_groups;
   std::string text = "\n## " + std::string(table.subject) + "\n\n";
-  if (of_topics)
+  if (of_groups)
+    text += "All [group configs](groups.md#group-configs) are dynamic. A group that does not set a key "
+            "inherits the value of\nthe broker key. The `min` and `max` variants of that key bound "
+            "the group's value.\n\n";
+  else if (of_topics)
     text += "All topic configs are dynamic. A topic that does not set a key inherits the value of "
             "the broker key.\n\n";
   text += of_topics ? "| key | default | allowed | broker key | status | meaning |\n"
@@ -276,6 +281,7 @@ std::string config_reference() {
   std::string page(kIntroduction);
   page += status_summary();
   page += table_of(kTopicKeys);
+  page += table_of(kGroupConfigKeys);
   for (const KeyTable* table : kKafkasBrokerKeys) {
     page += table_of(*table);
     if (table == &kSecurityKeys) page += kAuthorizerKeys;

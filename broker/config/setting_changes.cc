@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "broker/config/broker_keys.h"
+#include "broker/config/group_overrides.h"
 #include "broker/config/provided_values.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/text_parts.h"
@@ -12,6 +13,7 @@ namespace quokka {
 namespace {
 
 const ConfigKey* find_key(SettingsOf whose, std::string_view name) {
+  if (whose == SettingsOf::group) return find_group_key(name);
   return whose == SettingsOf::topic ? find_topic_key(name) : find_broker_key(name);
 }
 
@@ -110,7 +112,10 @@ Result<Properties> apply_changes(SettingsOf whose, Properties stored,
     }
     const bool appends = change.operation == SettingChange::Operation::append;
     const ConfigKey* key = find_key(whose, change.key);
-    if (key == nullptr) return invalid_config("Unknown topic config name: " + change.key);
+    if (key == nullptr)
+      return invalid_config(
+          std::string(whose == SettingsOf::group ? "Unknown group" : "Unknown topic") +
+          " config name: " + change.key);
     if (key->type != ConfigType::list)
       return invalid_config("Config value " + std::string(appends ? "append" : "subtract") +
                             " is not allowed for config key: " + change.key);

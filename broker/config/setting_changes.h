@@ -1,6 +1,6 @@
 // Applies and validates the changes that AlterConfigs and IncrementalAlterConfigs make to the
-// dynamic configs of a topic, a broker or all brokers. Errors use Kafka's codes and wording, and
-// name the key, the value and the allowed values.
+// dynamic configs of a topic, a group, a broker or all brokers. Errors use Kafka's codes and
+// wording, and name the key, the value and the allowed values.
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ struct SettingChange {
 };
 
 // The kind of resource that the configs belong to.
-enum class SettingsOf { topic, broker, all_brokers };
+enum class SettingsOf { topic, broker, all_brokers, group };
 
 // Applies the changes in order. Appending to or subtracting from a key that is not a list fails
 // with INVALID_CONFIG.

@@ -1,6 +1,7 @@
 #include "broker/config/topic_settings.h"
 
 #include "broker/config/broker_keys.h"
+#include "broker/config/kafka4_features.h"
 #include "broker/config/protocol_version.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/guard.h"
@@ -83,6 +84,13 @@ Status check_topic_overrides(const Properties& overrides, const ConfigSources& b
     if (!status) return status;
   }
   return check_together(effective_topic_settings(overrides, broker));
+}
+
+Status check_no_kafka4_topic_keys(const Properties& overrides, const Properties& before,
+                                  const Kafka4Gate* gate) {
+  const std::string key = "errors.deadletterqueue.group.enable";
+  if (!overrides.contains(key) || before.contains(key)) return {};
+  return invalid_config(why_not_offered("the topic config " + key, gate));
 }
 
 Status check_new_topic_keys(const Properties& overrides, const Properties& before, const ConfigSources& broker) {

@@ -11,8 +11,14 @@
 
 namespace quokka {
 
+class Kafka4Gate;
+
 // INVALID_CONFIG with Kafka's sentence unless every name is known, every value valid, and they fit together and with the broker's settings.
 Status check_topic_overrides(const Properties& overrides, const ConfigSources& broker);
+// Returns INVALID_CONFIG if `overrides` adds a key that needs the features of Kafka 4. Call it while
+// they are not offered: Kafka 3.9 rejects every later change of a topic that has such a key.
+Status check_no_kafka4_topic_keys(const Properties& overrides, const Properties& before,
+                                  const Kafka4Gate* gate);
 
 // Rejects a change from the overrides `before` that Kafka at the cluster's protocol version could not handle after a roll back. It would reject
 // every later change of a topic with an unknown key, and would not start with an unknown message.format.version. The overrides are valid.

@@ -4,12 +4,15 @@
 #include <optional>
 #include <set>
 
+#include "broker/config/group_overrides.h"
+#include "broker/config/kafka4_features.h"
 #include "broker/config/loggers.h"
 #include "broker/config/stored_settings.h"
 #include "broker/config/topic_settings.h"
 #include "broker/request/places.h"
 #include "broker/security/stored_passwords.h"
 #include "coord/configs/config_writer.h"
+#include "coord/configs/group_entities.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
@@ -69,6 +72,11 @@ std::vector<Status> refuse_repeated(const std::vector<ConfigAlteration>& wanted)
 void refuse_denied(const Access& access, const std::vector<ConfigAlteration>& wanted,
                    std::vector<Status>& outcomes) {
   for (size_t i = 0; i < wanted.size(); ++i) {
+    if (wanted[i].is_of_group()) {
+      if (!access.allows_group(wanted[i].name) && outcomes[i])
+        outcomes[i] = Error{ErrorCode::GROUP_AUTHORIZATION_FAILED, "Group authorization failed."};
+      continue;
+    }
     const bool is_topic = static_cast<ConfigResource>(wanted[i].type) == ConfigResource::topic;
     const bool is_allowed =
         is_topic ? access.allows_topic(wanted[i].name) : access.allows_cluster();
@@ -89,6 +97,8 @@ void ConfigAlterer::alter(const ConfigAlteration& wanted, bool check_only,
   switch (static_cast<ConfigResource>(wanted.type)) {
     case ConfigResource::topic:
       return alter_topic(wanted, check_only, std::move(done));
+    case ConfigResource::group:
+      return alter_group(wanted, check_only, std::move(done));
     case ConfigResource::broker:
       return alter_brokers(wanted, check_only, std::move(done));
     case ConfigResource::broker_logger:
@@ -108,7 +118,7 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
   if (parts_.view.get()->topic(wanted.name) == nullptr)
     return done(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
                       "The topic '" + wanted.name + "' does not exist."});
-  const auto edit = [wanted, settings = parts_.configuration.get()](
+  const auto edit = [wanted, settings = parts_.configuration.get(), &kafka4 = parts_.kafka4](
                         const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
     Result<Properties> overrides = changed(SettingsOf::topic, wanted, now);
     if (!overrides) return overrides.error();
@@ -117,11 +127,61 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
     const Status known =
         check_new_topic_keys(*overrides, now ? *now : Properties(), settings->sources);
     if (!known) return known.error();
+    if (kafka4.offered.load()) return overrides;
+    const Status offered =
+        check_no_kafka4_topic_keys(*overrides, now ? *now : Properties(), kafka4.gate);
+    if (!offered) return offered.error();
     return overrides;
   };
   change_config_for(requester_, parts_.session,
                     {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit, check_only,
                     std::move(done));
+}
+
+void ConfigAlterer::alter_groups(const std::vector<ConfigAlteration>& wanted, size_t first,
+                                 bool check_only, std::vector<Status>& outcomes,
+                                 Function<void(Status)> done) const {
+  size_t i = first;
+  while (i < wanted.size() && !(wanted[i].is_of_group() && outcomes[i].ok())) ++i;
+  if (i == wanted.size()) return done({});
+  Task next = [this, &wanted, i, check_only, &outcomes, done = std::move(done)]() mutable {
+    alter_groups(wanted, i + 1, check_only, outcomes, std::move(done));
+  };
+  alter(wanted[i], check_only,
+        [this, i, &outcomes, next = std::move(next)](Status outcome) mutable {
+          outcomes[i] = std::move(outcome);
+          parts_.coordination.post(std::move(next));
+        });
+}
+
+void ConfigAlterer::alter_group(const ConfigAlteration& wanted, bool check_only,
+                                Function<void(Status)> done) const {
+  const Result<znodes::ConfigEntity> entity = entity_of_group(wanted.name);
+  if (!entity) return done(entity.error());
+  // Configs can always be deleted, also to clean up before the cluster goes back to Kafka.
+  const bool only_deletes = std::ranges::all_of(wanted.changes, [](const SettingChange& change) {
+    return change.operation == SettingChange::Operation::remove;
+  });
+  // With UNSUPPORTED_VERSION, Kafka's tool would print its own message instead of the cause.
+  if (!only_deletes && !parts_.kafka4.offered.load())
+    return done(invalid_request(why_not_offered("group configs", parts_.kafka4.gate)));
+  const auto edit = [wanted, only_deletes, settings = parts_.configuration.get()](
+                        const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+    Result<Properties> overrides = changed(SettingsOf::group, wanted, now);
+    if (!overrides) return overrides;
+    const Status valid = check_group_overrides(*overrides, settings->config);
+    // A deletion may leave configs that were invalid before, because a broker's bounds changed.
+    const bool was_invalid = now && !check_group_overrides(*now, settings->config);
+    if (!valid && !(only_deletes && was_invalid)) return valid.error();
+    return overrides;
+  };
+  auto write = [requester = requester_, &session = parts_.session, entity = *entity, edit,
+                check_only, done = std::move(done)](Status has_room) mutable {
+    if (!has_room) return done(std::move(has_room));
+    change_config_for(requester, session, entity, edit, check_only, std::move(done));
+  };
+  if (only_deletes) return write({});
+  check_room_for_group(parts_.session, *entity, std::move(write));
 }
 
 void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_only,

@@ -1,6 +1,6 @@
 // The code that AlterConfigs and IncrementalAlterConfigs share. They change the configs of topics,
-// of this broker and of all brokers, and this broker's log levels. The changes to one resource are
-// applied all together or not at all.
+// of groups, of this broker and of all brokers, and this broker's log levels. The changes to one
+// resource are applied all together or not at all.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,8 @@ enum class ConfigResource : int8_t {
   topic = 2,
   broker = 4,
   broker_logger = 8,
-  client_metrics = 16
+  client_metrics = 16,
+  group = 32
 };
 
 struct ConfigAlteration {
@@ -35,6 +36,8 @@ struct ConfigAlteration {
   std::vector<SettingChange> changes;
   std::vector<std::string> keys_without_value;  // keys whose operation needs a value but has none
   bool replaces = false;  // true for AlterConfigs, which removes the configs that it does not name
+
+  bool is_of_group() const { return type == static_cast<int8_t>(ConfigResource::group); }
 };
 
 // Validates and applies the alteration of one resource, and logs it in the audit log. It is used on
@@ -47,6 +50,7 @@ class ConfigAlterer {
     ViewHolder& view;
     Loop& coordination;
     ZookeeperSession& session;
+    const Kafka4Features& kafka4;
   };
   ConfigAlterer(const Parts& parts, Requester requester)
       : parts_(parts), requester_(std::move(requester)) {}
@@ -55,8 +59,16 @@ class ConfigAlterer {
   // and the allowed values.
   void alter(const ConfigAlteration& wanted, bool check_only, Function<void(Status)> done) const;
 
+  // Performs the alterations of groups whose outcome is still OK, from `first` on. They run one
+  // after another, so that each is checked against the limits with the previous ones stored. This
+  // object and both vectors must live until `done` is called.
+  void alter_groups(const std::vector<ConfigAlteration>& wanted, size_t first, bool check_only,
+                    std::vector<Status>& outcomes, Function<void(Status)> done) const;
+
  private:
   void alter_topic(const ConfigAlteration& wanted, bool check_only,
+                   Function<void(Status)> done) const;
+  void alter_group(const ConfigAlteration& wanted, bool check_only,
                    Function<void(Status)> done) const;
   void alter_brokers(const ConfigAlteration& wanted, bool check_only,
                      Function<void(Status)> done) const;
@@ -110,10 +122,12 @@ void alter_configs_and_reply(CallPtr call, Decoded<M> decoded, std::vector<Confi
       reply(std::move(self->call), response);
     });
     for (size_t i = 0; i < self->wanted.size(); ++i)
-      if (self->outcomes[i].ok())
+      if (self->outcomes[i].ok() && !self->wanted[i].is_of_group())
         self->alterer.alter(self->wanted[i], self->decoded.request.validate_only,
                             gathering->template expect<Status>(
                                 [self, i](Status done) { self->outcomes[i] = std::move(done); }));
+    self->alterer.alter_groups(self->wanted, 0, self->decoded.request.validate_only, self->outcomes,
+                               gathering->template expect<Status>([self](const Status&) {}));
     gathering->all_are_asked();
   });
 }

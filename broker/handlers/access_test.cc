@@ -126,6 +126,10 @@ void add_config_samples(std::multimap<ApiKey, SampleRequest>& samples) {
     resources[1].resource_type = 4;
     request.resources = resources;
     add_sample(samples, " of a topic and all brokers", request, 1);
+    resources[0].resource_type = 32;
+    resources[0].resource_name = "workers";
+    request.resources = {resources.data(), 1};
+    add_sample(samples, " of a group", request, 1);
   };
   add(DescribeConfigsRequest());
   add(AlterConfigsRequest());

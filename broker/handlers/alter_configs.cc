@@ -1,6 +1,6 @@
-// AlterConfigs (key 33), versions 0-2: replaces the configs of topics, of this broker, or of all
-// brokers (name ""). Every config that the request does not name reverts to its default, which is
-// why Kafka added IncrementalAlterConfigs.
+// AlterConfigs (key 33), versions 0-2: replaces the configs of topics, of groups, of this broker,
+// or of all brokers (name ""). Every config that the request does not name reverts to its default,
+// which is why Kafka added IncrementalAlterConfigs.
 //
 // Errors are reported per resource: INVALID_CONFIG, INVALID_REQUEST (also for a resource that is
 // named twice, where Kafka never responds) and UNKNOWN_TOPIC_OR_PARTITION. Version 2 is flexible.
@@ -19,7 +19,7 @@ namespace {
 
 void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configuration& configuration,
             const BrokerIdentity& identity, ViewHolder& view, Loop& coordination,
-            ZookeeperSession& session, const Access& access) {
+            ZookeeperSession& session, const Kafka4Features& kafka4, const Access& access) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
     ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
@@ -32,7 +32,7 @@ void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configurat
   }
   alter_configs_and_reply<AlterConfigsResponse>(
       std::move(call), std::move(decoded), std::move(wanted), access,
-      {configuration, identity, view, coordination, session});
+      {configuration, identity, view, coordination, session, kafka4});
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 
 #include "broker/config/config_entries.h"
 #include "broker/config/configuration.h"
+#include "broker/config/topic_settings.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
@@ -34,6 +35,7 @@ namespace {
 
 struct Parts {
   const ConfigSnapshotPtr settings;
+  const Kafka4Features& kafka4;
   ViewHolder& view;
   ControllerRunner& controller;
   Loop& coordination;
@@ -123,6 +125,9 @@ class Creation {
                                                     " partitions together: create them in several requests."});
       } else {
         Result<TopicPlan> planned = plan_topic(wanted_of(topic), *view, *parts_.settings, parts_.topic_creator.placer());
+        if (planned && !parts_.kafka4.offered.load())
+          if (Status known = check_no_kafka4_topic_keys(planned->configs, {}, parts_.kafka4.gate); !known)
+            planned = known.error();
         if (planned) {
           partitions += planned->assignment.size();
           if (!decoded_.request.validate_only) parts_.topic_creator.placer().expect(planned->name, planned->assignment);
@@ -249,8 +254,9 @@ void answer_not_controller(CallPtr call, const CreateTopicsRequest& request) {
 }
 
 void handle(CallPtr call, Decoded<CreateTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,
-            Loop& coordination, Pool& pool, TopicCreator& topic_creator, ClientQuotas& quotas, const Access& access) {
-  const Parts parts{configuration.get(), view, controller, coordination, pool, topic_creator, access, requester_of(*call)};
+            Loop& coordination, Pool& pool, TopicCreator& topic_creator, ClientQuotas& quotas, const Kafka4Features& kafka4,
+            const Access& access) {
+  const Parts parts{configuration.get(), kafka4, view, controller, coordination, pool, topic_creator, access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto creation = std::make_shared<Creation>(parts, quota, std::move(call), std::move(decoded));

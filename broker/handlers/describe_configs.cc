@@ -1,8 +1,10 @@
-// DescribeConfigs (key 32), versions 0-4: the settings of topics, of this broker, of all brokers (dynamic defaults), and this broker's log levels.
+// DescribeConfigs (key 32), versions 0-4: the settings of topics, of groups, of this broker, of all brokers (dynamic defaults), and this broker's log levels.
 //
 // Topics are read from ZooKeeper, so that a change is seen at once, by any broker; those that the view does not know are UNKNOWN_TOPIC_OR_PARTITION.
 // A broker answers only for itself ("" stands for the settings of all brokers). No keys, or null, are all keys; unknown keys are left out. Version 1
 // brought sources and synonyms in the place of is_default, which is always false, as in Kafka; version 3 types and documentation.
+//
+// Groups are read from ZooKeeper too, and need not exist. While group configs are not offered, a group without any is INVALID_REQUEST.
 //
 // A resource that is named twice, "01" beside "1" included, is described once, with the keys of both; Kafka describes it twice.
 //
@@ -18,12 +20,15 @@
 
 #include "broker/config/config_entries.h"
 #include "broker/config/configuration.h"
+#include "broker/config/group_overrides.h"
+#include "broker/config/kafka4_features.h"
 #include "broker/config/loggers.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/request/gathering.h"
 #include "broker/request/places.h"
 #include "coord/configs/config_store.h"
+#include "coord/configs/group_entities.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/topic_name.h"
@@ -41,6 +46,7 @@ struct Parts {
   Loop& coordination;
   ConfigStore& configs;
   Pool& pool;
+  const Kafka4Features& kafka4;
   const Access access;
 };
 
@@ -48,12 +54,14 @@ using Resource = DescribeConfigsRequest::DescribeConfigsResource;
 using ResourceAnswer = DescribeConfigsResponse::DescribeConfigsResult;
 using EntryAnswer = ResourceAnswer::DescribeConfigsResourceResult;
 
-constexpr int8_t kTopic = 2, kBroker = 4, kBrokerLogger = 8, kClientMetrics = 16;
+constexpr int8_t kTopic = 2, kBroker = 4, kBrokerLogger = 8, kClientMetrics = 16, kGroup = 32;
 constexpr std::string_view kMalformed =
     "This most likely occurs because of a request being malformed by the client library or the message was sent to an incompatible broker. See the "
     "broker logs for more details.";
 
-bool is_known_type(int8_t type) { return type == kTopic || type == kBroker || type == kBrokerLogger || type == kClientMetrics; }
+bool is_known_type(int8_t type) { return type == kTopic || type == kBroker || type == kBrokerLogger || type == kClientMetrics || type == kGroup; }
+
+bool is_in_zookeeper(const Resource& resource) { return resource.resource_type == kTopic || resource.resource_type == kGroup; }
 
 // Decimal, with an optional sign, as Java reads it.
 std::optional<int32_t> broker_number(std::string_view text) {
@@ -84,23 +92,19 @@ class Description {
     const auto gathering = Gathering::begin(d.parts_.coordination, [self] { self->parts_.pool.run([self] { self->answer(); }); });
     for (size_t i = 0; i < d.asked_.size(); ++i) {
       const Resource& resource = *d.asked_[i].resource;
-      if (resource.resource_type != kTopic) continue;
+      if (!is_in_zookeeper(resource)) continue;
       Told& told = d.told_[i];
-      if (!d.parts_.access.allows_topic(resource.resource_name)) {
-        told.status = Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed."};
-      } else if (const Status valid = validate_topic_name(resource.resource_name); !valid) {
-        told.status = valid;
-      } else if (view->topic(resource.resource_name) == nullptr) {
-        told.status = Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ""};
-      } else {
-        const znodes::ConfigEntity entity{znodes::ConfigType::topics, std::string(resource.resource_name), std::nullopt};
-        d.parts_.configs.read(entity, gathering->expect<Result<znodes::ConfigMap>>([&told](Result<znodes::ConfigMap> read) {
-          if (read)
-            told.overrides = *std::move(read);
-          else
-            told.status = read.error();
-        }));
+      const Result<znodes::ConfigEntity> entity = d.entity_of(resource, *view);
+      if (!entity) {
+        told.status = entity.error();
+        continue;
       }
+      d.parts_.configs.read(*entity, gathering->expect<Result<znodes::ConfigMap>>([&told](Result<znodes::ConfigMap> read) {
+        if (read)
+          told.overrides = *std::move(read);
+        else
+          told.status = read.error();
+      }));
     }
     gathering->all_are_asked();
   }
@@ -114,7 +118,7 @@ class Description {
   // What was found out about one resource, and the memory that its part of the answer borrows from.
   struct Told {
     Status status;
-    Properties overrides;  // of a topic
+    Properties overrides;  // of a topic or a group
     std::vector<ConfigEntry> entries;
     std::vector<EntryAnswer> answers;
     std::deque<std::vector<EntryAnswer::DescribeConfigsSynonym>> synonyms;
@@ -124,7 +128,7 @@ class Description {
     std::vector<Asked> asked;
     Places<int8_t, std::string> places;
     for (const Resource& resource : resources) {
-      const auto number = resource.resource_type == kTopic ? std::nullopt : broker_number(resource.resource_name);
+      const auto number = is_in_zookeeper(resource) ? std::nullopt : broker_number(resource.resource_name);
       const auto place = places.of(resource.resource_type, number ? std::to_string(*number) : std::string(resource.resource_name));
       if (place.is_new) asked.push_back({&resource, std::set<std::string_view>()});
       auto& keys = asked[place.index].keys;
@@ -134,8 +138,21 @@ class Description {
     return asked;
   }
 
+  Result<znodes::ConfigEntity> entity_of(const Resource& resource, const ClusterView& view) const {
+    const std::string_view name = resource.resource_name;
+    if (resource.resource_type == kGroup) {
+      if (parts_.access.allows_group(name)) return entity_of_group(name);
+      return Error{ErrorCode::GROUP_AUTHORIZATION_FAILED, "Group authorization failed."};
+    }
+    if (!parts_.access.allows_topic(name))
+      return Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed."};
+    if (const Status valid = validate_topic_name(name); !valid) return valid.error();
+    if (view.topic(name) == nullptr) return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, ""};
+    return znodes::ConfigEntity{znodes::ConfigType::topics, std::string(name), std::nullopt};
+  }
+
   void describe(const Resource& resource, Told& told) const {
-    if (resource.resource_type != kTopic && !parts_.access.allows_cluster()) {
+    if (!is_in_zookeeper(resource) && !parts_.access.allows_cluster()) {
       told.status = Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."};
       return;
     }
@@ -143,6 +160,13 @@ class Description {
     switch (resource.resource_type) {
       case kTopic:
         if (told.status.ok()) told.entries = describe_topic(told.overrides, parts_.settings->sources);
+        return;
+      case kGroup:
+        if (told.status.ok() && told.overrides.empty() && !parts_.kafka4.offered.load())
+          told.status = invalid_request(why_not_offered("group configs", parts_.kafka4.gate));
+        if (!told.status.ok()) return;
+        told.entries = describe_group(usable_group_overrides(told.overrides, parts_.settings->config),
+                                      parts_.settings->sources);
         return;
       case kBroker:
         if (name.empty()) {
@@ -240,8 +264,8 @@ void refuse_all(CallPtr call, const DescribeConfigsRequest& request) {
 }
 
 void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view, Loop& coordination, ConfigStore& configs, Pool& pool, const Access& access) {
-  const Parts parts{configuration.get(), identity, view, coordination, configs, pool, access};
+            ViewHolder& view, Loop& coordination, ConfigStore& configs, Pool& pool, const Kafka4Features& kafka4, const Access& access) {
+  const Parts parts{configuration.get(), identity, view, coordination, configs, pool, kafka4, access};
   const auto& resources = decoded.request.resources;
   if (!std::all_of(resources.begin(), resources.end(), [](const Resource& resource) { return is_known_type(resource.resource_type); }))
     return refuse_all(std::move(call), decoded.request);

@@ -1,6 +1,6 @@
-// IncrementalAlterConfigs (key 44), versions 0-1: changes individual configs of topics, of this
-// broker or of all brokers (name ""), and this broker's log levels. An operation sets or deletes a
-// config, or appends to or subtracts from a list (KIP-339).
+// IncrementalAlterConfigs (key 44), versions 0-1: changes individual configs of topics, of groups,
+// of this broker or of all brokers (name ""), and this broker's log levels. An operation sets or
+// deletes a config, or appends to or subtracts from a list (KIP-339).
 //
 // Errors are reported per resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION
 // and, as in Kafka, UNKNOWN_SERVER_ERROR for an unknown operation.
@@ -19,7 +19,8 @@ namespace {
 
 void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded,
             const Configuration& configuration, const BrokerIdentity& identity, ViewHolder& view,
-            Loop& coordination, ZookeeperSession& session, const Access& access) {
+            Loop& coordination, ZookeeperSession& session, const Kafka4Features& kafka4,
+            const Access& access) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
     ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
@@ -34,7 +35,7 @@ void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded,
   }
   alter_configs_and_reply<IncrementalAlterConfigsResponse>(
       std::move(call), std::move(decoded), std::move(wanted), access,
-      {configuration, identity, view, coordination, session});
+      {configuration, identity, view, coordination, session, kafka4});
 }
 
 }  // namespace

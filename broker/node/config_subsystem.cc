@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/config/config_key.h"
+#include "broker/config/group_overrides.h"
 #include "broker/config/kafka2_keys.h"
 #include "broker/config/protocol_version.h"
 #include "broker/node/deleted_topics.h"
@@ -10,6 +11,7 @@
 #include "broker/security/audited_changes.h"
 #include "broker/security/stored_passwords.h"
 #include "coord/configs/config_writer.h"
+#include "coord/configs/group_entities.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -58,9 +60,33 @@ void ConfigSubsystem::load_topic_configs(StepDone done) {
         context_.topic_configs().set_unreadable(entity->entity);
       }
     }
-    done({});
+    load_group_configs(std::move(done));
   };
   store_->load(znodes::ConfigType::topics, std::move(apply));
+}
+
+void ConfigSubsystem::load_group_configs(StepDone done) {
+  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
+    if (!found) return done(found.error());
+    for (const auto& [path, overrides] : *found)
+      if (const auto entity = znodes::parse_entity_path(path); entity && overrides)
+        apply_group_config(*entity, *overrides);
+    done({});
+  };
+  store_->load(znodes::ConfigType::groups, std::move(apply));
+}
+
+void ConfigSubsystem::apply_group_config(const znodes::ConfigEntity& entity,
+                                         const znodes::ConfigMap& config) {
+  const std::optional<std::string> group = group_of_entity(entity);
+  if (!group)
+    return log_warn("Ignoring znode /config/{}: its name is no encoded group id", entity.path());
+  std::vector<std::string> remarks;
+  const Properties usable = usable_group_overrides(config, context_.config(), &remarks);
+  group_configs_.set(*group, make_group_config(usable, context_.config()));
+  if (!is_watching_) return;  // watch() applies all configs again
+  for (const std::string& remark : remarks)
+    log_warn("Ignoring or limiting a config of group {}: {}", audit_quoted(*group), remark);
 }
 
 void ConfigSubsystem::decode_own_configs(const std::optional<Properties>& stored) {
@@ -186,6 +212,7 @@ void ConfigSubsystem::on_config(const znodes::ConfigEntity& entity,
                                 const znodes::ConfigMap& config) {
   audit_change(entity, config);
   all_.on_entity_config(entity, config);
+  if (entity.type == znodes::ConfigType::groups) apply_group_config(entity, config);
   if (entity.type == znodes::ConfigType::topics &&
       context_.topic_configs().set(entity.entity, config))
     all_.reconfigure_topic(entity.entity, config);

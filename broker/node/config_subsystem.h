@@ -17,16 +17,17 @@ namespace quokka {
 class ListenerSubsystem;
 
 // Reads the dynamic configs from ZooKeeper, merges them with server.properties, and publishes the
-// result in the context's Configuration and TopicConfigs. It does not know what a config means: the
-// other subsystems react in their hooks. The node owns it and calls it on the coordination loop.
+// result in the context's Configuration and TopicConfigs, and in GroupConfigs. It does not know
+// what a config means: the other subsystems react in their hooks. The node owns it and calls it on
+// the coordination loop.
 class ConfigSubsystem final : public Subsystem, private ConfigListener {
  public:
   // `all` receives reconfigure(), reconfigure_topic() and on_entity_config().
   ConfigSubsystem(NodeContext& context, Subsystem& all, ListenerSubsystem& listeners);
 
   // The steps of the start, in this order.
-  // Needs the ZooKeeper session and the broker id. Reads the configs of brokers and topics, so that
-  // they are in force before logs are loaded and other parts are built.
+  // Needs the ZooKeeper session and the broker id. Reads the configs of brokers, topics and groups,
+  // so that they are in force before logs are loaded and other parts are built.
   void load(StepDone done);
   // Adds what server.properties leaves to the cluster: the protocol version and, in a cluster that
   // was taken over from Kafka 2, the listeners that keys such as host.name stand for.
@@ -45,6 +46,8 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   bool applies_here(const znodes::ConfigEntity& entity) const;
   void audit_change(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config) const;
   void load_topic_configs(StepDone done);
+  void load_group_configs(StepDone done);
+  void apply_group_config(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config);
   void decode_own_configs(const std::optional<Properties>& stored);
   void reencode_passwords();
   Status apply_at_start(const Properties& fixed);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/config/broker_keys.h"
+#include "broker/config/group_overrides.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
@@ -22,6 +23,8 @@ constexpr std::string_view kAuditedCredentialKeys[] = {"SCRAM-SHA-256", "SCRAM-S
 enum class KeySecrecy { shown, secret, unknown };
 
 KeySecrecy secrecy_of(znodes::ConfigType type, const std::string& name) {
+  if (type == znodes::ConfigType::groups)
+    return find_group_key(name) != nullptr ? KeySecrecy::shown : KeySecrecy::unknown;
   if (type == znodes::ConfigType::topics || type == znodes::ConfigType::brokers) {
     const ConfigKey* key =
         type == znodes::ConfigType::topics ? find_topic_key(name) : find_broker_key(name);
@@ -64,6 +67,7 @@ std::string audited_entity(const znodes::ConfigEntity& entity) {
   if (entity.type == znodes::ConfigType::topics) return "topic " + entity.entity;
   if (entity.type == znodes::ConfigType::brokers)
     return entity.entity == znodes::kDefaultEntity ? "all brokers" : "broker " + entity.entity;
+  if (entity.type == znodes::ConfigType::groups) return audited_entity_part("group", entity.entity);
   if (entity.type == znodes::ConfigType::ips) return audited_entity_part("IP", entity.entity);
   if (entity.type == znodes::ConfigType::clients)
     return audited_entity_part("client id", entity.entity);
@@ -72,7 +76,9 @@ std::string audited_entity(const znodes::ConfigEntity& entity) {
 }
 
 std::string_view audited_subject(znodes::ConfigType type, const std::set<std::string>& keys) {
-  if (type == znodes::ConfigType::topics || type == znodes::ConfigType::brokers) return "Config";
+  if (type == znodes::ConfigType::topics || type == znodes::ConfigType::brokers ||
+      type == znodes::ConfigType::groups)
+    return "Config";
   const auto are_all = [&](KeySecrecy secrecy) {
     return std::ranges::all_of(
         keys, [&](const std::string& key) { return secrecy_of(type, key) == secrecy; });

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "coord/configs/group_entities.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
@@ -10,7 +11,7 @@ namespace quokka {
 namespace {
 
 constexpr znodes::ConfigType kTypes[] = {znodes::ConfigType::topics, znodes::ConfigType::clients, znodes::ConfigType::users, znodes::ConfigType::ips,
-                                         znodes::ConfigType::brokers};
+                                         znodes::ConfigType::brokers, znodes::ConfigType::groups};
 
 }  // namespace
 
@@ -24,7 +25,9 @@ struct ConfigStore::Loading {
 };
 
 ConfigStore::ConfigStore(ZookeeperSession& session, Loop& loop)
-    : session_(session), notifications_(session, loop, std::string(znodes::kConfigChanges), "config_change_") {
+    : session_(session),
+      notifications_(session, loop, std::string(znodes::kConfigChanges), "config_change_"),
+      group_notifications_(session, loop, std::string(kGroupConfigChanges), "config_change_") {
   session_.add_listener(*this);
 }
 
@@ -126,18 +129,38 @@ void ConfigStore::load_next(size_t type, Function<void(Status)> done) {
 void ConfigStore::start(ConfigListener& listener, Function<void(Status)> done) {
   listener_ = &listener;
   tell_all_ = true;
-  notifications_.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(std::move(changes), std::move(then)); },
-                       [this] { reload(); });
+  follow(notifications_);
+  await_group_changes();
   load_all([this, d = std::move(done)](Status status) mutable {
     tell_all_ = false;
     d(std::move(status));
   });
 }
 
+void ConfigStore::follow(ChangeNotifications& notifications) {
+  notifications.start([this](std::vector<ChangeNotifications::Change> changes, Task then) { on_changes(std::move(changes), std::move(then)); },
+                      [this] { reload(); });
+}
+
+// The first group config creates this znode, so that a cluster without any has only Kafka's znodes.
+void ConfigStore::await_group_changes() {
+  if (follows_groups_ || listener_ == nullptr) return;
+  session_.exists(std::string(kGroupConfigChanges), Watch::yes,
+                  guarded([this](ZkOutcome outcome, const ZnodeStat&) {
+                    if (outcome == ZkOutcome::no_node || outcome == ZkOutcome::session_expired) return;
+                    if (!std::exchange(follows_groups_, true)) follow(group_notifications_);
+                  }));
+}
+
+void ConfigStore::on_watch(WatchEvent, const std::string& path) {
+  if (path == kGroupConfigChanges) await_group_changes();
+}
+
 void ConfigStore::on_session(SessionEvent event) {
   if (event == SessionEvent::expired) ++*round_;
   // Notifications live for a quarter of an hour; a session may have been gone for longer.
   if (event == SessionEvent::established && listener_ != nullptr) reload();
+  if (event == SessionEvent::established) await_group_changes();
 }
 
 // Reads all entities, and empties those whose znode no longer exists.

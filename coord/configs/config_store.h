@@ -1,4 +1,4 @@
-// The configurations of topics, brokers, users, clients and ips as they stand in ZooKeeper: read at the start, kept up to date by notifications.
+// The configurations of topics, brokers, users, clients, ips and groups as they stand in ZooKeeper: read at the start, kept up to date by notifications.
 // It keeps and tells strings; what they mean is broker/config's affair.
 //
 // Order at a broker's start: load(brokers), load(topics) before the logs are opened, start() at the end, which reads everything once more.
@@ -57,7 +57,7 @@ class ConfigStore final : public ZookeeperListener {
   const std::map<std::string, znodes::ConfigMap, std::less<>>& all() const { return configs_; }
 
   void on_session(SessionEvent event) override;
-  void on_watch(WatchEvent, const std::string&) override {}
+  void on_watch(WatchEvent event, const std::string& path) override;
 
  private:
   struct Loading;
@@ -68,6 +68,8 @@ class ConfigStore final : public ZookeeperListener {
   void load_next(size_t type, Function<void(Status)> done);
   void load_all(Function<void(Status)> done);
   void reload();
+  void follow(ChangeNotifications& notifications);
+  void await_group_changes();
   void on_changes(std::vector<ChangeNotifications::Change> changes, Task done);
   void note_seen(const std::string& path);
   void apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config);
@@ -75,7 +77,8 @@ class ConfigStore final : public ZookeeperListener {
   auto guarded(F f);
 
   ZookeeperSession& session_;
-  ChangeNotifications notifications_;
+  ChangeNotifications notifications_, group_notifications_;
+  bool follows_groups_ = false;
   ConfigListener* listener_ = nullptr;
   std::map<std::string, znodes::ConfigMap, std::less<>> configs_;
   bool tell_all_ = false;                // the first time everything is told, later what differs

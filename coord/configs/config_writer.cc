@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "coord/configs/group_entities.h"
 #include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/controller.h"
@@ -20,7 +21,9 @@ Error no_controller(const std::string& path, const char* why) {
 }
 
 Notification notification_of(const znodes::ConfigEntity& entity) {
-  return {znodes::config_change_prefix(), znodes::encode(znodes::ConfigChange{entity.path()})};
+  const bool is_group = entity.type == znodes::ConfigType::groups;
+  return {is_group ? std::string(kGroupConfigChanges) + "/config_change_" : znodes::config_change_prefix(),
+          znodes::encode(znodes::ConfigChange{entity.path()})};
 }
 
 // What the znode must still be when it is written.
@@ -99,7 +102,7 @@ void notify(ZookeeperSession& session, const znodes::ConfigEntity& entity, Done 
     if (result.outcome == ZkOutcome::ok) return d(Status());
     // One notification too many is harmless, one too few is not.
     if (result.outcome == ZkOutcome::connection_loss) return notify(session, entity, std::move(d));
-    d(zookeeper_error("create", znodes::config_change_prefix(), result.outcome));
+    d(zookeeper_error("create", notification_of(entity).prefix, result.outcome));
   });
 }
 
@@ -175,7 +178,7 @@ class EntityRemoval : public std::enable_shared_from_this<EntityRemoval> {
 };
 
 bool is_removed_when_empty(znodes::ConfigType type) {
-  return type == znodes::ConfigType::users || type == znodes::ConfigType::clients || type == znodes::ConfigType::ips;
+  return type != znodes::ConfigType::topics && type != znodes::ConfigType::brokers;
 }
 
 // One change under way; kept alive by the callbacks it waits for.

@@ -17,7 +17,7 @@ using ConfigEdit = Function<Result<znodes::ConfigMap>(const Result<znodes::Confi
 enum class NoController { refused, allowed };
 
 // Changes a configuration and notifies all brokers. `edit` is called again if somebody else wrote in between, so that neither change is lost. With
-// `check_only` nothing is written. Users, clients and ips left without configuration are removed, with the parents that they leave empty; topics and
+// `check_only` nothing is written. Users, clients, ips and groups left without configuration are removed, with the parents that they leave empty; topics and
 // brokers stay with an empty one.
 void change_config(ZookeeperSession& session, const znodes::ConfigEntity& entity, ConfigEdit edit, bool check_only, Function<void(Status)> done,
                    NoController no_controller = NoController::refused);

@@ -51,7 +51,7 @@ std::string_view name(ConfigType type) {
 }
 
 std::optional<ConfigType> config_type(std::string_view text) {
-  for (ConfigType type : {ConfigType::topics, ConfigType::brokers, ConfigType::clients, ConfigType::users, ConfigType::ips}) {
+  for (ConfigType type : {ConfigType::topics, ConfigType::brokers, ConfigType::clients, ConfigType::users, ConfigType::ips, ConfigType::groups}) {
     if (text == name(type)) return type;
   }
   return std::nullopt;

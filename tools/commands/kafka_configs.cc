@@ -14,6 +14,8 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/list_config_resources.h"
+#include "protocol/messages/list_groups.h"
 #include "tools/cli/client_settings.h"
 #include "tools/cli/client_tool.h"
 #include "tools/cli/options.h"
@@ -35,6 +37,8 @@ ToolUsage usage() {
       "client metrics and groups, including quotas and SCRAM credentials.",
       {{"bootstrap-server", Argument::TEXT,
         "The brokers to connect to, as a comma-separated list of host:port."},
+       {"bootstrap-controller", Argument::TEXT,
+        "For KRaft controllers, and therefore rejected: use --bootstrap-server."},
        {"command-config", Argument::TEXT,
         "Properties file with client configs, such as those for TLS and SASL."},
        {"alter", Argument::NONE, "Alter the entity's configs."},
@@ -80,11 +84,12 @@ struct ResourceKind {
   int8_t code;
   int8_t own_source;  // the ConfigSource of the entity's own overrides; 0 shows all configs
 };
+constexpr int8_t kGroupResource = 32;
 constexpr ResourceKind kResources[] = {{"topics", 2, 1},
                                        {"brokers", 4, 2},
                                        {"broker-loggers", 8, 0},
                                        {"client-metrics", 16, 7},
-                                       {"groups", 32, 8}};
+                                       {"groups", kGroupResource, 8}};
 constexpr int8_t kOwnSourceOfBrokerDefaults = 3;
 constexpr std::string_view kSources[] = {"UNKNOWN",
                                          "DYNAMIC_TOPIC_CONFIG",
@@ -112,6 +117,8 @@ const QuotaKind& quota_kind(std::string_view type) {
 std::optional<std::string> mistake_in(const Options& options) {
   if (options.has("alter") == options.has("describe"))
     return "Command must include exactly one action: --describe, --alter";
+  if (options.has("bootstrap-controller"))
+    return "--bootstrap-controller is for KRaft controllers. Use --bootstrap-server instead";
   if (!options.has("bootstrap-server") && !options.has("zookeeper"))
     return "One of the required --bootstrap-server or --zookeeper arguments must be specified";
   if (options.has("bootstrap-server") && options.has("zookeeper"))
@@ -127,6 +134,37 @@ std::optional<std::string> mistake_in(const Options& options) {
   return std::nullopt;
 }
 
+// Adds the groups of every type that the brokers coordinate.
+Status add_existing_groups(BlockingClient& client, std::set<std::string>& groups) {
+  const auto metadata = client.metadata(std::vector<std::string>(), false);
+  if (!metadata) return metadata.error();
+  for (const auto& each : metadata->message.brokers) {
+    const Result<BlockingConnection*> broker = client.broker(each.node_id);
+    if (!broker) return broker.error();
+    const auto listed =
+        (*broker)->call<ListGroupsResponse>(ListGroupsRequest(), client.settings().request_timeout);
+    if (!listed) return listed.error();
+    if (Status complete = outcome_of(listed->message.error_code, std::nullopt, ""); !complete)
+      return complete;
+    for (const auto& group : listed->message.groups) groups.emplace(group.group_id);
+  }
+  return {};
+}
+
+// Adds the groups that have configs. Older brokers cannot list them, and some clients may not.
+Status add_configured_groups(BlockingClient& client, std::set<std::string>& groups) {
+  const Result<BlockingConnection*> broker = client.any_broker();
+  if (!broker) return broker.error();
+  std::vector<int8_t> types = {kGroupResource};
+  ListConfigResourcesRequest request;
+  request.resource_types = types;
+  const auto listed = (*broker)->call<ListConfigResourcesResponse>(
+      request, client.settings().request_timeout, 1, 1);
+  if (!listed) return listed.error();
+  for (const auto& each : listed->message.config_resources) groups.emplace(each.resource_name);
+  return outcome_of(listed->message.error_code, std::nullopt, "");
+}
+
 using Configs = std::map<std::string, std::string>;
 
 class ConfigsTool {
@@ -140,6 +178,7 @@ class ConfigsTool {
   Status describe() {
     const ResourceKind* const kind = resource_kind();
     if (kind == nullptr) return describe_quotas_and_users();
+    if (type_ == "groups") return describe_groups(*kind);
     if (entities_.front().name) return describe_resource(*kind, *entities_.front().name);
     const Result<std::vector<std::string>> names = all_names();
     if (!names) return names.error();
@@ -168,6 +207,35 @@ class ConfigsTool {
     const auto found = std::find_if(std::begin(kResources), std::end(kResources),
                                     [&](const ResourceKind& each) { return each.type == type_; });
     return found == std::end(kResources) ? nullptr : found;
+  }
+
+  Status describe_groups(const ResourceKind& kind) {
+    const std::optional<std::string>& name = entities_.front().name;
+    if (name && options_.has("all")) return describe_resource(kind, *name);
+    std::set<std::string> groups;
+    const auto add = [&](auto add_groups) -> Status {
+      const auto added = client_.persist([&]() -> Result<bool> {
+        if (const Status status = add_groups(client_, groups); !status) return status.error();
+        return true;
+      });
+      return added ? Status() : Status(added.error());
+    };
+    Status configured = add(add_configured_groups);
+    if (name && (!configured || groups.contains(*name))) return describe_resource(kind, *name);
+    if (!configured && configured.code() != ErrorCode::UNSUPPORTED_VERSION &&
+        configured.code() != ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+      return configured;
+    if (Status existing = add(add_existing_groups); !existing) return existing;
+    if (name && groups.contains(*name)) return describe_resource(kind, *name);
+    if (name) {
+      std::cout << "The group '" << escape_controls(*name)
+                << "' doesn't exist and doesn't have dynamic config.\n";
+      return {};
+    }
+    groups.erase("");  // A classic group may have this id, but it cannot have configs.
+    for (const std::string& group : groups)
+      if (Status described = describe_resource(kind, group); !described) return described;
+    return {};
   }
 
   Result<std::vector<std::string>> all_names() {
@@ -250,7 +318,7 @@ class ConfigsTool {
         std::cout << "Default configs for " << type_ << " in the cluster are:\n";
       else
         std::cout << (options_.has("all") ? "All" : "Dynamic") << " configs for "
-                  << type_.substr(0, type_.size() - 1) << " " << name << " are:\n";
+                  << type_.substr(0, type_.size() - 1) << " " << escape_controls(name) << " are:\n";
       for (const auto& each : entries) {
         std::vector<std::string> synonyms;
         for (const auto& synonym : each.synonyms) {
@@ -307,7 +375,8 @@ class ConfigsTool {
           if (!unknown.empty()) advice = did_you_mean(unknown.front(), present);
         });
     if (!described) return described;
-    if (!unknown.empty())
+    // The tool of Kafka 4, which introduced group configs, ignores keys that are not set.
+    if (!unknown.empty() && type_ != "groups")
       return invalid_request("Invalid config(s): " + joined(unknown, ",") + advice);
     if (type_ == "brokers" && !added.empty()) warn_of_mistyped_broker_keys(kind, name, added);
     constexpr int8_t kSet = 0, kDelete = 1;

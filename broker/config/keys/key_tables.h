@@ -22,7 +22,7 @@ inline constexpr const KeyTable* kKafkasBrokerKeys[] = {
     &kClusterKeys, &kNetworkKeys,     &kLogKeys,     &kCleanerKeys,  &kReplicationKeys,   &kGroupKeys,
     &kShareKeys,   &kTransactionKeys, &kMetricsKeys, &kSecurityKeys, &kTieredStorageKeys, &kKraftKeys};
 extern const KeyTable kQuokkaKeys;  // of our own: they begin with "quokka."
-extern const KeyTable kTopicKeys;
+extern const KeyTable kTopicKeys, kGroupConfigKeys;
 
 // What a declaration says about the values of its key.
 constexpr AllowedValues any_value{};
