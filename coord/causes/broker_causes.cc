@@ -105,7 +105,7 @@ Problem explain_no_findings(const Question& question, const ClusterView& view, b
       problem.cause =
           "It does not exist: no consumer with this group.id has joined it or committed offsets, "
           "or its offsets have expired.";
-      problem.advice = "kafka-consumer-groups.sh --list shows all groups.";
+      problem.advice = "kafka-groups.sh --list shows all groups.";
     }
   }
   if (question.client) problem.subject = "client " + *question.client;

@@ -50,6 +50,7 @@ struct TopicLag {
   std::optional<double> seconds;
   bool is_incomplete = false;     // the figures are lower bounds or last known values
   size_t unknown_partitions = 0;  // those whose leader reported no end offset
+  int64_t committed_sum = 0;      // the committed offsets, or the start offsets of a share group
 };
 
 struct GroupLag {
@@ -61,6 +62,7 @@ struct GroupLag {
   std::vector<TopicLag> topics;     // those with committed offsets or assignments, sorted by name
   std::string incomplete_reason{};  // a sentence, or "" if all figures are current
   bool is_stale = false;  // the coordinator did not respond, so its facts are the last known ones
+  bool is_share = false;  // the lag is the backlog: the records that are not finished
 
   bool is_incomplete() const { return !incomplete_reason.empty(); }
   // The total lag and the age of the oldest unread record over all topics for which they are
