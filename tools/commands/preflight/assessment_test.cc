@@ -281,6 +281,24 @@ TEST_F(PreflightTest, TheWayBackNeedsFeaturesOfTheTargetRelease) {
               ElementsAre("error config: broker 2", "error consumer-protocol: group busy"));
 }
 
+TEST_F(PreflightTest, TheWayBackNamesWhatTheFeaturesOfKafka4LeaveBehind) {
+  go_back({3, 9}, std::nullopt);
+  cluster().share_groups = {{"idle", false}, {"workers", true}};
+  cluster().groups_with_configs = {"idle"};
+  cluster().consumer_protocol_groups = {{"moved", true, true, true}};
+  topic().own_configs["errors.deadletterqueue.group.enable"] = "false";
+  broker(1).static_configs["group.share.record.lock.duration.ms"] = "60001";
+  broker(2).static_configs["group.share.record.lock.duration.ms"] = "60000";
+  EXPECT_THAT(findings(),
+              ElementsAre("error config: broker 1", "error consumer-protocol: group moved",
+                          "error share-group: group workers", "error topic-config: topic orders",
+                          "warning group-config: group idle", "warning share-group: group idle"));
+  EXPECT_THAT(text(), HasSubstr("SubscriptionPattern"));
+  EXPECT_THAT(text(), HasSubstr("stays converted"));
+  intent_ = Intent();
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
 TEST_F(PreflightTest, ComparesTheFileWithTheCluster) {
   FileFacts& file = add_file();
   EXPECT_THAT(findings(), IsEmpty());

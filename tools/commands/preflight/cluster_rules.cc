@@ -10,6 +10,7 @@
 #include "tools/commands/preflight/balancer_rules.h"
 #include "tools/commands/preflight/config_rules.h"
 #include "tools/commands/preflight/findings.h"
+#include "tools/commands/preflight/kafka4_rules.h"
 
 namespace quokka::preflight_tool {
 namespace {
@@ -112,6 +113,7 @@ void check_record_format(const std::string& subject, const TopicFacts& topic, co
 void check_topic_for_kafka(const std::string& subject, const TopicFacts& topic, KafkaRelease target,
                            Problems& problems) {
   for (const auto& [key, value] : topic.own_configs) {
+    if (key == kDeadLetterTopicKey) continue;
     const std::string remedy =
         "Delete it with kafka-configs.sh --alter --topic NAME --delete-config " + key;
     if (const auto since = parse_release(release_of_topic_config(key)); since && target < *since)
@@ -155,7 +157,7 @@ void check_groups_for_kafka(const ClusterFacts& cluster, KafkaRelease target, Pr
       problems.push_back(error(
           "consumer-protocol", subject,
           "The group uses the consumer protocol, which Kafka does not serve in ZooKeeper mode.",
-          "Restart its consumers with group.protocol=classic. They keep their offsets."));
+          advice_for_classic_protocol(group)));
     else
       problems.push_back(warning("consumer-protocol", subject,
                                  "The group last used the consumer protocol, which Kafka does not "
@@ -193,6 +195,7 @@ void check_cluster(const ClusterFacts& cluster, const Intent& intent, const Rout
   if (cluster.balancer) check_balancer_for_kafka(*cluster.balancer, problems);
   if (route.target) {
     check_groups_for_kafka(cluster, *route.target, problems);
+    check_kafka4_features(cluster, problems);
     check_lowered_version(cluster, *route.target, problems);
   }
   for (const BrokerFacts& broker : cluster.brokers) {

@@ -6,9 +6,11 @@
 #include "protocol/base/text_parts.h"
 #include "protocol/base/version.h"
 #include "protocol/client/kafka_release.h"
+#include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/list_config_resources.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/list_partition_reassignments.h"
 #include "tools/cli/client_tool.h"
@@ -19,7 +21,8 @@
 namespace quokka::preflight_tool {
 namespace {
 
-constexpr int8_t kTopicResource = 2, kBrokerResource = 4;
+constexpr int8_t kTopicResource = 2, kBrokerResource = 4, kGroupResource = 32;
+constexpr int8_t kClassicMember = 0;  // in ConsumerGroupDescribe
 // The sources of a config in DescribeConfigs.
 constexpr int8_t kOfTopic = 1, kOfBroker = 2, kOfAllBrokers = 3, kOfFile = 4;
 constexpr int16_t kProduceVersionOfKafka4 = 12;
@@ -70,7 +73,10 @@ class ClusterSurvey {
     }
     read_topic_configs();
     read_reassignments();
-    if (intent.is_back) read_balancer();
+    if (intent.is_back) {
+      read_balancer();
+      read_group_configs();
+    }
     find_hidden_topics();
   }
 
@@ -181,10 +187,50 @@ class ClusterSurvey {
     const auto answer = call<ListGroupsResponse>(id, ListGroupsRequest());
     const Status status = answer ? outcome_of(answer->message.error_code, {}, "") : answer.error();
     if (!status) return add_gap(subject_of(id), "The groups", status.error(), kDescribeCluster);
-    for (const auto& group : answer->message.groups)
-      if (group.group_type == "consumer")
-        cluster_.consumer_protocol_groups.push_back(
-            {std::string(group.group_id), group.group_state != "Empty"});
+    for (const auto& group : answer->message.groups) {
+      const std::string name(group.group_id);
+      const bool has_members = group.group_state != "Empty";
+      if (group.group_type == "share") cluster_.share_groups.push_back({name, has_members});
+      if (group.group_type != "consumer") continue;
+      cluster_.consumer_protocol_groups.push_back({name, has_members});
+      if (has_members) read_members(id, cluster_.consumer_protocol_groups.back());
+    }
+  }
+
+  // The members only refine the advice, so a failure is no gap.
+  void read_members(BrokerId coordinator, ConsumerProtocolGroup& group) {
+    const std::vector<std::string_view> ids = {group.id};
+    ConsumerGroupDescribeRequest request;
+    request.group_ids = ids;
+    const auto answer = call<ConsumerGroupDescribeResponse>(coordinator, request);
+    if (!answer) return;
+    for (const auto& described : answer->message.groups) {
+      for (const auto& member : described.members) {
+        if (member.member_type == kClassicMember) group.has_classic_members = true;
+        if (!member.subscribed_topic_regex.value_or("").empty())
+          group.has_regular_expressions = true;
+      }
+    }
+  }
+
+  // Any broker of a release that has group configs knows all of them.
+  void read_group_configs() {
+    const std::vector<int8_t> types = {kGroupResource};
+    ListConfigResourcesRequest request;
+    request.resource_types = types;
+    for (const BrokerFacts& broker : cluster_.brokers) {
+      if (broker.kind != BrokerKind::quokka) continue;
+      const auto answer = call<ListConfigResourcesResponse>(broker.id, request);
+      const Status status =
+          answer ? outcome_of(answer->message.error_code, {}, "") : answer.error();
+      if (status.code() == ErrorCode::UNSUPPORTED_VERSION) continue;
+      if (!status)
+        return add_gap("cluster", "The group configs", status.error(),
+                       "DescribeConfigs on the cluster");
+      for (const auto& each : answer->message.config_resources)
+        cluster_.groups_with_configs.emplace_back(each.resource_name);
+      return;
+    }
   }
 
   // Asks a Quokka broker if there is one, because it knows the topic configs of every release.

@@ -144,6 +144,14 @@ void check_removed_config(const std::string& name, std::string_view value, Kafka
     problems.push_back(error("config", subject,
                              name + " lists consumer, which Kafka supports only in KRaft mode.",
                              "Remove the key."));
+  // Kafka 3.9 validates these keys with narrower ranges than Kafka 4.
+  const std::optional<int32_t> number = number_in<int32_t>(value);
+  if (number && target >= KafkaRelease{3, 9} &&
+      ((name == "group.share.record.lock.duration.ms" && *number > 60'000) ||
+       (name == "group.share.max.size" && *number < 10)))
+    problems.push_back(error("config", subject,
+                             fmt::format("Kafka 3.9 does not start with {}={}.", name, *number),
+                             "Remove the key."));
   if (target < KafkaRelease{3, 0}) return;
   if (name == "authorizer.class.name" && value == "kafka.security.auth.SimpleAclAuthorizer")
     problems.push_back(error("config", subject, "Kafka 3.0 removed SimpleAclAuthorizer.",

@@ -51,6 +51,13 @@ struct TopicFacts {
 struct ConsumerProtocolGroup {
   std::string id;
   bool has_members = false;
+  bool has_classic_members = false;  // it was converted when a member of the new protocol joined
+  bool has_regular_expressions = false;
+};
+
+struct ShareGroup {
+  std::string id;
+  bool has_members = false;
 };
 
 struct ClusterFacts {
@@ -59,6 +66,8 @@ struct ClusterFacts {
   std::vector<BrokerFacts> brokers;  // the live ones, in ascending order
   std::map<std::string, TopicFacts> topics;
   std::vector<ConsumerProtocolGroup> consumer_protocol_groups;
+  std::vector<ShareGroup> share_groups;
+  std::vector<std::string> groups_with_configs;
   std::vector<TopicPartition> reassignments;
   std::optional<BalanceReport> balancer;  // only for the way back, if the controller has one
 };
