@@ -20,6 +20,11 @@ std::string uuid_text(Random& random) {
                      id.low & 0xffffffffffff);
 }
 
+const auto reject_share_request = [](ErrorCode error, auto done) {
+  const bool is_loading = error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+  done(Error{error, is_loading ? "The coordinator is loading the group." : "This broker is not the coordinator of the group."});
+};
+
 }  // namespace
 
 GroupCoordinator::GroupCoordinator(Settings settings, Ports ports)
@@ -27,7 +32,7 @@ GroupCoordinator::GroupCoordinator(Settings settings, Ports ports)
         Journal::Settings journal = settings_.journal;
         journal.partition = {std::string(kGroupMetadataTopic), partition};
         return std::make_unique<GroupShard>(settings_.groups, std::move(journal), Journal::Ports{loop, ports_.pool, ports_.logs}, ports_.view,
-                                            ports_.read_topics);
+                                            ports_.read_topics, ports_.shares);
       }) {}
 
 void GroupCoordinator::start() {
@@ -167,6 +172,42 @@ void GroupCoordinator::delete_offsets(std::string group, std::vector<TopicPartit
       group, std::move(done),
       [group, partitions = std::move(partitions)](GroupShard& shard, auto answer) { shard.delete_offsets(group, partitions, std::move(answer)); },
       [group](ErrorCode error, auto answer) { answer(Error{error, group}); });
+}
+
+// --- Share groups
+
+void GroupCoordinator::share_heartbeat(ShareHeartbeat beat, Function<void(Result<ShareHeartbeatReply>)> done) {
+  if (beat.group.empty()) return done(invalid_request("GroupId can't be empty."));
+  const std::string group = beat.group;
+  with_shard(
+      group, std::move(done), [beat = std::move(beat)](GroupShard& shard, auto answer) { shard.shares().heartbeat(beat, std::move(answer)); },
+      reject_share_request);
+}
+
+void GroupCoordinator::describe_share_group(std::string group, Function<void(Result<ShareGroupDescription>)> done) {
+  with_shard(
+      group, std::move(done), [group](GroupShard& shard, auto answer) { shard.shares().describe(group, std::move(answer)); }, reject_share_request);
+}
+
+void GroupCoordinator::describe_share_offsets(ShareOffsetsQuery query, Function<void(Result<ShareOffsets>)> done) {
+  const std::string group = query.group;
+  with_shard(
+      group, std::move(done),
+      [query = std::move(query)](GroupShard& shard, auto answer) { shard.shares().describe_offsets(query, std::move(answer)); }, reject_share_request);
+}
+
+void GroupCoordinator::alter_share_offsets(ShareOffsetsChange change, ShareGroupShard::Changed done) {
+  const std::string group = change.group;
+  with_shard(
+      group, std::move(done),
+      [change = std::move(change)](GroupShard& shard, auto answer) { shard.shares().alter_offsets(change, std::move(answer)); }, reject_share_request);
+}
+
+void GroupCoordinator::delete_share_offsets(std::string group, std::vector<std::string> topics, ShareGroupShard::Changed done) {
+  with_shard(
+      group, std::move(done),
+      [group, topics = std::move(topics)](GroupShard& shard, auto answer) { shard.shares().delete_offsets(group, topics, std::move(answer)); },
+      reject_share_request);
 }
 
 }  // namespace quokka

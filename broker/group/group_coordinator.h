@@ -32,6 +32,7 @@ class GroupCoordinator {
     CoordinatorTopic& topic;  // __consumer_offsets
     Random& random;
     ReadTopicZnodes read_topics;
+    ShareGroupPorts shares;
   };
 
   GroupCoordinator(Settings settings, Ports ports);
@@ -73,6 +74,13 @@ class GroupCoordinator {
   void loads(Function<void(CoordinatorLoads)> done) { shards_.loads(std::move(done)); }
   void delete_group(std::string group, Function<void(ErrorCode)> done);
   void delete_offsets(std::string group, std::vector<TopicPartition> partitions, Function<void(GroupShard::Deleted)> done);
+
+  // --- Share groups. list() and delete_group() also cover them.
+  void share_heartbeat(ShareHeartbeat beat, Function<void(Result<ShareHeartbeatReply>)> done);
+  void describe_share_group(std::string group, Function<void(Result<ShareGroupDescription>)> done);
+  void describe_share_offsets(ShareOffsetsQuery query, Function<void(Result<ShareOffsets>)> done);
+  void alter_share_offsets(ShareOffsetsChange change, ShareGroupShard::Changed done);
+  void delete_share_offsets(std::string group, std::vector<std::string> topics, ShareGroupShard::Changed done);
 
  private:
   // Calls f(shard, done) on the shard's loop if the shard is ready, else refuse(error, done).

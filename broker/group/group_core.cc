@@ -183,6 +183,7 @@ GroupDescription GroupCore::describe(const std::string& group_id) const {
   if (!group->consumer) return group->describe();
   // A group of the consumer protocol is Dead here, as in Kafka. Only Quokka's own clients ask for the rebalances.
   GroupDescription dead;
+  dead.is_other_type = true;
   dead.rebalances.assign(group->rebalances.begin(), group->rebalances.end());
   return dead;
 }

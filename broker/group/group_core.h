@@ -72,7 +72,7 @@ class GroupCore {
   // --- Descriptions.
   std::vector<GroupOverview> list() const;
   GroupDescription describe(const std::string& group) const;  // in state Dead if there is none
-  // nullptr if there is none. For tests.
+  // nullptr if there is none.
   const Group* find(const std::string& group) const { return groups_.find(group); }
 
   // --- Time. on_time() is to be called at wake_at() or later.

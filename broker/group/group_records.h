@@ -2,8 +2,9 @@
 // Kafka.
 //
 // record := key value?                       without a value it is a tombstone
-// key    := version:int16 body               0, 1: a committed offset; 2: a classic group; 3 to 8: a group of the consumer protocol; others are
-// ignored value  := version:int16 body               an offset has version 3, or 1 if it has its own expiry; a classic group has version 3
+// key    := version:int16 body               0, 1: a committed offset; 2: a classic group; 3 to 8: a group of the consumer protocol;
+//                                            10 to 15: a share group (share/share_records.h); others are ignored
+// value  := version:int16 body               an offset has version 3, or 1 if it has its own expiry; a classic group has version 3
 #pragma once
 
 #include <optional>

@@ -4,19 +4,47 @@
 #include <utility>
 
 #include "broker/group/group_records.h"
+#include "broker/group/share/share_records.h"
 #include "broker/journal/coordinator_shards.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 
-GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics)
+namespace {
+
+// A topic is deleted if its znode is gone or has another id. A failed read proves nothing.
+auto deleted_topic_finder(ReadTopicZnodes read_topics) {
+  return [read = std::move(read_topics)](std::map<TopicId, std::string> topics, Function<void(std::set<TopicId>)> done) {
+    std::set<std::string> names;
+    for (const auto& [id, topic] : topics) names.insert(topic);
+    read(std::move(names), [asked = std::move(topics), then = std::move(done)](TopicZnodes znodes) mutable {
+      std::set<TopicId> deleted;
+      for (const auto& [id, topic] : asked) {
+        const auto found = znodes.find(topic);
+        if (found == znodes.end()) continue;
+        const TopicZnode& znode = found->second;
+        if (!znode.exists || (!znode.id.is_zero() && znode.id != id)) deleted.insert(id);
+      }
+      then(std::move(deleted));
+    });
+  };
+}
+
+std::string not_a_consumer_group(const std::string& group) { return "Group " + group + " is not a consumer group."; }
+
+}  // namespace
+
+GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics,
+                       ShareGroupPorts share_ports)
     : loop_(ports.loop),
       partition_(journal.partition),
       topics_(view),
       has_static_members_(settings.has_static_members),
-      core_(std::move(settings), topics_),
-      deleted_topics_(loop_, view, std::move(read_topics), core_.offsets(), [this](GroupEffects effects) { perform(std::move(effects)); }),
-      journal_(std::move(journal), ports, *this) {}
+      core_(settings, topics_),
+      deleted_topics_(loop_, view, read_topics, core_.offsets(), [this](GroupEffects effects) { perform(std::move(effects)); }),
+      journal_(std::move(journal), ports, *this),
+      shares_(std::move(settings.share), {loop_, journal_, topics_, std::move(share_ports), deleted_topic_finder(std::move(read_topics)),
+                                          [this](const std::string& group) { return core_.find(group) != nullptr; }}) {}
 
 ErrorCode GroupShard::readiness() const { return coordinator_readiness(journal_); }
 
@@ -26,6 +54,11 @@ void GroupShard::join(const JoinGroup& join, Function<void(JoinAnswer)> done) {
   if (join.instance_id && !has_static_members_) {
     JoinAnswer refusal;
     refusal.error = ErrorCode::UNSUPPORTED_VERSION;
+    return done(std::move(refusal));
+  }
+  if (shares_.has(join.group)) {
+    JoinAnswer refusal;
+    refusal.error = ErrorCode::INCONSISTENT_GROUP_PROTOCOL;
     return done(std::move(refusal));
   }
   const GroupRequestId request = next_request_++;
@@ -52,6 +85,13 @@ GroupShard::Left GroupShard::leave(const std::string& group, const std::vector<M
 }
 
 void GroupShard::consumer_heartbeat(const ConsumerHeartbeat& beat, Function<void(ConsumerHeartbeatAnswer)> done) {
+  if (shares_.has(beat.group)) {
+    ConsumerHeartbeatAnswer refusal;
+    refusal.error = ErrorCode::GROUP_ID_NOT_FOUND;
+    refusal.message = not_a_consumer_group(beat.group);
+    refusal.member_id = beat.member_id;
+    return done(std::move(refusal));
+  }
   GroupCore::Beat made = core_.on_consumer_heartbeat(beat, now());
   const bool is_written = !made.effects.writes.empty();
   auto settle = [answer = std::move(made.answer), done = std::move(done)](ErrorCode error) mutable {
@@ -68,6 +108,7 @@ void GroupShard::consumer_heartbeat(const ConsumerHeartbeat& beat, Function<void
 }
 
 void GroupShard::describe_consumer_group(const std::string& group, Function<void(Described)> done) {
+  if (shares_.has(group)) return done(Error{ErrorCode::GROUP_ID_NOT_FOUND, not_a_consumer_group(group)});
   journal_.when_committed([described = core_.describe_consumer_group(group), done = std::move(done)](ErrorCode error) mutable {
     if (error == ErrorCode::NONE) return done(std::move(described));
     done(Error{consumer_group_write_error(error), "the state of the group is not committed yet"});
@@ -75,6 +116,7 @@ void GroupShard::describe_consumer_group(const std::string& group, Function<void
 }
 
 void GroupShard::commit(const OffsetCommit& commit, Function<void(std::vector<ErrorCode>)> done) {
+  if (shares_.has(commit.group)) return done(std::vector<ErrorCode>(commit.partitions.size(), ErrorCode::GROUP_ID_NOT_FOUND));
   GroupCore::Committed committed = core_.on_offset_commit(commit, now());
   if (committed.effects.writes.empty()) {
     perform(std::move(committed.effects));
@@ -113,6 +155,13 @@ void GroupShard::answer_fetch(std::vector<FetchedOffset> fetched, Function<void(
 }
 
 void GroupShard::delete_group(const std::string& group, Function<void(ErrorCode)> done) {
+  if (shares_.has(group)) {
+    return shares_.delete_group(group, [done = std::move(done)](Result<std::vector<Status>> erased) mutable {
+      if (!erased) return done(erased.code());
+      // A share coordinator has failed. The client retries after this error.
+      done(erased->front() ? ErrorCode::NONE : ErrorCode::COORDINATOR_NOT_AVAILABLE);
+    });
+  }
   GroupCore::Removed removed = core_.on_delete_group(group, now());
   if (removed.error != ErrorCode::NONE) return done(removed.error);
   perform(std::move(removed.effects), [done = std::move(done)](ErrorCode error) mutable { done(offset_commit_error(error)); });
@@ -127,13 +176,35 @@ void GroupShard::delete_offsets(const std::string& group, const std::vector<Topi
   });
 }
 
+std::vector<GroupOverview> GroupShard::list() const {
+  std::vector<GroupOverview> all = core_.list();
+  for (const auto& [id, group] : shares_.groups()) {
+    const GroupState state = group.members.empty() ? GroupState::EMPTY : GroupState::STABLE;
+    if (shares_.has(id)) all.push_back({id, "share", state, group.members.size(), 0, group.rebalances, false, true});
+  }
+  return all;
+}
+
+GroupDescription GroupShard::describe(const std::string& group) const {
+  GroupDescription description = core_.describe(group);
+  if (shares_.has(group)) description.is_other_type = true;
+  return description;
+}
+
 void GroupShard::on_partitions_deleted(const std::vector<TopicPartition>& partitions) {
   if (journal_.phase() != Journal::Phase::idle) deleted_topics_.on_partitions_deleted(partitions);
+  shares_.check_topics();
+}
+
+void GroupShard::on_topics_replaced() {
+  deleted_topics_.check_all();
+  shares_.check_topics();
 }
 
 void GroupShard::on_retention() {
   if (journal_.phase() == Journal::Phase::active) perform(core_.on_retention(now()));
   deleted_topics_.check_all();
+  shares_.check_topics();
 }
 
 // --- What the core decided
@@ -211,6 +282,11 @@ void GroupShard::arm_timer() {
 // --- JournalState
 
 void GroupShard::apply(const JournalRecord& record) {
+  if (has_share_group_key(record.key)) {
+    if (const Status applied = shares_.apply(record); !applied)
+      log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, applied.error().message);
+    return;
+  }
   Result<std::optional<StoredGroupRecord>> decoded = decode_group_record(record.key, record.value, record.headers);
   if (!decoded) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
@@ -224,10 +300,12 @@ void GroupShard::apply_marker(ProducerId producer, bool committed) { core_.apply
 void GroupShard::on_loaded() {
   perform(core_.on_loaded(now()));
   deleted_topics_.on_loaded();
+  shares_.on_loaded();
 }
 
 void GroupShard::on_unloaded() {
   deleted_topics_.on_unloaded();
+  shares_.on_unloaded();
   perform(core_.on_unloaded());
 }
 

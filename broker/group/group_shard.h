@@ -9,6 +9,7 @@
 
 #include "broker/group/deleted_topic_offsets.h"
 #include "broker/group/group_core.h"
+#include "broker/group/share/share_shard.h"
 #include "broker/group/view_topics.h"
 #include "broker/journal/journal.h"
 
@@ -17,9 +18,12 @@ namespace quokka {
 class GroupShard final : public JournalState {
  public:
   // `view` outlives it.
-  GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics);
+  GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics,
+             ShareGroupPorts share_ports);
 
   Journal& journal() { return journal_; }
+  // A group id belongs either to a share group or to a group of GroupCore. The requests below reject the ids of share groups, except where noted.
+  ShareGroupShard& shares() { return shares_; }
   // NONE if it serves requests, else COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR.
   ErrorCode readiness() const;
 
@@ -41,15 +45,16 @@ class GroupShard final : public JournalState {
   // The same.
   using Fetched = Result<std::vector<FetchedOffset>>;
   void fetch_offsets(const OffsetsWanted& wanted, Function<void(Fetched)> done);
+  // Also deletes share groups.
   void delete_group(const std::string& group, Function<void(ErrorCode)> done);
   // An error for each partition, in the order of the request, or one for the group.
   using Deleted = Result<std::vector<ErrorCode>>;
   void delete_offsets(const std::string& group, const std::vector<TopicPartition>& partitions, Function<void(Deleted)> done);
-  std::vector<GroupOverview> list() const { return core_.list(); }
-  GroupDescription describe(const std::string& group) const { return core_.describe(group); }
+  std::vector<GroupOverview> list() const;  // also share groups
+  GroupDescription describe(const std::string& group) const;
 
   void on_partitions_deleted(const std::vector<TopicPartition>& partitions);
-  void on_topics_replaced() { deleted_topics_.check_all(); }
+  void on_topics_replaced();
   void on_retention();
 
   // --- JournalState
@@ -75,6 +80,7 @@ class GroupShard final : public JournalState {
   GroupCore core_;
   DeletedTopicOffsets deleted_topics_;
   Journal journal_;
+  ShareGroupShard shares_;
   GroupRequestId next_request_ = 1;
   std::map<GroupRequestId, Function<void(JoinAnswer)>> joining_;
   std::map<GroupRequestId, Function<void(SyncAnswer)>> syncing_;

@@ -10,6 +10,7 @@
 
 #include "broker/group/consumer/consumer_values.h"
 #include "broker/group/consumer/group_state.h"
+#include "broker/group/share/share_values.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
@@ -36,6 +37,7 @@ struct GroupSettings {
   int64_t offset_retention_ms = 604'800'000;   // offsets.retention.minutes
   ConsumerGroupSettings consumer{};
   bool has_static_members = true;  // false below protocol version 2.3, whose group records cannot hold them
+  ShareGroupSettings share{};
 };
 
 struct JoinGroup {
@@ -224,6 +226,7 @@ struct GroupOverview {
   size_t offsets = 0;
   uint64_t rebalances = 0;  // since this broker coordinates the group
   bool is_consumer_protocol = false;
+  bool is_share = false;  // its protocol type is "share", and `offsets` is 0
 };
 
 struct GroupDescription {
@@ -241,6 +244,7 @@ struct GroupDescription {
   std::string protocol;  // of a stable group only
   std::vector<Member> members;
   std::vector<RebalanceNote> rebalances;  // the last ones, oldest first
+  bool is_other_type = false;             // it is Dead here because it is a consumer or share group
 };
 
 // The errors that clients get when a write fails: of a classic group, of offsets, of a group of the consumer protocol.

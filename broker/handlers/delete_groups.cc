@@ -1,4 +1,5 @@
-// DeleteGroups (key 42), versions 0-2: groups without members go, with their committed offsets. Each name is answered once.
+// DeleteGroups (key 42), versions 0-3. It deletes groups without members, with their committed offsets or their share state. Each name is answered
+// once. Version 3 adds error messages.
 #include <memory>
 #include <set>
 #include <utility>
@@ -23,10 +24,19 @@ struct Deletion {
   Requester requester;
 };
 
+// nullopt if the client's own text for the error is sufficient.
+std::optional<std::string_view> message_of(ErrorCode error) {
+  if (error == ErrorCode::NON_EMPTY_GROUP) return "The group is not empty.";
+  if (error == ErrorCode::GROUP_ID_NOT_FOUND) return "The group id does not exist.";
+  if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE)
+    return "The deletion could not be written to __consumer_offsets, or for a share group to __share_group_state. Check the replicas of these topics.";
+  return std::nullopt;
+}
+
 void answer(Deletion& deletion) {
   DeleteGroupsResponse response;
   std::vector<DeleteGroupsResponse::DeletableGroupResult> results;
-  for (size_t i = 0; i < deletion.groups.size(); ++i) results.push_back({deletion.groups[i], deletion.errors[i]});
+  for (size_t i = 0; i < deletion.groups.size(); ++i) results.push_back({deletion.groups[i], deletion.errors[i], message_of(deletion.errors[i])});
   response.results = results;
   reply(std::move(deletion.call), response);
 }

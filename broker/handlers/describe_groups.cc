@@ -1,8 +1,10 @@
-// DescribeGroups (key 15), versions 0-5: state and members of groups; one that is not known, or of the consumer protocol, is Dead. 3: authorized operations. 4: instance ids.
+// DescribeGroups (key 15), versions 0-6: state and members of classic groups. An unknown group, or one of another type, is Dead. 3: authorized operations.
+// 4: instance ids. 6: such a Dead group also has the error GROUP_ID_NOT_FOUND and a message.
 //
 // A group that is named twice is described once; what would make the answer larger than 100 MB is INVALID_REQUEST. Kafka knows neither.
 //
-// Beyond Kafka: who asks for it (tag 31 of version 5) is told why each group rebalanced the last times.
+// Beyond Kafka: who asks for it (tag 31, from version 5) is told why each group rebalanced the last times.
+#include <deque>
 #include <utility>
 #include <vector>
 
@@ -62,6 +64,7 @@ void answer(CallPtr call, const Gathered::Groups& groups, Wanted wanted, const A
   std::vector<std::vector<RebalanceAnswer>> rebalances;
   members.reserve(groups.size());
   rebalances.reserve(groups.size());
+  std::deque<std::string> messages;
   std::vector<GroupAnswer> told;
   for (const auto& [id, gathered] : groups) {
     GroupAnswer& group = told.emplace_back();
@@ -74,6 +77,11 @@ void answer(CallPtr call, const Gathered::Groups& groups, Wanted wanted, const A
     group.protocol_data = found->protocol;
     group.members = members.emplace_back(members_of(*found));
     if (wanted.rebalances) group.rebalances = rebalances.emplace_back(rebalances_of(*found));
+    if (call->version() >= 6 && found->state == GroupState::DEAD) {
+      group.error_code = ErrorCode::GROUP_ID_NOT_FOUND;
+      group.error_message = messages.emplace_back("Group " + id + (found->is_other_type ? " is not a classic group." : " not found."));
+      continue;
+    }
     if (wanted.operations) group.authorized_operations = access.operations(kGroupOperations, ResourceType::group, id);
   }
   DescribeGroupsResponse response;

@@ -16,7 +16,10 @@ namespace quokka {
 namespace list_groups {
 namespace {
 
-std::string_view type_of(const GroupOverview& group) { return group.is_consumer_protocol ? "consumer" : "classic"; }
+std::string_view type_of(const GroupOverview& group) {
+  if (group.is_share) return "share";
+  return group.is_consumer_protocol ? "consumer" : "classic";
+}
 
 std::string lower(std::string_view text) {
   std::string made(text);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/algorithm/string/predicate.hpp>
 
+#include "broker/config/group_config.h"
 #include "broker/config/protocol_version.h"
 #include "broker/control/coordinator_events.h"
 #include "broker/peers/controller_channel.h"
@@ -20,7 +21,8 @@ MigrationPolicy migration_policy(const std::string& text) {
   return MigrationPolicy::DISABLED;
 }
 
-GroupCoordinator::Settings group_settings(const BrokerConfig& config) {
+GroupCoordinator::Settings group_settings(NodeContext& context) {
+  const BrokerConfig& config = context.config();
   GroupCoordinator::Settings settings;
   settings.groups.session_timeout_min_ms = config.group_min_session_timeout_ms;
   settings.groups.session_timeout_max_ms = config.group_max_session_timeout_ms;
@@ -34,6 +36,13 @@ GroupCoordinator::Settings group_settings(const BrokerConfig& config) {
       config.group_consumer_session_timeout_ms, config.group_consumer_heartbeat_interval_ms,
       static_cast<size_t>(config.group_consumer_max_size), config.group_consumer_assignors,
       migration_policy(config.group_consumer_migration_policy)};
+  settings.groups.share.members_max = static_cast<size_t>(config.group_share_max_size);
+  settings.groups.share.timing_of =
+      [&configs = context.services().get<const GroupConfigs>()](const std::string& group) {
+        const std::shared_ptr<const GroupConfig> of = configs.of(group);
+        return ShareGroupSettings::Timing{of->share_session_timeout_ms,
+                                          of->share_heartbeat_interval_ms};
+      };
   settings.journal.load_bytes_max =
       static_cast<size_t>(std::min(config.offsets_load_buffer_size, 1 << 20));
   settings.journal.write_timeout = Duration::millis(config.offsets_commit_timeout_ms);
@@ -90,6 +99,13 @@ std::vector<Loop*> add_shard_loops(const NodeContext& context, std::deque<ShardL
   return loops;
 }
 
+ShareGroupPorts share_ports(NodeContext& context, EndOffsetReader& end_offsets) {
+  return {[&context]() -> ShareStateStore& { return context.services().get<ShareStateStore>(); },
+          [&end_offsets](std::vector<TopicPartition> partitions, Function<void(EndOffsets)> done) {
+            end_offsets.read(std::move(partitions), std::move(done));
+          }};
+}
+
 CoordinatorTopic::Read assignment_reader(NodeContext& context) {
   return coordinator_topic_reader(context.services().get<ZookeeperSession>(), context.loop());
 }
@@ -114,10 +130,13 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
       journal_logs_(context.services().get<ReplicaTable>(), context.loop()),
       group_topic_(kGroupMetadataTopic, context.view(), assignment_reader(context)),
       transaction_topic_(kTransactionStateTopic, context.view(), assignment_reader(context)),
-      groups_(group_settings(context.config()),
+      end_offsets_(context.loop(), context.streams(), context.view(),
+                   context.link_settings("share-lag", inter_broker_timeout(context))),
+      groups_(group_settings(context),
               {add_shard_loops(context, shard_loops_), context.pool(), journal_logs_,
                context.view(), group_topic_, context.ports().random,
-               topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop())}),
+               topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop()),
+               share_ports(context, end_offsets_)}),
       marker_sender_(context.loop(), context.streams(), context.view(), marker_settings(context)),
       transactions_(transaction_settings(context.config()), {add_shard_loops(context, shard_loops_),
                                                              context.pool(),

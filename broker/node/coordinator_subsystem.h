@@ -7,6 +7,7 @@
 #include "broker/journal/partition_journal_log.h"
 #include "broker/journal/shard_loop.h"
 #include "broker/node/coordinator_metrics.h"
+#include "broker/node/end_offset_reader.h"
 #include "broker/node/group_metrics.h"
 #include "broker/subsystem/node_context.h"
 #include "broker/txn/transaction_coordinator.h"
@@ -42,6 +43,7 @@ class CoordinatorSubsystem final : public Subsystem {
   CoordinatorTopic group_topic_;
   CoordinatorTopic transaction_topic_;
   std::deque<ShardLoop> shard_loops_;
+  EndOffsetReader end_offsets_;
   GroupCoordinator groups_;
   MarkerSender marker_sender_;
   TransactionCoordinator transactions_;

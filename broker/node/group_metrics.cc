@@ -25,13 +25,15 @@ void GroupMetrics::set(std::vector<GroupOverview> groups) {
 void GroupMetrics::collect(MetricSink& sink) const {
   MutexLock lock(mutex_);
   std::map<GroupState, double> in_state;
-  double offsets = 0;
+  double offsets = 0, share_groups = 0;
   for (const GroupOverview& group : groups_) {
     in_state[group.state] += 1;
+    if (group.is_share) share_groups += 1;
     offsets += static_cast<double>(group.offsets);
   }
   const std::string all = "kafka_coordinator_group_GroupMetadataManager";
   sink.gauge(all, "NumGroups", {}, static_cast<double>(groups_.size()));
+  sink.gauge(all, "NumShareGroups", {}, share_groups);
   sink.gauge(all, "NumOffsets", {}, offsets);
   for (const GroupState state : kStates) {
     sink.gauge(all, "NumGroups" + std::string(name(state)), {}, in_state[state]);

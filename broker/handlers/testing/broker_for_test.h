@@ -119,7 +119,7 @@ struct BrokerForTest {
     transaction_topic = std::make_unique<CoordinatorTopic>(kTransactionStateTopic, n.view, read);
     groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Settings{},
                                                 GroupCoordinator::Ports{{&loop}, pool, *journal_logs, n.view, *group_topic, random,
-                                                                        topic_znode_reader(*n.session, loop)});
+                                                                        topic_znode_reader(*n.session, loop), share_group_ports()});
     marker_sender = std::make_unique<MarkerSender>(loop, streams, n.view, MarkerSender::Settings{});
     transactions = std::make_unique<TransactionCoordinator>(
         TransactionCoordinator::Settings{}, TransactionCoordinator::Ports{{&loop}, pool, *journal_logs, *transaction_topic, {*producer_ids, *marker_sender}});
@@ -143,6 +143,11 @@ struct BrokerForTest {
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
     services->provide(balancer, partition_rates);
+  }
+
+  ShareGroupPorts share_group_ports() {
+    return {[this]() -> ShareStateStore& { return services->get<ShareStateStore>(); },
+            [this](const std::vector<TopicPartition>&, Function<void(EndOffsets)> done) { done(end_offsets); }};
   }
 
   void set_properties(Properties properties) {
@@ -202,6 +207,7 @@ struct BrokerForTest {
   std::unique_ptr<PartitionJournalLogs> journal_logs;
   std::unique_ptr<CoordinatorTopic> group_topic, transaction_topic;
   std::unique_ptr<GroupCoordinator> groups;
+  EndOffsets end_offsets;  // what leaders report for the lag of share groups
   NoStreams streams;
   std::unique_ptr<MarkerSender> marker_sender;
   std::unique_ptr<TransactionCoordinator> transactions;
