@@ -1,43 +1,19 @@
-// DeleteShareGroupState (key 86), version 0. The broker responds with UNSUPPORTED_VERSION.
+// DeleteShareGroupState (key 86), version 0: deletes the state of share partitions.
+#include "protocol/messages/delete_share_group_state.h"
+
 #include <utility>
-#include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "protocol/messages/delete_share_group_state.h"
+#include "broker/share_state/share_state_calls.h"
 
 namespace quokka {
 
-namespace delete_share_group_state {
-namespace {
-
-void reject(CallPtr call, Decoded<DeleteShareGroupStateRequest> decoded, ErrorCode error) {
-  DeleteShareGroupStateResponse response;
-  std::vector<DeleteShareGroupStateResponse::DeleteStateResult> topics;
-  std::vector<std::vector<DeleteShareGroupStateResponse::DeleteStateResult::PartitionResult>>
-      partitions;
-  for (const auto& topic : decoded.request.topics) {
-    auto& results = partitions.emplace_back(topic.partitions.size());
-    for (size_t i = 0; i < results.size(); ++i) {
-      results[i].partition = topic.partitions[i].partition;
-      results[i].error_code = error;
-    }
-    topics.push_back({topic.topic_id, {results.data(), results.size()}});
-  }
-  response.results = {topics.data(), topics.size()};
-  reply(std::move(call), response);
-}
-
-void handle(CallPtr call, Decoded<DeleteShareGroupStateRequest> decoded) {
-  reject(std::move(call), std::move(decoded), ErrorCode::UNSUPPORTED_VERSION);
-}
-
-}  // namespace
-}  // namespace delete_share_group_state
-
 void handle_delete_share_group_state(Services& services, CallPtr call) {
-  run_handler(&delete_share_group_state::handle, services, std::move(call),
-              &delete_share_group_state::reject);
+  using Request = DeleteShareGroupStateRequest;
+  using Response = DeleteShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::erase, Request>,
+              services, std::move(call), &deny_share_state_call<Response, Request>);
 }
 
 }  // namespace quokka

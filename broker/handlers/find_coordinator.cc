@@ -1,8 +1,8 @@
-// FindCoordinator (key 10), versions 0-6: the broker that leads the partition of an internal topic which holds a group or a transactional id.
+// FindCoordinator (key 10), versions 0-6: the broker that leads the partition of an internal topic which holds a group, a transactional id or a share partition.
 //
 // The topic comes into being when somebody asks first; meanwhile, and while the partition has no leader or the number of partitions is not known here
 // (broker/journal/coordinator_topic.h), COORDINATOR_NOT_AVAILABLE, at which clients
-// ask again. 1: transactions (key type 1) and error texts. 4: many keys (KIP-699). 6: share groups (key type 2), which ZooKeeper mode never has.
+// ask again. 1: transactions (key type 1) and error texts. 4: many keys (KIP-699). 6: share partitions (key type 2).
 // An unknown key type is INVALID_REQUEST for every key.
 #include <string>
 #include <string_view>
@@ -13,6 +13,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/security/audited_changes.h"
+#include "broker/share_state/share_coordinator.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/view/cluster_view.h"
@@ -28,6 +29,7 @@ struct Parts {
   ViewHolder& view;
   GroupCoordinator& groups;
   TransactionCoordinator& transactions;
+  ShareCoordinator& shares;
   TopicCreator& topic_creator;
   const Access access;
   const Requester requester;
@@ -49,18 +51,29 @@ std::string_view text_of_error(ErrorCode error) {
 }
 
 Found find(const Parts& parts, const ClusterView& view, std::string_view listener, int8_t key_type, std::string_view key, int16_t version) {
-  if (key_type == kShare) return {version < 6 ? ErrorCode::INVALID_REQUEST : ErrorCode::COORDINATOR_NOT_AVAILABLE};
-  if (key_type != kGroup && key_type != kTransaction) return {ErrorCode::INVALID_REQUEST};
-  if (!(key_type == kGroup ? parts.access.allows_group(key) : parts.access.allows_transactional_id(key)))
-    return {key_type == kGroup ? ErrorCode::GROUP_AUTHORIZATION_FAILED : ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
-  const std::string_view topic_name = key_type == kGroup ? kGroupMetadataTopic : kTransactionStateTopic;
+  std::string_view topic_name;
+  std::optional<PartitionIndex> index;
+  if (key_type == kGroup) {
+    if (!parts.access.allows_group(key)) return {ErrorCode::GROUP_AUTHORIZATION_FAILED};
+    topic_name = kGroupMetadataTopic;
+    index = parts.groups.partition_of(key);
+  } else if (key_type == kTransaction) {
+    if (!parts.access.allows_transactional_id(key)) return {ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED};
+    topic_name = kTransactionStateTopic;
+    index = parts.transactions.partition_of(key);
+  } else {
+    const std::optional<SharePartitionKey> share = key_type == kShare && version >= 6 ? parse_share_coordinator_key(key) : std::nullopt;
+    if (!share) return {ErrorCode::INVALID_REQUEST};
+    if (!parts.access.allows_group(share->group)) return {ErrorCode::GROUP_AUTHORIZATION_FAILED};
+    topic_name = kShareGroupStateTopic;
+    index = parts.shares.partition_of(*share);
+  }
   const TopicView* topic = view.topic(topic_name);
   if (topic == nullptr || topic->partitions.empty()) {
     // A broker that was told nothing yet does not know that it is missing.
     if (!view.brokers().empty()) parts.topic_creator.create_for_coordinator(topic_name, parts.requester);
     return {ErrorCode::COORDINATOR_NOT_AVAILABLE};
   }
-  const std::optional<PartitionIndex> index = key_type == kGroup ? parts.groups.partition_of(key) : parts.transactions.partition_of(key);
   const PartitionView* partition = index ? topic->partition(*index) : nullptr;
   const Endpoint* endpoint = partition == nullptr ? nullptr : view.endpoint(partition->leader, listener);
   if (endpoint == nullptr) return {ErrorCode::COORDINATOR_NOT_AVAILABLE};
@@ -68,8 +81,8 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
 }
 
 void handle(CallPtr call, Decoded<FindCoordinatorRequest> decoded, ViewHolder& views, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            TopicCreator& topic_creator, const Access& access) {
-  const Parts parts{views, groups, transactions, topic_creator, access, requester_of(*call)};
+            ShareCoordinator& shares, TopicCreator& topic_creator, const Access& access) {
+  const Parts parts{views, groups, transactions, shares, topic_creator, access, requester_of(*call)};
   const FindCoordinatorRequest& request = decoded.request;
   const int16_t version = call->version();
   const std::string listener = call->peer().listener;

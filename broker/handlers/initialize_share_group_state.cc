@@ -1,44 +1,19 @@
-// InitializeShareGroupState (key 83), version 0. The broker responds with UNSUPPORTED_VERSION.
+// InitializeShareGroupState (key 83), version 0: creates or resets the state of share partitions.
+#include "protocol/messages/initialize_share_group_state.h"
+
 #include <utility>
-#include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "protocol/messages/initialize_share_group_state.h"
+#include "broker/share_state/share_state_calls.h"
 
 namespace quokka {
 
-namespace initialize_share_group_state {
-namespace {
-
-void reject(CallPtr call, Decoded<InitializeShareGroupStateRequest> decoded, ErrorCode error) {
-  InitializeShareGroupStateResponse response;
-  std::vector<InitializeShareGroupStateResponse::InitializeStateResult> topics;
-  std::vector<
-      std::vector<InitializeShareGroupStateResponse::InitializeStateResult::PartitionResult>>
-      partitions;
-  for (const auto& topic : decoded.request.topics) {
-    auto& results = partitions.emplace_back(topic.partitions.size());
-    for (size_t i = 0; i < results.size(); ++i) {
-      results[i].partition = topic.partitions[i].partition;
-      results[i].error_code = error;
-    }
-    topics.push_back({topic.topic_id, {results.data(), results.size()}});
-  }
-  response.results = {topics.data(), topics.size()};
-  reply(std::move(call), response);
-}
-
-void handle(CallPtr call, Decoded<InitializeShareGroupStateRequest> decoded) {
-  reject(std::move(call), std::move(decoded), ErrorCode::UNSUPPORTED_VERSION);
-}
-
-}  // namespace
-}  // namespace initialize_share_group_state
-
 void handle_initialize_share_group_state(Services& services, CallPtr call) {
-  run_handler(&initialize_share_group_state::handle, services, std::move(call),
-              &initialize_share_group_state::reject);
+  using Request = InitializeShareGroupStateRequest;
+  using Response = InitializeShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::initialize, Request>,
+              services, std::move(call), &deny_share_state_call<Response, Request>);
 }
 
 }  // namespace quokka

@@ -35,6 +35,7 @@ struct Parts {
   TopicConfigs& topic_configs;
   Pool& pool;
   TransactionCoordinator& transactions;
+  ShareCoordinator& shares;
   ControlRequests& control;
 };
 
@@ -84,7 +85,7 @@ std::vector<ErrorCode> apply(const Parts& parts, const std::vector<ReplicaTable:
   const std::vector<ErrorCode> outcome = parts.replicas.become(good);
   for (size_t i = 0; i < places.size(); ++i) {
     errors[places[i]] = outcome[i];
-    if (outcome[i] == ErrorCode::NONE) tell_coordinators(parts.groups, parts.transactions, parts.identity.id, good[i]);
+    if (outcome[i] == ErrorCode::NONE) tell_coordinators(parts.groups, parts.transactions, parts.shares, parts.identity.id, good[i]);
     if (outcome[i] != ErrorCode::NONE && outcome[i] != ErrorCode::STALE_CONTROLLER_EPOCH)
       log_error("Error while processing a LeaderAndIsr request: {} cannot take the role the controller gives it: {}", good[i].partition,
                 name(outcome[i]));
@@ -160,8 +161,8 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
 
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,
             Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, Pool& pool, TransactionCoordinator& transactions,
-            ControlRequests& control) {
-  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, control};
+            ShareCoordinator& shares, ControlRequests& control) {
+  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, shares, control};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     std::set<std::string> unknown;

@@ -1,44 +1,20 @@
-// ReadShareGroupStateSummary (key 87), versions 0-1. The broker responds with UNSUPPORTED_VERSION.
+// ReadShareGroupStateSummary (key 87), versions 0-1: returns the epochs and start offsets of share
+// partitions. Version 1 adds the count of completed deliveries.
+#include "protocol/messages/read_share_group_state_summary.h"
+
 #include <utility>
-#include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "protocol/messages/read_share_group_state_summary.h"
+#include "broker/share_state/share_state_calls.h"
 
 namespace quokka {
 
-namespace read_share_group_state_summary {
-namespace {
-
-void reject(CallPtr call, Decoded<ReadShareGroupStateSummaryRequest> decoded, ErrorCode error) {
-  ReadShareGroupStateSummaryResponse response;
-  std::vector<ReadShareGroupStateSummaryResponse::ReadStateSummaryResult> topics;
-  std::vector<
-      std::vector<ReadShareGroupStateSummaryResponse::ReadStateSummaryResult::PartitionResult>>
-      partitions;
-  for (const auto& topic : decoded.request.topics) {
-    auto& results = partitions.emplace_back(topic.partitions.size());
-    for (size_t i = 0; i < results.size(); ++i) {
-      results[i].partition = topic.partitions[i].partition;
-      results[i].error_code = error;
-    }
-    topics.push_back({topic.topic_id, {results.data(), results.size()}});
-  }
-  response.results = {topics.data(), topics.size()};
-  reply(std::move(call), response);
-}
-
-void handle(CallPtr call, Decoded<ReadShareGroupStateSummaryRequest> decoded) {
-  reject(std::move(call), std::move(decoded), ErrorCode::UNSUPPORTED_VERSION);
-}
-
-}  // namespace
-}  // namespace read_share_group_state_summary
-
 void handle_read_share_group_state_summary(Services& services, CallPtr call) {
-  run_handler(&read_share_group_state_summary::handle, services, std::move(call),
-              &read_share_group_state_summary::reject);
+  using Request = ReadShareGroupStateSummaryRequest;
+  using Response = ReadShareGroupStateSummaryResponse;
+  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::summarize, Request>,
+              services, std::move(call), &deny_share_state_call<Response, Request>);
 }
 
 }  // namespace quokka

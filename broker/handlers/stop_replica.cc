@@ -22,6 +22,7 @@ struct Parts {
   ReplicaTable& replicas;
   GroupCoordinator& groups;
   TransactionCoordinator& transactions;
+  ShareCoordinator& shares;
   ControlRequests& control;
 };
 
@@ -57,6 +58,7 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
     if (error == ErrorCode::NONE) {
       error = parts.replicas.stop({std::string(stop.topic), stop.partition}, stop.leader_epoch, stop.remove);
       if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);
+      if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.shares, stop.topic, stop.partition, stop.leader_epoch);
     }
     errors.push_back({stop.topic, stop.partition, error});
   }
@@ -65,8 +67,8 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
 }
 
 void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& replicas, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            ControlRequests& control) {
-  const Parts parts{replicas, groups, transactions, control};
+            ShareCoordinator& shares, ControlRequests& control) {
+  const Parts parts{replicas, groups, transactions, shares, control};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     run(parts, std::move(call), decoded.request, error);

@@ -12,6 +12,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/metrics/traffic.h"
 #include "broker/replica/replica_table.h"
+#include "broker/share_state/share_coordinator.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/controller/runner.h"
 #include "coord/view/cluster_view.h"
@@ -28,6 +29,7 @@ struct Parts {
   GroupCoordinator& groups;
   ControllerRunner& controller;
   TransactionCoordinator& transactions;
+  ShareCoordinator& shares;
   ControlRequests& control;
   Traffic& traffic;
 };
@@ -134,6 +136,7 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
     if (!asks_for_newest_epoch(request)) parts.replicas.log_observed_changes(*before, *parts.view.get(), changes.changed);
     parts.groups.on_view();
     parts.transactions.on_view();
+    parts.shares.on_view();
     forget_old_topics(parts, *before, update, unlisted, changes.deleted);
     parts.controller.view_changed();
   }
@@ -141,8 +144,8 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
 }
 
 void handle(CallPtr call, Decoded<UpdateMetadataRequest> decoded, ReplicaTable& replicas, ViewHolder& view, GroupCoordinator& groups,
-            ControllerRunner& controller, TransactionCoordinator& transactions, ControlRequests& control, Traffic& traffic) {
-  const Parts parts{replicas, view, groups, controller, transactions, control, traffic};
+            ControllerRunner& controller, TransactionCoordinator& transactions, ShareCoordinator& shares, ControlRequests& control, Traffic& traffic) {
+  const Parts parts{replicas, view, groups, controller, transactions, shares, control, traffic};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     run(parts, std::move(call), decoded.request, error);

@@ -1,43 +1,20 @@
-// WriteShareGroupState (key 85), versions 0-1. The broker responds with UNSUPPORTED_VERSION.
+// WriteShareGroupState (key 85), versions 0-1: merges changes into the state of share partitions.
+// Version 1 adds the count of completed deliveries.
+#include "protocol/messages/write_share_group_state.h"
+
 #include <utility>
-#include <vector>
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "protocol/messages/write_share_group_state.h"
+#include "broker/share_state/share_state_calls.h"
 
 namespace quokka {
 
-namespace write_share_group_state {
-namespace {
-
-void reject(CallPtr call, Decoded<WriteShareGroupStateRequest> decoded, ErrorCode error) {
-  WriteShareGroupStateResponse response;
-  std::vector<WriteShareGroupStateResponse::WriteStateResult> topics;
-  std::vector<std::vector<WriteShareGroupStateResponse::WriteStateResult::PartitionResult>>
-      partitions;
-  for (const auto& topic : decoded.request.topics) {
-    auto& results = partitions.emplace_back(topic.partitions.size());
-    for (size_t i = 0; i < results.size(); ++i) {
-      results[i].partition = topic.partitions[i].partition;
-      results[i].error_code = error;
-    }
-    topics.push_back({topic.topic_id, {results.data(), results.size()}});
-  }
-  response.results = {topics.data(), topics.size()};
-  reply(std::move(call), response);
-}
-
-void handle(CallPtr call, Decoded<WriteShareGroupStateRequest> decoded) {
-  reject(std::move(call), std::move(decoded), ErrorCode::UNSUPPORTED_VERSION);
-}
-
-}  // namespace
-}  // namespace write_share_group_state
-
 void handle_write_share_group_state(Services& services, CallPtr call) {
-  run_handler(&write_share_group_state::handle, services, std::move(call),
-              &write_share_group_state::reject);
+  using Request = WriteShareGroupStateRequest;
+  using Response = WriteShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::write, Request>,
+              services, std::move(call), &deny_share_state_call<Response, Request>);
 }
 
 }  // namespace quokka

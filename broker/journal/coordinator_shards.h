@@ -68,6 +68,7 @@ class CoordinatorShards {
         std::move(done));
   }
 
+  Loop& loop_of(PartitionIndex partition) { return *lane_of(partition).loop; }
   // On the shard's loop `f(shard, done)` if it is ready, else `refuse(error, done)`.
   template <class Done, class F, class Refuse>
   void with_shard(PartitionIndex partition, Done done, F f, Refuse refuse) {

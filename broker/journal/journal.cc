@@ -256,6 +256,11 @@ void Journal::when_committed(Done done) {
 
 bool Journal::is_stalled() const { return phase_ == Phase::active && committed_end_ < applied_end_ && log_->is_under_min_isr(); }
 
+Status Journal::delete_before(Offset end) {
+  if (phase_ != Phase::active) return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the partition is not loaded"};
+  return log_->delete_before(end);
+}
+
 void Journal::on_settled(uint64_t number, Offset end, ErrorCode error) {
   if (!is_committed(error)) {
     answer(number, error);

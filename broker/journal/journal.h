@@ -118,6 +118,9 @@ class Journal {
   // True if applied records cannot be committed before more replicas are in sync, so that when_committed() would wait for an unlimited time.
   bool is_stalled() const;
 
+  // Deletes the committed records below `end`. It fails during a load, which would otherwise skip records between two of its reads.
+  Status delete_before(Offset end);
+
  private:
   struct Waiting {
     Offset end;  // committed when the high watermark is here

@@ -46,6 +46,9 @@ class JournalLog {
   };
   virtual Result<Chunk> read(LeaderEpoch epoch, std::optional<Offset> from, size_t bytes_max) = 0;
 
+  // The journal's loop. Raises the log start offset to `end`, which must not be above the high watermark.
+  virtual Status delete_before(Offset end) = 0;
+
   // Any thread. True if this broker leads with fewer in-sync replicas than min.insync.replicas. The high watermark does not advance then.
   virtual bool is_under_min_isr() = 0;
 };

@@ -100,6 +100,12 @@ Result<JournalLog::Chunk> PartitionJournalLog::read(LeaderEpoch epoch, std::opti
   return chunk;
 }
 
+Status PartitionJournalLog::delete_before(Offset end) {
+  if (end <= partition_->state().log_start) return {};
+  const Result<Offset> start = partition_->delete_records(end);
+  return start ? Status() : start.error();
+}
+
 bool PartitionJournalLog::is_under_min_isr() { return partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_ENOUGH_REPLICAS; }
 
 JournalLogPtr PartitionJournalLogs::find(const TopicPartition& partition) {

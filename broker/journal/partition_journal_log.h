@@ -14,6 +14,7 @@ class PartitionJournalLog final : public JournalLog {
   Result<Appended> append(LeaderEpoch epoch, std::vector<uint8_t> batch, TransactionGuard guard, Reached committed) override;
   void await_high_watermark(LeaderEpoch epoch, Offset end, Reached reached) override;
   Result<Chunk> read(LeaderEpoch epoch, std::optional<Offset> from, size_t bytes_max) override;
+  Status delete_before(Offset end) override;
   bool is_under_min_isr() override;
 
  private:

@@ -328,7 +328,7 @@ void Connection::finish_frame() {
   exchange->connection = weak_from_this();
   exchange->loop = &lane_.loop;
   exchange->context = call_context_;
-  on_arrived(std::move(exchange), head->api_key == kProduceKey);
+  on_arrived(std::move(exchange), is_pipelined(head->api_key));
 }
 
 void Connection::on_arrived(std::shared_ptr<Exchange> exchange, bool overlaps) {

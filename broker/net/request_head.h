@@ -22,6 +22,13 @@ struct RequestHead {
 };
 
 constexpr int16_t kProduceKey = 0;
+
+// True if a request need not wait for the responses to earlier ones of this kind (RequestOrder).
+// The result of WriteShareGroupState does not depend on the order of the requests.
+constexpr bool is_pipelined(int16_t api_key) {
+  constexpr int16_t kWriteShareGroupStateKey = 85;
+  return api_key == kProduceKey || api_key == kWriteShareGroupStateKey;
+}
 constexpr int16_t kFetchKey = 1;
 constexpr int16_t kApiVersionsKey = 18;
 

@@ -1,6 +1,6 @@
 // Decides when a request of a connection may be passed to its handler, and when its answer may be sent. Performs nothing. Connection owns it.
 //
-// Requests are passed on in the order of arrival. A request that overlaps (Produce) does not wait for requests before it that overlap too, unless one
+// Requests are passed on in the order of arrival. A request that overlaps (is_pipelined) does not wait for requests before it that overlap too, unless one
 // of them holds it back. Any other request waits until all before it are finished. Answers are sent in the order of arrival.
 #pragma once
 

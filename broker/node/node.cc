@@ -14,6 +14,7 @@
 #include "broker/node/replication_subsystem.h"
 #include "broker/node/request_subsystem.h"
 #include "broker/node/security_subsystem.h"
+#include "broker/node/share_state_subsystem.h"
 #include "broker/node/storage_subsystem.h"
 #include "broker/node/subsystem_list.h"
 
@@ -57,6 +58,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<ReplicationSubsystem>();
   controller_ = &subsystems_->add<ControllerSubsystem>();
   subsystems_->add<BalanceSubsystem>();
+  subsystems_->add<ShareStateSubsystem>();
   subsystems_->add<CoordinatorSubsystem>();
   subsystems_->add<RequestSubsystem>();
   insight_ = &subsystems_->add<DiagnosisSubsystem>(storage_.cleaner()).insight();

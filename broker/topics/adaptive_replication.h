@@ -10,8 +10,8 @@
 
 namespace quokka {
 
-// Fits the default replication of __consumer_offsets and __transaction_state to a cluster of one or
-// two brokers. Configs that the operator has set stay as they are. A topic keeps its replication
+// Fits the default replication of the internal topics to a cluster of one or two brokers.
+// Configs that the operator has set stay as they are. A topic keeps its replication
 // factor, so a cluster that may still be starting gets time to become complete.
 // TopicCreator owns it and calls it on the coordination loop.
 class AdaptiveReplication {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/config/kafka4_features.h"
 #include "broker/security/audited_changes.h"
 #include "coord/balance/balancer.h"
 #include "coord/topics/topic_writer.h"
@@ -23,8 +24,7 @@ TopicId draw_topic_id(Random& random) {
 
 // Consumers would wait in silence (and their users in vain) for a coordinator that cannot be.
 void warn_of_missing_brokers(std::string_view name, int replication_factor, size_t live_brokers, size_t decommissioned) {
-  const std::string_view key =
-      name == kGroupMetadataTopic ? "offsets.topic.replication.factor" : "transaction.state.log.replication.factor";
+  const std::string key = replication_factor_key(name);
   log_warn_every_for(name, Duration::seconds(10),
                      "Topic {} cannot be created: {} requires replication factor {}, but the number of alive brokers is {}{}. Start "
                      "more brokers, or lower it on every broker",
@@ -42,7 +42,10 @@ TopicCreator::TopicCreator(Ports ports)
       placer_([this] { return ports_.balancer.decommissioned_brokers(); }, [this] { return ports_.balancer.brokers_in_maintenance(); },
               [this] { return ports_.coordination.now(); }, ports.random) {}
 
+bool TopicCreator::is_premature(std::string_view name) const { return name == kShareGroupStateTopic && !ports_.offers_kafka4; }
+
 void TopicCreator::create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done) {
+  if (is_premature(plan.name)) return done(Error{ErrorCode::POLICY_VIOLATION, why_not_offered("share groups")});
   if (!check_only) return write(std::move(plan), "created", requester, std::move(done));
   check_new_topic(ports_.session, new_topic_of(std::move(plan), TopicId()), [d = std::move(done)](Status status) mutable {
     if (status) d(TopicId());
@@ -68,6 +71,7 @@ void TopicCreator::create_reserved(std::string_view name, const Requester& reque
     automatic_.remove(topic);
     d(std::move(id));
   };
+  if (is_premature(name)) return finished(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, why_not_offered("share groups")});
   const ConfigSnapshotPtr settings = ports_.configuration.get();
   WantedTopic wanted = automatic_topic(name, settings->config);
   const int replication_factor = wanted.replication_factor;

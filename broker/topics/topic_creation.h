@@ -1,6 +1,7 @@
 // From a plan to the znodes of a topic.
 #pragma once
 
+#include <atomic>
 #include <string_view>
 
 #include "broker/topics/adaptive_replication.h"
@@ -27,6 +28,7 @@ class TopicCreator {
     const ViewHolder& view;
     Random& random;
     const Balancer& balancer;
+    const std::atomic<bool>& offers_kafka4;  // Kafka4Features
   };
   explicit TopicCreator(Ports ports);
 
@@ -45,6 +47,8 @@ class TopicCreator {
   void create_for_coordinator(std::string_view name, Requester requester);
 
  private:
+  // Apache Kafka 3.9 could lead a partition of __share_group_state, but cannot coordinate it.
+  bool is_premature(std::string_view name) const;
   // `event` is the word for the audit log.
   void write(TopicPlan plan, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done);
 

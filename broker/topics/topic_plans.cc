@@ -72,6 +72,12 @@ Result<znodes::ReplicaLists> replicas_of(const WantedTopic& wanted, const Cluste
 
 }  // namespace
 
+std::string replication_factor_key(std::string_view internal_topic) {
+  if (internal_topic == kGroupMetadataTopic) return "offsets.topic.replication.factor";
+  if (internal_topic == kTransactionStateTopic) return "transaction.state.log.replication.factor";
+  return "share.coordinator.state.topic.replication.factor";
+}
+
 WantedTopic automatic_topic(std::string_view name, const BrokerConfig& config) {
   WantedTopic topic;
   topic.name = name;
@@ -88,6 +94,17 @@ WantedTopic automatic_topic(std::string_view name, const BrokerConfig& config) {
                      {"compression.type", "uncompressed"},
                      {"min.insync.replicas", std::to_string(config.transaction_state_log_min_isr)},
                      {"segment.bytes", std::to_string(config.transaction_state_log_segment_bytes)},
+                     {"unclean.leader.election.enable", "false"}};
+  } else if (name == kShareGroupStateTopic) {
+    // Only the share coordinator may delete records, because only it knows which are redundant.
+    topic.partitions = config.share_coordinator_state_topic_num_partitions;
+    topic.replication_factor = static_cast<int16_t>(config.share_coordinator_state_topic_replication_factor);
+    topic.configs = {{"cleanup.policy", "delete"},
+                     {"compression.type", "producer"},
+                     {"min.insync.replicas", std::to_string(config.share_coordinator_state_topic_min_isr)},
+                     {"retention.bytes", "-1"},
+                     {"retention.ms", "-1"},
+                     {"segment.bytes", std::to_string(config.share_coordinator_state_topic_segment_bytes)},
                      {"unclean.leader.election.enable", "false"}};
   }
   return topic;

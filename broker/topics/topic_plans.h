@@ -36,6 +36,8 @@ struct TopicPlan {
 
 // A topic that is created because somebody asked for it by name: internal ones with their own settings, others with the broker's defaults.
 WantedTopic automatic_topic(std::string_view name, const BrokerConfig& config);
+// The broker key that gives an internal topic its replication factor.
+std::string replication_factor_key(std::string_view internal_topic);
 
 // Errors in Kafka's order: TOPIC_ALREADY_EXISTS, INVALID_CONFIG (no value), INVALID_REQUEST, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
 // INVALID_TOPIC_EXCEPTION, INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG.

@@ -105,8 +105,7 @@ Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers)
        "Add replicas with `quokka replication-factor --internal --to " + std::to_string(wanted) +
            "`. If the controller runs Apache Kafka, use kafka-reassign-partitions.sh."},
       [wanted](const TopicSafety& each) {
-        return (each.topic == kGroupMetadataTopic || each.topic == kTransactionStateTopic) &&
-               each.replicas < wanted;
+        return is_internal_topic(each.topic) && each.replicas < wanted;
       });
   return problems;
 }

@@ -33,6 +33,7 @@
 #include "broker/security/delegation_token_store.h"
 #include "broker/security/rule_store.h"
 #include "broker/security/security_settings.h"
+#include "broker/share_state/share_state_router.h"
 #include "broker/subsystem/services.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_verifier.h"
@@ -117,6 +118,11 @@ struct BrokerForTest {
     const CoordinatorTopic::Read read = coordinator_topic_reader(*n.session, loop);
     group_topic = std::make_unique<CoordinatorTopic>(kGroupMetadataTopic, n.view, read);
     transaction_topic = std::make_unique<CoordinatorTopic>(kTransactionStateTopic, n.view, read);
+    share_topic = std::make_unique<CoordinatorTopic>(kShareGroupStateTopic, n.view, read);
+    shares = std::make_unique<ShareCoordinator>(ShareCoordinator::Settings{}, ShareCoordinator::Ports{{&loop}, pool, *journal_logs, *share_topic});
+    const auto create_share_topic = [this] { topic_creator->create_for_coordinator(kShareGroupStateTopic, {}); };
+    share_states = std::make_unique<ShareStateRouter>(
+        ShareStateRouter::Settings{n.id_, {}}, ShareStateRouter::Ports{{{loop, streams}}, n.view, *shares, kafka4_offered, nullptr, create_share_topic});
     groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Settings{},
                                                 GroupCoordinator::Ports{{&loop}, pool, *journal_logs, n.view, *group_topic, random,
                                                                         topic_znode_reader(*n.session, loop), share_group_ports()});
@@ -127,7 +133,7 @@ struct BrokerForTest {
                                                      TransactionVerifier::Ports{loop, streams, n.view, *transactions});
     configs = std::make_unique<ConfigStore>(*n.session, loop);
     control_requests = std::make_unique<ControlRequests>(ControlRequests::Ports{control, pool, loop, *n.session, broker_epoch});
-    topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random, balancer});
+    topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random, balancer, kafka4_offered});
     authorizer = std::make_unique<Authorizer>(authorizer_settings(configuration.get()->config));
     rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
     token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->config),
@@ -140,6 +146,7 @@ struct BrokerForTest {
     services->provide(kafka4_features, group_configs);
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
+    services->provide(*shares, *share_states);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
     services->provide(balancer, partition_rates);
@@ -206,9 +213,12 @@ struct BrokerForTest {
   std::unique_ptr<ProducerIds> producer_ids;
   std::unique_ptr<PartitionJournalLogs> journal_logs;
   std::unique_ptr<CoordinatorTopic> group_topic, transaction_topic;
-  std::unique_ptr<GroupCoordinator> groups;
   EndOffsets end_offsets;  // what leaders report for the lag of share groups
   NoStreams streams;
+  std::unique_ptr<CoordinatorTopic> share_topic;
+  std::unique_ptr<ShareCoordinator> shares;
+  std::unique_ptr<ShareStateRouter> share_states;
+  std::unique_ptr<GroupCoordinator> groups;
   std::unique_ptr<MarkerSender> marker_sender;
   std::unique_ptr<TransactionCoordinator> transactions;
   std::unique_ptr<TransactionVerifier> verifier;

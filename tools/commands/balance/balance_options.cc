@@ -30,14 +30,15 @@ ToolUsage own_usage(BalanceAction tool) {
             "Moves all leaderships off a broker and keeps them away. Its replicas stay.",
             {broker, {"undo", Argument::NONE, "Let the broker lead partitions again."}}};
   if (tool == BalanceAction::replication_factor)
-    return {tool_name,
-            "Changes the replication factor of topics.",
-            {{"topic", Argument::TEXTS,
-              "The name of a topic, or a regular expression that matches whole names. The option "
-              "can be repeated."},
-             {"internal", Argument::NONE,
-              "Change __consumer_offsets and __transaction_state, if they exist."},
-             {"to", Argument::INTEGER, "REQUIRED: The new replication factor."}}};
+    return {
+        tool_name,
+        "Changes the replication factor of topics.",
+        {{"topic", Argument::TEXTS,
+          "The name of a topic, or a regular expression that matches whole names. The option "
+          "can be repeated."},
+         {"internal", Argument::NONE,
+          "Change __consumer_offsets, __transaction_state and __share_group_state, if they exist."},
+         {"to", Argument::INTEGER, "REQUIRED: The new replication factor."}}};
   return {tool_name,
           "Evens out replicas, leaders, bytes and traffic over brokers, racks and log directories.",
           {{"status", Argument::NONE, "Show what moves, what is left and what is blocked."},
@@ -74,7 +75,8 @@ Status read_topics(const Options& options, BalanceCommand& command) {
                              ". For all topics, write --topic '.*'.");
   }
   if (options.has("internal"))
-    for (const std::string_view topic : {kGroupMetadataTopic, kTransactionStateTopic})
+    for (const std::string_view topic :
+         {kGroupMetadataTopic, kTransactionStateTopic, kShareGroupStateTopic})
       command.topic_patterns.emplace_back(topic);
   if (command.topic_patterns.empty())
     return invalid_request("Name the topics with --topic or --internal.");

@@ -17,11 +17,11 @@ Result<BalanceInvocation> parsed(BalanceAction tool, const std::vector<std::stri
 TEST(BalanceOptions, BuildTheCommand) {
   EXPECT_EQ(parsed(decommission, {"--broker", "5,4", "--broker", "5", "--execute"})->command,
             (BalanceCommand{decommission, true, {BrokerId(4), BrokerId(5)}}));
-  EXPECT_EQ(
-      parsed(replication_factor, {"--topic", "a{1,2}", "--internal", "--to", "3"})->command,
-      (BalanceCommand{.action = replication_factor,
-                      .topic_patterns = {"a{1,2}", "__consumer_offsets", "__transaction_state"},
-                      .replication_factor = 3}));
+  EXPECT_EQ(parsed(replication_factor, {"--topic", "a{1,2}", "--internal", "--to", "3"})->command,
+            (BalanceCommand{.action = replication_factor,
+                            .topic_patterns = {"a{1,2}", "__consumer_offsets",
+                                               "__transaction_state", "__share_group_state"},
+                            .replication_factor = 3}));
   EXPECT_EQ(parsed(balance, {"--resume", "--throttle", "1024"})->command,
             (BalanceCommand{.action = resume, .throttle = 1024}));
   EXPECT_EQ(parsed(balance, {"--status", "--wait"})->command, std::nullopt);
