@@ -32,6 +32,7 @@ public final class MessageVectors {
           "org.apache.kafka.common.message.%sData",
           "org.apache.kafka.common.message.%s",
           "org.apache.kafka.coordinator.group.generated.%s",
+          "org.apache.kafka.coordinator.share.generated.%s",
           "org.apache.kafka.coordinator.transaction.generated.%s");
 
   private record WireField(boolean isTagged, boolean isNullable) {}

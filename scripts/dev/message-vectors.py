@@ -18,6 +18,8 @@ VECTORS = ROOT / "protocol/messages/testdata/message_vectors.tsv"
 COLUMNS = "message\tversion\tvariant\thex"
 # The coordinators' jars have the records of the internal topics.
 ARTIFACTS = ("kafka-clients", "kafka-group-coordinator", "kafka-transaction-coordinator")
+# Kafka has this jar since 4.0.
+SHARE_ARTIFACT = "kafka-share-coordinator"
 DECLARATION = re.compile(r'kName = "(\w+)";.*?kVersionMin = (\d+),\s+kVersionMax = (\d+)', re.S)
 
 # The rows of the file by message and version.
@@ -50,7 +52,8 @@ def parse_rows(lines: list[str]) -> Rows:
 def fetch_jars(release: str) -> Path:
     folder = ROOT / "build/kafka-jars" / release
     folder.mkdir(parents=True, exist_ok=True)
-    wanted = [("org.apache.kafka", artifact, release) for artifact in ARTIFACTS]
+    artifacts = ARTIFACTS if release.startswith("3.") else (*ARTIFACTS, SHARE_ARTIFACT)
+    wanted = [("org.apache.kafka", artifact, release) for artifact in artifacts]
     for group, artifact, version in [*wanted, ("org.slf4j", "slf4j-api", "1.7.36")]:
         if (folder / f"{artifact}-{version}.jar").exists():
             continue
@@ -85,7 +88,7 @@ def write_vectors(comments: list[str], rows: Rows) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", help="a release of Apache Kafka from 3.9.0 on, such as 4.1.0")
+    parser.add_argument("release", help="a release of Apache Kafka from 3.9.0 on, such as 4.4.0")
     release = parser.parse_args().release
     for program in ("java", "mvn"):
         if shutil.which(program) is None:
