@@ -19,10 +19,13 @@ namespace {
 
 using IndexesByTopic = std::map<std::string_view, std::vector<PartitionIndex>>;
 
+// The version of Kafka 3.9. Later ones add nothing that the balancer uses.
+constexpr int16_t kDescribeLogDirsVersionMax = 4;
+
 int16_t version_of_describe_log_dirs(const ApiVersionsResponse& response) {
   for (const ApiVersionsResponse::ApiVersion& api : response.api_keys)
     if (api.api_key == static_cast<int16_t>(ApiKey::DESCRIBE_LOG_DIRS))
-      return std::clamp<int16_t>(api.max_version, 0, DescribeLogDirsRequest::kVersionMax);
+      return std::clamp<int16_t>(api.max_version, 0, kDescribeLogDirsVersionMax);
   return 0;
 }
 

@@ -1,8 +1,9 @@
-// AlterPartitionReassignments (key 45), version 0: partitions move to other replicas, or with null replicas back to where they came from (KIP-455).
+// AlterPartitionReassignments (key 45), versions 0-1: partitions move to other replicas, or with null replicas back to where they came from (KIP-455).
 //
 // Answered when what was asked is recorded; the moves go on. The timeout only limits the wait for the other brokers. NOT_CONTROLLER elsewhere. By partition:
 // INVALID_REPLICA_ASSIGNMENT (no replicas, one twice, one that is not live; or what would remain has no replica in sync, which Kafka allows),
-// NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION.
+// NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION. Version 1 can forbid a change of the
+// replication factor, which is then INVALID_REPLICATION_FACTOR (KIP-860).
 //
 // Not in Kafka: a request with tagged field 31 is a command to the balancer, and names no partitions.
 #include <deque>
@@ -29,8 +30,10 @@ namespace {
 using Topic = AlterPartitionReassignmentsResponse::ReassignableTopicResponse;
 using Partition = Topic::ReassignablePartitionResponse;
 
-void answer(CallPtr call, const Result<PartitionOutcomes>& outcomes, const TopicNames& names) {
+void answer(CallPtr call, const Result<PartitionOutcomes>& outcomes, const TopicNames& names,
+            bool allows_factor_change = true) {
   AlterPartitionReassignmentsResponse response;
+  response.allow_replication_factor_change = allows_factor_change;
   response.error_message = std::nullopt;
   if (!outcomes) {
     response.error_code = outcomes.code();
@@ -106,21 +109,23 @@ void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, V
   TopicNames names;
   std::vector<ReassignRequest> requests;
   Targets targets;
+  const bool allows_factor_change = decoded.request.allow_replication_factor_change;
   for (const auto& topic : decoded.request.topics) {
     const std::string name = names.inward(topic.name);
     for (const auto& partition : topic.partitions) {
       ReassignRequest& request = requests.emplace_back();
       request.tp = {name, partition.partition_index};
       if (partition.replicas) request.target.emplace(partition.replicas->begin(), partition.replicas->end());
+      request.keeps_replication_factor = !allows_factor_change;
       targets[request.tp] = request.target;
     }
   }
   const Requester requester = requester_of(*call);
   controller.alter_reassignments(std::move(requests), Duration::millis(decoded.request.timeout_ms),
                                  [targets = std::move(targets), before = view.get(), requester, names = std::move(names),
-                                  answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
+                                  allows_factor_change, answered = std::move(call)](Result<PartitionOutcomes> outcomes) mutable {
                                    if (outcomes) audit_reassignments(targets, *outcomes, *before, requester);
-                                   answer(std::move(answered), outcomes, names);
+                                   answer(std::move(answered), outcomes, names, allows_factor_change);
                                  });
 }
 

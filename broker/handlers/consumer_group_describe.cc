@@ -1,7 +1,7 @@
-// ConsumerGroupDescribe (key 69), version 0: groups of the consumer protocol with their members, what each has and is to have. GROUP_ID_NOT_FOUND for
+// ConsumerGroupDescribe (key 69), versions 0-1: groups of the consumer protocol with their members, what each has and is to have. GROUP_ID_NOT_FOUND for
 // one that is not known, or classic. Topics that are gone are left out. A group that is named twice is described once; what would make the answer
 // larger than 100 MB is INVALID_REQUEST. A group with a topic that the client may not describe is shown without its members
-// (TOPIC_AUTHORIZATION_FAILED), as in Kafka 4.0.
+// (TOPIC_AUTHORIZATION_FAILED), as in Kafka 4.0. Version 1 says which protocol each member uses.
 #include <algorithm>
 #include <deque>
 #include <string_view>
@@ -26,6 +26,8 @@ namespace {
 using GroupAnswer = ConsumerGroupDescribeResponse::DescribedGroup;
 using MemberAnswer = GroupAnswer::Member;
 using TopicAnswer = ConsumerGroupDescribeResponse::TopicPartitions;
+
+constexpr int8_t kClassicMember = 0, kConsumerMember = 1;
 
 // The arrays of an answer while it is made; growing does not move them.
 struct Memory {
@@ -52,6 +54,7 @@ Array<MemberAnswer> members_of(const ConsumerGroupDescription& group, const Clus
     if (each.subscription.instance_id) member.instance_id = *each.subscription.instance_id;
     if (each.subscription.rack_id) member.rack_id = *each.subscription.rack_id;
     member.member_epoch = each.epoch;
+    member.member_type = each.subscription.classic ? kClassicMember : kConsumerMember;
     member.client_id = each.subscription.client_id;
     member.client_host = each.subscription.client_host;
     member.subscribed_topic_names = memory.names.emplace_back(each.subscription.topics.begin(), each.subscription.topics.end());

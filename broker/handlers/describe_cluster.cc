@@ -1,7 +1,8 @@
-// DescribeCluster (key 60), versions 0-1: the live brokers as the client's listener reaches them, and the controller.
+// DescribeCluster (key 60), versions 0-2: the live brokers as the client's listener reaches them, and the controller.
 //
 // Any broker answers from its view. The controller is -1 while it is not known or cannot be reached by this listener. Version 1 brought the endpoint
-// type (KIP-919): only brokers (1) are here.
+// type (KIP-919): only brokers (1) are here. Version 2 may ask for fenced brokers too. There are
+// none, because a broker that loses its ZooKeeper session is no longer registered.
 //
 // Not in Kafka: the answer lists the problems of the cluster and their causes if the request has tagged field 31 and the client has Describe or
 // ClusterAction on the cluster. With the same permission, tagged field 26 gets the samples for the dashboard's charts instead of the brokers,

@@ -1,8 +1,9 @@
-// DescribeLogDirs (key 35), versions 0-4: the log directories of this broker, with the size of the replicas in them that are asked for.
+// DescribeLogDirs (key 35), versions 0-5: the log directories of this broker, with the size of the replicas in them that are asked for.
 //
 // Null topics ask for all. A directory that failed is listed with KAFKA_STORAGE_ERROR. The offset lag of a future replica, one that moves to this
 // directory, is what it has still to copy, that of a current one 0, and -1 where the replica is not served. Version 3 brought an error of the whole,
-// version 4 the size of the volume and what is left of it (KIP-827).
+// version 4 the size of the volume and what is left of it (KIP-827). Version 5 reports every
+// directory as not cordoned, because Quokka has no cordoned.log.dirs (KIP-1066).
 //
 // An extension of Quokka: a request with tagged field 31 gets the figures that the dashboard shows of this broker, and no directories.
 // With tagged field 29, each partition that the broker leads also has its rates, for the balancer.

@@ -1,7 +1,8 @@
-// ListOffsets (key 2), versions 0-9: offsets at the ends of a partition or at a time.
+// ListOffsets (key 2), versions 0-10: offsets at the ends of a partition or at a time.
 //
 // Version 0 answers the base offsets of segments; 1 one offset with its timestamp; 2 isolation level; 4 leader epochs; 5 OFFSET_NOT_AVAILABLE; 7 the
 // largest timestamp (-3); 8 the start of the local log (-4); 9 the end of tiered storage (-5), which does not exist here: -1.
+// The timeout of version 10 applies only to tiered storage, as in Kafka, so it has no effect.
 // TimestampSearcher (broker/fetch) searches timestamps on the cold read pool, with a timeout.
 // A replica id counts only from the brokers' listener.
 #include <algorithm>

@@ -1,9 +1,10 @@
-// OffsetCommit (key 8), versions 0-9: how far a group has come. Answered when it is committed to the group's log.
+// OffsetCommit (key 8), versions 0-10: how far a group has come. Answered when it is committed to the group's log.
 //
 // Partitions that do not exist are UNKNOWN_TOPIC_OR_PARTITION, whatever the group. Of a partition that is named twice the last offset counts.
 // Version 0 goes to ZooKeeper, one offset after another, as it did when consumers kept offsets there; what is named twice is answered twice.
 // 1: generation and member, and a commit timestamp until 2. 2 to 4: a retention time, which is the offset's own expiry. 6: leader epoch.
 // 7: static members. 9: member epochs of the consumer protocol, whose members must use it; another epoch than the member's is STALE_MEMBER_EPOCH.
+// Version 10 has topic ids instead of names, and an unknown one is UNKNOWN_TOPIC_ID.
 #include <map>
 #include <memory>
 #include <utility>
@@ -11,6 +12,7 @@
 
 #include "broker/config/configuration.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/group/topics_by_id.h"
 #include "broker/group/zookeeper_offsets.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
@@ -38,9 +40,18 @@ using PartitionAnswer = TopicAnswer::OffsetCommitResponsePartition;
 using Answers = PartitionAnswers<TopicAnswer, PartitionAnswer>;
 using Wanted = OffsetCommitRequest::OffsetCommitRequestTopic::OffsetCommitRequestPartition;
 
-void answer(CallPtr call, Answers answers) {
+constexpr int16_t kFirstWithTopicIds = 10;
+
+void resolve_ids(OffsetCommitRequest& request, int16_t version, TopicsById& ids) {
+  if (version < kFirstWithTopicIds) return;
+  for (auto& topic : request.topics) topic.name = ids.name_of(topic.topic_id);
+}
+
+void answer(CallPtr call, Answers answers, const TopicsById& ids = TopicsById()) {
   OffsetCommitResponse response;
   response.topics = answers.array();
+  if (call->version() >= kFirstWithTopicIds)
+    for (TopicAnswer& topic : response.topics) topic.topic_id = ids.id_of(topic.name);
   reply(std::move(call), response);
 }
 
@@ -82,10 +93,12 @@ class ZookeeperCommit {
 };
 
 void respond_denied(CallPtr call, Decoded<OffsetCommitRequest> decoded, ErrorCode error) {
+  TopicsById ids;
+  resolve_ids(decoded.request, call->version(), ids);
   Answers answers;
   for (const auto& topic : decoded.request.topics)
     for (const auto& partition : topic.partitions) answers.add(topic.name, {partition.partition_index, error});
-  answer(std::move(call), std::move(answers));
+  answer(std::move(call), std::move(answers), ids);
 }
 
 void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configuration& configuration, ViewHolder& views, GroupCoordinator& groups,
@@ -101,11 +114,16 @@ void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configurat
 
   const int64_t now_ms = call->loop().wall_now().ms;
   const ClusterViewPtr view = parts.view.get();
+  TopicsById ids(view);
+  resolve_ids(decoded.request, call->version(), ids);
   Answers answers;
   std::map<TopicPartition, size_t> places;
   for (const auto& topic : request.topics) {
-    const ErrorCode denied = access.allows_topic(topic.name) ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-    if (denied == ErrorCode::NONE && view->topic(topic.name) == nullptr) answers.add_topic(topic.name);
+    const ErrorCode denied = ids.is_placeholder(topic.name)    ? ErrorCode::UNKNOWN_TOPIC_ID
+                             : access.allows_topic(topic.name) ? ErrorCode::NONE
+                                                               : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    if (denied != ErrorCode::TOPIC_AUTHORIZATION_FAILED && view->topic(topic.name) == nullptr)
+      answers.add_topic(topic.name);
     for (const Wanted& wanted : topic.partitions) {
       if (denied != ErrorCode::NONE) {
         answers.add(topic.name, {wanted.partition_index, denied});
@@ -123,7 +141,7 @@ void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configurat
       commit.partitions[at->second].record.topic_id = view->topic(topic.name)->id;
     }
   }
-  if (commit.partitions.empty()) return answer(std::move(call), std::move(answers));
+  if (commit.partitions.empty()) return answer(std::move(call), std::move(answers), ids);
   if (call->version() == 0) {
     auto to_zookeeper = std::make_shared<ZookeeperCommit>(parts, std::move(call), std::move(commit), std::move(answers));
     return parts.coordination.post([to_zookeeper] { ZookeeperCommit::run(to_zookeeper, 0); });
@@ -131,9 +149,10 @@ void handle(CallPtr call, Decoded<OffsetCommitRequest> decoded, const Configurat
   std::vector<TopicPartition> asked;
   for (const auto& each : commit.partitions) asked.push_back(each.partition);
   parts.groups.commit(std::move(commit),
-                      [call = std::move(call), asked = std::move(asked), answers = std::move(answers)](std::vector<ErrorCode> errors) mutable {
+                      [call = std::move(call), asked = std::move(asked), answers = std::move(answers),
+                       ids = std::move(ids)](std::vector<ErrorCode> errors) mutable {
                         for (size_t i = 0; i < asked.size(); ++i) answers.add(asked[i].topic, {asked[i].partition, errors[i]});
-                        answer(std::move(call), std::move(answers));
+                        answer(std::move(call), std::move(answers), ids);
                       });
 }
 

@@ -1,8 +1,10 @@
-// OffsetFetch (key 9), versions 0-9: committed offsets of groups; -1 where there is none. Only what is committed to the group's log is told,
+// OffsetFetch (key 9), versions 0-10: committed offsets of groups; -1 where there is none. Only what is committed to the group's log is told,
 // unless that log is under min.insync.replicas.
 //
 // Version 0 reads them from ZooKeeper. 2: null asks for all, and an error for the whole group. 5: leader epochs. 7: stable offsets only: one that an open
 // transaction is about to change is UNSTABLE_OFFSET_COMMIT (KIP-447). 8: many groups in one request. 9: member id and epoch of the consumer protocol.
+// Version 10 has topic ids instead of names, and an unknown one is UNKNOWN_TOPIC_ID. It never returns
+// an offset that was committed for another topic of the same name.
 // Better than Kafka: a request for no group is answered, with nothing. A group that is named twice is answered once, with the partitions of both.
 #include <algorithm>
 #include <memory>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "broker/group/group_coordinator.h"
+#include "broker/group/topics_by_id.h"
 #include "broker/group/zookeeper_offsets.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
@@ -44,15 +47,16 @@ using NewPartition = NewTopic::OffsetFetchResponsePartitions;
 struct Wanted : OffsetsWanted {
   ErrorCode error = ErrorCode::NONE;
   std::vector<FetchedOffset> fetched;
-  std::vector<FetchedOffset> denied;  // partitions that the client named and may not see
+  std::vector<FetchedOffset> denied;  // partitions that the client named and may not see, or of an unknown topic id
 };
 
-constexpr int16_t kFirstOfGroupErrors = 2;
+constexpr int16_t kFirstOfGroupErrors = 2, kFirstWithTopicIds = 10;
 
 // Each group once, with the names that its partitions go by.
 struct AllWanted {
   std::vector<Wanted> groups;
   TopicNames names;
+  TopicsById ids;
   std::vector<TopicPartition> asked_long_ago;  // by a version without an error of the group
 };
 
@@ -119,13 +123,33 @@ void withhold(AllWanted& all, const Access& access) {
     }
     if (!each.partitions) continue;
     std::erase_if(*each.partitions, [&](const TopicPartition& partition) {
-      if (access.allows_topic(all.names.outward(partition.topic))) return false;
+      const bool is_unknown = all.ids.is_placeholder(partition.topic);
+      if (!is_unknown && access.allows_topic(all.names.outward(partition.topic))) return false;
       FetchedOffset& refused = each.denied.emplace_back();
       refused.partition = partition;
-      refused.error = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+      refused.error = is_unknown ? ErrorCode::UNKNOWN_TOPIC_ID : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
       return true;
     });
   }
+}
+
+void resolve_ids(OffsetFetchRequest& request, TopicsById& ids) {
+  for (GroupNamed& group : request.groups) {
+    if (!group.topics) continue;
+    for (NewNamed& topic : *group.topics) topic.name = ids.name_of(topic.topic_id);
+  }
+}
+
+// Removes the offsets that do not belong to the id which the response gives their topic. A partition
+// that the client named stays, without an offset.
+void match_ids(Wanted& wanted, const TopicsById& ids) {
+  const auto is_foreign = [&](const FetchedOffset& each) {
+    const TopicId id = ids.id_of(each.partition.topic);
+    return id.is_zero() || (!each.topic_id.is_zero() && each.topic_id != id);
+  };
+  if (!wanted.partitions) std::erase_if(wanted.fetched, is_foreign);
+  for (FetchedOffset& each : wanted.fetched)
+    if (is_foreign(each)) each = {each.partition, -1, -1, "", each.error};
 }
 
 template <class Topic, class Partition>
@@ -164,6 +188,8 @@ void answer(CallPtr call, const AllWanted& wanted_all) {
     group.group_id = all[i].group;
     group.error_code = all[i].error;
     group.topics = topics[i].array();
+    if (call->version() >= kFirstWithTopicIds)
+      for (NewTopic& topic : group.topics) topic.topic_id = wanted_all.ids.id_of(topic.name);
   }
   response.groups = groups;
   reply(std::move(call), response);
@@ -176,14 +202,16 @@ struct GroupsFetch {
 
 void fetch_from_groups(CallPtr call, AllWanted all, GroupCoordinator& groups, const Access& access) {
   Loop& loop = call->loop();
+  const bool has_ids = call->version() >= kFirstWithTopicIds;
   auto fetch = std::make_shared<GroupsFetch>(GroupsFetch{std::move(call), std::move(all)});
   const auto gathering = Gathering::begin(loop, [fetch] { answer(std::move(fetch->call), fetch->all); });
   for (Wanted& wanted : fetch->all.groups) {
     if (wanted.error != ErrorCode::NONE) continue;
-    groups.fetch_offsets(wanted, gathering->expect<GroupShard::Fetched>([fetch, &wanted, access](GroupShard::Fetched fetched) {
+    groups.fetch_offsets(wanted, gathering->expect<GroupShard::Fetched>([fetch, &wanted, access, has_ids](GroupShard::Fetched fetched) {
       wanted.error = fetched.code();
       if (!fetched) return;
       wanted.fetched = *std::move(fetched);
+      if (has_ids) match_ids(wanted, fetch->all.ids);
       if (!wanted.partitions)
         std::erase_if(wanted.fetched, [&](const FetchedOffset& each) { return !access.shows(ResourceType::topic, each.partition.topic); });
       wanted.fetched.insert(wanted.fetched.end(), wanted.denied.begin(), wanted.denied.end());
@@ -233,8 +261,11 @@ class ZookeeperFetch {
 void handle(CallPtr call, Decoded<OffsetFetchRequest> decoded, ViewHolder& view, GroupCoordinator& groups, Loop& coordination,
             ZookeeperSession& session, const Access& access) {
   const Parts parts{view, groups, coordination, session};
+  TopicsById ids(view.get());
+  if (call->version() >= kFirstWithTopicIds) resolve_ids(decoded.request, ids);
   if (!reserve_memory(call, decoded)) return;
   AllWanted all = wanted_of(decoded.request, call->version());
+  all.ids = std::move(ids);
   withhold(all, access);
   if (call->version() == 0) {
     auto fetch = std::make_shared<ZookeeperFetch>(parts, std::move(call), std::move(all));

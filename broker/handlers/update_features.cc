@@ -1,8 +1,10 @@
-// UpdateFeatures (key 57), versions 0-1: no feature can be finalized in a ZooKeeper cluster, so
+// UpdateFeatures (key 57), versions 0-2: no feature can be finalized in a ZooKeeper cluster, so
 // each update is rejected with INVALID_REQUEST and Kafka's message. Brokers other than the
 // controller return NOT_CONTROLLER. A feature that is named twice appears once in the response.
+// Version 2 has no result for each feature, and fails as a whole with INVALID_UPDATE_VERSION.
 #include "protocol/messages/update_features.h"
 
+#include <string>
 #include <vector>
 
 #include "broker/handlers/handler.h"
@@ -39,6 +41,15 @@ void handle(CallPtr call, Decoded<UpdateFeaturesRequest> decoded, ControllerRunn
         results.push_back({update.feature, ErrorCode::INVALID_REQUEST, why_not(update)});
   }
   response.error_message = std::nullopt;
+  std::string message;
+  if (call->version() >= 2 && !results.empty()) {
+    constexpr size_t kQuotedBytesMax = 200;
+    message = "No feature was updated, because the update of '" +
+              std::string(results[0].feature.substr(0, kQuotedBytesMax)) +
+              "' failed: " + std::string(*results[0].error_message);
+    response.error_code = ErrorCode::INVALID_UPDATE_VERSION;
+    response.error_message = message;
+  }
   response.results = results;
   reply(std::move(call), response);
 }

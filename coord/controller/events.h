@@ -166,6 +166,9 @@ struct ReassignRequest {
   // If it is set and the partition has another assignment, the request fails with
   // REASSIGNMENT_IN_PROGRESS. The balancer thus never replaces a reassignment that it has not seen.
   std::optional<Assignment> expected{};
+  // The target must have as many replicas as the partition, or as the target of its ongoing
+  // reassignment. Otherwise the request fails with INVALID_REPLICATION_FACTOR (KIP-860).
+  bool keeps_replication_factor = false;
 };
 
 // A client starts, replaces or cancels reassignments (AlterPartitionReassignments). The response,

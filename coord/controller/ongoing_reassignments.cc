@@ -31,6 +31,15 @@ void OngoingReassignments::request(const std::vector<ReassignRequest>& requests)
       outcome = {to.code(), to.error().message};
       continue;
     }
+    if (request->keeps_replication_factor && request->target) {
+      const size_t factor = target_of(partition->assignment).size();
+      if (request->target->size() != factor) {
+        outcome = {ErrorCode::INVALID_REPLICATION_FACTOR,
+                   "The replication factor would change from " + std::to_string(factor) + " to " +
+                       std::to_string(request->target->size()) + ", which the request forbids."};
+        continue;
+      }
+    }
     remove_request(tp);  // the newest request wins, whether it came by API or by znode
     begin(tp, *std::move(to));
   }

@@ -51,6 +51,7 @@ TEST(TopicName, NamesCollideWhenOnlyDotsAndUnderscoresDiffer) {
 TEST(TopicName, KnowsInternalTopics) {
   EXPECT_TRUE(is_internal_topic("__consumer_offsets"));
   EXPECT_TRUE(is_internal_topic("__transaction_state"));
+  EXPECT_TRUE(is_internal_topic("__share_group_state"));
   EXPECT_FALSE(is_internal_topic("_consumer_offsets"));
 }
 

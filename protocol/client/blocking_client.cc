@@ -113,8 +113,9 @@ Result<Answer<MetadataResponse>> BlockingClient::metadata(const std::optional<st
     request.topics = wanted;
   }
   request.allow_auto_topic_creation = allow_auto_topic_creation;
-  // Version 4 is the first that can ask without creating.
-  auto answer = (*connection)->call<MetadataResponse>(request, settings_.request_timeout, MetadataRequest::kVersionMax, 4);
+  // Version 4 is the first that can ask without creating. Version 13 lets a proxy tell the client to
+  // bootstrap again, which this client does not implement.
+  auto answer = (*connection)->call<MetadataResponse>(request, settings_.request_timeout, 12, 4);
   if (!answer.ok()) return answer;
   addresses_.clear();
   for (const auto& broker : answer->message.brokers) {

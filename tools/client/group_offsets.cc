@@ -68,8 +68,8 @@ Status commit_offsets(BlockingClient& client, const std::string& group, const Of
     }
     return ErrorCode::NONE;
   };
-  // Version 0 goes to ZooKeeper.
-  const auto answer = client.call_coordinator<OffsetCommitResponse>(group, request, first_error, OffsetCommitRequest::kVersionMax, 2);
+  // Version 0 goes to ZooKeeper, and version 10 has topic ids instead of names.
+  const auto answer = client.call_coordinator<OffsetCommitResponse>(group, request, first_error, 9, 2);
   if (!answer.ok()) return answer.error();
   const ErrorCode code = first_error(answer->message);
   if (code == ErrorCode::NONE) return {};

@@ -53,6 +53,7 @@ Result<ListedOffsets> listed_offsets(BlockingConnection& leader, const std::vect
   ListOffsetsRequest request;
   request.replica_id = BrokerId();
   request.topics = wanted.topics;
+  request.timeout_ms = static_cast<int32_t>(std::min<int64_t>(timeout.us / 1000, INT32_MAX));
   const int16_t version_min = read_committed ? 2 : 1;
   const auto version = leader.version_of(ApiKey::LIST_OFFSETS, version_min, ListOffsetsRequest::kVersionMax);
   if (!version.ok()) return version.error();

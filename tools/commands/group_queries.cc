@@ -151,7 +151,8 @@ Result<DescribedConsumerGroup> describe_consumer_group(BlockingClient& client, c
   request.groups = groups;
   request.include_rebalances = with_rebalances;
   const auto code_of = [](const DescribeGroupsResponse& response) { return response.groups.empty() ? ErrorCode::UNKNOWN_SERVER_ERROR : response.groups[0].error_code; };
-  const auto answer = client.call_coordinator<DescribeGroupsResponse>(group, request, code_of);
+  // Up to version 5, an unknown group has the state Dead instead of an error.
+  const auto answer = client.call_coordinator<DescribeGroupsResponse>(group, request, code_of, 5);
   if (!answer.ok()) return answer.error();
   if (const ErrorCode code = code_of(answer->message); code != ErrorCode::NONE) return group_error(group, code);
   const auto& found = answer->message.groups[0];

@@ -27,23 +27,9 @@ struct OtherApi {
   std::string_view name;
   int16_t version_max;
 };
-constexpr OtherApi kOthers[] = {{55, "DescribeQuorum", 2},
-                                {64, "UnregisterBroker", 0},
-                                {71, "GetTelemetrySubscriptions", 0},
-                                {72, "PushTelemetry", 0},
-                                {74, "ListClientMetricsResources", 0},
-                                {75, "DescribeTopicPartitions", 0},
-                                {76, "ShareGroupHeartbeat", 0},
-                                {77, "ShareGroupDescribe", 0},
-                                {78, "ShareFetch", 0},
-                                {79, "ShareAcknowledge", 0},
-                                {80, "AddRaftVoter", 0},
-                                {81, "RemoveRaftVoter", 0},
-                                {83, "InitializeShareGroupState", 0},
-                                {84, "ReadShareGroupState", 0},
-                                {85, "WriteShareGroupState", 0},
-                                {86, "DeleteShareGroupState", 0},
-                                {87, "ReadShareGroupStateSummary", 0}};
+constexpr OtherApi kOthers[] = {
+    {55, "DescribeQuorum", 2}, {64, "UnregisterBroker", 0}, {71, "GetTelemetrySubscriptions", 0},
+    {72, "PushTelemetry", 0},  {80, "AddRaftVoter", 0},     {81, "RemoveRaftVoter", 0}};
 
 struct KnownApi {
   std::string name;

@@ -58,6 +58,20 @@ Status describe(const Options&, BlockingClient& client) {
 
 constexpr int8_t kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3;
 
+// Version 1 is the last one that has a result for each feature.
+Result<Answer<UpdateFeaturesResponse>> send_update(BlockingClient& client,
+                                                   const UpdateFeaturesRequest& request) {
+  return client.persist([&]() -> Result<Answer<UpdateFeaturesResponse>> {
+    const Result<BlockingConnection*> controller = client.controller();
+    if (!controller) return controller.error();
+    auto answer =
+        (*controller)->call<UpdateFeaturesResponse>(request, client.settings().request_timeout, 1);
+    if (!answer || answer->message.error_code != ErrorCode::NOT_CONTROLLER) return answer;
+    return Error{ErrorCode::NOT_CONTROLLER,
+                 (*controller)->address().str() + " is not the controller"};
+  });
+}
+
 Status update(const Options& options, BlockingClient& client, const std::string& verb) {
   if (options.has("metadata"))
     return invalid_request(
@@ -86,10 +100,7 @@ Status update(const Options& options, BlockingClient& client, const std::string&
   UpdateFeaturesRequest request;
   request.feature_updates = updates;
   request.validate_only = options.has("dry-run");
-  const auto answer = client.call_controller<UpdateFeaturesResponse>(
-      request, [](const UpdateFeaturesResponse& response) {
-        return response.error_code == ErrorCode::NOT_CONTROLLER;
-      });
+  const auto answer = send_update(client, request);
   if (!answer) return answer.error();
   std::map<std::string, Status> outcomes;
   for (const auto& [feature, level] : levels)
