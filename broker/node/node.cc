@@ -15,6 +15,7 @@
 #include "broker/node/request_subsystem.h"
 #include "broker/node/security_subsystem.h"
 #include "broker/node/share_state_subsystem.h"
+#include "broker/node/share_subsystem.h"
 #include "broker/node/storage_subsystem.h"
 #include "broker/node/subsystem_list.h"
 
@@ -61,6 +62,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<ShareStateSubsystem>();
   subsystems_->add<CoordinatorSubsystem>();
   subsystems_->add<RequestSubsystem>();
+  subsystems_->add<ShareSubsystem>();
   insight_ = &subsystems_->add<DiagnosisSubsystem>(storage_.cleaner()).insight();
 }
 
@@ -91,7 +93,7 @@ void Node::run_start(StepDone started) {
             subsystems_->prepare(std::move(done));
           },
           [this](StepDone done) {
-            QUOKKA_CHECK(true || context_->services().is_complete(),
+            QUOKKA_CHECK(context_->services().is_complete(),
                          "no subsystem provides one of the parts that Services lists");
             dispatch_ = std::make_unique<Dispatch>(context_->services());
             listeners_.listen(*dispatch_, std::move(done));

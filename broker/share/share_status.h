@@ -25,6 +25,19 @@ struct DeliveryCounts {
   int64_t dead_letters = 0;  // written to the dead-letter topic
 };
 
+inline DeliveryCounts& operator+=(DeliveryCounts& sum, const DeliveryCounts& more) {
+  sum.delivered += more.delivered;
+  sum.redelivered += more.redelivered;
+  sum.accepted += more.accepted;
+  sum.released += more.released;
+  sum.rejected += more.rejected;
+  sum.renewed += more.renewed;
+  sum.lock_timeouts += more.lock_timeouts;
+  sum.exhausted += more.exhausted;
+  sum.dead_letters += more.dead_letters;
+  return sum;
+}
+
 struct SharePartitionStatus {
   SharePartitionKey key;
   std::string topic;

@@ -93,7 +93,6 @@ ShareStateCore::Decision ShareStateCore::initialize(const ShareStateOperation& o
       return share_state_core::fenced(ErrorCode::FENCED_STATE_EPOCH, "state epoch", epoch,
                                       old.state_epoch);
     if (epoch == old.state_epoch && guard_on("Q1 b")) return std::optional<ShareStateRecord>();
-    record.state.leader_epoch = old.leader_epoch;
     record.snapshot_epoch = share_state_core::next_epoch(found->second.snapshot_epoch);
   } else if (keys_.size() >= settings_.keys_max) {
     return Error{ErrorCode::POLICY_VIOLATION,

@@ -33,6 +33,8 @@
 #include "broker/security/delegation_token_store.h"
 #include "broker/security/rule_store.h"
 #include "broker/security/security_settings.h"
+#include "broker/share/dead_letter_writer.h"
+#include "broker/share/share_delivery.h"
 #include "broker/share_state/share_state_router.h"
 #include "broker/subsystem/services.h"
 #include "broker/topics/topic_creation.h"
@@ -66,6 +68,10 @@ struct NoProposals final : IsrProposals {
 struct NoFetchers final : Fetchers {
   void follow(PartitionPtr, BrokerId) override {}
   void unfollow(const TopicPartition&) override {}
+};
+
+struct NoDeadLetters final : DeadLetterWriter {
+  void write(DeadLetters, Function<void(Status)>) override {}
 };
 
 struct NoStreams final : Streams {
@@ -140,13 +146,15 @@ struct BrokerForTest {
                                                          DelegationTokenStore::Ports{*n.session, loop, random, tokens});
     fetch_reader = std::make_unique<FetchReader>(n.id_, *replicas, n.view, leader_throttle, fetch_sessions, cold_reads);
     fetch_reader->add_source(std::make_unique<SegmentSource>());
+    share_delivery = std::make_unique<ShareDelivery>(std::vector<Loop*>{&loop},
+                                                     SharePorts{*replicas, n.view, *fetch_reader, group_configs, *share_states, dead_letters}, 10);
     services = std::make_unique<Services>();
     services->provide(loop, pool, configuration, topic_configs, n.view, *directories);
     services->provide(*n.session, identity, features, consumer_protocol, *configs);
     services->provide(kafka4_features, group_configs);
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
-    services->provide(*shares, *share_states);
+    services->provide(*shares, *share_states, *share_delivery, static_cast<ShareStatusSource&>(*share_delivery));
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
     services->provide(balancer, partition_rates);
@@ -234,6 +242,8 @@ struct BrokerForTest {
   std::unique_ptr<DelegationTokenStore> token_store;
   std::unique_ptr<TopicCreator> topic_creator;
   std::unique_ptr<FetchReader> fetch_reader;
+  NoDeadLetters dead_letters;
+  std::unique_ptr<ShareDelivery> share_delivery;
   OneProblem explainer;
   PausedBalancer balancer;
   PartitionRates partition_rates{traffic};

@@ -23,7 +23,7 @@ class MemoryShareStateStore final : public ShareStateStore {
       if (found != states.end() && found->second.state_epoch > state_epoch)
         return Error{ErrorCode::FENCED_STATE_EPOCH, "the state epoch is too low"};
       if (found == states.end() || found->second.state_epoch < state_epoch)
-        states[key] = {state_epoch, states[key].leader_epoch, start, start.value < 0 ? -1 : 0, {}};
+        states[key] = {state_epoch, LeaderEpoch(), start, start.value < 0 ? -1 : 0, {}};
       return {};
     });
   }

@@ -1,0 +1,24 @@
+// The steps by which a partition leader takes over the state of a share partition.
+#pragma once
+
+#include "broker/config/group_config.h"
+#include "broker/replica/partition.h"
+#include "broker/share/share_ports.h"
+#include "broker/share_state/share_state_store.h"
+
+namespace quokka {
+
+struct ShareStateLoad {
+  SharePartitionKey key;
+  PartitionPtr replica;
+  LeaderEpoch leader_epoch;
+  std::shared_ptr<const GroupConfig> config;
+};
+
+// Reads the state, which fences earlier leaders. If the state has no start offset, it applies
+// share.auto.offset.reset and stores the result, so that a later leader cannot choose a higher one.
+// Call it on `loop`. `done` runs there later, with a state whose start offset is not negative.
+void load_share_state(Loop& loop, const SharePorts& ports, ShareStateLoad load,
+                      ShareStateStore::Read done);
+
+}  // namespace quokka
