@@ -25,7 +25,7 @@ std::optional<Error> error_in(const ConsumerHeartbeat& beat, const ConsumerGroup
     if (beat.rebalance_timeout_ms == -1) return invalid("RebalanceTimeoutMs must be provided in first request.");
     if (!beat.owned || !beat.owned->empty()) return invalid("TopicPartitions must be empty when (re-)joining.");
     // The list is empty if a pattern matches no topic yet.
-    if (!beat.topics) return invalid("SubscribedTopicNames must be set in first request.");
+    if (!beat.topics && !beat.topic_regex) return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
   }
   if (beat.assignor && std::find(settings.assignors.begin(), settings.assignors.end(), *beat.assignor) == settings.assignors.end()) {
     std::string names;
@@ -61,6 +61,7 @@ ConsumerSubscription updated(ConsumerSubscription subscription, const ConsumerHe
   if (beat.rebalance_timeout_ms != -1) subscription.rebalance_timeout_ms = beat.rebalance_timeout_ms;
   if (beat.assignor) subscription.assignor = beat.assignor;
   if (beat.topics) subscription.topics = *beat.topics;
+  if (beat.topic_regex) subscription.topic_regex = beat.topic_regex->empty() ? std::nullopt : beat.topic_regex;
   subscription.client_id = beat.client_id;
   subscription.client_host = beat.client_host;
   subscription.classic.reset();
@@ -123,6 +124,8 @@ ConsumerCore::Beat ConsumerCore::on_heartbeat(const ConsumerHeartbeat& beat, Gro
     return refusal(beat, refused(ErrorCode::COORDINATOR_NOT_AVAILABLE, "Group " + beat.group + " is being deleted."));
   const bool is_empty = group == nullptr || group->is(GroupState::EMPTY);
   const bool upgrades = joins && !is_empty && !group->consumer && beat.may_begin_group && may_upgrade(*group);
+  if (upgrades && settings_.consumer.upgrade_needs_kafka4 && !beat.why_no_kafka4.empty())
+    return refusal(beat, refused(ErrorCode::GROUP_ID_NOT_FOUND, "Group " + beat.group + " is a classic group with members. " + beat.why_no_kafka4));
   if (group != nullptr && !group->consumer && !upgrades && !(joins && is_empty))
     return refusal(beat, refused(ErrorCode::GROUP_ID_NOT_FOUND, "Group " + beat.group + " is not a consumer group."));
   if (guard_on("KIP-848 s") && joins && is_empty && !beat.may_begin_group)
@@ -143,17 +146,59 @@ ConsumerCore::Beat ConsumerCore::on_heartbeat(const ConsumerHeartbeat& beat, Gro
     if (const std::optional<Error> wrong = check_epoch(beat, sender->member->assignment); wrong && guard_on("KIP-848 a"))
       return refusal(beat, *wrong);
   }
-  Beat made = admit(group != nullptr ? *group : groups_.find_or_create(beat.group, now), change, *sender, beat, now);
+  Result<PatternMatchPtr> match = match_of(change.group(), *sender, beat);
+  if (!match) return refusal(beat, match.error());
+  Beat made = admit(group != nullptr ? *group : groups_.find_or_create(beat.group, now), change, *sender, beat, *std::move(match), now);
   if (upgrades && made.answer.error == ErrorCode::NONE) send_back_waiting(*group, change.group(), now, made.effects);
   return made;
+}
+
+Result<PatternMatchPtr> ConsumerCore::match_of(const ConsumerGroup& group, const Sender& sender, const ConsumerHeartbeat& beat) const {
+  const std::optional<std::string>& regex = beat.topic_regex || sender.member == nullptr ? beat.topic_regex : sender.member->subscription.topic_regex;
+  if (!regex || regex->empty()) return PatternMatchPtr();
+  // Expressions that the group already has stay in use while the features of Kafka 4 are not offered.
+  const bool is_new = !group.regex_subscribers().contains(*regex);
+  if (is_new && !beat.why_no_kafka4.empty()) return refused(ErrorCode::INVALID_REQUEST, beat.why_no_kafka4);
+  if (is_new && group.regex_subscribers().size() >= settings_.consumer.regexes_max)
+    return refused(ErrorCode::INVALID_REGULAR_EXPRESSION, "Group " + beat.group + " has reached its limit of " +
+                                                              std::to_string(settings_.consumer.regexes_max) + " different regular expressions.");
+  Result<PatternMatchPtr> match = beat.match(*regex);
+  if (!match) return is_new ? match.error() : refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, match.error().message);
+  // The member must not be told its target before it is known which topics it may describe.
+  if ((*match)->topics() == nullptr)
+    return refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, "The coordinator is still matching the regular expression.");
+  return match;
+}
+
+// Most heartbeats only compare one pointer. If that has changed, the matches of all members are read together, so that a new topic causes one epoch.
+void ConsumerCore::refresh_patterns(Group& group, ConsumerChange& change, const std::string& sender) {
+  const ConsumerGroup& before = change.group();
+  if (before.regex_subscribers().empty() && before.patterns().empty()) return;
+  const auto own = group.timers.find(sender);
+  const bool has_changed = own != group.timers.end() && own->second.match != nullptr && own->second.match->topics() != own->second.matched;
+  if (!has_changed && !change.is_new_epoch() && before.epoch() <= before.target_epoch() && group.topics_revision == topics_.revision()) return;
+  MatchedTopics matched;
+  std::set<std::pair<TopicNamesPtr, TopicNamesPtr>> compared;
+  for (auto& [id, session] : group.timers) {
+    const ConsumerMember* member = before.member(id);
+    if (member == nullptr || session.match == nullptr || member->subscription.topic_regex != session.match->expression()) continue;
+    const TopicNamesPtr names = matched[id] = session.match->topics();
+    const TopicNamesPtr earlier = std::exchange(session.matched, names);
+    // A member that sees more gets its share, even if the group had these topics already.
+    if (earlier != nullptr && earlier != names && compared.emplace(earlier, names).second && !std::ranges::includes(*earlier, *names))
+      change.require_new_epoch();
+  }
+  change.refresh_patterns(std::move(matched));
+  if (change.is_new_epoch()) group.topics_revision = 0;  // If the log refuses the change, the next heartbeat makes it again.
 }
 
 Status ConsumerCore::update_member(Group& group, ConsumerChange& change, const std::string& member_id, ConsumerSubscription subscription,
                                    const std::optional<AssignedPartitions>& owned) {
   change.subscribe(member_id, std::move(subscription));
-  // If the log refuses the change, the next heartbeat makes it again.
   const uint64_t revision = topics_.revision();
-  if ((change.is_new_epoch() || group.topics_revision != revision) && change.refresh_topics()) group.topics_revision = revision;
+  refresh_patterns(group, change, member_id);
+  // If the log refuses the change, the next heartbeat makes it again.
+  if ((change.is_new_epoch() || group.topics_revision != revision) && change.refresh_topics() && !change.is_new_epoch()) group.topics_revision = revision;
   change.begin_epoch();
   change.compute_target();
   return change.advance(member_id, owned);
@@ -162,23 +207,26 @@ Status ConsumerCore::update_member(Group& group, ConsumerChange& change, const s
 void ConsumerCore::begin_session(Group& group, const std::string& member_id, const ConsumerMember& member, GroupTime now) {
   const auto& classic = member.subscription.classic;
   Group::Timers& timers = group.timers[member_id];
-  timers.session_ends = now.mono + Duration::millis(classic ? classic->session_timeout_ms : settings_.consumer.session_timeout_ms);
+  timers.session_ends = now.mono + Duration::millis(classic ? classic->session_timeout_ms : settings_.consumer.timing_of(group.id).session_timeout_ms);
   groups_.wake_by(group, *timers.session_ends);
 }
 
-ConsumerCore::Beat ConsumerCore::admit(Group& group, ConsumerChange& change, const Sender& sender, const ConsumerHeartbeat& beat, GroupTime now) {
+ConsumerCore::Beat ConsumerCore::admit(Group& group, ConsumerChange& change, const Sender& sender, const ConsumerHeartbeat& beat,
+                                       PatternMatchPtr match, GroupTime now) {
   const ConsumerAssignment was = sender.member != nullptr ? sender.member->assignment : ConsumerAssignment();
   if (sender.replaced) change.replace(*sender.replaced, sender.id);
   const ConsumerMember* member = change.group().member(sender.id);
   ConsumerSubscription said = updated(member != nullptr ? member->subscription : ConsumerSubscription(), beat);
+  if (match != nullptr && !group.timers.contains(sender.id)) begin_session(group, sender.id, ConsumerMember(), now);
+  if (const auto session = group.timers.find(sender.id); session != group.timers.end()) session->second.match = std::move(match);
   if (const Status done = update_member(group, change, sender.id, std::move(said), beat.owned); !done) return refusal(beat, done.error());
 
   const ConsumerAssignment& now_is = change.group().member(sender.id)->assignment;
   Beat made;
   made.answer.member_id = sender.id;
   made.answer.member_epoch = now_is.epoch;
-  made.answer.heartbeat_interval_ms = settings_.consumer.heartbeat_interval_ms;
-  const bool tells_all = beat.member_epoch == kJoinEpoch || (beat.rebalance_timeout_ms != -1 && beat.topics && beat.owned);
+  made.answer.heartbeat_interval_ms = settings_.consumer.timing_of(group.id).heartbeat_interval_ms;
+  const bool tells_all = beat.member_epoch == kJoinEpoch || (beat.rebalance_timeout_ms != -1 && (beat.topics || beat.topic_regex) && beat.owned);
   if (tells_all || now_is.assigned != was.assigned) made.answer.assignment = now_is.assigned;
 
   begin_session(group, sender.id, *change.group().member(sender.id), now);
@@ -233,6 +281,7 @@ void ConsumerCore::remove_members(Group& group, const std::map<std::string, std:
     change.remove(member_id);
   }
   if (may_downgrade(change.group())) return downgrade(group, change.group(), now, effects);
+  if (!change.group().patterns().empty()) change.refresh_patterns({});
   if (topics_.revision() != 0) (void)change.refresh_topics();
   change.begin_epoch();
   note_removals(group, change, why, now.wall);
@@ -264,6 +313,7 @@ void ConsumerCore::on_due(Group& group, GroupTime now, GroupEffects& effects) {
     ++at;
   }
   if (guard_on("KIP-848 j") && !out.empty()) remove_members(group, out, now, effects);
+  if (out.empty() && group.consumer && may_downgrade(*group.consumer)) downgrade(group, *group.consumer, now, effects);
 }
 
 // --- The log
@@ -310,6 +360,10 @@ void ConsumerCore::send_back_waiting(Group& group, const ConsumerGroup& after, G
 bool ConsumerCore::may_downgrade(const ConsumerGroup& after) const {
   const size_t members = after.members().size();
   return settings_.consumer.may_downgrade() && members > 0 && after.classic_members() == members && members <= settings_.members_max;
+}
+
+void ConsumerCore::downgrade_soon(Group& group, const ConsumerGroup& after, GroupTime now) {
+  if (may_downgrade(after)) groups_.wake_by(group, now.mono);
 }
 
 void ConsumerCore::downgrade(Group& group, const ConsumerGroup& after, GroupTime now, GroupEffects& effects) {

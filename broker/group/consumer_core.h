@@ -47,6 +47,8 @@ class ConsumerCore {
   void begin_session(Group& group, const std::string& member_id, const ConsumerMember& member, GroupTime now);
   // `reasons` are by member id, for the log.
   void remove_members(Group& group, const std::map<std::string, std::string>& reasons, GroupTime now, GroupEffects& effects);
+  // Has on_due() downgrade the group if `after` has only classic members.
+  void downgrade_soon(Group& group, const ConsumerGroup& after, GroupTime now);
   void write(Group& group, ConsumerChange& change, GroupEffects& effects);
 
  private:
@@ -57,7 +59,10 @@ class ConsumerCore {
     std::optional<std::string> replaced;  // the static member whose place it takes
   };
   Result<Sender> sender_of(const ConsumerGroup& group, const ConsumerHeartbeat& beat) const;
-  Beat admit(Group& group, ConsumerChange& change, const Sender& sender, const ConsumerHeartbeat& beat, GroupTime now);
+  // Returns the sender's match of the regular expression that it has after this heartbeat, or nullptr if it has none.
+  Result<PatternMatchPtr> match_of(const ConsumerGroup& group, const Sender& sender, const ConsumerHeartbeat& beat) const;
+  void refresh_patterns(Group& group, ConsumerChange& change, const std::string& sender);
+  Beat admit(Group& group, ConsumerChange& change, const Sender& sender, const ConsumerHeartbeat& beat, PatternMatchPtr match, GroupTime now);
   Beat leave(const ConsumerHeartbeat& beat, GroupTime now);
 
   // --- Changes of the protocol of a group with members.

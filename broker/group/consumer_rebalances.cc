@@ -20,9 +20,10 @@ void note_member_change(Group& group, const ConsumerChange& change, const std::s
   const ConsumerSubscription& after = change.group().member(member_id)->subscription;
   const std::string member = "member " + member_id + " (client id " + after.client_id + ")";
   std::string reason = "a subscribed topic was created or deleted, or got more partitions";
+  if (!change.group().patterns().empty()) reason += ", or the ACLs of a matching topic changed";
   if (before == nullptr)
     reason = member + " joined";
-  else if (before->subscription.topics != after.topics)
+  else if (before->subscription.topics != after.topics || before->subscription.topic_regex != after.topic_regex)
     reason = member + " changed its subscription";
   note_new_epoch(group, change.group(), std::move(reason), now);
 }

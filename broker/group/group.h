@@ -136,6 +136,8 @@ class Group {
   struct Timers {
     std::optional<MonoTime> session_ends;
     std::optional<MonoTime> rebalance_ends;  // until then it has to give up partitions, or to join again
+    PatternMatchPtr match{};                 // of its regular expression, from its latest heartbeat
+    TopicNamesPtr matched{};                 // the topics of `match` when the group last read them
   };
   void begin_consumer_protocol();
   void end_consumer_protocol(GroupTime now);

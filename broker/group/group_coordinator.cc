@@ -39,7 +39,10 @@ void GroupCoordinator::start() {
   shards_.every(settings_.retention_check, [](GroupShard& shard) { shard.on_retention(); });
 }
 
-void GroupCoordinator::stop(Task done) { shards_.stop(std::move(done)); }
+void GroupCoordinator::stop(Task done) {
+  patterns_.stop();
+  shards_.stop(std::move(done));
+}
 
 // --- Leadership
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/group/group_shard.h"
+#include "broker/group/pattern_matcher.h"
 #include "broker/journal/coordinator_shards.h"
 #include "coord/view/cluster_view.h"
 
@@ -63,6 +64,7 @@ class GroupCoordinator {
   void heartbeat(std::string group, MemberIdentity member, int32_t generation, Function<void(ErrorCode)> done);
   void leave(std::string group, std::vector<MemberIdentity> members, Function<void(GroupShard::Left)> done);
   void consumer_heartbeat(ConsumerHeartbeat beat, Function<void(ConsumerHeartbeatAnswer)> done);  // sets `unique`
+  PatternMatcher& patterns() { return patterns_; }  // for ConsumerHeartbeat::match
   void describe_consumer_group(std::string group, Function<void(GroupShard::Described)> done);
   void commit(OffsetCommit commit, Function<void(std::vector<ErrorCode>)> done);
   // Ends a transaction in this partition of __consumer_offsets. NOT_LEADER_OR_FOLLOWER if this broker does not coordinate it.
@@ -91,6 +93,7 @@ class GroupCoordinator {
 
   const Settings settings_;
   const Ports ports_;
+  PatternMatcher patterns_{*ports_.loops.front(), ports_.pool, ports_.view, {}};
   CoordinatorShards<GroupShard> shards_;
 };
 

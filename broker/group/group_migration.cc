@@ -88,6 +88,8 @@ void GroupMigration::on_join(Group& group, GroupRequestId request, const JoinGro
   effects.joins.emplace_back(request, std::move(made));
   effects.answers_what_is_written = true;
   note_member_change(group, change, member_id, now.wall);
+  // A static member may have replaced the last member that used the consumer protocol.
+  consumers_.downgrade_soon(group, change.group(), now);
   consumers_.write(group, change, effects);
 }
 
@@ -137,8 +139,9 @@ std::vector<ErrorCode> GroupMigration::on_leave(Group& group, const std::vector<
     const std::string member_id = current != nullptr && leaving.member_id.empty() ? *current : leaving.member_id;
     ErrorCode error = check_identity(*group.consumer, {member_id, leaving.instance_id, {}});
     const ConsumerMember* member = group.consumer->member(member_id);
-    if (error == ErrorCode::NONE && (member == nullptr || !member->is_classic() || out.count(member_id) != 0)) error = ErrorCode::UNKNOWN_MEMBER_ID;
-    if (error == ErrorCode::NONE) out[member_id] = "it left; client reason: " + (leaving.reason.empty() ? "not provided" : leaving.reason);
+    if (error == ErrorCode::NONE && (member == nullptr || out.count(member_id) != 0)) error = ErrorCode::UNKNOWN_MEMBER_ID;
+    if (error == ErrorCode::NONE)
+      out[member_id] = std::string(member->is_classic() ? "it left" : "a LeaveGroup request removed it") + "; client reason: " + (leaving.reason.empty() ? "not provided" : leaving.reason);
     errors.push_back(error);
   }
   if (!out.empty()) consumers_.remove_members(group, out, now, effects);

@@ -5,12 +5,13 @@
 // broker serves it (coord/registration/registered_brokers.h); otherwise the answer is UNSUPPORTED_VERSION. Groups that already use it go on. Their
 // members reconnect, and need to find the API in ApiVersions then.
 //
-// Version 1 is from Kafka 4.0, because current clients use the protocol only with it: members choose their own ids (KIP-1082). Its subscriptions by
-// regular expression are refused with INVALID_REQUEST. As in Kafka 4.0, members need Describe on each topic that they subscribe to
-// (TOPIC_AUTHORIZATION_FAILED).
+// Version 1 is from Kafka 4.0, because current clients use the protocol only with it: members choose their own ids (KIP-1082). It can subscribe by a
+// regular expression, which needs the features of Kafka 4 (INVALID_REQUEST with the cause) and RE2's syntax (INVALID_REGULAR_EXPRESSION). Members
+// need Describe on each topic that they name (TOPIC_AUTHORIZATION_FAILED). An expression matches only the topics that the member may describe.
 #include <algorithm>
 #include <utility>
 
+#include "broker/config/kafka4_features.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
@@ -32,6 +33,7 @@ ConsumerHeartbeat heartbeat_of(const ConsumerGroupHeartbeatRequest& request, Cal
   if (request.rack_id) beat.rack_id = *request.rack_id;
   beat.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (request.subscribed_topic_names) beat.topics.emplace(request.subscribed_topic_names->begin(), request.subscribed_topic_names->end());
+  if (request.subscribed_topic_regex) beat.topic_regex = *request.subscribed_topic_regex;
   if (request.server_assignor) beat.assignor = *request.server_assignor;
   if (request.topic_partitions) {
     beat.owned.emplace();
@@ -77,20 +79,37 @@ bool sees_topics(const ConsumerGroupHeartbeatRequest& request, const Access& acc
                                 [&](std::string_view topic) { return access.allows_topic(topic); });
 }
 
+TopicViewer viewer_of(const Peer& peer, const Access& access, const Authorizer& authorizer) {
+  if (!authorizer.enabled()) return {};
+  return {fmt::format("{} {} {} {}", peer.address, peer.principal.size(), peer.principal, peer.former_principal),
+          [access](std::string_view topic) { return access.shows(ResourceType::topic, topic); },
+          [&authorizer] { return std::shared_ptr<const void>(authorizer.rules()); }};
+}
+
 void respond_denied(CallPtr call, Decoded<ConsumerGroupHeartbeatRequest>, ErrorCode error) {
   refuse(std::move(call), error, {});
 }
 
 void handle(CallPtr call, Decoded<ConsumerGroupHeartbeatRequest> decoded, GroupCoordinator& groups, const ConsumerProtocol& consumer_protocol,
-            const Access& access) {
+            const Kafka4Features& kafka4, const Authorizer& authorizer, const Access& access) {
   const ConsumerGroupHeartbeatRequest& request = decoded.request;
   if (!sees_topics(request, access)) return refuse(std::move(call), ErrorCode::TOPIC_AUTHORIZATION_FAILED, {});
-  if (request.subscribed_topic_regex && !request.subscribed_topic_regex->empty())
-    return refuse(std::move(call), ErrorCode::INVALID_REQUEST, "a subscription by a regular expression that the server matches is not served: subscribe to topics by name.");
   if (call->version() >= 1 && request.member_id.empty()) return refuse(std::move(call), ErrorCode::INVALID_REQUEST, "MemberId can't be empty.");
   ConsumerHeartbeat beat = heartbeat_of(request, *call);
   beat.may_begin_group = consumer_protocol.offered.load();
-  groups.consumer_heartbeat(std::move(beat), [call = std::move(call)](ConsumerHeartbeatAnswer made) mutable { answer(std::move(call), made); });
+  const bool has_regex = beat.topic_regex && !beat.topic_regex->empty() && beat.member_epoch >= kJoinEpoch;
+  if (!kafka4.offered.load())
+    beat.why_no_kafka4 = why_not_offered(has_regex ? "subscriptions by regular expression" : "the migration of live groups", kafka4.gate);
+  beat.match = [&groups, viewer = viewer_of(call->peer(), access, authorizer)](const std::string& expression) {
+    return groups.patterns().match(expression, viewer);
+  };
+  // Waiting for the first result saves the client a retry. The coordinator reports errors.
+  const Result<PatternMatchPtr> match = has_regex && beat.why_no_kafka4.empty() ? beat.match(*beat.topic_regex) : PatternMatchPtr();
+  Task send = [&groups, beat = std::move(beat), call = std::move(call)]() mutable {
+    groups.consumer_heartbeat(std::move(beat), [call = std::move(call)](ConsumerHeartbeatAnswer made) mutable { answer(std::move(call), made); });
+  };
+  if (!match || *match == nullptr) return send();
+  groups.patterns().when_ready(*match, std::move(send));
 }
 
 }  // namespace

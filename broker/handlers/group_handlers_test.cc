@@ -605,6 +605,30 @@ TEST_F(GroupHandlersTest, MembersOfTheConsumerProtocolAreShownOnlyTopicsThatThey
   EXPECT_EQ(hidden->response.groups[0].members.size(), 0u);
 }
 
+TEST_F(GroupHandlersTest, ARegularExpressionMatchesTheTopicsThatTheMemberMayDescribe) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}, {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"}});
+  const auto allow = [&](Operation operation, ResourceType type, std::string_view name) {
+    broker_->authorizer->change({{{type, PatternKind::literal, std::string(name)}, {{"User:ANONYMOUS", "*", operation, Permission::allow}}}});
+  };
+  allow(Operation::create, ResourceType::cluster, kClusterResource);
+  allow(Operation::read, ResourceType::group, kWildcard);
+  allow(Operation::describe, ResourceType::topic, "t1");
+  make_topic("t1");
+  make_topic("t2");
+  lead_offsets();
+  JoiningHeartbeat join("cg", "m");
+  join.subscribed_topic_names.reset();
+  join.subscribed_topic_regex = "t.";
+  const auto assigned_topics = [&, &request = static_cast<const ConsumerGroupHeartbeatRequest&>(join)] {
+    const auto answer = broker_->ask<ConsumerGroupHeartbeatResponse>(handle_consumer_group_heartbeat, request, 1);
+    return answer->response.assignment.value().topic_partitions.size();
+  };
+  EXPECT_EQ(assigned_topics(), 1u);
+  allow(Operation::describe, ResourceType::topic, "t2");
+  loop().advance(Duration::seconds(1));
+  EXPECT_EQ(assigned_topics(), 2u);
+}
+
 TEST_F(GroupHandlersTest, WhatIsNotServedOfTheConsumerProtocolIsRefusedWithAReason) {
   start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
   make_topic("t");
@@ -618,6 +642,9 @@ TEST_F(GroupHandlersTest, WhatIsNotServedOfTheConsumerProtocolIsRefusedWithAReas
   const auto given = beat(nameless, 0);
   EXPECT_EQ(given->response.error_code, ErrorCode::NONE);
   EXPECT_EQ(given->response.member_id.value_or("").size(), 22u) << "version 0 is given an id";
+  join.subscribed_topic_regex = "t(";
+  EXPECT_EQ(beat(join, 1)->response.error_code, ErrorCode::INVALID_REGULAR_EXPRESSION);
+  broker_->kafka4_offered = false;
   join.subscribed_topic_regex = "t.*";
   EXPECT_EQ(beat(join, 1)->response.error_code, ErrorCode::INVALID_REQUEST);
   join.subscribed_topic_regex = "";

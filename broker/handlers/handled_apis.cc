@@ -197,7 +197,7 @@ constexpr HandledApi kHandled[] = {
      Callers::brokers},
     {ApiKey::CONSUMER_GROUP_HEARTBEAT,
      &handle_consumer_group_heartbeat,
-     {before_handler(Op::read, On::group), in_handler(Op::describe, On::topic)}},
+     {before_handler(Op::read, On::group), in_handler(Op::describe, On::topic), listed(On::topic)}},
     {ApiKey::CONSUMER_GROUP_DESCRIBE,
      &handle_consumer_group_describe,
      {in_handler(Op::describe, On::group), listed(On::topic)}},

@@ -1,4 +1,4 @@
-// LeaveGroup (key 13), versions 0-5: members leave and the rest rebalances at once.
+// LeaveGroup (key 13), versions 0-5: members leave and the rest rebalances at once. An administrator also removes members of the consumer protocol with it.
 //
 // 3: several members, static ones by their instance id alone; before, the one member's error is that of the answer. 5: reasons.
 #include <utility>

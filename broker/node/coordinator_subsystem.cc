@@ -36,6 +36,15 @@ GroupCoordinator::Settings group_settings(NodeContext& context) {
       config.group_consumer_session_timeout_ms, config.group_consumer_heartbeat_interval_ms,
       static_cast<size_t>(config.group_consumer_max_size), config.group_consumer_assignors,
       migration_policy(config.group_consumer_migration_policy)};
+  if (!config.group_consumer_migration_policy_given) {
+    settings.groups.consumer.migration = MigrationPolicy::BIDIRECTIONAL;
+    settings.groups.consumer.upgrade_needs_kafka4 = true;
+  }
+  settings.groups.consumer.group_timing =
+      [&configs = context.services().get<const GroupConfigs>()](const std::string& group) {
+        const std::shared_ptr<const GroupConfig> of = configs.of(group);
+        return ConsumerTiming{of->consumer_session_timeout_ms, of->consumer_heartbeat_interval_ms};
+      };
   settings.groups.share.members_max = static_cast<size_t>(config.group_share_max_size);
   settings.groups.share.timing_of =
       [&configs = context.services().get<const GroupConfigs>()](const std::string& group) {

@@ -13,7 +13,7 @@ constexpr int32_t kPartitions = 4;
 
 class ConsumerProtocolTest : public ClusterFixture<ConsumerProtocolTest> {
  public:
-  static ClusterOptions options() { return coordinator_options({{"group.consumer.migration.policy", "bidirectional"}}); }
+  static ClusterOptions options() { return coordinator_options({}); }
 
  protected:
   void SetUp() override {

@@ -25,6 +25,7 @@ void ConsumerChange::subscribe(const std::string& member_id, ConsumerSubscriptio
   const ConsumerMember* member = group().member(member_id);
   if (member != nullptr && member->subscription == subscription) return;
   if (member == nullptr || (guard_on("KIP-848 g") && member->subscription.topics != subscription.topics)) is_new_epoch_ = true;
+  if (member != nullptr && member->subscription.topic_regex.value_or("") != subscription.topic_regex.value_or("")) is_new_epoch_ = true;
   put(MemberSubscriptionRecord{member_id, std::move(subscription)});
 }
 
@@ -50,6 +51,47 @@ void ConsumerChange::leave_for_a_while(const std::string& member_id) {
   put(MemberAssignmentRecord{member_id, std::move(kept)});
 }
 
+const std::set<std::string>* ConsumerChange::matched_by(const std::string& member_id, const ConsumerMember& member) const {
+  if (!member.subscription.has_regex()) return nullptr;
+  if (const auto own = matched_.find(member_id); own != matched_.end()) return own->second.get();
+  const auto stored = group().patterns().find(*member.subscription.topic_regex);
+  return stored == group().patterns().end() ? nullptr : &stored->second;
+}
+
+void ConsumerChange::refresh_patterns(MatchedTopics matched) {
+  matched_ = std::move(matched);
+  std::map<std::string, std::set<std::string>> wanted;
+  std::set<std::pair<std::string_view, const std::set<std::string>*>> merged;  // members share their sets
+  for (const auto& [id, member] : group().members()) {
+    const std::set<std::string>* names = matched_by(id, member);
+    if (names != nullptr && merged.emplace(*member.subscription.topic_regex, names).second)
+      wanted[*member.subscription.topic_regex].insert(names->begin(), names->end());
+  }
+  std::vector<PatternTopicsRecord> records;
+  for (const auto& [expression, names] : group().patterns())
+    if (!wanted.contains(expression)) records.push_back({expression, std::nullopt});
+  for (auto& [expression, names] : wanted) {
+    const auto stored = group().patterns().find(expression);
+    if (stored == group().patterns().end() || stored->second != names) records.push_back({expression, std::move(names)});
+  }
+  for (PatternTopicsRecord& record : records) put(std::move(record));
+  is_new_epoch_ = is_new_epoch_ || !records.empty() || targets_hidden_topic();
+}
+
+bool ConsumerChange::targets_hidden_topic() const {
+  if (matched_.empty()) return false;
+  std::map<TopicId, const std::string*> names;
+  for (const auto& [name, facts] : group().topics()) names[facts.id] = &name;
+  for (const auto& [id, visible] : matched_) {
+    const std::set<std::string>& named = group().member(id)->subscription.topics;
+    for (const auto& [topic, partitions] : group().target(id)) {
+      const auto name = names.find(topic);
+      if (name != names.end() && !visible->contains(*name->second) && !named.contains(*name->second)) return true;
+    }
+  }
+  return false;
+}
+
 bool ConsumerChange::refresh_topics() {
   SubscribedTopics known;
   for (const std::string& name : group().subscribed_names()) {
@@ -68,8 +110,10 @@ void ConsumerChange::begin_epoch() {
 void ConsumerChange::compute_target() {
   if (group().epoch() <= group().target_epoch()) return;
   AssigningMembers members;
-  for (const auto& [id, member] : group().members())
+  for (const auto& [id, member] : group().members()) {
     members[id] = {member.subscription.instance_id, member.subscription.topics, group().target(id)};
+    if (const std::set<std::string>* names = matched_by(id, member)) members[id].topics.insert(names->begin(), names->end());
+  }
   const std::string& otherwise = settings_.assignors.front();
   Assignor assignor = find_assignor(group().preferred_assignor(otherwise));
   if (assignor == nullptr) assignor = find_assignor(otherwise);  // what a member asked for is not served any more

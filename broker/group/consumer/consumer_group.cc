@@ -32,6 +32,11 @@ void ConsumerGroup::apply_one(const MemberTargetRecord& record) {
   else targets_.erase(record.member);
 }
 
+void ConsumerGroup::apply_one(const PatternTopicsRecord& record) {
+  if (record.value) patterns_[record.expression] = *record.value;
+  else patterns_.erase(record.expression);
+}
+
 void ConsumerGroup::apply_one(const MemberSubscriptionRecord& record) {
   if (!record.value) return erase(record.member);
   ConsumerMember& member = find_or_add(record.member);
@@ -86,7 +91,9 @@ ConsumerMember& ConsumerGroup::find_or_add(const std::string& member_id) {
 void ConsumerGroup::subscribe(ConsumerMember& member, ConsumerSubscription subscription) {
   for (const std::string& topic : member.subscription.topics) one_less(subscribers_, topic);
   if (member.is_classic()) known_protocols_.remove(member.subscription.classic->protocols);
+  if (member.subscription.has_regex()) one_less(regex_subscribers_, *member.subscription.topic_regex);
   member.subscription = std::move(subscription);
+  if (member.subscription.has_regex()) ++regex_subscribers_[*member.subscription.topic_regex];
   for (const std::string& topic : member.subscription.topics) ++subscribers_[topic];
   if (member.is_classic()) known_protocols_.add(member.subscription.classic->protocols);
 }
@@ -112,7 +119,8 @@ bool ConsumerGroup::counts_are_right() const {
     anew.subscribe(added, member.subscription);
     anew.assign(added, member.assignment);
   }
-  return anew.subscribers_ == subscribers_ && anew.reconciled_ == reconciled_ && anew.known_protocols_ == known_protocols_;
+  return anew.subscribers_ == subscribers_ && anew.regex_subscribers_ == regex_subscribers_ &&
+         anew.reconciled_ == reconciled_ && anew.known_protocols_ == known_protocols_;
 }
 
 // Unless another member has it by now.
@@ -178,7 +186,13 @@ const std::string* ConsumerGroup::owner(const TopicId& topic, PartitionIndex par
 std::set<std::string> ConsumerGroup::subscribed_names() const {
   std::set<std::string> names;
   for (const auto& [topic, count] : subscribers_) names.insert(names.end(), topic);
+  for (const auto& [expression, matched] : patterns_) names.insert(matched.begin(), matched.end());
   return names;
+}
+
+bool ConsumerGroup::is_subscribed_to(const std::string& topic) const {
+  return subscribers_.contains(topic) ||
+         std::ranges::any_of(patterns_, [&](const auto& each) { return each.second.contains(topic); });
 }
 
 std::string ConsumerGroup::preferred_assignor(const std::string& otherwise) const {
@@ -214,6 +228,7 @@ std::vector<ConsumerRecord> ConsumerGroup::tombstones() const {
   for (const auto& [id, target] : targets_) all.push_back(MemberTargetRecord{id, {}});
   all.push_back(TargetEpochRecord{});
   for (const auto& [id, member] : members_) all.push_back(MemberSubscriptionRecord{id, {}});
+  for (const auto& [expression, matched] : patterns_) all.push_back(PatternTopicsRecord{expression, {}});
   all.push_back(GroupTopicsRecord{});
   all.push_back(GroupEpochRecord{});
   return all;

@@ -36,7 +36,7 @@ class ConsumerGroup {
   void drop_unfinished();
 
   // All its records are tombstones.
-  bool is_over() const { return !epoch_ && members_.empty() && !target_epoch_ && targets_.empty(); }
+  bool is_over() const { return !epoch_ && members_.empty() && !target_epoch_ && targets_.empty() && patterns_.empty(); }
   GroupState state() const;
   int32_t epoch() const { return epoch_.value_or(0); }
   int32_t target_epoch() const { return target_epoch_.value_or(-1); }
@@ -53,9 +53,12 @@ class ConsumerGroup {
   // The member that owns the partition, or that has not confirmed its revocation yet. nullptr if there is none.
   const std::string* owner(const TopicId& topic, PartitionIndex partition) const;
 
-  // Topics to which members subscribe, whether they exist or not.
+  // Topics to which members subscribe, by name or by regular expression, whether they exist or not.
   std::set<std::string> subscribed_names() const;
-  bool is_subscribed_to(const std::string& topic) const { return subscribers_.count(topic) != 0; }
+  bool is_subscribed_to(const std::string& topic) const;
+  // The number of subscribers of each regular expression, and the stored topics of each.
+  const std::map<std::string, size_t>& regex_subscribers() const { return regex_subscribers_; }
+  const std::map<std::string, std::set<std::string>>& patterns() const { return patterns_; }
   // The assignor that most members ask for.
   std::string preferred_assignor(const std::string& otherwise) const;
   size_t classic_members() const { return known_protocols_.members(); }
@@ -79,6 +82,7 @@ class ConsumerGroup {
   void apply_one(const TargetEpochRecord& record);
   void apply_one(const MemberTargetRecord& record);
   void apply_one(const MemberAssignmentRecord& record);
+  void apply_one(const PatternTopicsRecord& record);
   void release(const std::string& member_id, const AssignedPartitions& partitions);
   void take(const std::string& member_id, const AssignedPartitions& partitions);
   void erase(const std::string& member_id);
@@ -97,8 +101,10 @@ class ConsumerGroup {
   std::map<std::string, std::string> static_members_;  // instance id to member id
   std::map<std::string, AssignedPartitions> targets_;
   std::map<std::pair<TopicId, PartitionIndex>, std::string> owners_;
+  std::map<std::string, std::set<std::string>> patterns_;
   // Counts over the members, since every request needs them.
   std::map<std::string, size_t> subscribers_;    // of each topic; no entry is 0
+  std::map<std::string, size_t> regex_subscribers_;  // no entry is 0
   std::map<int32_t, size_t> reconciled_;         // members in state STABLE by their epoch; no entry is 0
   KnownProtocols known_protocols_;               // of those of the classic protocol
 };

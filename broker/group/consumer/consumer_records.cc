@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/records/stored/consumer_group.h"
+#include "protocol/records/stored/consumer_group_regular_expression.h"
 #include "protocol/records/stored/versioned.h"
 
 namespace quokka {
@@ -135,6 +136,9 @@ ConsumerRecord record_of(const ConsumerGroupCurrentMemberAssignmentValue& value,
   made.revoking = partitions_of(value.partitions_pending_revocation);
   return MemberAssignmentRecord{std::move(member), std::move(made)};
 }
+ConsumerRecord record_of(const ConsumerGroupRegularExpressionValue& value, std::string expression) {
+  return PatternTopicsRecord{std::move(expression), std::set<std::string>(value.topics.begin(), value.topics.end())};
+}
 
 template <class Value>
 Result<DecodedConsumerRecord> read_value(std::string group, std::string member, Bytes bytes) {
@@ -168,27 +172,54 @@ std::string_view member_of(const R& record) {
   else return {};
 }
 
+template <class R>
+JournalEntry entry_of(const std::string& group, const R& record) {
+  ConsumerGroupKey key;
+  key.group = group;
+  key.member = member_of(record);
+  JournalEntry entry;
+  entry.key = versioned(key, key_of(record));
+  if (record.value) entry.value = bytes_of_value(record);
+  return entry;
+}
+
+// The version and the timestamp stay 0. They tell Kafka when to match again, which we always do.
+JournalEntry entry_of(const std::string& group, const PatternTopicsRecord& record) {
+  JournalEntry entry;
+  entry.key = versioned(ConsumerGroupRegularExpressionKey{group, record.expression}, 0);
+  store_be(entry.key.data(), ConsumerGroupRegularExpressionKey::kType);
+  if (!record.value) return entry;
+  const std::vector<std::string_view> topics(record.value->begin(), record.value->end());
+  ConsumerGroupRegularExpressionValue value;
+  value.topics = topics;
+  entry.value = versioned(value, 0);
+  return entry;
+}
+
+Result<DecodedConsumerRecord> decode_pattern_record(Bytes key, std::optional<Bytes> value) {
+  Arena arena = Arena::for_frame(key.size());
+  const auto read = decode<ConsumerGroupRegularExpressionKey>(key.subspan(2), 0, arena);
+  if (!read) return Error{ErrorCode::INVALID_RECORD, read.error().message};
+  std::string group(read->group_id), expression(read->regular_expression);
+  if (value) return read_value<ConsumerGroupRegularExpressionValue>(group, expression, *value);
+  return DecodedConsumerRecord{std::move(group), PatternTopicsRecord{std::move(expression), {}}};
+}
+
 }  // namespace
 
-bool has_consumer_key(int16_t key_version) { return key_version >= ConsumerGroupKey::kVersionMin && key_version <= ConsumerGroupKey::kVersionMax; }
+bool has_consumer_key(int16_t key_version) {
+  return (key_version >= ConsumerGroupKey::kVersionMin && key_version <= ConsumerGroupKey::kVersionMax) ||
+         key_version == ConsumerGroupRegularExpressionKey::kType;
+}
 
 JournalEntry encode_consumer_record(const std::string& group, const ConsumerRecord& record) {
-  return std::visit(
-      [&](const auto& each) {
-        ConsumerGroupKey key;
-        key.group = group;
-        key.member = member_of(each);
-        JournalEntry entry;
-        entry.key = versioned(key, key_of(each));
-        if (each.value) entry.value = bytes_of_value(each);
-        return entry;
-      },
-      record);
+  return std::visit([&](const auto& each) { return entry_of(group, each); }, record);
 }
 
 Result<DecodedConsumerRecord> decode_consumer_record(Bytes key, std::optional<Bytes> value) {
   Arena arena = Arena::for_frame(key.size());
   const int16_t version = load_be<int16_t>(key.data());
+  if (version == ConsumerGroupRegularExpressionKey::kType) return decode_pattern_record(key, value);
   const Result<ConsumerGroupKey> read = decode<ConsumerGroupKey>(key.subspan(2), version, arena);
   if (!read) return Error{ErrorCode::INVALID_RECORD, read.error().message};
   std::string group(read->group), member(read->member);

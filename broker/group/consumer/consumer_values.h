@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -10,8 +11,10 @@
 #include <variant>
 #include <vector>
 
+#include "broker/group/consumer/pattern_match.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
 
 namespace quokka {
@@ -65,11 +68,12 @@ struct ConsumerSubscription {
   std::string client_id;
   std::string client_host;
   std::set<std::string> topics;
-  std::optional<std::string> topic_regex;  // kept for Kafka, not used
+  std::optional<std::string> topic_regex;  // an empty one is none
   int32_t rebalance_timeout_ms = -1;
   std::optional<std::string> assignor;  // nullopt: it has no preference
   std::optional<ClassicMember> classic;
 
+  bool has_regex() const { return topic_regex && !topic_regex->empty(); }
   bool operator==(const ConsumerSubscription&) const = default;
 };
 
@@ -120,8 +124,14 @@ struct MemberAssignmentRecord {  // 8
   std::optional<ConsumerAssignment> value;
   bool operator==(const MemberAssignmentRecord&) const = default;
 };
-using ConsumerRecord =
-    std::variant<GroupEpochRecord, GroupTopicsRecord, MemberSubscriptionRecord, TargetEpochRecord, MemberTargetRecord, MemberAssignmentRecord>;
+// The topics that match a regular expression and that at least one of its subscribers may describe.
+struct PatternTopicsRecord {  // 16
+  std::string expression;
+  std::optional<std::set<std::string>> value;
+  bool operator==(const PatternTopicsRecord&) const = default;
+};
+using ConsumerRecord = std::variant<GroupEpochRecord, GroupTopicsRecord, MemberSubscriptionRecord, TargetEpochRecord,
+                                    MemberTargetRecord, MemberAssignmentRecord, PatternTopicsRecord>;
 
 // --- Requests
 
@@ -140,6 +150,10 @@ struct ConsumerHeartbeat {
   std::string client_host;
   std::string unique;           // a random UUID, the id of a member that has none
   bool may_begin_group = true;  // false while a registered broker does not support this protocol
+  std::optional<std::string> topic_regex{};  // nullopt: unchanged; empty: none
+  // Returns the sender's match of an expression. Only members with an expression need it.
+  std::function<Result<PatternMatchPtr>(const std::string& expression)> match{};
+  std::string why_no_kafka4{};  // empty while the features of Kafka 4 are offered
 };
 
 struct ConsumerHeartbeatAnswer {
@@ -168,12 +182,25 @@ struct ConsumerGroupDescription {
 
 enum class MigrationPolicy { DISABLED, UPGRADE, DOWNGRADE, BIDIRECTIONAL };
 
+struct ConsumerTiming {
+  int32_t session_timeout_ms = 0;
+  int32_t heartbeat_interval_ms = 0;
+};
+
 struct ConsumerGroupSettings {
   int32_t session_timeout_ms = 45'000;                      // group.consumer.session.timeout.ms
   int32_t heartbeat_interval_ms = 5'000;                    // group.consumer.heartbeat.interval.ms
   size_t members_max = 2'147'483'647;                       // group.consumer.max.size
   std::vector<std::string> assignors = {"uniform", "range"};  // group.consumer.assignors; the first is the default
   MigrationPolicy migration = MigrationPolicy::DISABLED;    // group.consumer.migration.policy
+  bool upgrade_needs_kafka4 = false;  // true if group.consumer.migration.policy is not set
+  size_t regexes_max = 100;           // different regular expressions in one group
+  // Returns the configs of a group. If it is empty, all groups have the two values above.
+  std::function<ConsumerTiming(const std::string& group)> group_timing{};
+
+  ConsumerTiming timing_of(const std::string& group) const {
+    return group_timing ? group_timing(group) : ConsumerTiming{session_timeout_ms, heartbeat_interval_ms};
+  }
   bool may_upgrade() const { return migration == MigrationPolicy::UPGRADE || migration == MigrationPolicy::BIDIRECTIONAL; }
   bool may_downgrade() const { return migration == MigrationPolicy::DOWNGRADE || migration == MigrationPolicy::BIDIRECTIONAL; }
 };

@@ -13,6 +13,7 @@ namespace {
 GroupSettings settings_with(MigrationPolicy policy) {
   GroupSettings settings;
   settings.consumer.migration = policy;
+  settings.consumer.upgrade_needs_kafka4 = true;
   return settings;
 }
 
@@ -227,7 +228,6 @@ TEST_F(MigrationDisabled, WhoIsNotAClassicMemberIsRefused) {
   people["X"].generation = 1;
   EXPECT_EQ(classic_beat("X"), ErrorCode::UNKNOWN_MEMBER_ID) << "a member of the other protocol";
   EXPECT_EQ(sync("X"), ErrorCode::UNKNOWN_MEMBER_ID);
-  EXPECT_EQ(classic_leave("X"), ErrorCode::UNKNOWN_MEMBER_ID);
   ASSERT_EQ(join("K"), ErrorCode::NONE);
   people["K"].generation = 1;
   EXPECT_EQ(classic_beat("K"), ErrorCode::ILLEGAL_GENERATION);
@@ -326,6 +326,53 @@ TEST_F(Migration, AClassicGroupGoesOverAndComesBack) {
   h.move();
   EXPECT_EQ(h.group(), nullptr) << "a load finds the classic group";
   EXPECT_EQ(h.core.find("g")->members.size(), 2u);
+}
+
+TEST_F(Migration, TheDefaultPolicyUpgradesOnlyWithTheFeaturesOfKafka4) {
+  classic_group();
+  ConsumerHeartbeat asked;
+  asked.group = "g";
+  asked.member_id = "A";
+  asked.rebalance_timeout_ms = 30'000;
+  asked.topics.emplace();
+  asked.owned.emplace();
+  asked.why_no_kafka4 = "Broker 2 runs Apache Kafka.";
+  EXPECT_EQ(h.ask("A", asked).message, "Group g is a classic group with members. Broker 2 runs Apache Kafka.");
+  asked.why_no_kafka4.clear();
+  EXPECT_EQ(h.ask("A", asked).error, ErrorCode::NONE);
+}
+
+TEST_F(Migration, AGroupIsDowngradedWhenItsLastStaticMemberReturnsAsAClassicOne) {
+  h.people["A"].instance = people["K"].instance = "k";
+  h.join("A");
+  h.leave("A", kStaticLeaveEpoch);
+  ASSERT_EQ(join("K"), ErrorCode::NONE);
+  h.wait_ms(1);
+  EXPECT_EQ(h.group(), nullptr);
+  EXPECT_EQ(sync("K"), ErrorCode::REBALANCE_IN_PROGRESS);
+  EXPECT_EQ(join("K"), ErrorCode::NONE);
+}
+
+TEST_F(Migration, AnAdministratorRemovesMembersOfTheConsumerProtocol) {
+  h.people["B"].instance = "b";
+  for (const char* who : {"A", "B", "C"}) h.join(who);
+  GroupCore::Left left = h.core.on_leave("g", {{"m1", std::nullopt, {}}, {"m3", "b", {}}, {"", "b", {}}, {"m9", std::nullopt, {}}}, h.now());
+  h.perform(std::move(left.effects));
+  EXPECT_EQ(left.members, (std::vector{ErrorCode::NONE, ErrorCode::FENCED_INSTANCE_ID, ErrorCode::NONE, ErrorCode::UNKNOWN_MEMBER_ID}));
+  EXPECT_EQ(h.beat("A").error, ErrorCode::UNKNOWN_MEMBER_ID);
+  EXPECT_EQ(h.text_of_answer(h.beat("C")), "m3 epoch 4, t 0 1 2 3");
+}
+
+TEST(ConsumerGroupConfigs, SetTheHeartbeatIntervalAndTheSessionTimeout) {
+  GroupSettings settings;
+  settings.consumer.group_timing = [](const std::string&) { return ConsumerTiming{60'000, 9'000}; };
+  ConsumerHarness h(settings);
+  EXPECT_EQ(h.join("A").heartbeat_interval_ms, 9'000);
+  h.move();
+  h.wait_ms(59'000);
+  EXPECT_EQ(h.group()->members().size(), 1u);
+  h.wait_ms(2'000);
+  EXPECT_EQ(h.group()->members().size(), 0u);
 }
 
 TEST_F(Migration, AnEagerMemberHasGivenUpWhenItJoins) {
