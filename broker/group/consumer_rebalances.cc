@@ -23,7 +23,8 @@ void note_member_change(Group& group, const ConsumerChange& change, const std::s
   if (!change.group().patterns().empty()) reason += ", or the ACLs of a matching topic changed";
   if (before == nullptr)
     reason = member + " joined";
-  else if (before->subscription.topics != after.topics || before->subscription.topic_regex != after.topic_regex)
+  else if (before->subscription.topics != after.topics ||
+           before->subscription.topic_regex != after.topic_regex)
     reason = member + " changed its subscription";
   note_new_epoch(group, change.group(), std::move(reason), now);
 }

@@ -97,10 +97,11 @@ Result<PatternMatchPtr> PatternMatcher::match(const std::string& expression,
     MutexLock lock(mutex_);
     if (matches_ >= limits_.matches_max ||
         (patterns_.size() >= limits_.expressions_max && !patterns_.contains(expression)))
-      return Error{ErrorCode::INVALID_REGULAR_EXPRESSION,
-                   fmt::format("The coordinator has reached its limit of {} regular expressions, or "
-                               "of {} clients that use them. Subscribe to topics by name.",
-                               limits_.expressions_max, limits_.matches_max)};
+      return Error{
+          ErrorCode::INVALID_REGULAR_EXPRESSION,
+          fmt::format("The coordinator has reached its limit of {} regular expressions, or "
+                      "of {} clients that use them. Subscribe to topics by name.",
+                      limits_.expressions_max, limits_.matches_max)};
     pattern = patterns_.try_emplace(expression, pattern).first->second;
     std::shared_ptr<Match>& own = pattern->viewers[viewer.identity];
     if (own == nullptr) {

@@ -28,8 +28,8 @@ struct TopicViewer {
 
 // Keeps one PatternMatch for each expression and viewer in use, shared by all groups of the broker,
 // and updates them every second. Each topic name is matched once for each expression. The work runs
-// on one thread of the pool at a time, in short steps, so that no expression can stall an event loop
-// or the other expressions. GroupCoordinator owns it, and any thread may call it.
+// on one thread of the pool at a time, in short steps, so that no expression can stall an event
+// loop or the other expressions. GroupCoordinator owns it, and any thread may call it.
 class PatternMatcher {
  public:
   struct Limits {

@@ -4,11 +4,13 @@
 #include "broker/config/loggers.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "coord/configs/group_entities.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_configs.h"
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/describe_client_quotas.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/list_config_resources.h"
 #include "protocol/messages/produce.h"
 #include "protocol/messages/update_features.h"
 #include "protocol/security/password_encoder.h"
@@ -17,7 +19,7 @@ namespace quokka::config_handlers_test {
 namespace {
 
 using Errors = std::vector<ErrorCode>;
-constexpr int8_t kTopic = 2, kBroker = 4, kLogger = 8;
+constexpr int8_t kTopic = 2, kBroker = 4, kLogger = 8, kGroup = 32;
 
 class ConfigHandlersTest : public testing::Test {
  protected:
@@ -80,6 +82,49 @@ TEST_F(ConfigHandlersTest, SingleSettingsOfATopicChange) {
   EXPECT_EQ(replace(kTopic, "t", "segment.ms", "5000"), ErrorCode::NONE);
   EXPECT_EQ(znode("/config/topics/t"), R"({"version":1,"config":{"segment.ms":"5000"}})")
       << "the others are gone";
+}
+
+TEST_F(ConfigHandlersTest, GroupsWithAnyIdHaveConfigsAndAreListed) {
+  const Change earliest{"share.auto.offset.reset", 0, "earliest"};
+  const std::string too_long(kConfiguredGroupIdBytesMax + 1, 'g');
+  EXPECT_EQ(change({{kGroup, "..", {earliest}},
+                    {kGroup, "a/b +", {earliest}},
+                    {kGroup, "", {earliest}},
+                    {kGroup, too_long, {earliest}},
+                    {kGroup, "g", {{earliest.name, 0, "never"}}}}),
+            (Errors{ErrorCode::NONE, ErrorCode::NONE, ErrorCode::INVALID_REQUEST,
+                    ErrorCode::INVALID_REQUEST, ErrorCode::INVALID_CONFIG}));
+  const auto listed = [&] {
+    std::set<std::string> names;
+    const auto answer = broker_->ask<ListConfigResourcesResponse>(handle_list_config_resources,
+                                                                  ListConfigResourcesRequest(), 1);
+    for (const auto& each : answer->response.config_resources)
+      names.insert(std::to_string(each.resource_type) + " " + std::string(each.resource_name));
+    return names;
+  };
+  EXPECT_EQ(listed(), (std::set<std::string>{"2 t", "32 ..", "32 a/b +", "4 1", "8 1"}));
+  EXPECT_EQ(change({{kGroup, "..", {{earliest.name, 1, std::nullopt}}}}), Errors{ErrorCode::NONE});
+  EXPECT_FALSE(listed().contains("32 .."));
+}
+
+TEST_F(ConfigHandlersTest, OneRequestCannotExceedTheLimitOfGroups) {
+  const Change earliest{"share.auto.offset.reset", 0, "earliest"};
+  cluster_.zookeeper.put("/config/groups/" + std::string(kConfiguredGroupNamesBytesMax - 1, 'g'),
+                         "");
+  EXPECT_EQ(change({{kGroup, "a", {earliest}}, {kGroup, "b", {earliest}}}),
+            (Errors{ErrorCode::NONE, ErrorCode::POLICY_VIOLATION}));
+  EXPECT_EQ(replace(kGroup, "a", "share.delivery.count.limit", "3"), ErrorCode::NONE);
+}
+
+TEST_F(ConfigHandlersTest, ConfigsOfKafka4CanOnlyBeDeletedWhileItsFeaturesAreNotOffered) {
+  const Change limit{"share.delivery.count.limit", 0, "3"};
+  const Change dead_letters{"errors.deadletterqueue.group.enable", 0, "true"};
+  ASSERT_EQ(change({{kGroup, "g", {limit}}}), Errors{ErrorCode::NONE});
+  broker_->kafka4_offered = false;
+  EXPECT_EQ(change({{kGroup, "g", {limit}}, {kTopic, "t", {dead_letters}}}),
+            (Errors{ErrorCode::INVALID_REQUEST, ErrorCode::INVALID_CONFIG}));
+  EXPECT_EQ(change({{kGroup, "g", {{limit.name, 1, std::nullopt}}}}), Errors{ErrorCode::NONE});
+  EXPECT_FALSE(znode("/config/groups/g").has_value());
 }
 
 TEST_F(ConfigHandlersTest, OfAResourceAllChangesCountOrNone) {

@@ -196,11 +196,17 @@ void CoordinationSubsystem::register_broker(StepDone done) {
   registered_brokers_ = std::make_unique<RegisteredBrokers>(*session_, consumer_protocol_offered_);
   registered_brokers_->start();
   kafka4_support_ = std::make_unique<Kafka4Support>(
-      *session_, [this](std::string obstacle) { kafka4_gate_.set_obstacle(std::move(obstacle)); });
+      *session_, context_.view(),
+      [this](std::string obstacle) { kafka4_gate_.set_obstacle(std::move(obstacle)); });
   kafka4_support_->start();
   registration_->start([done = std::move(done)](Result<BrokerEpoch> epoch) mutable {
     done(epoch ? Status() : Status(epoch.error()));
   });
+}
+
+void CoordinationSubsystem::tick() {
+  metrics_->tick();
+  if (kafka4_support_) kafka4_support_->tick();
 }
 
 void CoordinationSubsystem::await_features(StepDone done) {

@@ -34,7 +34,7 @@ class CoordinationSubsystem final : public Subsystem {
   // time, so that the first ApiVersions response already has its version.
   void await_features(StepDone done);
 
-  void tick() override { metrics_->tick(); }
+  void tick() override;
 
   // Replaces the listeners in the registration. Does nothing unless there is a registration.
   void advertise(const std::vector<ListenerEndpoint>& advertised, Function<void(Status)> done);

@@ -334,6 +334,18 @@ TEST_F(ConfigStoreTest, TellsAllAtTheStart) {
   EXPECT_EQ(store.config("topics/none"), ConfigMap{});
 }
 
+TEST_F(ConfigStoreTest, FollowsGroupsWithoutNotificationsThatKafkaWouldRead) {
+  start();
+  const ConfigEntity group{ConfigType::groups, "g", std::nullopt};
+  ASSERT_TRUE(change(group, {{"k", "1"}}).ok());
+  EXPECT_EQ(told.take(), Paths{"groups/g 1"});
+  server.expire(zk.session_id());
+  loop.run_ready();
+  ASSERT_TRUE(change(group, {}).ok());
+  EXPECT_EQ(told.take(), Paths{"groups/g -"});
+  for (const std::string& write : written_paths()) EXPECT_EQ(write.find("/config/changes"), std::string::npos) << write;
+}
+
 TEST_F(ConfigStoreTest, WhatWasRemovedBetweenTheFirstLoadAndTheStartIsEmptied) {
   put_config({ConfigType::users, "u", std::nullopt}, {{"k", "1"}});
   store.load(ConfigType::users, [](const Result<ConfigStore::Configs>&) {});

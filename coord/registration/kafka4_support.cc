@@ -7,9 +7,27 @@
 #include "protocol/base/log.h"
 
 namespace quokka {
+namespace {
 
-Kafka4Support::Kafka4Support(ZookeeperSession& session, Report report)
-    : session_(session), report_(std::move(report)) {
+std::string obstacle_in_registration(const std::string& id, const std::string& json) {
+  const Result<znodes::Broker> broker = znodes::parse_broker(BrokerId(-1), json);
+  if (!broker) return "the registration of broker " + id + " cannot be parsed";
+  if (broker->has_kafka4_features) return "";
+  if (!broker->is_quokka && !broker->has_consumer_protocol)
+    return "broker " + id + " runs Apache Kafka";
+  return "broker " + id + " has a protocol version below 3.9 or runs an older release of Quokka";
+}
+
+}  // namespace
+
+struct Kafka4Support::Round {
+  std::map<std::string, std::string> registered;
+  std::set<std::string> recorded;
+  size_t reads_pending = 0;
+};
+
+Kafka4Support::Kafka4Support(ZookeeperSession& session, const ViewHolder& view, Report report)
+    : session_(session), view_(view), report_(std::move(report)) {
   session_.add_listener(*this);
 }
 
@@ -23,37 +41,107 @@ void Kafka4Support::on_watch(WatchEvent, const std::string& path) {
   if (path == znodes::kBrokerIds) read_all();
 }
 
+void Kafka4Support::tick() {
+  if (needs_retry_) read_all();
+  if (has_results_ && view_.get()->revision() != view_revision_) conclude();
+}
+
+// A round that is outdated or has failed is dropped, and the last results stay.
+bool Kafka4Support::is_usable(const std::shared_ptr<Round>& round, ZkOutcome outcome) {
+  if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) return round == round_;
+  needs_retry_ = outcome != ZkOutcome::session_expired;
+  round_.reset();
+  return false;
+}
+
 void Kafka4Support::read_all() {
-  round_ = std::make_shared<bool>();
-  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes,
-                        [this, round = std::weak_ptr(round_)](
-                            ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
-                          if (!round.expired() && outcome == ZkOutcome::ok) read(std::move(ids));
-                        });
-}
-
-void Kafka4Support::read(std::vector<std::string> ids) {
-  if (ids.empty()) return conclude("");
-  const std::string path = znodes::child_path(znodes::kBrokerIds, ids.back());
-  auto on_read = [this, ids = std::move(ids), round = std::weak_ptr(round_)](
-                     ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
-    if (round.expired() || (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node)) return;
-    const auto broker = znodes::parse_broker(BrokerId(-1), data.value_or(""));
-    if (outcome == ZkOutcome::ok && (!broker || !broker->has_kafka4_features))
-      return conclude("broker " + ids.back() + " lacks the features of Kafka 4");
-    ids.pop_back();
-    read(std::move(ids));
+  needs_retry_ = false;
+  round_ = std::make_shared<Round>();
+  auto on_recorded = [this, weak = std::weak_ptr(round_)](
+                         ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
+    const std::shared_ptr<Round> round = weak.lock();
+    if (round == nullptr || !is_usable(round, outcome)) return;
+    round->recorded.insert(ids.begin(), ids.end());
+    if (--round->reads_pending == 0) finish(*round);
   };
-  session_.get(path, Watch::no, std::move(on_read));
+  auto on_registered = [this, on_recorded, weak = std::weak_ptr(round_)](
+                           ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
+    const std::shared_ptr<Round> round = weak.lock();
+    if (round == nullptr || !is_usable(round, outcome)) return;
+    round->reads_pending = ids.size() + 1;
+    for (const std::string& id : ids) read_registration(round, id);
+    session_.get_children(std::string(kKafka4Brokers), Watch::no, on_recorded);
+  };
+  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes, std::move(on_registered));
 }
 
-void Kafka4Support::conclude(std::string obstacle) {
+void Kafka4Support::read_registration(const std::shared_ptr<Round>& round, const std::string& id) {
+  auto on_read = [this, id, weak = std::weak_ptr(round)](ZkOutcome outcome, const ZnodeData& data,
+                                                         const ZnodeStat&) {
+    const std::shared_ptr<Round> current = weak.lock();
+    if (current == nullptr || !is_usable(current, outcome)) return;
+    if (outcome == ZkOutcome::ok)
+      current->registered[id] = obstacle_in_registration(id, data.value_or(""));
+    if (--current->reads_pending == 0) finish(*current);
+  };
+  session_.get(znodes::child_path(znodes::kBrokerIds, id), Watch::no, std::move(on_read));
+}
+
+void Kafka4Support::finish(const Round& round) {
+  supporting_ = round.recorded;
+  // A broker that has just left is judged by its registration, whose record may not be written yet.
+  registered_.insert(round.registered.begin(), round.registered.end());
+  for (const auto& [id, earlier] : registered_) {
+    const auto current = round.registered.find(id);
+    const bool has_features =
+        (current != round.registered.end() ? current->second : earlier).empty();
+    if (has_features != round.recorded.contains(id)) record(id, has_features);
+    if (has_features)
+      supporting_.insert(id);
+    else
+      supporting_.erase(id);
+  }
+  registered_ = round.registered;
+  has_results_ = true;
+  conclude();
+}
+
+// The results do not matter: every broker does the same, and the next round does it again.
+void Kafka4Support::record(const std::string& id, bool has_features) {
+  const std::string path = znodes::child_path(kKafka4Brokers, id);
+  if (!has_features) return session_.remove(path, kAnyVersion, [](ZkOutcome) {});
+  for (const std::string& each : {std::string(kKafka4Brokers), path})
+    session_.create(each, std::nullopt, CreateMode::persistent,
+                    [](ZkOutcome, const std::string&) {});
+}
+
+std::string Kafka4Support::find_obstacle(const ClusterView& view) const {
+  for (const auto& [id, obstacle] : registered_)
+    if (!obstacle.empty()) return obstacle;
+  std::set<BrokerId> holders;
+  view.for_each_topic([&](const TopicView& topic) {
+    for (const PartitionView& partition : topic.partitions)
+      holders.insert(partition.replicas.begin(), partition.replicas.end());
+  });
+  for (const BrokerId holder : holders)
+    if (!supporting_.contains(std::to_string(holder.value)))
+      return fmt::format(
+          "broker {} is down, holds replicas, and has not run with the features of Kafka 4 (start "
+          "it with them, or reassign its replicas)",
+          holder.value);
+  return "";
+}
+
+void Kafka4Support::conclude() {
+  const ClusterViewPtr view = view_.get();
+  view_revision_ = view->revision();
+  std::string obstacle = find_obstacle(*view);
   if (obstacle_ == obstacle) return;
   obstacle_ = obstacle;
   if (obstacle.empty())
-    log_info("Offering share groups and group configs: every broker has the features of Kafka 4");
+    log_info("Offering share groups and the other features of Kafka 4: every broker has them");
   else
-    log_info("Not offering share groups and group configs: {}", obstacle);
+    log_info("Not offering share groups and the other features of Kafka 4: {}", obstacle);
   report_(std::move(obstacle));
 }
 

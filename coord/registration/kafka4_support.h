@@ -1,41 +1,66 @@
 // Finds out whether every broker of the cluster has the features of Kafka 4.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "coord/session/zookeeper_session.h"
+#include "coord/view/cluster_view.h"
 
 namespace quokka {
 
-// Watches the registrations of the brokers. The coordination subsystem owns it and calls it on the
-// session's loop.
+// Has a child for each broker id whose latest registration had the features.
+inline constexpr std::string_view kKafka4Brokers = "/cluster/quokka_kafka4_brokers";
+
+// Watches the registrations of the brokers. A broker that is down but holds replicas counts too,
+// because it becomes a leader or a coordinator again when it returns. Its registration is gone, so
+// every broker records what it has seen below kKafka4Brokers. The coordination subsystem owns this
+// object and calls it on the session's loop.
 class Kafka4Support final : public ZookeeperListener {
  public:
   // Receives each change: a clause that names a broker without the features, or an empty string.
   using Report = Function<void(std::string obstacle)>;
 
-  Kafka4Support(ZookeeperSession& session, Report report);
+  // The session and the view outlive it.
+  Kafka4Support(ZookeeperSession& session, const ViewHolder& view, Report report);
   ~Kafka4Support();
   Kafka4Support(const Kafka4Support&) = delete;
   Kafka4Support& operator=(const Kafka4Support&) = delete;
 
   void start() { read_all(); }
+  // Follows the replicas in the view, and retries a failed read. Call it regularly.
+  void tick();
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
 
  private:
+  struct Round;
+
   void read_all();
-  void read(std::vector<std::string> ids);
-  void conclude(std::string obstacle);
+  void read_registration(const std::shared_ptr<Round>& round, const std::string& id);
+  bool is_usable(const std::shared_ptr<Round>& round, ZkOutcome outcome);
+  void finish(const Round& round);
+  void record(const std::string& id, bool has_features);
+  std::string find_obstacle(const ClusterView& view) const;
+  void conclude();
 
   ZookeeperSession& session_;
+  const ViewHolder& view_;
   Report report_;
-  std::optional<std::string> obstacle_;
-  // Callbacks hold a weak pointer, which expires when the next round of reads begins.
-  std::shared_ptr<bool> round_;
+  std::shared_ptr<Round> round_;  // the latest round of reads; callbacks hold weak pointers
+  bool needs_retry_ = false;
+
+  // The results of the last complete round, by broker id.
+  bool has_results_ = false;
+  std::map<std::string, std::string> registered_;  // the obstacle, or an empty string
+  std::set<std::string> supporting_;               // registered or not
+  uint64_t view_revision_ = 0;
+  std::optional<std::string> obstacle_;  // as last reported
 };
 
 }  // namespace quokka
