@@ -58,6 +58,7 @@ TEST_F(ConsumerProtocolTest, TwoShareOneLeavesAndTheOtherHasAll) {
 TEST_F(ConsumerProtocolTest, MembersAndOffsetsSurviveTheirCoordinator) {
   make_topic("survives");
   HandMadeMember a(bootstrap(), "survives", "a"), b(bootstrap(), "survives", "b");
+  a.use_regex();
   ASSERT_TRUE(beats_well(a));
   ASSERT_EQ(b.beat(), ErrorCode::NONE);
   ASSERT_TRUE(share(a, b, 2, 2));

@@ -81,7 +81,9 @@ ErrorCode HandMadeMember::ask(int32_t epoch) {
   request.member_id = id_;
   request.member_epoch = epoch;
   request.rebalance_timeout_ms = 30'000;
-  request.subscribed_topic_names = Array(topics);
+  const std::string regex = "^" + group_ + "$";
+  if (uses_regex_) request.subscribed_topic_regex = regex;
+  else request.subscribed_topic_names = Array(topics);
   request.topic_partitions = Array(owned);
   const auto code_of = [](const ConsumerGroupHeartbeatResponse& response) { return response.error_code; };
   const auto answer = client_->call_coordinator<ConsumerGroupHeartbeatResponse>(group_, request, code_of);

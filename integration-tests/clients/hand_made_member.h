@@ -18,6 +18,8 @@ class HandMadeMember {
  public:
   HandMadeMember(std::string bootstrap, std::string group, std::string id);
 
+  // From now on it subscribes with a regular expression that matches only its topic.
+  void use_regex() { uses_regex_ = true; }
   ErrorCode beat() { return ask(epoch_); }
   ErrorCode leave();
   // Drops what it knows of brokers, above all who coordinates it.
@@ -36,6 +38,7 @@ class HandMadeMember {
 
   const std::string bootstrap_, group_, id_;
   std::unique_ptr<BlockingClient> client_;
+  bool uses_regex_ = false;
   int32_t epoch_ = 0;
   Uuid topic_;
   std::set<int32_t> owned_;
