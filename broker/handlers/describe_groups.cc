@@ -10,6 +10,7 @@
 
 #include "broker/group/gathered_groups.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/group/share/shown_group_id.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/security/authorized_operations.h"
@@ -79,7 +80,7 @@ void answer(CallPtr call, const Gathered::Groups& groups, Wanted wanted, const A
     if (wanted.rebalances) group.rebalances = rebalances.emplace_back(rebalances_of(*found));
     if (call->version() >= 6 && found->state == GroupState::DEAD) {
       group.error_code = ErrorCode::GROUP_ID_NOT_FOUND;
-      group.error_message = messages.emplace_back("Group " + id + (found->is_other_type ? " is not a classic group." : " not found."));
+      group.error_message = messages.emplace_back("Group " + shown_group_id(id) + (found->is_other_type ? " is not a classic group." : " not found."));
       continue;
     }
     if (wanted.operations) group.authorized_operations = access.operations(kGroupOperations, ResourceType::group, id);

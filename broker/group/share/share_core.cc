@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "broker/group/share/shown_group_id.h"
+
 namespace quokka {
 namespace share_core {
 namespace {
 
-constexpr size_t kMemberIdBytesMax = 36;  // as in Kafka
+constexpr size_t kMemberIdBytesMax = 36;             // as in Kafka
+constexpr size_t kSubscriptionBytesMax = 512 << 10;  // so that its record fits into a batch
 constexpr Duration kWriteRetry = Duration::seconds(1);
 // The heartbeat intervals while share state is being initialized, and after that has failed.
 constexpr int32_t kInitializingIntervalMs = 100, kRetryingIntervalMs = 1000;
@@ -18,6 +21,14 @@ Status validate(const ShareHeartbeat& beat) {
   if (beat.member_epoch < kLeaveEpoch) return invalid_request("MemberEpoch is invalid.");
   if (beat.member_epoch == kJoinEpoch && (!beat.topics || beat.topics->empty()))
     return invalid_request("SubscribedTopicNames must be set in first request.");
+  if (!beat.topics) return {};
+  size_t bytes = 0;
+  for (const std::string& topic : *beat.topics) bytes += topic.size() + 1;
+  if (bytes > kSubscriptionBytesMax) {
+    return invalid_request("SubscribedTopicNames has more than " +
+                           std::to_string(kSubscriptionBytesMax) +
+                           " bytes. Subscribe to fewer topics.");
+  }
   return {};
 }
 
@@ -32,7 +43,7 @@ Status check_epoch(const ShareHeartbeat& beat, const ShareAssignment& known) {
 }
 
 Error not_found(const std::string& group) {
-  return {ErrorCode::GROUP_ID_NOT_FOUND, "Group " + group + " not found."};
+  return {ErrorCode::GROUP_ID_NOT_FOUND, "Group " + shown_group_id(group) + " not found."};
 }
 
 Error no_metadata() {
@@ -42,7 +53,7 @@ Error no_metadata() {
 
 Error busy(const std::string& group) {
   return {ErrorCode::COORDINATOR_LOAD_IN_PROGRESS,
-          "The share state of group " + group + " is being changed. Try again."};
+          "The share state of group " + shown_group_id(group) + " is being changed. Try again."};
 }
 
 void remove_member(const std::string& id, const char* reason, ShareGroupEffects& effects) {
@@ -121,8 +132,9 @@ Result<ShareGroupEffects> ShareGroupCore::on_heartbeat(const ShareHeartbeat& bea
   if (group == nullptr || !group->members.contains(beat.member_id)) {
     if (beat.member_epoch != kJoinEpoch) {
       if (group == nullptr) return share_core::not_found(beat.group);
-      return Error{ErrorCode::UNKNOWN_MEMBER_ID,
-                   "Member " + beat.member_id + " is not a member of group " + beat.group + "."};
+      return Error{ErrorCode::UNKNOWN_MEMBER_ID, "Member " + beat.member_id +
+                                                     " is not a member of group " +
+                                                     shown_group_id(beat.group) + "."};
     }
     if (const Status allowed = check_join(beat, group); !allowed) return allowed.error();
     share_core::subscribe(beat, nullptr, group != nullptr ? group->epoch : 1, effects);
@@ -179,8 +191,8 @@ Result<ShareGroup*> ShareGroupCore::idle_group(const std::string& id) {
   const auto found = groups_.find(id);
   if (found == groups_.end()) return share_core::not_found(id);
   if (!found->second.members.empty()) {
-    return Error{ErrorCode::NON_EMPTY_GROUP,
-                 "The share group " + id + " is not empty. Stop its consumers first."};
+    return Error{ErrorCode::NON_EMPTY_GROUP, "The share group " + shown_group_id(id) +
+                                                 " is not empty. Stop its consumers first."};
   }
   if (found->second.job != ShareGroup::Job::none) return share_core::busy(id);
   return &found->second;

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "broker/group/share/share_records.h"
+#include "broker/group/share/shown_group_id.h"
 #include "broker/group/share/state_calls.h"
 #include "protocol/base/log.h"
 
@@ -32,7 +33,8 @@ Error rejected() {
 }
 
 Error not_a_share_group(const std::string& group) {
-  return {ErrorCode::GROUP_ID_NOT_FOUND, "Group " + group + " is not a share group."};
+  return {ErrorCode::GROUP_ID_NOT_FOUND,
+          "Group " + shown_group_id(group) + " is not a share group."};
 }
 
 }  // namespace
