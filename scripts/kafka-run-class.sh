@@ -28,6 +28,7 @@ case ${class##*.} in
   ConfigCommand) tool=kafka-configs ;;
   ConsoleConsumer) tool=kafka-console-consumer ;;
   ConsoleProducer) tool=kafka-console-producer ;;
+  ConsoleShareConsumer) tool=kafka-console-share-consumer ;;
   ConsumerPerformance) tool=kafka-consumer-perf-test ;;
   ConsumerGroupCommand) tool=kafka-consumer-groups ;;
   DelegationTokenCommand) tool=kafka-delegation-tokens ;;
@@ -36,6 +37,7 @@ case ${class##*.} in
   EndToEndLatency) tool=kafka-e2e-latency ;;
   FeatureCommand) tool=kafka-features ;;
   GetOffsetShell) tool=kafka-get-offsets ;;
+  GroupsCommand) tool=kafka-groups ;;
   LeaderElectionCommand) tool=kafka-leader-election ;;
   LogDirsCommand) tool=kafka-log-dirs ;;
   MetadataQuorumCommand) tool=kafka-metadata-quorum ;;
@@ -43,6 +45,8 @@ case ${class##*.} in
   ProducerPerformance) tool=kafka-producer-perf-test ;;
   ReassignPartitionsCommand) tool=kafka-reassign-partitions ;;
   ReplicaVerificationTool) tool=kafka-replica-verification ;;
+  ShareConsumerPerformance) tool=kafka-share-consumer-perf-test ;;
+  ShareGroupCommand) tool=kafka-share-groups ;;
   StorageTool) tool=kafka-storage ;;
   TopicCommand) tool=kafka-topics ;;
   TransactionsCommand) tool=kafka-transactions ;;

@@ -6,7 +6,8 @@
 namespace quokka {
 namespace {
 
-// The client config keys of Apache Kafka 3.9, sorted for binary search.
+// The client config keys of Apache Kafka 3.9 and those of share consumers, sorted for binary
+// search.
 constexpr std::string_view kKeys[] = {"acks",
                                       "allow.auto.create.topics",
                                       "auto.commit.interval.ms",
@@ -105,6 +106,8 @@ constexpr std::string_view kKeys[] = {"acks",
                                       "security.providers",
                                       "send.buffer.bytes",
                                       "session.timeout.ms",
+                                      "share.acknowledgement.mode",
+                                      "share.acquire.mode",
                                       "socket.connection.setup.timeout.max.ms",
                                       "socket.connection.setup.timeout.ms",
                                       "ssl.cipher.suites",

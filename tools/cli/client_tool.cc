@@ -18,7 +18,8 @@ int run_client_tool(const ClientTool& tool, const std::vector<std::string>& argu
     return servers.code() == ErrorCode::INVALID_REQUEST
                ? refuse_usage(tool.usage, servers.error().message)
                : refuse(servers.error());
-  const Result<Properties> properties = client_properties_of(options, tool.config_option, "");
+  const Result<Properties> properties =
+      client_properties_of(options, "command-config", "command-property");
   if (!properties) return refuse(properties.error());
   Result<BlockingClientSettings> settings = client_settings(*servers, *properties, tool.usage.tool);
   if (!settings) return refuse(settings.error());

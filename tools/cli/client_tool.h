@@ -16,7 +16,6 @@ struct ClientTool {
   ToolUsage usage;
   std::optional<std::string> (*mistake_in)(const Options&);
   Status (*run)(const Options&, BlockingClient&);
-  const char* config_option = "command-config";
 };
 
 // The servers come from --bootstrap-server, or from the legacy options --zookeeper and

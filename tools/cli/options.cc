@@ -23,7 +23,7 @@ constexpr size_t kHelpWidth = 120;
 
 const OptionSpec* find(const ToolUsage& usage, std::string_view name) {
   for (const OptionSpec& option : usage.options) {
-    if (option.name == name) return &option;
+    if (option.name == name || (!name.empty() && option.former_name == name)) return &option;
   }
   return nullptr;
 }
@@ -48,9 +48,7 @@ po::options_description description_of(const ToolUsage& usage) {
   const auto add = [&](const std::string& name, const po::value_semantic* semantic) {
     description.add(boost::make_shared<po::option_description>(name.c_str(), semantic));
   };
-  add("help", new po::untyped_value(true));
-  add("version", new po::untyped_value(true));
-  for (const OptionSpec& option : usage.options) {
+  for (const OptionSpec& option : usage.all_options()) {
     if (option.argument == Argument::NONE) {
       add(option.name, new po::untyped_value(true));
     } else if (option.argument == Argument::OPTIONAL_TEXT) {
@@ -114,6 +112,9 @@ std::string OptionSpec::value_text() const {
 
 std::vector<OptionSpec> ToolUsage::all_options() const {
   std::vector<OptionSpec> all = options;
+  for (const OptionSpec& option : options) {
+    if (!option.former_name.empty()) all.push_back({option.former_name, option.argument, "Accepted as the former name of --" + option.name + "."});
+  }
   all.push_back({"help", Argument::NONE, "Print usage information."});
   all.push_back({"version", Argument::NONE, "Display the version."});
   return all;
@@ -159,6 +160,9 @@ Result<Options> Options::parse(const ToolUsage& usage, const std::vector<std::st
     name.resize(std::min(name.find('='), name.size()));  // The value may be a password.
     NearestName nearest(name);
     for (const OptionSpec& option : usage.options) nearest.look_at(option.name);
+    for (const OptionSpec& option : usage.options) {
+      if (!option.former_name.empty()) nearest.look_at(option.former_name);
+    }
     return mistake(name + " is not a recognized option" + (nearest.found().empty() ? "" : "; is --" + std::string(nearest.found()) + " meant?"));
   } catch (const po::invalid_command_line_syntax& error) {
     std::string name = error.get_option_name();
@@ -182,7 +186,23 @@ Result<Options> Options::parse(const ToolUsage& usage, const std::vector<std::st
       if (!fits) return mistake("Cannot parse argument '" + value + "' of option " + name);
     }
   }
+  if (const Status renamed = result.rename_former_options(usage); !renamed.ok()) return renamed.error();
   return result;
+}
+
+Status Options::rename_former_options(const ToolUsage& usage) {
+  for (const OptionSpec& option : usage.options) {
+    if (!has(option.former_name)) continue;
+    if (has(option.name)) return mistake("Options --" + option.former_name + " and --" + option.name + " cannot be specified together.");
+    values_[option.name] = std::move(values_.extract(option.former_name).mapped());
+    spellings_[option.name] = option.former_name;
+  }
+  return {};
+}
+
+std::string Options::spelling(const std::string& name) const {
+  const auto at = spellings_.find(name);
+  return at == spellings_.end() ? name : at->second;
 }
 
 std::vector<std::string> Options::texts(const std::string& name) const {

@@ -18,6 +18,7 @@ struct OptionSpec {
   std::string name;
   Argument argument = Argument::NONE;
   std::string help;
+  std::string former_name = {};  // the name before Kafka 4 renamed the option, which works too
 
   // " <String>", as help shows it behind the name.
   std::string value_text() const;
@@ -34,7 +35,7 @@ struct ToolUsage {
 
   // For --help. Options that only old scripts need (their help begins with Accepted, DEPRECATED or Rejected) are named together at the end.
   std::string text() const;
-  std::vector<OptionSpec> all_options() const;  // with --help and --version
+  std::vector<OptionSpec> all_options() const;  // with former names, --help and --version
 };
 
 // A parsed command line. Values of options that take none or one are checked by parse.
@@ -49,11 +50,16 @@ class Options {
   std::string text_or(const std::string& name, std::string_view otherwise) const;
   std::optional<int64_t> number(const std::string& name) const;
   std::vector<std::string> texts(const std::string& name) const;
+  // The former name of the option if the command line uses that, and otherwise `name`. For messages.
+  std::string spelling(const std::string& name) const;
   // What to say if `option` is given beside one of `others`, itself left out.
   std::optional<std::string> conflict(const std::string& option, const std::vector<std::string>& others) const;
 
  private:
+  Status rename_former_options(const ToolUsage& usage);
+
   std::map<std::string, std::vector<std::string>> values_;
+  std::map<std::string, std::string> spellings_;
 };
 
 // Parses the command line into `options`. --help, also in a form of usage_forms.h, and --version are answered on standard output, a mistake (of the

@@ -94,5 +94,16 @@ TEST(UsageForms, say_the_same_to_programs) {
   EXPECT_EQ(usage_in_form(usage, "pdf"), std::nullopt);
 }
 
+TEST(Options, AFormerNameStandsForTheNewOne) {
+  const ToolUsage usage{"kafka-tool", "", {{"command-property", Argument::TEXTS, "A config.", "consumer-property"}}};
+  const auto former = Options::parse(usage, {"--consumer-property", "a=1", "--consumer-property", "b=2"});
+  ASSERT_TRUE(former.ok());
+  EXPECT_EQ(former->texts("command-property"), (std::vector<std::string>{"a=1", "b=2"}));
+  EXPECT_EQ(former->spelling("command-property"), "consumer-property");
+  EXPECT_EQ(Options::parse(usage, {"--consumer-property", "a=1", "--command-property", "b=2"}).error().message,
+            "Options --consumer-property and --command-property cannot be specified together.");
+  EXPECT_TRUE(usage.text().ends_with("For old scripts: --consumer-property\n")) << usage.text();
+}
+
 }  // namespace
 }  // namespace quokka

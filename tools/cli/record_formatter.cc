@@ -59,7 +59,8 @@ Result<RecordFormatter::Reading> RecordFormatter::reading_of(const Properties& p
 std::span<const std::string_view> RecordFormatter::keys() {
   static constexpr std::string_view kFormatterKeys[] = {
       "print.timestamp", "print.key",         "print.offset", "print.partition",  "print.headers",      "print.value",         "key.separator",
-      "line.separator",  "headers.separator", "null.literal", "key.deserializer", "value.deserializer", "headers.deserializer"};
+      "line.separator",  "headers.separator", "null.literal", "key.deserializer", "value.deserializer", "headers.deserializer",
+      "print.delivery",  "print.epoch"};
   return kFormatterKeys;
 }
 
@@ -74,14 +75,20 @@ Result<RecordFormatter> RecordFormatter::configured(const std::string& formatter
     result.stored_ = Stored::GROUPS;
   } else if (name == "TransactionLogMessageFormatter") {
     result.stored_ = Stored::TRANSACTIONS;
+  } else if (name == "ShareGroupMessageFormatter") {
+    result.stored_ = Stored::SHARE_GROUPS;
+  } else if (name == "ShareGroupStateMessageFormatter") {
+    result.stored_ = Stored::SHARE_STATE;
   } else if (name != "DefaultMessageFormatter" && name != "LoggingMessageFormatter") {
     return invalid_config("unknown formatter '" + formatter +
-                          "': org.apache.kafka.tools.consumer.{Default,Logging,NoOp,Offsets,GroupMetadata,TransactionLog}"
+                          "': org.apache.kafka.tools.consumer.{Default,Logging,NoOp,Offsets,GroupMetadata,TransactionLog,ShareGroup,group.share.ShareGroupState}"
                           "MessageFormatter are built in");
   }
   set_all(properties, {{"print.timestamp", &result.print_timestamp_},
                        {"print.key", &result.print_key_},
                        {"print.offset", &result.print_offset_},
+                       {"print.delivery", &result.print_delivery_},
+                       {"print.epoch", &result.print_epoch_},
                        {"print.partition", &result.print_partition_},
                        {"print.headers", &result.print_headers_},
                        {"print.value", &result.print_value_},
@@ -102,6 +109,7 @@ Result<RecordFormatter> RecordFormatter::configured(const std::string& formatter
 // Kafka's tool leaves out the end of the line.
 Status RecordFormatter::format_stored(const RecordView& record, std::string& out) const {
   if (!record.key) return {};
+  if (stored_ == Stored::SHARE_GROUPS || stored_ == Stored::SHARE_STATE) return format_share_record(record, out);
   if (stored_ == Stored::OLD_OFFSETS) {
     const Result<std::string> text = old_offset_text(*record.key, record.value);
     if (text.ok() && !text->empty()) out += *text + "\n";
@@ -121,6 +129,22 @@ Status RecordFormatter::format_stored(const RecordView& record, std::string& out
     value = json(*stored);
   }
   out += "{\"key\":" + json(*key) + ",\"value\":" + value + "}\n";
+  return {};
+}
+
+// These formatters came with Kafka 4, which calls the version of a key its type.
+Status RecordFormatter::format_share_record(const RecordView& record, std::string& out) const {
+  const bool is_state = stored_ == Stored::SHARE_STATE;
+  const Result<StoredPart> key = is_state ? share_state_key(*record.key) : offsets_key(*record.key);
+  if (!key.ok()) return key.error();
+  if (key->json.empty() || (!is_state && !is_share_group_key(key->version))) return {};
+  std::string value = "null";
+  if (record.value) {
+    const Result<StoredPart> stored = is_state ? share_state_value(key->version, *record.value) : decoded_offsets_value(key->version, *record.value, false);
+    if (!stored.ok()) return stored.error();
+    value = "{\"version\":" + std::to_string(stored->version) + ",\"data\":" + stored->json + "}";
+  }
+  out += "{\"key\":{\"type\":" + std::to_string(key->version) + ",\"data\":" + key->json + "},\"value\":" + value + "}\n";
   return {};
 }
 
@@ -186,6 +210,8 @@ Status RecordFormatter::format(const ConsumedRecord& consumed, std::string& out)
   if (stored_ != Stored::NONE) return format_stored(consumed.record, out);
   const RecordView& record = consumed.record;
   const auto separator = [&](bool more) { out += more ? key_separator_ : line_separator_; };
+  const bool prints_content = print_headers_ || print_key_ || print_value_;
+  const bool prints_behind_offset = print_delivery_ || print_epoch_ || prints_content;
   if (print_timestamp_) {
     if (consumed.timestamp_type) {
       out += *consumed.timestamp_type == TimestampType::CREATE_TIME ? "CreateTime:" : "LogAppendTime:";
@@ -193,15 +219,23 @@ Status RecordFormatter::format(const ConsumedRecord& consumed, std::string& out)
     } else {
       out += "NO_TIMESTAMP";
     }
-    separator(print_offset_ || print_partition_ || print_headers_ || print_key_ || print_value_);
+    separator(print_offset_ || print_partition_ || prints_behind_offset);
   }
   if (print_partition_) {
     out += "Partition:" + std::to_string(consumed.partition.value);
-    separator(print_offset_ || print_headers_ || print_key_ || print_value_);
+    separator(print_offset_ || prints_behind_offset);
   }
   if (print_offset_) {
     out += "Offset:" + std::to_string(record.offset.value);
-    separator(print_headers_ || print_key_ || print_value_);
+    separator(prints_behind_offset);
+  }
+  if (print_delivery_) {
+    out += "Delivery:" + (consumed.delivery_count ? std::to_string(*consumed.delivery_count) : "NOT_PRESENT");
+    separator(print_epoch_ || prints_content);
+  }
+  if (print_epoch_) {
+    out += "Epoch:NOT_PRESENT";  // Kafka's console consumers never pass the leader epoch to a formatter either.
+    separator(prints_content);
   }
   if (print_headers_) {
     if (Status status = append_headers(record, out); !status.ok()) return status;

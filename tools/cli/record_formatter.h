@@ -18,13 +18,14 @@ struct ConsumedRecord {
   PartitionIndex partition;
   std::optional<TimestampType> timestamp_type;  // nullopt: a message of magic 0 has no timestamp
   RecordView record;
+  std::optional<int16_t> delivery_count = std::nullopt;  // only in a share group
 };
 
 class RecordFormatter {
  public:
   // `formatter` is a class name as Kafka's tools take it: the default, the logging and the no-op formatter are known, and those of the records of
-  // __consumer_offsets and __transaction_state. Properties:
-  // print.timestamp print.key print.offset print.partition print.headers print.value key.separator line.separator
+  // __consumer_offsets, __transaction_state and __share_group_state. Properties:
+  // print.timestamp print.key print.offset print.delivery print.epoch print.partition print.headers print.value key.separator line.separator
   // headers.separator null.literal key.deserializer value.deserializer headers.deserializer.
   static Result<RecordFormatter> configured(const std::string& formatter, const Properties& properties);
   // The properties that configured() reads.
@@ -38,9 +39,10 @@ class RecordFormatter {
   enum class Reading { BYTES, STRING, BYTE_ARRAY, SHORT, INTEGER, LONG, FLOAT, DOUBLE, UUID, VOID };
 
   // Records of internal topics. OLD_OFFSETS is the text that Kafka's tools had before 3.9.
-  enum class Stored { NONE, OFFSETS, OLD_OFFSETS, GROUPS, TRANSACTIONS };
+  enum class Stored { NONE, OFFSETS, OLD_OFFSETS, GROUPS, TRANSACTIONS, SHARE_GROUPS, SHARE_STATE };
 
   Status format_stored(const RecordView& record, std::string& out) const;
+  Status format_share_record(const RecordView& record, std::string& out) const;
   static Result<Reading> reading_of(const Properties& properties, const std::string& key);
   Status append(Reading reading, std::optional<Bytes> bytes, const char* what, std::string& out) const;
   Status append_headers(const RecordView& record, std::string& out) const;
@@ -50,6 +52,8 @@ class RecordFormatter {
   bool print_timestamp_ = false;
   bool print_key_ = false;
   bool print_offset_ = false;
+  bool print_delivery_ = false;
+  bool print_epoch_ = false;
   bool print_partition_ = false;
   bool print_headers_ = false;
   bool print_value_ = true;

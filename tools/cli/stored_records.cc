@@ -7,9 +7,12 @@
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
 #include "protocol/records/stored/consumer_group.h"
+#include "protocol/records/stored/consumer_group_regular_expression.h"
 #include "protocol/records/stored/consumer_protocol.h"
 #include "protocol/records/stored/group_metadata.h"
 #include "protocol/records/stored/offset_commit.h"
+#include "protocol/records/stored/share_group.h"
+#include "protocol/records/stored/share_group_state.h"
 #include "protocol/records/stored/transaction_log.h"
 #include "protocol/records/stored/versioned.h"
 #include "tools/cli/json_codec.h"
@@ -67,7 +70,62 @@ Result<StoredPart> group_value(Bytes value) {
   return StoredPart{version, boost::json::serialize(json)};
 }
 
+// A record whose key has a type in place of a version.
+struct TypedRecord {
+  int16_t type;
+  Result<StoredPart> (*key)(Bytes);
+  Result<StoredPart> (*value)(Bytes);
+};
+
+template <class Key, class Value>
+constexpr TypedRecord kTyped{
+    Key::kType,
+    [](Bytes bytes) -> Result<StoredPart> {
+      Arena arena = Arena::for_frame(bytes.size());
+      const Result<Key> key = decode<Key>(bytes.subspan(2), 0, arena);
+      if (!key) return Error{ErrorCode::INVALID_RECORD, key.error().message};
+      return StoredPart{Key::kType, boost::json::serialize(json_of(*key, 0))};
+    },
+    part_of<Value>};
+
+constexpr TypedRecord kTypedGroupRecords[] = {
+    kTyped<ShareGroupMemberMetadataKey, ShareGroupMemberMetadataValue>,
+    kTyped<ShareGroupMetadataKey, ShareGroupMetadataValue>,
+    kTyped<ShareGroupTargetAssignmentMetadataKey, ShareGroupTargetAssignmentMetadataValue>,
+    kTyped<ShareGroupTargetAssignmentMemberKey, ShareGroupTargetAssignmentMemberValue>,
+    kTyped<ShareGroupCurrentMemberAssignmentKey, ShareGroupCurrentMemberAssignmentValue>,
+    kTyped<ShareGroupStatePartitionMetadataKey, ShareGroupStatePartitionMetadataValue>,
+    kTyped<ConsumerGroupRegularExpressionKey, ConsumerGroupRegularExpressionValue>,
+};
+constexpr TypedRecord kShareStateRecords[] = {kTyped<ShareSnapshotKey, ShareSnapshotValue>,
+                                              kTyped<ShareUpdateKey, ShareUpdateValue>};
+
+Result<StoredPart> typed_key(std::span<const TypedRecord> records, Bytes key) {
+  const Result<int16_t> type = version_in(key);
+  if (!type) return type.error();
+  const auto known = std::ranges::find(records, *type, &TypedRecord::type);
+  return known == records.end() ? StoredPart{*type, ""} : known->key(key);
+}
+
+Result<StoredPart> typed_value(std::span<const TypedRecord> records, int16_t type, Bytes value) {
+  const auto known = std::ranges::find(records, type, &TypedRecord::type);
+  if (known != records.end()) return known->value(value);
+  const Result<int16_t> version = version_in(value);
+  return version ? Result<StoredPart>(StoredPart{*version, ""}) : version.error();
+}
+
 }  // namespace
+
+bool is_share_group_key(int16_t key_type) {
+  return key_type >= ShareGroupMemberMetadataKey::kType &&
+         key_type <= ShareGroupStatePartitionMetadataKey::kType;
+}
+
+Result<StoredPart> share_state_key(Bytes key) { return typed_key(kShareStateRecords, key); }
+
+Result<StoredPart> share_state_value(int16_t key_type, Bytes value) {
+  return typed_value(kShareStateRecords, key_type, value);
+}
 
 Result<StoredPart> offsets_key(Bytes key) {
   const Result<int16_t> version = version_in(key);
@@ -76,7 +134,7 @@ Result<StoredPart> offsets_key(Bytes key) {
   if (*version == kGroupKeyVersion) return part_of<GroupMetadataKey>(key);
   if (*version >= ConsumerGroupKey::kVersionMin && *version <= ConsumerGroupKey::kVersionMax)
     return part_of<ConsumerGroupKey>(key);
-  return StoredPart{*version, ""};
+  return typed_key(kTypedGroupRecords, key);
 }
 
 Result<StoredPart> decoded_offsets_value(int16_t key_version, Bytes value, bool decodes_members) {
@@ -99,10 +157,8 @@ Result<StoredPart> decoded_offsets_value(int16_t key_version, Bytes value, bool 
     case ConsumerGroupKey::kMemberAssignment:
       return part_of<ConsumerGroupCurrentMemberAssignmentValue>(value);
     default:
-      break;
+      return typed_value(kTypedGroupRecords, key_version, value);
   }
-  const Result<int16_t> version = version_in(value);
-  return version ? Result<StoredPart>(StoredPart{*version, ""}) : version.error();
 }
 
 Result<StoredPart> transactions_key(Bytes key) {

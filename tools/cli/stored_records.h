@@ -1,4 +1,4 @@
-// Formats the records of __consumer_offsets and __transaction_state as readable text.
+// Formats the records of the internal topics as readable text.
 #pragma once
 
 #include <optional>
@@ -23,6 +23,11 @@ Result<StoredPart> offsets_key(Bytes key);
 Result<StoredPart> decoded_offsets_value(int16_t key_version, Bytes value, bool decodes_members);
 Result<StoredPart> transactions_key(Bytes key);
 Result<StoredPart> transactions_value(Bytes value);
+Result<StoredPart> share_state_key(Bytes key);
+Result<StoredPart> share_state_value(int16_t key_type, Bytes value);
+
+// True for the key types of __consumer_offsets that belong to share groups.
+bool is_share_group_key(int16_t key_type);
 
 inline constexpr int16_t kOffsetKeyVersionMax = 1, kGroupKeyVersion = 2;
 

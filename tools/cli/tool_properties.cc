@@ -42,10 +42,10 @@ Result<std::string> text_of_file(const std::string& option, const std::string& p
 Result<Properties> properties_of(const Options& options, const std::string& file_option, const std::string& words_option) {
   Properties properties;
   if (const auto path = options.text(file_option)) {
-    const auto text = text_of_file(file_option, *path);
+    const auto text = text_of_file(options.spelling(file_option), *path);
     if (!text.ok()) return text.error();
     auto parsed = parse_properties(*text);
-    if (!parsed.ok()) return invalid_config("--" + file_option + ": " + *path + ", " + parsed.error().message);
+    if (!parsed.ok()) return invalid_config("--" + options.spelling(file_option) + ": " + *path + ", " + parsed.error().message);
     properties = std::move(*parsed);
   }
   if (!words_option.empty()) add_arguments(properties, options.texts(words_option));

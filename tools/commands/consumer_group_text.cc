@@ -4,6 +4,7 @@
 #include <ctime>
 
 #include "protocol/base/untrusted_text.h"
+#include "tools/cli/text_columns.h"
 
 namespace quokka {
 namespace {
@@ -11,22 +12,6 @@ namespace {
 constexpr size_t kColumnMin = 15;
 constexpr size_t kInstanceColumnMin = 17;
 constexpr const char* kMissing = "-";
-
-// Left-justified columns with a blank between them. The last one may be left without width.
-class Row {
- public:
-  Row& column(const std::string& cell, size_t width) {
-    const std::string text = escape_controls(cell);
-    if (!text_.empty()) text_ += ' ';
-    text_ += text;
-    if (text.size() < width) text_.append(width - text.size(), ' ');
-    return *this;
-  }
-  const std::string& text() const { return text_; }
-
- private:
-  std::string text_;
-};
 
 size_t widest(size_t least, const auto& rows, auto text_of) {
   size_t width = least;
@@ -60,6 +45,17 @@ std::string time_text(WallTime time) {
 
 }  // namespace
 
+std::string compact_assignment_text(const std::set<TopicPartition>& assignment) {
+  std::string text;
+  const std::string* topic = nullptr;
+  for (const TopicPartition& each : assignment) {
+    text += topic != nullptr && *topic == each.topic ? "," : (topic == nullptr ? "" : ";") + each.topic + ":";
+    text += std::to_string(each.partition.value);
+    topic = &each.topic;
+  }
+  return text;
+}
+
 std::vector<GroupOffset> group_offsets(const DescribedConsumerGroup& group, const OffsetsByPartition& committed, const OffsetsByPartition& log_ends) {
   std::vector<GroupOffset> rows;
   std::set<TopicPartition> read;
@@ -87,7 +83,7 @@ std::string listing_text(const std::vector<ListedGroup>& groups, bool with_type,
   constexpr size_t kRoom = 10, kColumn = 20;
   const size_t width = widest(kColumnMin, groups, [](const ListedGroup& group) { return group.id; }) + kRoom;
   const auto line = [&](const std::string& id, const std::string& type, const std::string& state) {
-    Row row;
+    TextRow row;
     row.column(id, width);
     if (with_type) row.column(type, kColumn);
     if (with_state) row.column(state, kColumn);
@@ -98,23 +94,27 @@ std::string listing_text(const std::vector<ListedGroup>& groups, bool with_type,
   return text;
 }
 
-std::string offsets_text(const std::string& group, const std::vector<GroupOffset>& rows) {
+std::string offsets_text(const std::string& group, const std::vector<GroupOffset>& rows, const std::map<TopicPartition, LeaderEpoch>* leader_epochs) {
   const auto topic = [](const GroupOffset& row) { return row.partition ? row.partition->topic : kMissing; };
   const auto member = [](const GroupOffset& row) { return row.member != nullptr ? row.member->id : kMissing; };
   const auto host = [](const GroupOffset& row) { return row.member != nullptr ? row.member->host : kMissing; };
   const size_t group_width = std::max(kColumnMin, group.size()), topic_width = widest(kColumnMin, rows, topic);
   const size_t member_width = widest(kColumnMin, rows, member), host_width = widest(kColumnMin, rows, host);
   const auto line = [&](const std::vector<std::string>& words) {
-    const size_t widths[] = {group_width, topic_width, 10, 15, 15, 15, member_width, host_width, 0};
-    Row row;
-    for (size_t i = 0; i < words.size(); ++i) row.column(words[i], widths[i]);
+    const size_t widths[] = {group_width, topic_width, 10, 15, 15, 15, 15, member_width, host_width, 0};
+    TextRow row;
+    for (size_t i = 0; i < words.size(); ++i) {
+      if (i != 3 || leader_epochs != nullptr) row.column(words[i], widths[i]);
+    }
     return "\n" + row.text();
   };
-  std::string text = line({"GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"});
+  std::string text = line({"GROUP", "TOPIC", "PARTITION", "LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"});
   for (const GroupOffset& row : rows) {
     std::optional<Offset> lag;
     if (row.committed && row.log_end) lag = Offset(row.log_end->value - row.committed->value);
-    text += line({group, topic(row), row.partition ? std::to_string(row.partition->partition.value) : kMissing, text_of(row.committed),
+    const bool has_epoch = leader_epochs != nullptr && row.partition && leader_epochs->contains(*row.partition);
+    const std::string epoch = has_epoch ? std::to_string(leader_epochs->at(*row.partition).value) : kMissing;
+    text += line({group, topic(row), row.partition ? std::to_string(row.partition->partition.value) : kMissing, epoch, text_of(row.committed),
                   text_of(row.log_end), text_of(lag), member(row), host(row), row.member != nullptr ? row.member->client_id : kMissing});
   }
   return text + "\n";
@@ -130,7 +130,7 @@ std::string members_text(const DescribedConsumerGroup& group, bool with_assignme
   const size_t client_width = widest(kColumnMin, group.members, [](const auto& member) { return member.client_id; });
   const auto line = [&](const std::vector<std::string>& words) {
     const size_t widths[] = {group_width, id_width, instance_width, host_width, client_width, 15};
-    Row row;
+    TextRow row;
     for (size_t i = 0; i < std::size(widths); ++i) {
       if (i != 2 || has_static) row.column(words[i], widths[i]);
     }
@@ -148,7 +148,7 @@ std::string state_text(const DescribedConsumerGroup& group) {
   const std::string coordinator = group.coordinator_address.str() + "  (" + std::to_string(group.coordinator.value) + ")";
   const auto line = [width = std::max<size_t>(25, coordinator.size())](const std::vector<std::string>& words) {
     const size_t widths[] = {width, 25, 20, 15, 0};
-    Row row;
+    TextRow row;
     for (size_t i = 0; i < words.size(); ++i) row.column(words[i], widths[i]);
     return "\n" + row.text();
   };
@@ -160,7 +160,7 @@ std::string rebalances_text(const DescribedConsumerGroup& group) {
   const size_t group_width = std::max(kColumnMin, group.id.size());
   const auto line = [&](const std::vector<std::string>& words) {
     const size_t widths[] = {group_width, 20, 12, 10, 10, 0};
-    Row row;
+    TextRow row;
     for (size_t i = 0; i < words.size(); ++i) row.column(words[i], widths[i]);
     return "\n" + row.text();
   };
@@ -178,7 +178,7 @@ std::string rebalances_text(const DescribedConsumerGroup& group) {
 
 std::string reset_text(const std::map<std::string, OffsetsByPartition>& plan) {
   const auto line = [](const std::string& group, const std::string& topic, const std::string& partition, const std::string& offset) {
-    return Row().column(group, 30).column(topic, 30).column(partition, 10).column(offset, 15).text() + "\n";
+    return TextRow().column(group, 30).column(topic, 30).column(partition, 10).column(offset, 15).text() + "\n";
   };
   std::string text = "\n" + line("GROUP", "TOPIC", "PARTITION", "NEW-OFFSET");
   for (const auto& [group, offsets] : plan) {
@@ -191,7 +191,7 @@ std::string reset_text(const std::map<std::string, OffsetsByPartition>& plan) {
 
 std::string deleted_offsets_text(const std::vector<std::pair<TopicPartition, std::optional<std::string>>>& outcomes) {
   const auto line = [](const std::string& topic, const std::string& partition, const std::string& status) {
-    return Row().column(topic, 30).column(partition, 15).column(status, 15).text() + "\n";
+    return TextRow().column(topic, 30).column(partition, 15).column(status, 15).text() + "\n";
   };
   std::string text = "\n" + line("TOPIC", "PARTITION", "STATUS");
   for (const auto& [partition, error] : outcomes) {

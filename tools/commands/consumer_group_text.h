@@ -62,8 +62,12 @@ struct GroupOffset {
 // Rows of `describe`: of members with partitions, those with most of them first, then what nobody reads.
 std::vector<GroupOffset> group_offsets(const DescribedConsumerGroup& group, const OffsetsByPartition& committed, const OffsetsByPartition& log_ends);
 
+// An assignment as the tools of Kafka 4 print it: "t:0,1;u:2".
+std::string compact_assignment_text(const std::set<TopicPartition>& assignment);
+
 std::string listing_text(const std::vector<ListedGroup>& groups, bool with_type, bool with_state);
-std::string offsets_text(const std::string& group, const std::vector<GroupOffset>& rows);
+// With `leader_epochs`, the table has a column for them.
+std::string offsets_text(const std::string& group, const std::vector<GroupOffset>& rows, const std::map<TopicPartition, LeaderEpoch>* leader_epochs = nullptr);
 std::string members_text(const DescribedConsumerGroup& group, bool with_assignment);
 std::string state_text(const DescribedConsumerGroup& group);
 // Not in Kafka: why the group rebalanced the last times, newest first.

@@ -1,7 +1,11 @@
-// kafka-cluster: prints the cluster id.
+// kafka-cluster: prints the cluster id and the brokers.
+#include <algorithm>
 #include <iostream>
 
+#include "protocol/base/text_parts.h"
+#include "protocol/messages/describe_cluster.h"
 #include "tools/cli/client_tool.h"
+#include "tools/cli/text_columns.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {
@@ -11,14 +15,18 @@ namespace {
 ToolUsage usage() {
   return {
       "kafka-cluster",
-      "Prints the cluster id. The command unregister has no effect in a cluster with ZooKeeper.",
+      "Prints the cluster id, the endpoints of the brokers, or their API versions. The commands "
+      "that unregister have no effect in a cluster with ZooKeeper.",
       {{"bootstrap-server", Argument::TEXT,
         "REQUIRED: The brokers to connect to, as a comma-separated list of host:port. Short form: "
         "-b."},
-       {"config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL. Short form: -c."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL. Short form: -c.",
+        "config"},
+       {"include-fenced-brokers", Argument::NONE,
+        "For list-endpoints: also list fenced brokers. A cluster with ZooKeeper has none."},
        {"id", Argument::INTEGER, "The id of the broker to unregister. Short form: -i."}},
-      {"cluster-id", "unregister"},
+      {"cluster-id", "list-endpoints", "api-versions", "unregister", "unregister-controller"},
       true};
 }
 
@@ -33,6 +41,43 @@ Status show_id(const Options&, BlockingClient& client) {
   return {};
 }
 
+Status list_endpoints(const Options& options, BlockingClient& client) {
+  DescribeClusterRequest request;
+  request.include_fenced_brokers = options.has("include-fenced-brokers");
+  const auto cluster = client.persist([&]() -> Result<Answer<DescribeClusterResponse>> {
+    const Result<BlockingConnection*> broker = client.any_broker();
+    if (!broker) return broker.error();
+    return (*broker)->call<DescribeClusterResponse>(request, client.settings().request_timeout,
+                                                    DescribeClusterRequest::kVersionMax,
+                                                    request.include_fenced_brokers ? 2 : 0);
+  });
+  if (!cluster) return cluster.error();
+  const DescribeClusterResponse& described = cluster->message;
+  if (described.error_code != ErrorCode::NONE)
+    return outcome_of(described.error_code, described.error_message, "");
+  std::vector<std::vector<std::string>> rows;
+  size_t rack_width = 0;
+  for (const auto& broker : described.brokers) {
+    rack_width = std::max(rack_width, broker.rack.value_or("").size());
+    rows.push_back({std::to_string(broker.broker_id.value), std::string(broker.host),
+                    std::to_string(broker.port), std::string(broker.rack.value_or("null")),
+                    broker.is_fenced ? "fenced" : "unfenced", "broker"});
+  }
+  std::cout << text_of_columns({{"ID", 10},
+                                {"HOST", 0, true},
+                                {"PORT", 10},
+                                {"RACK", rack_width == 0 ? 10 : rack_width},
+                                {"STATE", 10},
+                                {"ENDPOINT_TYPE", 15}},
+                               rows);
+  return {};
+}
+
+Status unregister_controller(const Options&, BlockingClient&) {
+  std::cout << "The target cluster does not support the controller unregistration API.\n";
+  return {};
+}
+
 // Prints Kafka's message. With ZooKeeper, a broker's registration ends with its session.
 Status unregister(const Options&, BlockingClient&) {
   std::cout << "The target cluster does not support the broker unregistration API.\n";
@@ -43,14 +88,19 @@ int start(const std::vector<std::string>& given) {
   std::vector<std::string> arguments = given;
   const std::string command = take_command(arguments, usage());
   for (std::string& word : arguments)
-    for (const auto& [letter, name] : {std::pair{"-b", "--bootstrap-server"},
-                                       std::pair{"-c", "--config"}, std::pair{"-i", "--id"}})
+    for (const auto& [letter, name] :
+         {std::pair{"-b", "--bootstrap-server"}, std::pair{"-c", "--command-config"},
+          std::pair{"-i", "--id"}})
       if (word == letter) word = name;
   if (command.empty() && !arguments.empty() && arguments.front() != "--help" &&
       arguments.front() != "--version")
-    return refuse_usage(usage(), "A command is missing: cluster-id or unregister");
+    return refuse_usage(usage(), "A command is missing: " + joined(usage().commands, ", "));
+  if (command == "api-versions") return kafka_broker_api_versions(arguments);
   return run_client_tool({usage(), [](const Options&) { return std::optional<std::string>(); },
-                          command == "unregister" ? unregister : show_id, "config"},
+                          command == "list-endpoints"          ? list_endpoints
+                          : command == "unregister"            ? unregister
+                          : command == "unregister-controller" ? unregister_controller
+                                                               : show_id},
                          arguments);
 }
 

@@ -6,6 +6,7 @@
 
 #include "protocol/base/text_parts.h"
 #include "tools/cli/client_settings.h"
+#include "tools/cli/console_options.h"
 #include "tools/cli/interruption.h"
 #include "tools/cli/options.h"
 #include "tools/cli/record_formatter.h"
@@ -25,7 +26,8 @@ constexpr Duration kTopicsAge = Duration::seconds(30);
 constexpr int64_t kMillisMax = INT64_MAX / 4000;  // what the clock's microseconds have room for
 
 ToolUsage usage() {
-  return {"kafka-console-consumer",
+  return with_formatter_options(
+         {"kafka-console-consumer",
           "Consumes records from topics and prints them to standard output.",
           {{"topic", Argument::TEXT, "The topic to consume."},
            {"include", Argument::TEXT, "A regular expression that selects the topics to consume."},
@@ -37,21 +39,13 @@ ToolUsage usage() {
            {"max-messages", Argument::INTEGER, "The number of records to consume before exiting."},
            {"timeout-ms", Argument::LONG, "Exit when no record arrives for this long."},
            {"isolation-level", Argument::TEXT, "read_uncommitted (default), or read_committed, which skips the records of aborted transactions."},
-           {"formatter", Argument::TEXT, "org.apache.kafka.tools.consumer.DefaultMessageFormatter, LoggingMessageFormatter or NoOpMessageFormatter."},
-           {"property", Argument::TEXTS,
-            "key=value for the formatter: print.timestamp print.key print.offset print.partition print.headers print.value "
-            "key.separator line.separator headers.separator null.literal key.deserializer value.deserializer headers.deserializer. "
-            "May be repeated."},
-           {"formatter-config", Argument::TEXT, "Properties file for the formatter."},
-           {"key-deserializer", Argument::TEXT, "The class name of the key deserializer."},
-           {"value-deserializer", Argument::TEXT, "The class name of the value deserializer."},
            {"skip-message-on-error", Argument::NONE, "Skip a record that cannot be formatted instead of exiting."},
-           {"consumer-property", Argument::TEXTS, "A consumer config, as key=value. May be repeated."},
-           {"consumer.config", Argument::TEXT, "Properties file with consumer configs."},
+           {"command-property", Argument::TEXTS, "A consumer config, as key=value. May be repeated.", "consumer-property"},
+           {"command-config", Argument::TEXT, "Properties file with consumer configs.", "consumer.config"},
            {"group", Argument::TEXT,
             "The consumer group. Its members share the partitions and resume at the committed offsets. Without a group, the tool reads all partitions."},
            {"enable-systest-events", Argument::NONE, "Print shutdown_complete at the end."},
-           {"zookeeper", Argument::TEXT, "Rejected: consumers read from brokers. Use --bootstrap-server."}}};
+           {"zookeeper", Argument::TEXT, "Rejected: consumers read from brokers. Use --bootstrap-server."}}});
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
@@ -89,7 +83,7 @@ Result<StartAt> begin_of(const Options& options, std::optional<Offset>& offset) 
 
 // The properties and what options say instead.
 Result<Properties> consumer_properties(const Options& options) {
-  auto properties = client_properties_of(options, "consumer.config", "consumer-property");
+  auto properties = client_properties_of(options, "command-config", "command-property");
   if (!properties.ok()) return properties.error();
   if (const auto isolation = options.text("isolation-level")) (*properties)["isolation.level"] = *isolation;
   if (!options.has("from-beginning")) return properties;
@@ -102,33 +96,12 @@ Result<Properties> consumer_properties(const Options& options) {
 
 // The group of --group and of the properties, which must be the same one where both name one; nullopt: none is named, or one partition is read.
 Result<std::optional<GroupMembershipSettings>> group_settings(const Options& options, const Properties& properties) {
-  std::string group = options.text_or("group", "");
-  const auto named = properties.find("group.id");
-  if (named != properties.end() && !named->second.empty()) {
-    if (!group.empty() && group != named->second) {
-      return invalid_config(
-          "The group ids provided in different places (directly using '--group', via '--consumer-property', or via '--consumer.config') do "
-          "not match. Detected group ids: '" +
-          group + "', '" + named->second + "'");
-    }
-    group = named->second;
-  }
-  if (options.has("group") && group.empty()) return invalid_config("--group names no group");
-  if (group.empty() || options.has("partition")) return std::optional<GroupMembershipSettings>();
-  auto settings = membership_settings(group, properties);
+  const auto group = group_id_of(options, properties);
+  if (!group.ok()) return group.error();
+  if (group->empty() || options.has("partition")) return std::optional<GroupMembershipSettings>();
+  auto settings = membership_settings(*group, properties);
   if (!settings.ok()) return settings.error();
   return std::optional(std::move(*settings));
-}
-
-Result<RecordFormatter> formatter_of(const Options& options) {
-  auto properties = properties_of(options, "formatter-config", "");
-  if (!properties.ok()) return properties.error();
-  for (const auto& [option, key] : {std::pair{"key-deserializer", "key.deserializer"}, std::pair{"value-deserializer", "value.deserializer"}}) {
-    if (const auto value = options.text(option); value && !value->empty()) (*properties)[key] = *value;
-  }
-  add_arguments(*properties, options.texts("property"));
-  warn_of_unknown_properties(*properties, RecordFormatter::keys(), "consumer-property");
-  return RecordFormatter::configured(options.text_or("formatter", "org.apache.kafka.tools.consumer.DefaultMessageFormatter"), *properties);
 }
 
 // Which topics are read, when they are not named one by one.

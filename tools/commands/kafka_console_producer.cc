@@ -42,11 +42,12 @@ ToolUsage usage() {
            {"max-memory-bytes", Argument::LONG, "Accepted for compatibility, and ignored."},
            {"socket-buffer-size", Argument::INTEGER, "Accepted for compatibility, and ignored."},
            {"line-reader", Argument::TEXT, "The class that reads lines. Only the default class is supported."},
-           {"property", Argument::TEXTS,
-            "A property of the line reader, as key=value: parse.key, parse.headers, ignore.error, key.separator, headers.delimiter, headers.separator, headers.key.separator or null.marker. May be repeated."},
+           {"reader-property", Argument::TEXTS,
+            "A property of the line reader, as key=value: parse.key, parse.headers, ignore.error, key.separator, headers.delimiter, headers.separator, headers.key.separator or null.marker. May be repeated.",
+            "property"},
            {"reader-config", Argument::TEXT, "Properties file for the line reader."},
-           {"producer-property", Argument::TEXTS, "A producer config, as key=value. May be repeated."},
-           {"producer.config", Argument::TEXT, "Properties file with producer configs."}}};
+           {"command-property", Argument::TEXTS, "A producer config, as key=value. May be repeated.", "producer-property"},
+           {"command-config", Argument::TEXT, "Properties file with producer configs.", "producer.config"}}};
 }
 
 // Options of the tool that stand for properties of the producer, and go before them.
@@ -61,7 +62,7 @@ constexpr std::pair<const char*, const char*> kOptionsOfProperties[] = {{"timeou
                                                                         {"compression-codec", "compression.type"}};
 
 Result<Properties> producer_properties(const Options& options) {
-  auto properties = client_properties_of(options, "producer.config", "producer-property");
+  auto properties = client_properties_of(options, "command-config", "command-property");
   if (!properties.ok()) return properties;
   for (const auto& [option, key] : kOptionsOfProperties) {
     if (const auto value = options.text(option)) (*properties)[key] = *value;
@@ -189,9 +190,9 @@ Status produce_lines(BlockingClient& client, RecordProducer& producer, LineReade
 Status run(const Options& options, int64_t& failed_records) {
   const auto properties = producer_properties(options);
   if (!properties.ok()) return properties.error();
-  const auto reader_properties = properties_of(options, "reader-config", "property");
+  const auto reader_properties = properties_of(options, "reader-config", "reader-property");
   if (!reader_properties.ok()) return reader_properties.error();
-  warn_of_unknown_properties(*reader_properties, LineReader::keys(), "producer-property");
+  warn_of_unknown_properties(*reader_properties, LineReader::keys(), options.spelling("reader-property") == "property" ? "producer-property" : "command-property");
   auto reader = LineReader::configured(*reader_properties);
   if (!reader.ok()) return reader.error();
   const auto settings = producer_settings(*properties);

@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <iostream>
 
+#include "protocol/base/re2_pattern.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
 #include "tools/cli/client_settings.h"
 #include "tools/cli/options.h"
 #include "tools/cli/tool_properties.h"
+#include "tools/commands/consumer_group_epochs.h"
 #include "tools/commands/group_queries.h"
 #include "tools/commands/reset_offsets.h"
 #include "tools/commands/reset_plan.h"
@@ -35,7 +37,7 @@ ToolUsage usage() {
            {"all-topics", Argument::NONE, "Reset the offsets of all topics for which the group has committed offsets."},
            {"offsets", Argument::NONE, "With --describe: list partitions, offsets and lag. This is the default."},
            {"members", Argument::NONE, "With --describe: list the members of the group."},
-           {"verbose", Argument::NONE, "With --describe --members: also list each member's assignment."},
+           {"verbose", Argument::NONE, "With --describe: also print epochs, and with --members each member's assignment."},
            {"state", Argument::OPTIONAL_TEXT,
             "With --describe: print the group's state and coordinator. With --list: also print states, or list only groups in the given states."},
            {"explain", Argument::NONE, "With --describe: print the causes of the group's recent rebalances. The coordinator must be a Quokka broker."},
@@ -51,6 +53,7 @@ ToolUsage usage() {
            {"to-latest", Argument::NONE, "Reset to the latest offset."},
            {"to-current", Argument::NONE, "Reset to the committed offset, or to the latest offset if there is none."},
            {"shift-by", Argument::LONG, "Add this number to the committed offset. It may be negative."},
+           {"validate-regex", Argument::TEXT, "Check the syntax of a subscription pattern, which is that of RE2. It needs no broker."},
            {"new-consumer", Argument::NONE, "Accepted for compatibility, and ignored."},
            {"zookeeper", Argument::TEXT, "Rejected: brokers manage consumer groups. Use --bootstrap-server."}}};
 }
@@ -110,6 +113,7 @@ Result<std::vector<std::string>> filter_words(const Options& options, const std:
 
 // What is wrong with the combination of options, if anything.
 std::optional<std::string> mistake_in(const Options& options) {
+  if (options.has("validate-regex")) return options.conflict("validate-regex", {std::begin(kActions), std::end(kActions)});
   if (options.has("zookeeper")) return "--zookeeper is not supported: name brokers with --bootstrap-server";
   if (!options.has("bootstrap-server")) return "Missing required argument \"[bootstrap-server]\"";
   if (std::ranges::count_if(kActions, [&](const char* action) { return options.has(action); }) != 1) {
@@ -202,7 +206,11 @@ class GroupsTool {
     for (const DescribedConsumerGroup& group : groups) {
       Status status;
       all_exist = show_state(group) && all_exist;
-      if (options_.has("members")) {
+      if (options_.has("verbose") && group.state != "Dead" && (options_.has("members") || options_.has("state"))) {
+        const auto text = options_.has("members") ? verbose_members_text(client_, group) : verbose_state_text(client_, group);
+        if (!text.ok()) return text.error();
+        std::cout << *text;
+      } else if (options_.has("members")) {
         std::cout << members_text(group, options_.has("verbose"));
       } else if (options_.has("state")) {
         if (group.state != "Dead") std::cout << state_text(group);
@@ -251,7 +259,10 @@ class GroupsTool {
       if (end.ok()) log_ends[partition] = *end;
     }
     const auto rows = group_offsets(group, *committed, log_ends);
-    if (!rows.empty() && group.state != "Dead") std::cout << offsets_text(group.id, rows);
+    if (rows.empty() || group.state == "Dead") return {};
+    const auto epochs = options_.has("verbose") ? committed_leader_epochs(client_, group.id) : std::map<TopicPartition, LeaderEpoch>();
+    if (!epochs.ok()) return epochs.error();
+    std::cout << offsets_text(group.id, rows, options_.has("verbose") ? &*epochs : nullptr);
     return {};
   }
 
@@ -284,7 +295,7 @@ class GroupsTool {
     }
     const auto ids = chosen_groups();
     if (!ids.ok()) return ids.error();
-    OffsetReset offsets(options_, client_);
+    OffsetReset offsets(options_, client_, [this](const std::string& id) { return committed_offsets(client_, id, std::nullopt, false); });
     if (Status status = offsets.prepare(); !status.ok()) return status.error();
     ResetPlan plan;
     bool all_reset = true;
@@ -368,9 +379,20 @@ Result<BlockingClientSettings> settings_of(const Options& options) {
   return settings;
 }
 
+int validate_regex(const std::string& expression) {
+  const auto pattern = Re2Pattern::compile(expression);
+  // The error is a sentence that quotes the expression, and then the reason.
+  constexpr std::string_view kBeforeReason = "RE2 syntax: ";
+  std::string reason = pattern.ok() ? "" : pattern.error().message;
+  if (const size_t at = reason.find(kBeforeReason); at != std::string::npos) reason.erase(0, at + kBeforeReason.size());
+  std::cout << escape_controls("The regular expression `" + expression + "` is " + (pattern.ok() ? "valid" : "invalid: " + reason)) << ".\n";
+  return pattern.ok() ? 0 : 1;
+}
+
 int run(const std::vector<std::string>& arguments) {
   Options options;
   if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
+  if (const auto expression = options.text("validate-regex")) return validate_regex(*expression);
   auto settings = settings_of(options);
   if (!settings.ok()) return refuse(settings.error());
   BlockingClient client(std::move(*settings), warn);

@@ -5,6 +5,7 @@
 #include "tools/cli/client_tool.h"
 #include "tools/cli/local_time.h"
 #include "tools/cli/tool_properties.h"
+#include "tools/cli/topic_filter.h"
 #include "tools/client/consumer_properties.h"
 #include "tools/client/record_consumer.h"
 #include "tools/commands/tools.h"
@@ -22,10 +23,13 @@ ToolUsage usage() {
       "Measures the throughput of a consumer.",
       {{"bootstrap-server", Argument::TEXT,
         "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"topic", Argument::TEXT, "REQUIRED: The topic to consume from."},
-       {"messages", Argument::LONG, "REQUIRED: The number of records to consume."},
-       {"consumer.config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+       {"topic", Argument::TEXT,
+        "The topic to consume from. This option or --include is REQUIRED."},
+       {"include", Argument::TEXT, "A regular expression that selects the topics to consume from."},
+       {"num-records", Argument::LONG, "REQUIRED: The number of records to consume.", "messages"},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL.", "consumer.config"},
+       {"command-property", Argument::TEXTS, "A consumer config, as key=value. May be repeated."},
        {"from-latest", Argument::NONE, "Start at the latest offset instead of the earliest."},
        {"timeout", Argument::LONG, "How long to wait for the next record, in ms. Default: 10000."},
        {"fetch-size", Argument::INTEGER,
@@ -44,8 +48,9 @@ ToolUsage usage() {
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
-  for (const char* needed : {"topic", "messages"})
-    if (!options.has(needed)) return "Missing required argument \"[" + std::string(needed) + "]\"";
+  if (options.has("topic") == options.has("include"))
+    return "Exactly one of the following arguments is required: [topic], [include]";
+  if (!options.has("num-records")) return "Missing required argument \"[num-records]\"";
   if (const auto size = options.number("fetch-size"); size && *size < 1)
     return "--fetch-size must be at least 1";
   if (const auto interval = options.number("reporting-interval"); interval && *interval < 1)
@@ -69,6 +74,24 @@ void print(const std::string& begin, const Read& all, const Read& part, Duration
   std::fflush(stdout);
 }
 
+// --include selects among the topics that exist at the start.
+Status subscribe(const Options& options, BlockingClient& client, RecordConsumer& consumer) {
+  if (const auto topic = options.text("topic")) {
+    consumer.subscribe(*topic);
+    return {};
+  }
+  const Result<TopicFilter> filter = TopicFilter::of_regex(*options.text("include"));
+  if (!filter) return filter.error();
+  const auto metadata = client.persist([&] { return client.metadata(std::nullopt, false); });
+  if (!metadata) return metadata.error();
+  const Result<std::set<std::string>> topics = filter->topics_in(metadata->message, true);
+  if (!topics) return topics.error();
+  if (topics->empty())
+    return invalid_request("--include " + *options.text("include") + " matches no topic");
+  for (const std::string& topic : *topics) consumer.subscribe(topic);
+  return {};
+}
+
 Status run(const Options& options, BlockingClient& client) {
   const bool is_detailed = options.has("show-detailed-stats");
   if (!options.has("hide-header"))
@@ -78,7 +101,8 @@ Status run(const Options& options, BlockingClient& client) {
                           : "start.time, end.time, data.consumed.in.MB, MB.sec, "
                             "data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, "
                             "fetch.MB.sec, fetch.nMsg.sec");
-  const Result<Properties> properties = client_properties_of(options, "consumer.config", "");
+  const Result<Properties> properties =
+      client_properties_of(options, "command-config", "command-property");
   if (!properties) return properties.error();
   Result<ConsumerSettings> given = consumer_settings(*properties);
   if (!given) return given.error();
@@ -88,8 +112,8 @@ Status run(const Options& options, BlockingClient& client) {
   settings.partition_bytes_max =
       static_cast<int32_t>(options.number("fetch-size").value_or(1 << 20));
   RecordConsumer consumer(client, settings, warn);
-  consumer.subscribe(*options.text("topic"));
-  const int64_t wanted = *options.number("messages");
+  if (Status subscribed = subscribe(options, client, consumer); !subscribed) return subscribed;
+  const int64_t wanted = *options.number("num-records");
   const Duration patience = Duration::millis(options.number("timeout").value_or(10000)),
                  interval = Duration::millis(options.number("reporting-interval").value_or(5000));
   const WallTime begin = client.wall_now();
@@ -130,7 +154,7 @@ Status run(const Options& options, BlockingClient& client) {
 }
 
 int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run, "consumer.config"}, arguments);
+  return run_client_tool({usage(), mistake_in, run}, arguments);
 }
 
 }  // namespace

@@ -45,6 +45,7 @@ ToolUsage usage() {
         "The decoder of values, with the choices of --key-decoder-class."},
        {"offsets-decoder", Argument::NONE, "Decode the records of __consumer_offsets."},
        {"transaction-log-decoder", Argument::NONE, "Decode the records of __transaction_state."},
+       {"share-group-state-decoder", Argument::NONE, "Decode the records of __share_group_state."},
        {"cluster-metadata-decoder", Argument::NONE,
         "Rejected: a cluster with ZooKeeper has no metadata log."},
        {"remote-log-metadata-decoder", Argument::NONE,
@@ -92,7 +93,8 @@ class Dump {
       : options_(options),
         prints_data_(options.has("print-data-log") || options.has("key-decoder-class") ||
                      options.has("value-decoder-class") || options.has("offsets-decoder") ||
-                     options.has("transaction-log-decoder")),
+                     options.has("transaction-log-decoder") ||
+                     options.has("share-group-state-decoder")),
         prints_records_(prints_data_ || options.has("deep-iteration")) {}
 
   Status dump(const std::string& path) {
@@ -257,7 +259,9 @@ class Dump {
 
   void add_data(Offset offset, const std::optional<Bytes>& key, const std::optional<Bytes>& value,
                 std::string& line) const {
-    const Texts texts = options_.has("offsets-decoder") ? texts_of_offset(offset, key, value)
+    const bool is_share_state = options_.has("share-group-state-decoder");
+    const Texts texts = is_share_state || options_.has("offsets-decoder")
+                            ? texts_of_coordinator(is_share_state, offset, key, value)
                         : options_.has("transaction-log-decoder")
                             ? texts_of_transaction(offset, key, value)
                             : decoded_texts(key, value);
@@ -282,9 +286,11 @@ class Dump {
             std::nullopt};
   }
 
-  static Texts texts_of_offset(Offset offset, const std::optional<Bytes>& key,
-                               const std::optional<Bytes>& value) {
-    const Result<StoredPart> named = offsets_key(key.value_or(Bytes()));
+  static Texts texts_of_coordinator(bool is_share_state, Offset offset,
+                                    const std::optional<Bytes>& key,
+                                    const std::optional<Bytes>& value) {
+    const Result<StoredPart> named =
+        (is_share_state ? share_state_key : offsets_key)(key.value_or(Bytes()));
     if (!named) return skipped(offset, named.error());
     if (named->json.empty())
       return {"Unknown record type " + std::to_string(named->version) + " at offset " +
@@ -296,7 +302,9 @@ class Dump {
     };
     Texts texts{json("type", *named), "<DELETE>"};
     if (!value) return texts;
-    const Result<StoredPart> stored = decoded_offsets_value(named->version, *value, true);
+    const Result<StoredPart> stored = is_share_state
+                                          ? share_state_value(named->version, *value)
+                                          : decoded_offsets_value(named->version, *value, true);
     if (!stored) return skipped(offset, stored.error());
     texts.value = json("version", *stored);
     return texts;

@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kPatience = Duration::seconds(60);  // the timeout for one record
 constexpr int64_t kProgressInterval = 1000;            // records
 constexpr int64_t kRecordBytesMax = 1 << 30;
+constexpr int64_t kPartMax = 1 << 24;  // for the number of headers, and the size of a key or header
 
 ToolUsage usage() {
   return {"kafka-e2e-latency",
@@ -35,6 +36,13 @@ ToolUsage usage() {
            {"num-records", Argument::LONG, "REQUIRED: The number of records."},
            {"producer-acks", Argument::TEXT, "REQUIRED: The producer's acks: 1 or all."},
            {"record-size", Argument::INTEGER, "REQUIRED: The size of a record in bytes."},
+           {"record-key-size", Argument::INTEGER,
+            "The size of a record's key in bytes. Default: no key."},
+           {"num-headers", Argument::INTEGER, "The number of headers of a record. Default: 0."},
+           {"record-header-key-size", Argument::INTEGER,
+            "The size of a header's key in bytes. Default: 0."},
+           {"record-header-size", Argument::INTEGER,
+            "The size of a header's value in bytes, or -1 for null. Default: 0."},
            {"command-config", Argument::TEXT,
             "Properties file with client configs, such as those for TLS and SASL."}}};
 }
@@ -57,6 +65,14 @@ std::optional<std::string> mistake_in(const Options& options) {
   if (*options.number("num-records") < 1) return "--num-records must be at least 1";
   if (const int64_t size = *options.number("record-size"); size < 1 || size > kRecordBytesMax)
     return "--record-size must be from 1 to 1073741824";
+  for (const std::string part :
+       {"record-key-size", "num-headers", "record-header-key-size", "record-header-size"}) {
+    const int64_t least = part == "record-header-size" ? -1 : 0,
+                  number = options.number(part).value_or(0);
+    if (number < least || number > kPartMax)
+      return "--" + part + " must be from " + std::to_string(least) + " to " +
+             std::to_string(kPartMax);
+  }
   if (const std::string acks = *options.text("producer-acks"); acks != "1" && acks != "all")
     return "Latency testing requires synchronous acknowledgement. Please use 1 or all";
   return std::nullopt;
@@ -94,6 +110,13 @@ class Measurement {
   Measurement(const Options& options, BlockingClient& producing, BlockingClient& consuming)
       : topic_(*options.text("topic")),
         record_(static_cast<size_t>(*options.number("record-size")), 'A'),
+        key_(filler(options, "record-key-size")),
+        header_key_(filler(options, "record-header-key-size")),
+        header_value_(filler(options, "record-header-size")),
+        headers_(static_cast<size_t>(options.number("num-headers").value_or(0)),
+                 HeaderView{header_key_, options.number("record-header-size") == -1
+                                             ? std::nullopt
+                                             : std::optional(bytes_of(header_value_))}),
         client_(consuming),
         producer_(
             producing, topic_, producer_settings(options, producing),
@@ -115,9 +138,10 @@ class Measurement {
 
   Result<Duration> next() {
     std::fill(record_.begin(), record_.end(), static_cast<char>('A' + random_() % 26));
+    for (char& c : key_) c = static_cast<char>('A' + random_() % 26);
+    const std::optional<Bytes> key = key_.empty() ? std::nullopt : std::optional(bytes_of(key_));
     const MonoTime begin = client_.now();
-    if (const Status added =
-            producer_.add(client_.wall_now().ms, std::nullopt, bytes_of(record_), {});
+    if (const Status added = producer_.add(client_.wall_now().ms, key, bytes_of(record_), headers_);
         !added)
       return added.error();
     producer_.flush();
@@ -128,7 +152,9 @@ class Measurement {
       const Status polled =
           consumer_.poll(kPatience, [&](const TopicPartition&, const FetchedRecord& fetched) {
             is_equal = fetched.record.value &&
-                       std::ranges::equal(*fetched.record.value, bytes_of(record_));
+                       std::ranges::equal(*fetched.record.value, bytes_of(record_)) &&
+                       std::ranges::equal(fetched.record.key.value_or(Bytes()), bytes_of(key_)) &&
+                       static_cast<size_t>(fetched.record.headers_count) == headers_.size();
             ++found;
             return true;
           });
@@ -149,6 +175,10 @@ class Measurement {
     const Error& error = batch.base_offset.error();
     sent_ = Error{error.code, TopicPartition{topic_, batch.partition}.str() + ": " + error.message};
   }
+  static std::string filler(const Options& options, const std::string& size_option) {
+    return std::string(
+        static_cast<size_t>(std::max<int64_t>(options.number(size_option).value_or(0), 0)), 'A');
+  }
   static bool ignore(const TopicPartition&, const FetchedRecord&) { return true; }
   static ProducerSettings producer_settings(const Options& options, const BlockingClient& client) {
     ProducerSettings settings;
@@ -160,7 +190,9 @@ class Measurement {
   }
 
   const std::string topic_;
-  std::string record_;
+  std::string record_, key_;
+  const std::string header_key_, header_value_;
+  const std::vector<HeaderView> headers_;
   BlockingClient& client_;
   Status sent_;
   RecordProducer producer_;

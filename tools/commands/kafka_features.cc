@@ -21,6 +21,7 @@ ToolUsage usage() {
             "Properties file with client configs, such as those for TLS and SASL."},
            {"feature", Argument::TEXTS,
             "feature=level, or only the feature's name for disable. May be repeated."},
+           {"node-id", Argument::INTEGER, "For describe: the broker to ask. Default: any."},
            {"metadata", Argument::TEXT, "The metadata version of a KRaft cluster."},
            {"unsafe", Argument::NONE, "Downgrade or disable even if that may destroy metadata."},
            {"dry-run", Argument::NONE, "Validate the change without applying it."}},
@@ -30,12 +31,22 @@ ToolUsage usage() {
 
 std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
 
-Status describe(const Options&, BlockingClient& client) {
+Result<BlockingConnection*> chosen_broker(const Options& options, BlockingClient& client) {
+  const auto id = options.number("node-id");
+  if (!id) return client.any_broker();
+  if (const auto metadata = client.metadata(std::vector<std::string>(), false); !metadata)
+    return metadata.error();
+  Result<BlockingConnection*> broker = client.broker(BrokerId(static_cast<int32_t>(*id)));
+  if (broker.code() != ErrorCode::BROKER_NOT_AVAILABLE) return broker;
+  return invalid_request("--node-id: " + broker.error().message);
+}
+
+Status describe(const Options& options, BlockingClient& client) {
   const auto answer = client.persist([&]() -> Result<Answer<ApiVersionsResponse>> {
     ApiVersionsRequest request;
     request.client_software_name = "quokka-tools";
     request.client_software_version = "3.9.0";
-    const Result<BlockingConnection*> broker = client.any_broker();
+    const Result<BlockingConnection*> broker = chosen_broker(options, client);
     if (!broker) return broker.error();
     return (*broker)->call<ApiVersionsResponse>(request, client.settings().request_timeout);
   });

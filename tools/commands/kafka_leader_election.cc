@@ -25,8 +25,8 @@ ToolUsage usage() {
       "Starts a preferred or an unclean leader election for partitions.",
       {{"bootstrap-server", Argument::TEXT,
         "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"admin.config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+       {"command-config", Argument::TEXT,
+        "Properties file with client configs, such as those for TLS and SASL.", "admin.config"},
        {"election-type", Argument::TEXT,
         "REQUIRED: preferred, or unclean for partitions without a live in-sync replica. An unclean "
         "election can lose records."},
@@ -124,7 +124,7 @@ Status run(const Options& options, BlockingClient& client) {
 }
 
 int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run, "admin.config"}, arguments);
+  return run_client_tool({usage(), mistake_in, run}, arguments);
 }
 
 ToolUsage usage_of_preferred() {

@@ -18,34 +18,46 @@ namespace quokka {
 namespace kafka_producer_perf_test_tool {
 namespace {
 
-constexpr Duration kReportInterval = Duration::seconds(5);
 constexpr double kMebibyte = 1 << 20;
 // Counted for each record besides its value, so that a run of empty records is sent too.
 constexpr size_t kRecordOverhead = 100;
 
 ToolUsage usage() {
-  return {"kafka-producer-perf-test",
-          "Measures the throughput and latency of a producer.",
-          {{"topic", Argument::TEXT, "REQUIRED: The topic to produce to."},
-           {"num-records", Argument::LONG, "REQUIRED: The number of records to produce."},
-           {"throughput", Argument::TEXT,
-            "REQUIRED: The maximum number of records per second, or -1 for no limit."},
-           {"record-size", Argument::INTEGER,
-            "The size of a record in bytes. This option, --payload-file or --payload-monotonic is "
-            "REQUIRED."},
-           {"payload-file", Argument::TEXT,
-            "A file of payloads. Each record gets one of them at random."},
-           {"payload-monotonic", Argument::NONE, "Use the payloads 0, 1, 2 and so on."},
-           {"payload-delimiter", Argument::TEXT,
-            "The delimiter between the payloads in --payload-file. Default: a line break."},
-           {"producer-props", Argument::TEXTS,
-            "Producer configs as key=value: bootstrap.servers, acks, batch.size, linger.ms, "
-            "compression.type, buffer.memory and others."},
-           {"producer.config", Argument::TEXT, "Properties file with producer configs."},
-           {"bootstrap-server", Argument::TEXT, "Short for --producer-props bootstrap.servers=..."},
-           {"print-metrics", Argument::NONE, "Accepted for compatibility, and ignored."}},
-          {},
-          true};
+  return {
+      "kafka-producer-perf-test",
+      "Measures the throughput and latency of a producer.",
+      {{"topic", Argument::TEXT, "REQUIRED: The topic to produce to."},
+       {"num-records", Argument::LONG, "REQUIRED: The number of records to produce."},
+       {"throughput", Argument::TEXT,
+        "REQUIRED: The maximum number of records per second, or -1 for no limit."},
+       {"record-size", Argument::INTEGER,
+        "The size of a record in bytes. This option, --payload-file or --payload-monotonic is "
+        "REQUIRED."},
+       {"payload-file", Argument::TEXT,
+        "A file of payloads. Each record gets one of them at random."},
+       {"payload-monotonic", Argument::NONE, "Use the payloads 0, 1, 2 and so on."},
+       {"payload-delimiter", Argument::TEXT,
+        "The delimiter between the payloads in --payload-file. Default: a line break."},
+       {"command-property", Argument::TEXTS,
+        "Producer configs as key=value: bootstrap.servers, acks, batch.size, linger.ms, "
+        "compression.type, buffer.memory and others.",
+        "producer-props"},
+       {"command-config", Argument::TEXT, "Properties file with producer configs.",
+        "producer.config"},
+       {"bootstrap-server", Argument::TEXT,
+        "The brokers to connect to. It overrides the config bootstrap.servers."},
+       {"reporting-interval", Argument::LONG,
+        "The interval between progress lines in ms. Default: 5000."},
+       {"warmup-records", Argument::LONG,
+        "Print a second summary, which leaves out this many records at the start."},
+       {"key-distribution", Argument::TEXT,
+        "none (default) for no keys, range for the keys of --record-key-range in turn, or random."},
+       {"record-key-range", Argument::INTEGER,
+        "The number of distinct keys. They are numbers from 0."},
+       {"random-seed", Argument::LONG, "The seed for random keys and payloads. Default: 0."},
+       {"print-metrics", Argument::NONE, "Accepted for compatibility, and ignored."}},
+      {},
+      true};
 }
 
 std::optional<std::string> mistake_in(const Options& options) {
@@ -59,21 +71,33 @@ std::optional<std::string> mistake_in(const Options& options) {
     return "--record-size must be from 0 to 1073741824";
   if (!number_in<double>(*options.text("throughput")))
     return "--throughput " + *options.text("throughput") + " is no number";
-  if (!options.has("producer-props") && !options.has("producer.config") &&
+  if (options.number("warmup-records").value_or(0) >= *options.number("num-records"))
+    return "--warmup-records must be less than --num-records";
+  for (const char* positive : {"reporting-interval", "record-key-range"})
+    if (options.number(positive).value_or(1) < 1)
+      return "--" + std::string(positive) + " should be greater than zero.";
+  const std::string keys = options.text_or("key-distribution", "none");
+  if (keys != "none" && keys != "range" && keys != "random")
+    return "--key-distribution must be none, range or random";
+  if ((keys != "none") != options.has("record-key-range"))
+    return "--record-key-range and --key-distribution range or random need each other";
+  if (!options.has("command-property") && !options.has("command-config") &&
       !options.has("bootstrap-server"))
-    return "Either --producer-props or --producer.config must be specified.";
+    return "At least one of --bootstrap-server, --command-property or --command-config must be "
+           "specified.";
   return std::nullopt;
 }
 
-// --producer-props takes all words up to the next option.
+// --command-property takes all words up to the next option, also under its former name.
 std::vector<std::string> with_repeated_option(const std::vector<std::string>& arguments) {
   std::vector<std::string> words;
-  bool is_in_list = false, is_first = false;
+  std::string option;
   for (const std::string& word : arguments) {
     if (word.starts_with("--"))
-      is_in_list = is_first = word == "--producer-props";
-    else if (is_in_list && !std::exchange(is_first, false))
-      words.emplace_back("--producer-props");
+      option = word;
+    else if ((option == "--command-property" || option == "--producer-props") &&
+             words.back() != option)
+      words.push_back(option);
     words.push_back(word);
   }
   return words;
@@ -88,11 +112,15 @@ Result<std::string> text_of_payloads(const std::string& path) {
   return text;
 }
 
-// Generates the values of the records.
+// Generates the keys and values of the records.
 class Payloads {
  public:
   static Result<Payloads> make(const Options& options) {
     Payloads payloads;
+    // This engine treats the seeds 0 and 1 alike.
+    payloads.random_.seed(static_cast<uint64_t>(options.number("random-seed").value_or(0)) + 1);
+    payloads.key_range_ = static_cast<uint64_t>(options.number("record-key-range").value_or(0));
+    payloads.has_random_keys_ = options.text("key-distribution") == "random";
     if (const auto size = options.number("record-size")) {
       payloads.record_.resize(static_cast<size_t>(*size));
       payloads.is_random_ = true;
@@ -125,10 +153,19 @@ class Payloads {
     return bytes_of(record_);
   }
 
+  // The result is valid until the next call.
+  std::optional<Bytes> next_key(int64_t number) {
+    if (key_range_ == 0) return std::nullopt;
+    key_ =
+        std::to_string((has_random_keys_ ? random_() : static_cast<uint64_t>(number)) % key_range_);
+    return bytes_of(key_);
+  }
+
  private:
   std::vector<std::string> lines_;
-  std::string record_;
-  bool is_random_ = false;
+  std::string record_, key_;
+  uint64_t key_range_ = 0;
+  bool is_random_ = false, has_random_keys_ = false;
   std::minstd_rand random_{1};
 };
 
@@ -153,7 +190,19 @@ struct SendTotals {
 // Counts acknowledged records, and prints Kafka's lines: one for each interval and one at the end.
 class ThroughputReport {
  public:
-  void start(MonoTime now) { all_.begin = window_.begin = now; }
+  explicit ThroughputReport(const Options& options)
+      : interval_(Duration::millis(
+            std::min<int64_t>(options.number("reporting-interval").value_or(5000), INT32_MAX))),
+        warmup_records_(options.number("warmup-records").value_or(0)) {}
+
+  void start(MonoTime now) {
+    all_.begin = window_.begin = now;
+    if (warmup_records_ > 0)
+      std::printf(
+          "Warmup first %lld records. Steady state results will print after the complete test "
+          "summary.\n",
+          static_cast<long long>(warmup_records_));
+  }
 
   void add(const ProducedBatch& batch, MonoTime now) {
     if (!batch.base_offset) {
@@ -165,8 +214,14 @@ class ThroughputReport {
       all_.add(now - record.added, record.value_bytes);
       window_.add(now - record.added, record.value_bytes);
       latencies_.add(now - record.added);
+      if (warmup_records_ <= 0 || record.number < warmup_records_) continue;
+      if (record.number == warmup_records_) steady_.begin = record.added;
+      steady_.add(now - record.added, record.value_bytes);
+      steady_latencies_.add(now - record.added);
     }
-    if (now < window_.begin + kReportInterval) return;
+    if (now < window_.begin + interval_) return;
+    if (steady_.records > 0 && !std::exchange(has_announced_steady_state_, true))
+      std::puts("In steady state.");
     const double seconds = window_.seconds(now);
     std::printf(
         "%lld records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max "
@@ -180,35 +235,44 @@ class ThroughputReport {
 
   // Fails if any record was not delivered.
   Status finish(MonoTime now) const {
-    const double seconds = all_.seconds(now);
-    const auto millis = [this](double share) {
-      return static_cast<long long>(latencies_.percentile(share).to_millis());
-    };
-    std::printf(
-        "%lld records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max "
-        "latency, %lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms 99.9th.\n",
-        static_cast<long long>(all_.records), static_cast<double>(all_.records) / seconds,
-        static_cast<double>(all_.bytes) / kMebibyte / seconds, all_.average_ms(),
-        static_cast<double>(all_.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99),
-        millis(0.999));
+    print_summary("", all_, latencies_, now);
+    if (steady_.records > 0) print_summary(" steady state", steady_, steady_latencies_, now);
     if (failed_ == 0) return {};
     return invalid_request(std::to_string(failed_) + " messages were not delivered");
   }
 
  private:
-  SendTotals all_, window_;
-  Latencies latencies_;
+  static void print_summary(const char* kind, const SendTotals& totals, const Latencies& latencies,
+                            MonoTime now) {
+    const double seconds = totals.seconds(now);
+    const auto millis = [&latencies](double share) {
+      return static_cast<long long>(latencies.percentile(share).to_millis());
+    };
+    std::printf(
+        "%lld%s records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max "
+        "latency, %lld ms 50th, %lld ms 95th, %lld ms 99th, %lld ms 99.9th.\n",
+        static_cast<long long>(totals.records), kind, static_cast<double>(totals.records) / seconds,
+        static_cast<double>(totals.bytes) / kMebibyte / seconds, totals.average_ms(),
+        static_cast<double>(totals.max_us) / 1e3, millis(0.5), millis(0.95), millis(0.99),
+        millis(0.999));
+  }
+
+  const Duration interval_;
+  const int64_t warmup_records_;
+  SendTotals all_, window_, steady_;
+  Latencies latencies_, steady_latencies_;
+  bool has_announced_steady_state_ = false;
   size_t failed_ = 0;
 };
 
 Status run(const Options& options) {
   Result<Properties> properties =
-      client_properties_of(options, "producer.config", "producer-props");
+      client_properties_of(options, "command-config", "command-property");
   if (!properties) return properties.error();
   if (const auto servers = options.text("bootstrap-server"))
     (*properties)["bootstrap.servers"] = *servers;
   if (!properties->contains("bootstrap.servers"))
-    return invalid_request("--producer-props bootstrap.servers=host:port is missing");
+    return invalid_request("--bootstrap-server or the config bootstrap.servers is missing");
   const Result<ProducerSettings> settings = pipelined_producer_settings(*properties);
   if (!settings) return settings.error();
   Result<BlockingClientSettings> cluster =
@@ -218,7 +282,7 @@ Status run(const Options& options) {
   if (!payloads) return payloads.error();
 
   BlockingClient client(*std::move(cluster), warn);
-  ThroughputReport report;
+  ThroughputReport report(options);
   RecordProducer producer(
       client, *options.text("topic"), *settings,
       [&](const ProducedBatch& batch) { report.add(batch, client.now()); }, warn);
@@ -230,7 +294,7 @@ Status run(const Options& options) {
   size_t added_bytes = 0;
   for (int64_t i = 0; i < count; ++i) {
     const Bytes payload = payloads->next(i);
-    if (Status added = producer.add(client.wall_now().ms, std::nullopt, payload); !added)
+    if (Status added = producer.add(client.wall_now().ms, payloads->next_key(i), payload); !added)
       return added;
     added_bytes += payload.size() + kRecordOverhead;
     const MonoTime due = throughput > 0

@@ -62,6 +62,8 @@ ToolUsage usage() {
        {"additional", Argument::NONE,
         "For --execute: start even if other reassignments are in progress. Also changes their "
         "throttle."},
+       {"disallow-replication-factor-change", Argument::NONE,
+        "For --execute: reject a reassignment that changes the number of replicas."},
        {"preserve-throttles", Argument::NONE,
         "For --verify and --cancel: do not remove throttles."},
        {"timeout", Argument::LONG,
@@ -77,7 +79,8 @@ const std::vector<Action> kActions = {
     {"generate", {"topics-to-move-json-file", "broker-list"}, {"disable-rack-aware"}},
     {"execute",
      {"reassignment-json-file"},
-     {"additional", "throttle", "replica-alter-log-dirs-throttle", "timeout"}},
+     {"additional", "throttle", "replica-alter-log-dirs-throttle", "timeout",
+      "disallow-replication-factor-change"}},
     {"verify", {"reassignment-json-file"}, {"preserve-throttles"}},
     {"cancel", {"reassignment-json-file"}, {"preserve-throttles", "timeout"}},
     {"list", {}, {}}};
@@ -386,6 +389,7 @@ class ReassignTool {
     AlterPartitionReassignmentsRequest request;
     request.timeout_ms = client_.settings().request_timeout_ms();
     request.topics = topics.topics;
+    request.allow_replication_factor_change = !options_.has("disallow-replication-factor-change");
     const auto answer = client_.call_controller<AlterPartitionReassignmentsResponse>(
         request, [](const AlterPartitionReassignmentsResponse& response) {
           return response.error_code == ErrorCode::NOT_CONTROLLER;

@@ -7,6 +7,7 @@
 #include "protocol/client/by_topic.h"
 #include "protocol/messages/describe_producers.h"
 #include "protocol/messages/describe_transactions.h"
+#include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/list_transactions.h"
 #include "protocol/messages/write_txn_markers.h"
 #include "tools/cli/client_tool.h"
@@ -26,6 +27,11 @@ ToolUsage usage() {
            {"command-config", Argument::TEXT,
             "Properties file with client configs, such as those for TLS and SASL."},
            {"transactional-id", Argument::TEXT, "For describe: the transactional id."},
+           {"transactionalId", Argument::TEXT,
+            "For forceTerminateTransaction: the transactional id whose producer is fenced and "
+            "whose transaction is aborted."},
+           {"transactional-id-pattern", Argument::TEXT,
+            "For list: only transactional ids that match this RE2 regular expression."},
            {"duration-filter", Argument::LONG,
             "For list: only transactions that have been open for longer than this, in ms."},
            {"topic", Argument::TEXT, "The topic. find-hanging needs this option or --broker-id."},
@@ -43,7 +49,8 @@ ToolUsage usage() {
             "For abort without --start-offset: the producer epoch."},
            {"coordinator-epoch", Argument::INTEGER,
             "For abort without --start-offset: the coordinator epoch."}},
-          {"list", "describe", "describe-producers", "find-hanging", "abort"},
+          {"list", "describe", "describe-producers", "find-hanging", "abort",
+           "forceTerminateTransaction"},
           true};
 }
 
@@ -87,6 +94,8 @@ Result<std::vector<Listed>> listed_transactions(BlockingClient& client,
 Status list(const Options& options, BlockingClient& client) {
   ListTransactionsRequest request;
   request.duration_filter = options.number("duration-filter").value_or(-1);
+  const std::string pattern = options.text_or("transactional-id-pattern", "");
+  if (!pattern.empty()) request.transactional_id_pattern = pattern;
   const Result<std::vector<Listed>> all = listed_transactions(client, request);
   if (!all) return all.error();
   std::vector<std::vector<std::string>> rows;
@@ -153,6 +162,22 @@ Status describe(const Options& options, BlockingClient& client) {
         start < 0 ? "None" : std::to_string(start),
         start < 0 ? "None" : std::to_string(client.wall_now().ms - start), partitions}});
   return {};
+}
+
+// A new producer epoch fences the producer, and makes the coordinator abort its transaction.
+Status force_termination(const Options& options, BlockingClient& client) {
+  const std::string id = *options.text("transactionalId");
+  return client.persist([&]() -> Status {
+    const Result<Described> described = described_transaction(client, id);
+    if (!described) return described.error();
+    InitProducerIdRequest request;
+    request.transactional_id = id;
+    request.transaction_timeout_ms = described->state.transaction_timeout_ms;
+    const auto answer = ask<InitProducerIdResponse>(client, described->coordinator, request);
+    if (!answer) return answer.error();
+    return outcome_of(answer->message.error_code, std::nullopt,
+                      "Failed to force terminate transactionalId `" + id + "`");
+  });
 }
 
 struct Producer {
@@ -370,6 +395,12 @@ constexpr Command kCommands[] = {
                   ? std::nullopt
                   : std::optional<std::string>("argument --transactional-id is required");
      }},
+    {"forceTerminateTransaction", force_termination,
+     [](const Options& options) {
+       return options.has("transactionalId")
+                  ? std::nullopt
+                  : std::optional<std::string>("argument --transactionalId is required");
+     }},
     {"describe-producers", describe_producers,
      [](const Options& options) {
        return options.has("topic") && options.has("partition")
@@ -407,9 +438,9 @@ int start(const std::vector<std::string>& given) {
       arguments.empty() || arguments.front() == "--help" || arguments.front() == "--version";
   if (command == std::end(kCommands)) {
     if (!wants_help)
-      return refuse_usage(
-          usage(),
-          "A command is missing: list, describe, describe-producers, find-hanging or abort");
+      return refuse_usage(usage(),
+                          "A command is missing: list, describe, describe-producers, find-hanging, "
+                          "abort or forceTerminateTransaction");
     command = std::begin(kCommands);
   }
   return run_client_tool({usage(), command->mistake_in, command->run}, arguments);

@@ -50,8 +50,9 @@ ToolUsage usage() {
         "Where to start without a committed offset: earliest (default), latest or none."},
        {"assignment-strategy", Argument::TEXT,
         "org.apache.kafka.clients.consumer.RangeAssignor (default) or CooperativeStickyAssignor."},
-       {"consumer.config", Argument::TEXT,
-        "Properties file with consumer configs. Command-line options override it."}},
+       {"command-config", Argument::TEXT,
+        "Properties file with consumer configs. Command-line options override it.",
+        "consumer.config"}},
       {},
       true};
 }
@@ -212,7 +213,7 @@ class VerifiableConsumer {
 };
 
 Status run(const Options& options) {
-  Result<Properties> properties = client_properties_of(options, "consumer.config", "");
+  Result<Properties> properties = client_properties_of(options, "command-config", "");
   if (!properties) return properties.error();
   (*properties)["auto.offset.reset"] = options.text_or("reset-policy", "earliest");
   (*properties)["session.timeout.ms"] = options.text_or("session-timeout", "30000");

@@ -38,8 +38,9 @@ ToolUsage usage() {
        {"acks", Argument::INTEGER,
         "The acknowledgements to wait for: -1 (default) for all in-sync replicas, 1 for the "
         "leader, 0 for none."},
-       {"producer.config", Argument::TEXT,
-        "Properties file with producer configs. Unless it sets retries, no record is sent twice."},
+       {"command-config", Argument::TEXT,
+        "Properties file with producer configs. Unless it sets retries, no record is sent twice.",
+        "producer.config"},
        {"message-create-time", Argument::LONG,
         "The timestamp of the first record, in ms since 1970. Later timestamps advance with the "
         "clock."},
@@ -159,7 +160,7 @@ class VerifiableProducer {
 };
 
 Status run(const Options& options) {
-  Result<Properties> properties = client_properties_of(options, "producer.config", "");
+  Result<Properties> properties = client_properties_of(options, "command-config", "");
   if (!properties) return properties.error();
   properties->try_emplace("acks", options.text_or("acks", "-1"));
   properties->try_emplace("retries", "0");

@@ -60,7 +60,7 @@ Status OffsetReset::prepare() {
 
 Result<std::vector<TopicPartition>> OffsetReset::partitions_of(const std::string& group) {
   if (options_.has("all-topics")) {
-    const auto committed = committed_offsets(client_, group, std::nullopt, false);
+    const auto committed = current_offsets_(group);
     if (!committed.ok()) return committed.error();
     return names_of(*committed);
   }
@@ -120,13 +120,13 @@ Result<OffsetsByPartition> OffsetReset::since(const std::vector<TopicPartition>&
 }
 
 Result<OffsetsByPartition> OffsetReset::current(const std::string& group, const std::vector<TopicPartition>& partitions) {
-  const auto committed = committed_offsets(client_, group, std::nullopt, false);
+  const auto committed = current_offsets_(group);
   if (!committed.ok()) return committed.error();
   OffsetsByPartition offsets;
   std::vector<TopicPartition> without;
   for (const TopicPartition& partition : partitions) {
     const auto known = committed->find(partition);
-    if (known == committed->end()) without.push_back(partition);
+    if (known == committed->end() || known->second.value < 0) without.push_back(partition);
     else offsets[partition] = known->second;
   }
   const auto ends = at(without, kLatestTimestamp);
@@ -136,7 +136,7 @@ Result<OffsetsByPartition> OffsetReset::current(const std::string& group, const 
 }
 
 Result<OffsetsByPartition> OffsetReset::shifted(const std::string& group, const std::vector<TopicPartition>& partitions, int64_t by) {
-  const auto committed = committed_offsets(client_, group, std::nullopt, false);
+  const auto committed = current_offsets_(group);
   if (!committed.ok()) return committed.error();
   OffsetsByPartition offsets;
   for (const TopicPartition& partition : partitions) {

@@ -1,6 +1,7 @@
-// Which offsets kafka-consumer-groups --reset-offsets gives a group: what the options say, and what is in the logs.
+// Which offsets --reset-offsets of kafka-consumer-groups and kafka-share-groups gives a group: what the options say, and what is in the logs.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,8 +21,12 @@ Result<std::vector<TopicPartition>> chosen_partitions(BlockingClient& client, co
 
 class OffsetReset {
  public:
+  // Returns a group's offsets. A negative one stands for a partition that the group knows and has not begun to read.
+  using CurrentOffsets = std::function<Result<OffsetsByPartition>(const std::string& group)>;
+
   // Options with one of the scenarios. Both outlive it.
-  OffsetReset(const Options& options, BlockingClient& client) : options_(options), client_(client) {}
+  OffsetReset(const Options& options, BlockingClient& client, CurrentOffsets current_offsets)
+      : options_(options), client_(client), current_offsets_(std::move(current_offsets)) {}
 
   // Reads what lies in files and in the words of options. INVALID_REQUEST says what is wrong there.
   Status prepare();
@@ -39,6 +44,7 @@ class OffsetReset {
 
   const Options& options_;
   BlockingClient& client_;
+  const CurrentOffsets current_offsets_;
   std::optional<int64_t> since_ms_;
   std::optional<ResetPlan> from_file_;
 };

@@ -39,6 +39,10 @@
   TOOL("kafka-storage", kafka_storage)                                       \
   TOOL("kafka-topics", kafka_topics)                                         \
   TOOL("kafka-consumer-groups", kafka_consumer_groups)                       \
+  TOOL("kafka-groups", kafka_groups)                                         \
+  TOOL("kafka-share-groups", kafka_share_groups)                             \
+  TOOL("kafka-console-share-consumer", kafka_console_share_consumer)         \
+  TOOL("kafka-share-consumer-perf-test", kafka_share_consumer_perf_test)     \
   TOOL("kafka-console-producer", kafka_console_producer)                     \
   TOOL("kafka-console-consumer", kafka_console_consumer)
 

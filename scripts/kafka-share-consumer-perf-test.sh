@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# kafka-share-consumer-perf-test, with Kafka's options: see --help.
+set -euo pipefail
+# shellcheck source=scripts/locate.sh
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"
+tools=$(program quokka-tools)
+exec "$tools" kafka-share-consumer-perf-test "$@"

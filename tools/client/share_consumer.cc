@@ -1,0 +1,275 @@
+#include "tools/client/share_consumer.h"
+
+#include <algorithm>
+
+#include "tools/cli/client_tool.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/client/consumer_properties.h"
+#include "tools/client/share_admin.h"
+
+namespace quokka::share_client {
+namespace {
+
+constexpr Duration kLeadersAgeMax = Duration::seconds(30);
+// The coordinator assigns a partition only after it has initialized its state, which is usually
+// just after the first heartbeat. A member without partitions therefore asks early.
+constexpr Duration kUnassignedHeartbeatInterval = Duration::millis(500);
+
+Status status_of(const Result<Answer<ShareFetchResponse>>& fetched) {
+  if (!fetched) return fetched.error();
+  return outcome_of(fetched->message.error_code, fetched->message.error_message, "ShareFetch");
+}
+
+Error unconfirmed(const Error& cause) {
+  return {cause.code,
+          "An acknowledgement was not confirmed, so its records may be delivered "
+          "again: " +
+              cause.message};
+}
+
+}  // namespace
+
+Result<ConsumerConfig> ConsumerConfig::of(std::string group, std::string topic,
+                                          const Properties& properties) {
+  for (const auto& [key, group_key] : {std::pair{"auto.offset.reset", "share.auto.offset.reset"},
+                                       std::pair{"isolation.level", "share.isolation.level"}})
+    if (properties.contains(key))
+      return invalid_config(std::string(key) + " cannot be set when using a share group. Set " +
+                            group_key + " with kafka-configs.sh --entity-type groups instead.");
+  if (group.empty()) return invalid_config("The share group id must not be empty.");
+  const Result<ConsumerSettings> shared = consumer_settings(properties);
+  if (!shared) return shared.error();
+  int64_t records_max = FetchLimits().records_max;
+  if (const Status set = set_number(properties, "max.poll.records", 1, records_max); !set)
+    return set.error();
+  std::string mode = "batch_optimized";
+  set_text(properties, "share.acquire.mode", mode);
+  if (mode != "batch_optimized" && mode != "record_limit")
+    return invalid_config("Invalid value " + mode +
+                          " for configuration share.acquire.mode: String must be one of: "
+                          "batch_optimized, record_limit");
+  const FetchLimits limits{shared->fetch_wait, shared->fetch_bytes_min, shared->fetch_bytes_max,
+                           static_cast<int32_t>(std::min<int64_t>(records_max, INT32_MAX)),
+                           mode == "record_limit"};
+  return ConsumerConfig{std::move(group), std::move(topic), limits, shared->check_crcs,
+                        shared->allow_auto_create_topics};
+}
+
+Consumer::Consumer(BlockingClient& client, ConsumerConfig config,
+                   std::function<void(const std::string&)> warn)
+    : client_(client),
+      config_(std::move(config)),
+      warn_(std::move(warn)),
+      member_(config_.group, random_member_id(), config_.topic) {}
+
+Status Consumer::poll(Duration wait, const OnRecord& on_record) {
+  if (Status status = unless_retriable(heartbeat()); !status) return status;
+  if (Status status = unless_retriable(find_leaders()); !status) return status;
+  for (auto& [id, leader] : leaders_) {
+    if (leader.is_fetching || client_.now() < leader.retry_at) continue;
+    if (leader.partitions.empty()) {
+      if (const Status closed = close_session(id, leader); !closed) warn_(closed.error().message);
+    } else if (const Status started = start_fetch(id, leader); !started) {
+      if (leader.session.has_acknowledgements()) warn_(unconfirmed(started.error()).message);
+      leader.session.reset();
+      leader.retry_at = metadata_due_ = client_.now() + client_.settings().retry_backoff;
+      if (Status status = unless_retriable(started); !status) return status;
+    }
+  }
+  client_.wait([this] { return !responses_->empty(); }, wait);
+  for (bool is_stopped = false; !is_stopped && !responses_->empty();) {
+    const auto [id, fetched] = std::move(responses_->front());
+    responses_->pop_front();
+    if (const Status ended = end_fetch(leaders_.at(id), fetched); !ended)
+      warn_(ended.error().message);
+    if (Status status = deliver(id, fetched, on_record, is_stopped); !status) return status;
+  }
+  return {};
+}
+
+void Consumer::acknowledge(const Delivery& delivery, Acknowledgement type) {
+  leaders_.at(delivery.leader)
+      .session.acknowledge(delivery.partition, delivery.offset, delivery.offset, type);
+}
+
+// If the heartbeat fails, poll() sends it again and reports the error.
+void Consumer::keep_alive() { static_cast<void>(heartbeat()); }
+
+Status Consumer::heartbeat() {
+  if (client_.now() < heartbeat_due_) return {};
+  const std::set<PartitionId> before = member_.assignment();
+  reached_ = [&]() -> Status {
+    const Result<BlockingConnection*> coordinator = share_coordinator(client_, config_.group);
+    if (!coordinator) return coordinator.error();
+    const auto response = (*coordinator)
+                              ->call<ShareGroupHeartbeatResponse>(
+                                  member_.heartbeat(), client_.settings().request_timeout);
+    return response ? member_.on_response(response->message) : Status(response.error());
+  }();
+  Duration interval = member_.heartbeat_interval();
+  if (member_.assignment().empty()) interval = std::min(interval, kUnassignedHeartbeatInterval);
+  if (!reached_) {
+    client_.lost_coordinator(config_.group, reached_.code());
+    interval = client_.settings().retry_backoff;
+  }
+  heartbeat_due_ = client_.now() + interval;
+  if (member_.assignment() != before) metadata_due_ = {};
+  return reached_;
+}
+
+Status Consumer::find_leaders() {
+  if (client_.now() < metadata_due_) return {};
+  metadata_due_ = client_.now() + client_.settings().retry_backoff;
+  const auto metadata =
+      client_.metadata(std::vector{config_.topic}, config_.allow_auto_create_topics);
+  if (!metadata) return metadata.error();
+  for (auto& [id, leader] : leaders_) leader.partitions.clear();
+  size_t led = 0;
+  for (const auto& topic : metadata->message.topics) {
+    if (topic.error_code != ErrorCode::NONE)
+      return outcome_of(topic.error_code, std::nullopt, "Topic '" + config_.topic + "'");
+    for (const auto& partition : topic.partitions) {
+      const PartitionId id{topic.topic_id, partition.partition_index};
+      if (partition.leader_id.value < 0 || !member_.assignment().contains(id)) continue;
+      leaders_.try_emplace(partition.leader_id, Leader{Session(config_.group, member_.id())})
+          .first->second.partitions.insert(id);
+      ++led;
+    }
+  }
+  if (led == member_.assignment().size()) metadata_due_ = client_.now() + kLeadersAgeMax;
+  return {};
+}
+
+Status Consumer::start_fetch(BrokerId id, Leader& leader) {
+  const Result<BlockingConnection*> broker = client_.broker(id);
+  if (!broker) return broker.error();
+  const Result<int16_t> version = (*broker)->version_of(
+      ApiKey::SHARE_FETCH, config_.limits.is_record_limit ? 2 : 1, ShareFetchRequest::kVersionMax);
+  if (!version) return version.error();
+  leader.is_fetching = true;
+  leader.sent_acknowledgements = leader.session.has_acknowledgements();
+  (*broker)->start<ShareFetchResponse>(leader.session.fetch(leader.partitions, config_.limits),
+                                       *version,
+                                       client_.settings().request_timeout + config_.limits.wait,
+                                       [responses = responses_, id](Fetched fetched) {
+                                         responses->emplace_back(id, std::move(fetched));
+                                       });
+  return {};
+}
+
+Status Consumer::end_fetch(Leader& leader, const Fetched& fetched) {
+  leader.is_fetching = false;
+  if (const Status status = status_of(fetched); !status) {
+    leader.session.reset();
+    return leader.sent_acknowledgements ? unconfirmed(status.error()) : Status();
+  }
+  for (const auto& topic : fetched->message.responses)
+    for (const FetchedPartition& partition : topic.partitions)
+      if (partition.acknowledge_error_code != ErrorCode::NONE)
+        return unconfirmed(outcome_of(partition.acknowledge_error_code,
+                                      partition.acknowledge_error_message,
+                                      name_of(partition.partition_index))
+                               .error());
+  return {};
+}
+
+Status Consumer::deliver(BrokerId id, const Fetched& fetched, const OnRecord& on_record,
+                         bool& is_stopped) {
+  Leader& leader = leaders_.at(id);
+  const auto back_off = [&](const Status& failure) {
+    leader.retry_at = metadata_due_ = client_.now() + client_.settings().retry_backoff;
+    return unless_retriable(failure);
+  };
+  if (const Status status = status_of(fetched); !status) return back_off(status);
+  for (const auto& topic : fetched->message.responses) {
+    for (const FetchedPartition& partition : topic.partitions) {
+      if (partition.error_code != ErrorCode::NONE) {
+        const Status failure = outcome_of(partition.error_code, partition.error_message,
+                                          name_of(partition.partition_index));
+        if (Status status = back_off(failure); !status) return status;
+        continue;
+      }
+      const PartitionId partition_id{topic.topic_id, partition.partition_index};
+      const Status visited = visit_acquired(
+          partition, config_.check_crcs, scratch_,
+          {[&](const FetchedRecord& record, int16_t count) {
+             is_stopped = !on_record({id, partition_id, record.record.offset, count}, record);
+             return !is_stopped;
+           },
+           [&](Offset first, Offset last) {
+             leader.session.acknowledge(partition_id, first, last, Acknowledgement::gap);
+           }});
+      if (!visited)
+        return Error{visited.code(),
+                     name_of(partition.partition_index) + ": " + visited.error().message};
+      if (!partition.acquired_records.empty()) last_warning_.clear();
+      if (is_stopped) return {};
+    }
+  }
+  return {};
+}
+
+Status Consumer::close_session(BrokerId id, Leader& leader) {
+  if (!leader.session.is_open()) return {};
+  const bool has_acknowledgements = leader.session.has_acknowledgements();
+  const ShareAcknowledgeRequest request = leader.session.close();
+  const Result<BlockingConnection*> broker = client_.broker(id);
+  const auto response = broker ? (*broker)->call<ShareAcknowledgeResponse>(
+                                     request, client_.settings().request_timeout)
+                               : broker.error();
+  // Without acknowledgements a failure costs nothing, because the locks expire.
+  if (!has_acknowledgements) return {};
+  if (!response) return unconfirmed(response.error());
+  const ShareAcknowledgeResponse& closed = response->message;
+  if (closed.error_code != ErrorCode::NONE)
+    return unconfirmed(
+        outcome_of(closed.error_code, closed.error_message, "ShareAcknowledge").error());
+  for (const auto& topic : closed.responses)
+    for (const auto& partition : topic.partitions)
+      if (partition.error_code != ErrorCode::NONE)
+        return unconfirmed(outcome_of(partition.error_code, partition.error_message,
+                                      name_of(partition.partition_index))
+                               .error());
+  return {};
+}
+
+Status Consumer::close() {
+  Status first_failure;
+  const auto note = [&first_failure](Status status) {
+    if (first_failure) first_failure = std::move(status);
+  };
+  const auto close_idle_sessions = [&] {
+    for (auto& [id, leader] : leaders_)
+      if (!leader.is_fetching) note(close_session(id, leader));
+  };
+  close_idle_sessions();
+  while (std::ranges::any_of(leaders_, [](const auto& each) { return each.second.is_fetching; })) {
+    client_.wait([this] { return !responses_->empty(); });
+    note(end_fetch(leaders_.at(responses_->front().first), responses_->front().second));
+    responses_->pop_front();
+    close_idle_sessions();
+  }
+  if (!member_.has_joined()) return first_failure;
+  const Result<BlockingConnection*> coordinator = client_.coordinating_broker(config_.group);
+  const auto left = coordinator ? (*coordinator)
+                                      ->call<ShareGroupHeartbeatResponse>(
+                                          member_.leave(), client_.settings().request_timeout)
+                                : coordinator.error();
+  if (!left)
+    warn_("The consumer stays in share group '" + config_.group +
+          "' until its session times out: " + left.error().message);
+  return first_failure;
+}
+
+Status Consumer::unless_retriable(const Status& status) {
+  if (status || !is_retriable(status.code())) return status;
+  if (status.error().message != last_warning_) warn_(status.error().message + "; trying again");
+  last_warning_ = status.error().message;
+  return {};
+}
+
+std::string Consumer::name_of(PartitionIndex index) const {
+  return TopicPartition{config_.topic, index}.str();
+}
+
+}  // namespace quokka::share_client
