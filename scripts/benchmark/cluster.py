@@ -129,6 +129,11 @@ class Cluster:
             f"offsets.topic.replication.factor={min(self.layout.brokers, 3)}\n"
             "group.initial.rebalance.delay.ms=0\nlog.segment.delete.delay.ms=100\n"
         )
+        if self.system.has_share_groups:
+            text += (
+                "share.coordinator.state.topic.replication.factor=1\n"
+                "share.coordinator.state.topic.min.isr=1\ngroup.share.max.size=1000\n"
+            )
         if self.layout.is_pausable:
             text += f"replica.lag.time.max.ms={PAUSE_MS_MAX}\n"
         if not self.system.is_kafka:

@@ -68,10 +68,15 @@ class Runner:
         while self._clusters:
             self._clusters.popitem()[1].close()
 
+    def _systems_of(self, row: Row) -> list[System]:
+        needs_them = row.workload.uses_share_groups
+        return [system for system in self.systems if system.has_share_groups or not needs_them]
+
     def _turns(self, row: Row, rounds: int) -> Iterator[tuple[int, System]]:
+        systems = self._systems_of(row)
         for number in range(1, rounds + 1):
             say(f"{row.workload.name}: round {number} of {rounds}")
-            for system in self.systems if number % 2 else self.systems[::-1]:
+            for system in systems if number % 2 else systems[::-1]:
                 if system.name not in row.failures:
                     yield number, system
 
@@ -116,7 +121,7 @@ class Runner:
 
     def _warm_up_all(self, row: Row) -> None:
         """Also halves the row's rate until every system sustains it."""
-        for system in self.systems:
+        for system in self._systems_of(row):
             say(f"{row.workload.name}: warming up {system.name}")
             with self._recording_failure(row, system), self._turn_of(row.workload, system) as one:
                 figures = self._warm_up(row, one)

@@ -36,6 +36,10 @@ class System:
     def uses_kraft(self) -> bool:
         return self.is_kafka and int(self.kafka_release.split(".")[0]) >= 4
 
+    @property
+    def has_share_groups(self) -> bool:
+        return self.uses_kraft or not self.is_kafka
+
     def java(self, *words: str) -> list[str]:
         logging = f"-Dlog4j.configuration=file:{self.directory}/config/log4j.properties"
         return ["java", logging, "-cp", f"{self.directory}/libs/*", *words]

@@ -10,11 +10,12 @@ FILL_MEGABYTES = 537  # 512 MiB, which exceeds the CPU caches
 DISK_READER_MEGABYTES = 2000
 
 # The sections of the report, in its order.
-SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, SCALING, RESTARTS = (
+SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS = (
     "librdkafka applications",
     "Throughput",
     "Replication and latency",
     "TLS",
+    "Queues",
     "Scaling",
     "Startup, many partitions, recovery and failover",
 )
@@ -43,6 +44,7 @@ class Workload:
     topic: Topic | None = None  # without it, `quokka bench` creates one for each measurement
     rate: int = 0  # records per second
     quokka_configs: str = ""  # lines of server.properties, for the measured build only
+    uses_share_groups: bool = False  # Kafka has them since release 4
     single_round_seconds: int = 0  # if set, there is only one round, of at least this length
 
 
@@ -82,6 +84,14 @@ def _keyed_events(name: str, title: str, partitions: int) -> Workload:
     figures = (CPU, Figure("polls_per_second", "polls/s", 0, True), P50, P99)
     load = generated("keyed-events")
     return Workload(name, title, SCALING, figures, load, topic=Topic(partitions), rate=3000)
+
+
+def _queue(consumers: int) -> Workload:
+    figures = (RECORDS, Figure("processor_microseconds_per_record", "CPU µs/record", 3))
+    name, title = f"queue-{consumers}", f"{consumers:,} share consumers on one partition"
+    topic = Topic(1, megabytes=FILL_MEGABYTES)
+    workload = Workload(name, title, QUEUES, figures, generated(name), topic=topic)
+    return replace(workload, uses_share_groups=True)
 
 
 def all_workloads(partitions: int) -> list[Workload]:
@@ -178,6 +188,8 @@ def all_workloads(partitions: int) -> list[Workload]:
         ),
         _generated("group", "a group of 100 members with as many partitions", SCALING, SETTLED),
         _generated("groups", "100 groups of 10 members", SCALING, SETTLED),
+        _queue(16),
+        _queue(1000),
         # This is the last load, because its partitions would burden the cluster for later ones.
         _keyed_events("keyed-events-10000", events + ", {partitions:,} partitions", partitions),
         Workload(

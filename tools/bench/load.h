@@ -72,5 +72,9 @@ Result<LoadResult> connection_load(const LoadSettings& settings);
 // Makes all members of all groups join at once, and ends when each has partitions. The result has
 // one latency for each group, and one request for each member.
 Result<LoadResult> group_load(const LoadSettings& settings);
+// Lets `connections` share consumers accept the records that the topic's only partition has. Each
+// record must be delivered and accepted exactly once. The result has one request and one latency
+// for each fetch that returned records.
+Result<LoadResult> queue_load(const LoadSettings& settings);
 
 }  // namespace quokka

@@ -49,6 +49,27 @@ Status LoadRun::begin() {
   return {};
 }
 
+Status LoadRun::pause() {
+  is_paused_ = true;
+  return shift_start(-1);
+}
+
+Status LoadRun::resume() {
+  is_paused_ = false;
+  return shift_start(1);
+}
+
+Status LoadRun::shift_start(int64_t sign) {
+  const Result<Duration> brokers = processor_time(settings_.broker_pids),
+                         own = own_processor_time();
+  if (!brokers) return brokers.error();
+  if (!own) return own.error();
+  broker_processor_.us += sign * brokers->us;
+  own_processor_.us += sign * own->us;
+  began_.us += sign * loop_.now().us;
+  return {};
+}
+
 Status LoadRun::wait(MonoTime end) {
   loop_.wait(std::min(end, loop_.now() + kInterruptDelay));
   const MonoTime now = loop_.now();
@@ -56,7 +77,7 @@ Status LoadRun::wait(MonoTime end) {
   if (std::exchange(requests_seen_, result_.requests) != result_.requests) answered_ = now;
   if (now > answered_ + settings_.client.request_timeout)
     fail({ErrorCode::REQUEST_TIMED_OUT, "no broker has responded within the request timeout"});
-  if (settings_.on_progress && now >= progress_due_) {
+  if (settings_.on_progress && !is_paused_ && now >= progress_due_) {
     settings_.on_progress(result_, now - began_);
     progress_due_ = now + kProgressInterval;
   }

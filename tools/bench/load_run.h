@@ -28,6 +28,9 @@ class LoadRun {
 
   // Starts the measurement.
   Status begin();
+  // The time and the CPU time between these two calls are not measured.
+  Status pause();
+  Status resume();
   MonoTime began() const { return began_; }
   // True when no more requests are to be sent.
   bool is_over(MonoTime now) const {
@@ -35,6 +38,8 @@ class LoadRun {
            result_.bytes >= settings_.bytes_max;
   }
   void count_request() { ++result_.requests; }
+  // For a response that is not counted, so that wait() does not time out.
+  void note_response() { answered_ = loop_.now(); }
   void count_poll() {
     ++result_.requests;
     ++result_.polls;
@@ -58,6 +63,9 @@ class LoadRun {
   Result<LoadResult> finish();
 
  private:
+  // Adds the current readings of the clocks to the starting points, or subtracts them.
+  Status shift_start(int64_t sign);
+
   const LoadSettings& settings_;
   LoadLoop loop_;
   MonoTime began_{};
@@ -65,6 +73,7 @@ class LoadRun {
   std::optional<Error> problem_;
   Duration broker_processor_{}, own_processor_{};  // CPU time used before the measurement
   int64_t requests_seen_ = 0;                      // the request count at the last wait()
+  bool is_paused_ = false;
   MonoTime answered_{}, progress_due_{};
 };
 

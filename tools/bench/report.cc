@@ -94,6 +94,9 @@ std::string BenchReport::json_of(const BenchWorkload& workload, const LoadResult
     line["processor_percent"] = percent_of_a_cpu(result.broker_processor, result);
     line["processor_seconds_per_gigabyte"] = seconds_per_gigabyte(result.broker_processor, result);
     line["processor_microseconds_per_request"] = broker_micros_per_request(result);
+    if (result.records > 0)
+      line["processor_microseconds_per_record"] =
+          static_cast<double>(result.broker_processor.us) / static_cast<double>(result.records);
   }
   return boost::json::serialize(line);
 }

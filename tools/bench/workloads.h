@@ -17,6 +17,7 @@ struct BenchWorkload {
     KEYED_EVENTS,
     CONNECTIONS,
     GROUPS,
+    QUEUE,
     LEADERS
   };
 
@@ -25,7 +26,7 @@ struct BenchWorkload {
   Kind kind;
   std::string_view counted = {};  // the unit that is counted and timed, if it is not records
   // Defaults, which the command line can override.
-  int32_t connections = 6;  // also the number of partitions
+  int32_t connections = 6;  // also the number of partitions, except that a queue has one
   int32_t in_flight = 5;
   int32_t record_bytes = 100;
   int32_t batch_bytes = 16384;

@@ -36,7 +36,7 @@ ToolUsage usage() {
        {"seconds", Argument::INTEGER, "The duration of each workload. Default: 5."},
        {"connections", Argument::INTEGER,
         "The number of connections, each with its own partition. Default: 4 for produce and "
-        "fetch."},
+        "fetch. In the queue workloads: the number of consumers."},
        {"in-flight", Argument::INTEGER,
         "The number of produce requests in flight on each connection. Default: 5."},
        {"record-size", Argument::INTEGER,
@@ -189,14 +189,17 @@ class Bench {
     }
     BlockingClient admin(client_, warn);
     const auto replicas = static_cast<int16_t>(number("replication-factor", workload.replicas));
+    const bool is_queue = workload.kind == BenchWorkload::Kind::QUEUE;
+    const int32_t partitions = is_queue ? 1 : load.connections;
     const Result<std::unique_ptr<BenchTopic>> topic =
-        BenchTopic::create(admin, load.connections, replicas);
+        BenchTopic::create(admin, partitions, replicas);
     if (!topic) return topic.error();
     load.topic = (*topic)->name();
-    if (workload.kind == BenchWorkload::Kind::READ ||
+    if (is_queue || workload.kind == BenchWorkload::Kind::READ ||
         workload.kind == BenchWorkload::Kind::COLD_READ) {
       LoadSettings filling = load;
-      filling.bytes_max = kFillBytes;
+      filling.connections = partitions;
+      filling.bytes_max = is_queue ? std::min(kFillBytes, load.bytes_max) : kFillBytes;
       filling.on_progress = line.of("filling the topic");
       if (const Result<LoadResult> filled = write_load(filling); !filled) return filled;
     } else if (replicas > 1 && (workload.kind == BenchWorkload::Kind::WRITE ||
@@ -211,6 +214,7 @@ class Bench {
     if (workload.kind == BenchWorkload::Kind::END_TO_END) return end_to_end_load(load);
     if (workload.kind == BenchWorkload::Kind::KEYED_EVENTS) return keyed_events_load(load);
     if (workload.kind == BenchWorkload::Kind::GROUPS) return group_load(load);
+    if (workload.kind == BenchWorkload::Kind::QUEUE) return queue_load(load);
     if (workload.kind == BenchWorkload::Kind::COLD_READ) {
       const std::string directories = options_.text_or("log-dirs", "");
       const auto names = between_commas(directories);
