@@ -51,9 +51,11 @@ else ifeq ($(VARIANT),asan)
   # locks.
   CXX := $(CLANGXX)
   CPPFLAGS += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
-  CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined \
+  CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=undefined \
     -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
-  TEST_CXXFLAGS := -Wno-thread-safety
+  # The code of the tests omits UBSan's checks of pointers, which take a fifth of its build time.
+  TEST_CXXFLAGS := -Wno-thread-safety \
+    -fno-sanitize=null,alignment,vptr,function,pointer-overflow,object-size,nonnull-attribute,returns-nonnull-attribute
 else ifeq ($(VARIANT),debug)
   # The quickest build: clang, no optimization and no sanitizers.
   CXX := $(CLANGXX)
@@ -169,6 +171,13 @@ $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rul
 
 ifeq ($(VARIANT),release)
 $(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := $(COLD_OPTIMIZATION)
+endif
+
+# libFuzzer's coverage slows the build and the tests, so only the code that is fuzzed has it.
+FUZZED := protocol/% coord/znodes/% $(addsuffix %,$(dir $(FUZZERS)))
+ifeq ($(VARIANT),asan)
+$(call objects,$(filter $(FUZZED),$(LIBRARY_SOURCES))) $(FUZZERS:%.cc=$(OUT)/%.o): \
+  OPTIMIZATION := -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table
 endif
 
 # In a batch, the constants of one source here shadow the parameters of the next.

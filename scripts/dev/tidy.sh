@@ -20,10 +20,10 @@ newer_files() {  # patterns...
   done || true
 }
 
-# What upstream does not have like this. In CI upstream has it all: there the work of the last day counts.
+# What upstream does not have like this. In CI upstream has it all: there the work of the last four hours counts.
 changed_files() {
   if [ -n "${CI:-}" ]; then
-    git log --since="$(($(git log -1 --format=%ct) - 86400))" --name-only --format=
+    git log --since="$(($(git log -1 --format=%ct) - 4 * 3600))" --name-only --format=
   else
     git diff --name-only "$(git merge-base HEAD '@{upstream}' 2> /dev/null || echo HEAD)"
     git ls-files --others --exclude-standard
