@@ -69,7 +69,7 @@ inline bool is_led_elsewhere(const ShareResponse::Part& part) {
 // Groups the partitions of a response, which have the order of `result.partitions`, by topic.
 template <class Topic>
 std::vector<Topic> by_topic(const ShareResponse& result,
-                            const std::vector<typename Topic::PartitionData>& partitions) {
+                            std::vector<typename Topic::PartitionData>& partitions) {
   std::vector<Topic> topics;
   for (size_t first = 0, end = 0; first < partitions.size(); first = end) {
     const TopicId& id = result.partitions[first].id.topic_id;
