@@ -199,7 +199,7 @@ TEST_F(ConfigHandlersTest, RequestsThatAreWrongInThemselves) {
   EXPECT_EQ(change({{kTopic, "", {}}}), invalid);
   EXPECT_EQ(change({{kBroker, "9", {}}}), invalid);
   EXPECT_EQ(change({{kBroker, "abc", {}}}), invalid);
-  EXPECT_EQ(change({{32, "x", {}}}), invalid);
+  EXPECT_EQ(change({{64, "x", {}}}), invalid);
   EXPECT_EQ(replace(kLogger, "1", "root", "INFO"), ErrorCode::INVALID_REQUEST);
 }
 
