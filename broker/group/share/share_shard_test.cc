@@ -35,6 +35,7 @@ struct Log final : JournalLog {
   Result<Chunk> read(LeaderEpoch, std::optional<Offset>, size_t) override {
     return Chunk{bytes, Offset(0), end, end};
   }
+  Status delete_before(Offset) override { return {}; }
   bool is_under_min_isr() override { return false; }
   void commit() {
     for (Reached& each : std::exchange(waiting, {})) each(ErrorCode::NONE);
