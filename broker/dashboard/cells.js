@@ -45,7 +45,8 @@ export const addressesOf = (broker) => broker?.addresses ?? broker?.last_address
 export function groupCell(group) {
   const state = groupState(group);
   const text = state.text + (group.members === null ? '' : `, ${counted(group.members, 'member')}`);
-  return [groupLink(group.group), {text, kind: `narrow ${state.kind || 'quiet'}`}];
+  const type = group.is_share ? [' ', {text: 'share group', kind: 'quiet nowrap'}] : '';
+  return [groupLink(group.group), type, {text, kind: `narrow ${state.kind || 'quiet'}`}];
 }
 
 // The words and the CSS class for the state of a partition, the worst state first.

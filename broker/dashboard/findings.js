@@ -16,14 +16,21 @@ const TITLES = {
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',
   'log-not-cleaned': 'Compaction has stopped',
+  'queue-dead-letters-fail': 'Dead letters cannot be written',
+  'queue-lock-limit': 'A queue is at its lock limit',
+  'queue-not-offered': 'Not offered',
+  'queue-redelivers': 'A queue keeps redelivering',
+  'queue-state-unavailable': 'The state of a queue is unavailable',
   'retention-held-by-timestamp': 'Retention is blocked',
+  'share-session-limit': 'Too many share sessions',
   'topic-not-deleted': 'Topic deletion is pending',
   'transaction-hanging': 'Hanging transaction',
   'transaction-open': 'Long transaction',
 };
 
 function subjectLink({kind, subject}) {
-  if (kind.startsWith('group-')) return groupLink(subject.replace(/^group /, ''));
+  if (/^(group|queue)-/.test(kind) && subject.startsWith('group '))
+    return groupLink(subject.replace(/^group /, ''));
   const broker = /^broker (\d+)$/.exec(subject);
   if (broker) return brokerLink(broker[1], subject);
   const partition = kind !== 'topic-not-deleted' && /^([\w.-]+)-\d+$/.exec(subject);

@@ -1,4 +1,5 @@
-// The page of one consumer group: its lag by partition, its members and its recent rebalances.
+// The page of one group: its lag by partition, its members and its recent rebalances. A share group
+// has the state of its deliveries instead of the lag and the rebalances.
 import {
   behindOf,
   brokerLink,
@@ -12,7 +13,11 @@ import {
 } from './cells.js';
 import {Loader, ask, withQuery} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
-import {count, dateAndTime, ranges} from './words.js';
+import {count, counted, dateAndTime, ranges} from './words.js';
+
+const COUNTS_NOTE =
+  'Given up means rejected or at the delivery limit. The last four columns start at 0 after a ' +
+  'leader change, and after some minutes without consumers.';
 
 let group = null;
 
@@ -26,6 +31,22 @@ const partitionTable = new Table(
     ['End offset', 'number wide'],
     ['Lag', 'number'],
     ['Behind', 'number'],
+  ],
+  load,
+);
+const queueTable = new Table(
+  at('group-queue'),
+  'Backlog by partition',
+  [
+    ['Partition'],
+    ['Members', 'number wide'],
+    ['Backlog', 'number'],
+    ['Behind', 'number wide'],
+    ['In flight', 'number'],
+    ['Accepted', 'number wide'],
+    ['Redelivered', 'number wide'],
+    ['Given up', 'number wide'],
+    ['Dead letters', 'number wide'],
   ],
   load,
 );
@@ -63,6 +84,30 @@ function partitionRow(each, members) {
   };
 }
 
+function queueRow(each) {
+  const {topic, partition, redelivered, dead_letters: deadLetters} = each;
+  const isReported = redelivered !== null;
+  const failures = isReported
+    ? `${count(redelivered)} redelivered, ${counted(deadLetters, 'dead letter')}`
+    : '';
+  return {
+    key: `${topic}-${partition}`,
+    cells: [
+      [{...topicLink(topic), text: `${topic}-${partition}`}, onPhone(failures)],
+      count(each.members),
+      lagOf(each),
+      behindOf(each),
+      ...[
+        each.in_flight,
+        each.accepted,
+        redelivered,
+        isReported ? each.rejected + each.given_up : null,
+        deadLetters,
+      ].map((value) => orUnknown(value, count)),
+    ],
+  };
+}
+
 function memberRow(member) {
   const {member_id: id, host, assignment} = member;
   const assigned = assignment.map(({topic, partitions}) => [
@@ -80,12 +125,12 @@ function memberRow(member) {
 }
 
 function showGroup(described) {
-  const {coordinator, protocol, members, partitions, rebalances} = described;
+  const {coordinator, protocol, members, partitions, rebalances, is_share: isShare} = described;
   const facts = [
     groupState(described),
-    ['lag: ', lagOf(described)],
+    [isShare ? 'backlog: ' : 'lag: ', lagOf(described)],
     coordinator !== null && ['coordinator: ', brokerLink(coordinator, `broker ${coordinator}`)],
-    `${described.type} protocol`,
+    isShare ? 'share group' : `${described.type} protocol`,
     protocol && ['assignor: ', name(protocol)],
     {text: 'Explain', link: withQuery('explain', {group})},
   ];
@@ -95,10 +140,21 @@ function showGroup(described) {
 
   const byId = new Map(members.map((each) => [each.member_id, each]));
   const notKnown = described.is_stale && 'This is unknown while the coordinator is unavailable.';
-  partitionTable.show(
-    partitions.map((each) => partitionRow(each, byId)),
-    {total: described.partitions_total, empty: notKnown || 'The group has committed no offsets.'},
-  );
+  at('group-queue').hidden = !isShare;
+  at('group-partitions').hidden = at('group-rebalances').hidden = isShare;
+  const total = described.partitions_total;
+  if (isShare) {
+    queueTable.show(partitions.map(queueRow), {
+      total,
+      empty: notKnown || 'The group has not read any partition.',
+      note: total > 0 && COUNTS_NOTE,
+    });
+  } else {
+    partitionTable.show(
+      partitions.map((each) => partitionRow(each, byId)),
+      {total, empty: notKnown || 'The group has committed no offsets.'},
+    );
+  }
   memberTable.show(members.map(memberRow), {
     total: described.members_total,
     empty: notKnown || 'The group has no members.',
@@ -114,7 +170,7 @@ function showGroup(described) {
 }
 
 function load() {
-  const limit = Math.max(partitionTable.limit, memberTable.limit);
+  const limit = Math.max(partitionTable.limit, queueTable.limit, memberTable.limit);
   return loader.load(ask('api/group', {group, limit}), showGroup);
 }
 

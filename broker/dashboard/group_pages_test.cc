@@ -33,5 +33,19 @@ TEST(GroupPage, ListsIncompletePartitionsFirstAndThenThoseFurthestBehind) {
             R"([{"at_ms":2,"cause":"new"},{"at_ms":1,"cause":"old"}])");
 }
 
+TEST(GroupPage, AShareGroupHasNullWhereNoLeaderReported) {
+  MeasuredGroup group;
+  group.snapshot.share.emplace();
+  const TopicPartition first{"t", PartitionIndex(0)}, second{"t", PartitionIndex(1)};
+  for (const char* id : {"a", "b"})
+    group.snapshot.members.push_back({id, {}, "c", "/h", {{"t", {first.partition}}}});
+  group.positions = {{"g", first}, {"g", second}};
+  const boost::json::value page = boost::json::parse(group_page_json(group, 2, {{first, {2, 7}}}));
+  EXPECT_EQ(page.at("type"), "share");
+  EXPECT_EQ(page.at_pointer("/partitions/0/members"), 2);
+  EXPECT_EQ(page.at_pointer("/partitions/0/in_flight"), 7);
+  EXPECT_TRUE(page.at_pointer("/partitions/1/in_flight").is_null());
+}
+
 }  // namespace
 }  // namespace quokka::group_pages_test

@@ -12,6 +12,7 @@ OwnCauses::Ports local_fact_sources(NodeContext& context, const LogCleaner* clea
           services.get<ReplicaTable>(),
           services.get<LogDirectories>(),
           services.get<GroupCoordinator>(),
+          services.get<ShareStatusSource>(),
           services.get<ControllerRunner>(),
           cleaner,
           services.get<ClientQuotas>(),
@@ -26,9 +27,12 @@ DiagnosisSubsystem::DiagnosisSubsystem(NodeContext& context, const LogCleaner* c
                {context.loop(), context.streams(), context.view(),
                 context.services().get<ZookeeperSession>(), context.topic_configs(),
                 context.services().get<Traffic>()},
-               local_fact_sources(context, cleaner)) {
+               local_fact_sources(context, cleaner),
+               {context.configuration(), context.services().get<const GroupConfigs>(),
+                *context.services().get<const Kafka4Features>().gate}) {
   context.services().provide(insight_);
   context.metrics().collect([this](MetricSink& sink) { insight_.lags().collect(sink); });
+  context.metrics().collect([this](MetricSink& sink) { insight_.shares().collect(sink); });
 }
 
 }  // namespace quokka

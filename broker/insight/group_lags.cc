@@ -18,6 +18,7 @@ TopicLag lag_of_topic(const std::vector<const ReadPosition*>& positions) {
   bool has_unknown_age = false;
   for (const ReadPosition* position : positions) {
     if (!has_commit(*position)) continue;
+    topic.committed_sum += position->committed.value;
     topic.is_incomplete = topic.is_incomplete || is_incomplete(*position);
     if (!position->is_end_current) ++topic.unknown_partitions;
     const std::optional<int64_t> unread = unread_count(*position);
@@ -61,6 +62,13 @@ std::vector<ReadPosition> positions_of(const GroupSnapshot& snapshot,
   for (const auto& [partition, offset] : snapshot.commits)
     positions.push_back({snapshot.group, partition, offset, age_wanted});
   std::set<TopicPartition> assigned;
+  if (snapshot.share) {
+    const auto& backlogs = snapshot.share->backlogs;
+    for (ReadPosition& each : positions)
+      if (const auto found = backlogs.find(each.partition); found != backlogs.end())
+        each.backlog = found->second;
+    for (const auto& each : backlogs) assigned.insert(each.first);
+  }
   for (const GroupSnapshot::Member& member : snapshot.members)
     for (const auto& [topic, indexes] : member.assignment)
       for (const PartitionIndex index : indexes) assigned.insert({topic, index});
@@ -72,6 +80,11 @@ std::vector<ReadPosition> positions_of(const GroupSnapshot& snapshot,
 
 std::optional<int64_t> unread_count(const ReadPosition& position) {
   if (!has_commit(position) || !position.end) return std::nullopt;
+  if (position.backlog && position.is_end_current) {
+    // A share partition that nobody fetches does not notice that retention has deleted records.
+    const int64_t retained = std::max<int64_t>(*position.end - position.first_unread(), 0);
+    return std::min(*position.backlog, retained);
+  }
   return std::max<int64_t>(*position.end - position.committed, 0);
 }
 
@@ -85,6 +98,7 @@ GroupLag sum_up_lag(const MeasuredGroup& group) {
                snapshot.members.size(), snapshot.coordinator, {}};
   lag.incomplete_reason = incomplete_reason_of(group);
   lag.is_stale = snapshot.is_stale;
+  lag.is_share = snapshot.share.has_value();
   std::map<std::string_view, std::vector<const ReadPosition*>> by_topic;
   for (const ReadPosition& each : group.positions) by_topic[each.partition.topic].push_back(&each);
   for (const auto& [name, positions] : by_topic) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,11 +32,19 @@ struct GroupSnapshot {
     std::string cause;
   };
 
+  // What only a share group has. Its start offsets are in `commits`.
+  struct Share {
+    std::set<std::string> subscribed_topics;
+    // The partitions that have state. The backlog is nullopt if it is unknown.
+    std::map<TopicPartition, std::optional<int64_t>> backlogs;
+  };
+
   std::string group;
   BrokerId coordinator;                    // -1 if there is none
   std::string state = kUnknownGroupState;  // Kafka's name: "Stable"
   std::string protocol;                    // the assignor that the members agreed on
   bool is_consumer_protocol = false;
+  std::optional<Share> share;
   std::vector<Member> members;
   std::map<TopicPartition, Offset> commits;
   // Oldest first. nullopt if they were not requested, or if the coordinator reports none.
@@ -54,6 +63,8 @@ struct ReadPosition {
   // The offset of the first unread record. -1 if none is committed, so that all records are unread.
   Offset committed{-1};
   AgeWanted age_wanted = AgeWanted::first;
+  // For a share group, the number of unfinished records. Some after `committed` may be finished.
+  std::optional<int64_t> backlog{};
 
   // The lookup fills in the following fields.
   std::optional<Offset> start{}, end{};  // the log's offsets; nullopt if unknown

@@ -9,8 +9,10 @@
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/describe_groups.h"
+#include "protocol/messages/describe_share_group_offsets.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_fetch.h"
+#include "protocol/messages/share_group_describe.h"
 #include "protocol/records/stored/consumer_protocol.h"
 #include "protocol/records/stored/versioned.h"
 
@@ -20,6 +22,8 @@ namespace {
 // Apache Kafka supports these versions since 3.0, except for ConsumerGroupDescribe (KIP-848).
 constexpr int16_t kListGroups = 4, kDescribeGroups = 5, kConsumerGroupDescribe = 0,
                   kOffsetFetch = 8, kOffsetFetchOfOneGroup = 7;
+// These go only to a coordinator that lists a share group.
+constexpr int16_t kShareGroupDescribe = 1, kDescribeShareGroupOffsets = 1;
 
 std::string coordinator_text(BrokerId broker, const std::string& predicate) {
   return "Broker " + std::to_string(broker.value) + ", a group coordinator, " + predicate + ".";
@@ -34,6 +38,12 @@ std::string late_offsets_text(BrokerId broker) {
       broker, "does not report committed offsets in time. Commits may be waiting for a replica");
 }
 
+std::string late_share_offsets_text(BrokerId broker) {
+  return coordinator_text(broker,
+                          "does not report the backlog in time. It may be waiting for a partition "
+                          "leader or for __share_group_state");
+}
+
 std::string coordinator_error_text(BrokerId broker, ErrorCode error) {
   switch (error) {
     case ErrorCode::COORDINATOR_LOAD_IN_PROGRESS:
@@ -42,6 +52,8 @@ std::string coordinator_error_text(BrokerId broker, ErrorCode error) {
       return "The group is moving to another coordinator.";
     case ErrorCode::GROUP_AUTHORIZATION_FAILED:
       return "The brokers' principal lacks the permission Describe on the group.";
+    case ErrorCode::UNSUPPORTED_VERSION:
+      return coordinator_text(broker, "does not offer this type of group now");
     default:
       return coordinator_text(broker, "responds with " + std::string(name(error)));
   }
@@ -87,6 +99,39 @@ void take_consumer_group(const ConsumerGroupDescribeResponse::DescribedGroup& de
   }
 }
 
+void take_share_group(const ShareGroupDescribeResponse::DescribedGroup& described,
+                      GroupSnapshot& group) {
+  group.state = described.group_state;
+  group.protocol = described.assignor_name;
+  for (const auto& each : described.members) {
+    auto& member = group.members.emplace_back(surveyed_member(each, std::nullopt));
+    for (const std::string_view topic : each.subscribed_topic_names)
+      group.share->subscribed_topics.emplace(topic);
+    for (const auto& topic : each.assignment.topic_partitions)
+      member.assignment[std::string(topic.topic_name)].assign(topic.partitions.begin(),
+                                                              topic.partitions.end());
+  }
+}
+
+void take_share_offsets(
+    const DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponseGroup& described,
+    GroupSnapshot& group) {
+  for (const auto& topic : described.topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) continue;
+      const TopicPartition partition{std::string(topic.topic_name), each.partition_index};
+      std::optional<int64_t>& backlog = group.share->backlogs[partition];
+      if (each.error_code != ErrorCode::NONE) {
+        group.failure = "The backlog of " + partition.str() + " cannot be read (" +
+                        std::string(name(each.error_code)) + ").";
+      } else if (each.start_offset.value >= 0) {
+        group.commits[partition] = each.start_offset;
+        if (each.lag >= 0) backlog = each.lag;
+      }
+    }
+  }
+}
+
 }  // namespace
 
 GroupSurvey::GroupSurvey(Ports ports, Scope scope, Duration patience, Done done)
@@ -106,15 +151,20 @@ template <class Response, class Request>
 void GroupSurvey::ask(BrokerId broker, const Request& request, int16_t version, const Names& names,
                       Gathering& gathering, Function<void(const Response&)> take) {
   constexpr bool kIsOffsetFetch = std::is_same_v<Request, OffsetFetchRequest>;
+  constexpr bool kIsShareOffsets = std::is_same_v<Request, DescribeShareGroupOffsetsRequest>;
   auto on_response = [self = shared_from_this(), broker, names,
                       take = std::move(take)](const Result<Answer<Response>>& answer) mutable {
     if (answer) return take(answer->message);
-    const std::string failure =
-        kIsOffsetFetch ? late_offsets_text(broker) : silent_coordinator_text(broker);
+    const std::string failure = kIsShareOffsets  ? late_share_offsets_text(broker)
+                                : kIsOffsetFetch ? late_offsets_text(broker)
+                                                 : silent_coordinator_text(broker);
     for (const std::string& each : names) self->groups_.at(each).snapshot.failure = failure;
   };
-  ask_broker<Response>(kIsOffsetFetch ? ports_.offset_fetch_links : ports_.links, broker, request,
-                       version, patience_, gathering, std::move(on_response));
+  BrokerLinks& links = kIsShareOffsets  ? ports_.share_offset_links
+                       : kIsOffsetFetch ? ports_.offset_fetch_links
+                                        : ports_.links;
+  ask_broker<Response>(links, broker, request, version, patience_, gathering,
+                       std::move(on_response));
 }
 
 GroupSnapshot* GroupSurvey::accept(std::string_view group, ErrorCode error) {
@@ -169,15 +219,19 @@ void GroupSurvey::list_groups(BrokerId broker, Gathering& gathering) {
     if (answer->message.error_code != ErrorCode::NONE)
       findings_.incomplete_reason = coordinator_error_text(broker, answer->message.error_code);
     Names names;
-    for (const auto& each : answer->message.groups)
+    std::set<std::string_view> share_groups;
+    for (const auto& each : answer->message.groups) {
       if (is_in_scope(each.group_id)) names.emplace_back(each.group_id);
-    take_listing(broker, std::move(names));
+      if (each.protocol_type == "share") share_groups.insert(each.group_id);
+    }
+    take_listing(broker, std::move(names), share_groups);
   };
   ask_broker<ListGroupsResponse>(ports_.links, broker, ListGroupsRequest(), kListGroups, patience_,
                                  gathering, take);
 }
 
-void GroupSurvey::take_listing(BrokerId broker, Names names) {
+void GroupSurvey::take_listing(BrokerId broker, Names names,
+                               const std::set<std::string_view>& share_groups) {
   std::ranges::sort(names);
   if (names.size() > kGroupsMax) {
     findings_.incomplete_reason =
@@ -192,6 +246,7 @@ void GroupSurvey::take_listing(BrokerId broker, Names names) {
     const bool is_leader = offsets_partition_of(*view_, name)->leader == broker;
     if (group.is_listed && is_leader == scope_.doubts_leaders) continue;
     group.is_listed = true;
+    group.is_listed_as_share = share_groups.contains(name);
     group.snapshot.group = name;
     group.snapshot.coordinator = broker;
   }
@@ -229,7 +284,11 @@ void GroupSurvey::describe_all() {
   for (const auto& [coordinator, own] : batches) {
     for (const Names& names : own) {
       describe(coordinator, names, gathering);
-      fetch_offsets(coordinator, names, *gathering);
+      Names committing = names;
+      std::erase_if(committing, [this](const std::string& each) {
+        return groups_.at(each).is_listed_as_share;
+      });
+      if (!committing.empty()) fetch_offsets(coordinator, committing, *gathering);
     }
   }
   gathering->all_are_asked();
@@ -242,7 +301,7 @@ void GroupSurvey::describe(BrokerId coordinator, const Names& names,
   request.groups = ids;
   request.include_rebalances = scope_.group.has_value();
   const auto take = [this, coordinator, gathering](const DescribeGroupsResponse& response) {
-    Names dead;
+    Names dead, shares;
     for (const auto& each : response.groups) {
       GroupSnapshot* group = accept(each.group_id, each.error_code);
       if (group == nullptr) continue;
@@ -250,11 +309,14 @@ void GroupSurvey::describe(BrokerId coordinator, const Names& names,
       if (response.reports_rebalances || !each.rebalances.empty()) group->rebalances.emplace();
       for (const auto& rebalance : each.rebalances)
         group->rebalances->push_back({WallTime{rebalance.began_ms}, std::string(rebalance.reason)});
-      // DescribeGroups reports a group of the consumer protocol as Dead. Only listed groups are
-      // asked for again, because older Kafka brokers close the connection at that request.
-      if (each.group_state == "Dead" && groups_.at(group->group).is_listed)
-        dead.push_back(group->group);
+      // DescribeGroups reports a share group or a group of the consumer protocol as Dead. Only
+      // listed groups are asked for again, because Kafka brokers may close the connection at that
+      // request.
+      const Surveyed& surveyed = groups_.at(group->group);
+      if (each.group_state == "Dead" && surveyed.is_listed)
+        (surveyed.is_listed_as_share ? shares : dead).push_back(group->group);
     }
+    if (!shares.empty()) describe_share_groups(coordinator, shares, *gathering);
     if (!dead.empty()) describe_consumer_groups(coordinator, dead, *gathering);
   };
   ask<DescribeGroupsResponse>(coordinator, request, kDescribeGroups, names, *gathering, take);
@@ -274,6 +336,41 @@ void GroupSurvey::describe_consumer_groups(BrokerId coordinator, const Names& na
             take_consumer_group(each, *group);
         }
       });
+}
+
+void GroupSurvey::describe_share_groups(BrokerId coordinator, const Names& names,
+                                        Gathering& gathering) {
+  for (const std::string& name : names) groups_.at(name).snapshot.share.emplace();
+  const std::vector<std::string_view> ids(names.begin(), names.end());
+  ShareGroupDescribeRequest request;
+  request.group_ids = ids;
+  const auto take = [this](const ShareGroupDescribeResponse& response) {
+    for (const auto& each : response.groups) {
+      if (each.error_code == ErrorCode::GROUP_ID_NOT_FOUND) continue;
+      GroupSnapshot* group = accept(each.group_id, each.error_code);
+      if (group != nullptr && group->share) take_share_group(each, *group);
+    }
+  };
+  ask<ShareGroupDescribeResponse>(coordinator, request, kShareGroupDescribe, names, gathering,
+                                  take);
+  fetch_share_offsets(coordinator, names, gathering);
+}
+
+void GroupSurvey::fetch_share_offsets(BrokerId coordinator, const Names& names,
+                                      Gathering& gathering) {
+  std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup> groups;
+  for (const std::string& name : names) groups.push_back({name, std::nullopt});  // all topics
+  DescribeShareGroupOffsetsRequest request;
+  request.groups = groups;
+  const auto take = [this](const DescribeShareGroupOffsetsResponse& response) {
+    for (const auto& each : response.groups) {
+      if (each.error_code == ErrorCode::GROUP_ID_NOT_FOUND) continue;
+      GroupSnapshot* group = accept(each.group_id, each.error_code);
+      if (group != nullptr && group->share) take_share_offsets(each, *group);
+    }
+  };
+  ask<DescribeShareGroupOffsetsResponse>(coordinator, request, kDescribeShareGroupOffsets, names,
+                                         gathering, take);
 }
 
 template <class Answered>

@@ -1,5 +1,6 @@
-// Requests the members and committed offsets of groups from their coordinators. It uses only the
-// Kafka protocol, so it also works with Apache Kafka brokers.
+// Requests the members and committed offsets of groups from their coordinators. For a share group,
+// the start offsets take the place of committed offsets. It uses only the Kafka protocol, so it
+// also works with Apache Kafka brokers.
 #pragma once
 
 #include <cstdint>
@@ -48,6 +49,7 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
     GroupSnapshot snapshot;
     bool is_listed = false;
     bool is_denied = false;
+    bool is_listed_as_share = false;
   };
   using Names = std::vector<std::string>;
 
@@ -60,12 +62,14 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
 
   void list_all();
   void list_groups(BrokerId broker, Gathering& gathering);
-  void take_listing(BrokerId broker, Names names);
+  void take_listing(BrokerId broker, Names names, const std::set<std::string_view>& share_groups);
   void add_remembered();
   void describe_all();
   void describe(BrokerId coordinator, const Names& names,
                 const std::shared_ptr<Gathering>& gathering);
   void describe_consumer_groups(BrokerId coordinator, const Names& names, Gathering& gathering);
+  void describe_share_groups(BrokerId coordinator, const Names& names, Gathering& gathering);
+  void fetch_share_offsets(BrokerId coordinator, const Names& names, Gathering& gathering);
   void fetch_offsets(BrokerId coordinator, const Names& names, Gathering& gathering);
   template <class Answered>
   void take_offsets(std::string_view group, const Answered& answered);

@@ -33,14 +33,16 @@ Problems the_worst_of(Problems problems) {
 }  // namespace
 
 Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports,
-                 const OwnCauses::Ports& own)
+                 const OwnCauses::Ports& own, const QueueInspector::Configs& configs)
     : self_(self),
       ports_(ports),
       links_(ports.loop, ports.streams, ports.view, link),
       lags_(self, ports.loop, links_, ports.streams, link, ports.view, kPatience,
             [&session = ports.session] { return !session.is_connected(); }),
       figures_(self, ports.loop, links_, ports.view, ports.traffic, kPatience),
-      own_(self, own, lags_.lookup_ports()),
+      shares_(self, ports.loop, own.shares),
+      queues_(lags_, configs, min_insync_replicas(), kPatience),
+      own_(self, own, lags_.lookup_ports(), shares_),
       min_insync_(self, ports.topic_configs, ports.session),
       problems_(ports.loop, kProblemsKept,
                 [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {}
@@ -55,6 +57,7 @@ std::vector<BrokerId> Insight::live_brokers() const {
 
 void Insight::explain(Question question, ExplainScope scope, Function<void(Problems)> done) {
   ports_.loop.post([this, question = std::move(question), scope, done = std::move(done)]() mutable {
+    if (question.wants_share_figures) return shares_.explain(question, std::move(done));
     if (scope == ExplainScope::broker)
       return own_.explain(question, [done = std::move(done)](Problems found) mutable {
         done(the_worst_of(std::move(found)));
@@ -75,6 +78,7 @@ void Insight::tick() {
   last_endpoints_.update(*ports_.view.get());
   lags_.tick();
   figures_.tick();
+  shares_.tick();
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
@@ -101,7 +105,13 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
         view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
     if (worst.empty() && !question.is_about_everything())
       worst.push_back(explain_no_findings(question, *view, all_have_told));
-    done(std::move(worst));
+    queues_.add_gate(question, worst);
+    if (!question.group || std::ranges::none_of(worst, is_share_group_description))
+      return done(the_worst_of(std::move(worst)));
+    queues_.explain(*question.group, [worst, done = std::move(done)](Problems of_queue) mutable {
+      std::ranges::move(of_queue, std::back_inserter(worst));
+      done(the_worst_of(std::move(worst)));
+    });
   };
   const auto gathering = Gathering::begin(
       ports_.loop, [this, question, found, told, finish = std::move(finish)]() mutable {
@@ -162,8 +172,8 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
   if (question.group)
     if (auto missing = explain_missing_coordinator(*view, *question.group))
       found->push_back(*std::move(missing));
+  if (!question.client) min_insync_.refresh(*view, ports_.loop.now(), *gathering);
   if (question.group || question.client) return;
-  min_insync_.refresh(*view, ports_.loop.now(), *gathering);
   size_t times_read = 0;
   const auto look_at = [&](const TopicPartition& name, const PartitionView& partition) {
     if (!view->is_live(partition.leader)) {

@@ -1,7 +1,7 @@
 // Gathers facts about problems from this broker and the others, on demand. It serves the pages
 // /api/problems, /explain and /health/safe-to-stop, and `quokka explain`. The code in coord/causes
-// derives the causes from the facts. It also owns LagMonitor and ClusterFigures, which share its
-// connections.
+// derives the causes from the facts. It also owns ShareMonitor, and LagMonitor, QueueInspector and
+// ClusterFigures, which share its connections.
 //
 // The node owns it. Results are cached for a few seconds, so that many callers cost as much as one.
 #pragma once
@@ -17,6 +17,8 @@
 #include "broker/insight/lookup.h"
 #include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
+#include "broker/insight/queue_inspector.h"
+#include "broker/insight/share_monitor.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
 #include "coord/causes/incidents.h"
@@ -44,11 +46,13 @@ class Insight final : public Explainer {
     const TopicConfigs& topic_configs;
     Traffic& traffic;
   };
-  Insight(BrokerId self, const LinkSettings& link, const Ports& ports, const OwnCauses::Ports& own);
+  Insight(BrokerId self, const LinkSettings& link, const Ports& ports, const OwnCauses::Ports& own,
+          const QueueInspector::Configs& configs);
 
   // --- These may be called on any thread. `done` runs on the loop.
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
   LagMonitor& lags() { return lags_; }
+  ShareMonitor& shares() { return shares_; }
   const LastEndpoints& last_endpoints() const { return last_endpoints_; }
   // Reports the metric samples since `after` of all brokers. For a broker that is down, it reports
   // the copies that other brokers keep.
@@ -59,8 +63,10 @@ class Insight final : public Explainer {
   MinInsyncReplicasOf min_insync_replicas() const;
   WallTime wall_now() const { return ports_.loop.wall_now(); }
 
-  // Called on the loop once a second.
+  // --- These are called on the loop.
+  // Called once a second.
   void tick();
+  QueueInspector& queues() { return queues_; }
 
  private:
   using Gathered = std::shared_ptr<Problems>;
@@ -85,6 +91,8 @@ class Insight final : public Explainer {
   BrokerLinks links_;
   LagMonitor lags_;
   ClusterFigures figures_;
+  ShareMonitor shares_;
+  QueueInspector queues_;
   OwnCauses own_;
   MinInsyncLookup min_insync_;
   LastEndpoints last_endpoints_;

@@ -40,7 +40,8 @@ LagMonitor::LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, Streams& s
       is_cut_off_(std::move(is_cut_off)),
       fetch_links_(loop, streams, view, link),
       offset_fetch_links_(loop, streams, view, link),
-      ports_{loop, links, fetch_links_, offset_fetch_links_, view, memory_},
+      share_offset_links_(loop, streams, view, link),
+      ports_{loop, links, fetch_links_, offset_fetch_links_, share_offset_links_, view, memory_},
       all_groups_(loop, kGroupsKept, [this](Function<void(LagReport)> done) {
         const auto all = [](const PartitionView&) { return true; };
         report(offsets_partitions_where(*ports_.view.get(), all), std::move(done));

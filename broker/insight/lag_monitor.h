@@ -1,4 +1,4 @@
-// Measures the lag of consumer groups for /api/groups, /api/group and the metrics.
+// Measures the lag of consumer groups and share groups for /api/groups, /api/group and the metrics.
 #pragma once
 
 #include <atomic>
@@ -68,7 +68,7 @@ class LagMonitor {
   const Duration patience_;
   const std::function<bool()> is_cut_off_;
   LagMemory memory_;  // only the loop accesses it
-  BrokerLinks fetch_links_, offset_fetch_links_;
+  BrokerLinks fetch_links_, offset_fetch_links_, share_offset_links_;
   const UnreadRecords::Ports ports_;
 
   // Only the loop accesses these fields.

@@ -19,6 +19,7 @@
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/client_causes.h"
 #include "coord/causes/partition_causes.h"
+#include "coord/causes/queue_causes.h"
 #include "coord/causes/setting_causes.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
@@ -82,6 +83,9 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
   const auto found = std::make_shared<Problems>();
   const auto gathering = Gathering::begin(
       ports_.loop, [found, done = std::move(done)]() mutable { done(std::move(*found)); });
+  shares_.explain(question, gathering->expect<Problems>([found](Problems of_shares) {
+    std::ranges::move(of_shares, std::back_inserter(*found));
+  }));
   if (!question.group && !question.client) {
     // This visits every partition, which takes a few milliseconds for tens of thousands, so it runs
     // on the pool.
@@ -226,6 +230,11 @@ void OwnCauses::add_loading_group(const std::string& group, const Found& found,
 
 void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found& found,
                           const std::shared_ptr<Gathering>& gathering) {
+  // A share group does not rebalance. The broker that was asked gathers its other facts.
+  if (group.is_share) {
+    if (is_asked) found->push_back(describe_share_group(group.group, group.members));
+    return;
+  }
   auto tell = [this,
                reading = GroupReading{group.group, group.members > 0, is_rebalancing(group), {}},
                is_asked, found,

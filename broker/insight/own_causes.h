@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/group/group_values.h"
+#include "broker/insight/share_monitor.h"
 #include "broker/insight/unread_records.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
@@ -41,14 +42,16 @@ class OwnCauses {
     ReplicaTable& replicas;
     const LogDirectories& directories;
     GroupCoordinator& groups;
+    ShareStatusSource& shares;
     ControllerRunner& controller;
     const LogCleaner* cleaner;  // nullptr if log.cleaner.enable is false
     ClientQuotas& quotas;
     const Refusals& refusals;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
-  OwnCauses(BrokerId self, const Ports& ports, const UnreadRecords::Ports& lookups)
-      : self_(self), ports_(ports), lookups_(lookups) {}
+  OwnCauses(BrokerId self, const Ports& ports, const UnreadRecords::Ports& lookups,
+            ShareMonitor& shares)
+      : self_(self), ports_(ports), lookups_(lookups), shares_(shares) {}
 
   void explain(const Question& question, Function<void(Problems)> done);
 
@@ -88,6 +91,7 @@ class OwnCauses {
   const BrokerId self_;
   const Ports ports_;
   const UnreadRecords::Ports lookups_;
+  ShareMonitor& shares_;
 };
 
 }  // namespace quokka

@@ -35,6 +35,7 @@ class UnreadRecords : public std::enable_shared_from_this<UnreadRecords> {
     // silent.
     BrokerLinks& fetch_links;
     BrokerLinks& offset_fetch_links;
+    BrokerLinks& share_offset_links;  // DescribeShareGroupOffsets waits for share coordinators
     const ViewHolder& view;
     LagMemory& memory;
   };

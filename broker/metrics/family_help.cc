@@ -51,12 +51,16 @@ constexpr FamilyHelp kHelp[] = {
     {"kafka_server_ReplicaManager", "Replicas on this broker, and changes of the in-sync sets that it leads"},
     {"kafka_server_Request", "Percent of an event loop that a client with a quota takes, and for how long it is throttled yet, in ms"},
     {"kafka_server_SessionExpireListener", "The state and the events of the ZooKeeper session"},
+    {"kafka_server_ShareGroupMetrics", "Records that this broker has delivered to share groups, and their outcomes"},
+    {"kafka_server_SharePartitionMetrics", "Records of one partition and share group: those in flight, and the outcomes since the leader loaded it"},
+    {"kafka_server_ShareSessionCache", "The share sessions on this broker, and the partitions that they fetch"},
     {"kafka_server_ZooKeeperClientMetrics", "Requests to ZooKeeper, and their times in ms"},
     {"kafka_server_group_coordinator_metrics",
      "Partitions of __consumer_offsets that this broker coordinates, and their load times in ms in the last minute"},
     {"kafka_server_socket_server_metrics", "Connections of clients and brokers"},
     {"kafka_server_transaction_coordinator_metrics",
      "Partitions of __transaction_state that this broker coordinates, and their load times in ms in the last minute"},
+    {"kafka_sharegroup", "Members of a share group that this broker coordinates, and its unfinished records: their number, and their age in seconds"},
 };
 static_assert(std::ranges::is_sorted(kHelp, {}, &FamilyHelp::family));
 

@@ -23,7 +23,9 @@ ToolUsage usage() {
         "Explain why this topic has under-replicated or offline partitions, why its records are "
         "not deleted, compacted or consumed, or why its deletion is pending."},
        {"partition", Argument::INTEGER, "With --topic: explain only this partition."},
-       {"group", Argument::TEXT, "Explain why this consumer group lags or rebalances."},
+       {"group", Argument::TEXT,
+        "Explain why this consumer group lags or rebalances, or why this share group does not "
+        "move."},
        {"client", Argument::TEXT,
         "Explain why a client is throttled or rejected. Give its client id, user or IP address."}}};
 }

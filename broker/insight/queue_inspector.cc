@@ -1,0 +1,163 @@
+#include "broker/insight/queue_inspector.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "broker/config/configuration.h"
+#include "broker/config/group_config.h"
+#include "broker/config/kafka4_features.h"
+#include "broker/insight/ask_broker.h"
+#include "broker/journal/coordinator_partition.h"
+#include "coord/causes/problem_messages.h"
+#include "protocol/base/topic_name.h"
+
+namespace quokka {
+namespace queue_inspector {
+namespace {
+
+void add_subscriptions(const GroupSnapshot& group, const ClusterView& view, QueueFacts& facts) {
+  for (const std::string& name : group.share->subscribed_topics) {
+    const TopicView* topic = view.topic(name);
+    if (topic == nullptr) {
+      facts.missing_topics.push_back(name);
+      continue;
+    }
+    for (const PartitionView& each : topic->partitions)
+      facts.partitions[{name, each.index}].is_subscribed = true;
+  }
+  for (const GroupSnapshot::Member& member : group.members)
+    for (const auto& [topic, indexes] : member.assignment)
+      for (const PartitionIndex each : indexes)
+        if (const auto found = facts.partitions.find({topic, each});
+            found != facts.partitions.end())
+          found->second.is_assigned = true;
+}
+
+void add_state_partitions(const ClusterView& view, const MinInsyncReplicasOf& min_insync_replicas,
+                          QueueFacts& facts) {
+  const TopicView* state = view.topic(kShareGroupStateTopic);
+  facts.has_state_topic = state != nullptr && !state->partitions.empty();
+  if (!facts.has_state_topic) return;
+  const auto needed = static_cast<size_t>(min_insync_replicas(state->name));
+  for (const auto& [name, partition] : facts.partitions) {
+    const std::string key = facts.group + ":" + view.topic(name.topic)->id.str() + ":" +
+                            std::to_string(name.partition.value);
+    const PartitionView* holder =
+        state->partition(coordinator_partition(key, state->partitions.back().index.value + 1));
+    if (holder != nullptr)
+      facts.state_partitions[{state->name, holder->index}] = {
+          view.is_live(holder->leader), holder->isr.size(),
+          std::min(needed, holder->replicas.size())};
+  }
+}
+
+}  // namespace
+}  // namespace queue_inspector
+
+QueueFacts queue_facts(const MeasuredGroup& group, const ShareFiguresByPartition& figures,
+                       const ClusterView& view, const MinInsyncReplicasOf& min_insync_replicas) {
+  QueueFacts facts;
+  facts.group = group.snapshot.group;
+  facts.members = group.snapshot.members.size();
+  facts.are_members_known = !group.snapshot.is_stale;
+  facts.incomplete_reason = sum_up_lag(group).incomplete_reason;
+  facts.live_brokers = view.brokers().size();
+  for (const ReadPosition& each : group.positions) {
+    if (view.partition(each.partition) == nullptr) continue;
+    QueuePartition& partition = facts.partitions[each.partition];
+    partition.backlog = unread_count(each);
+    partition.oldest_s = each.seconds;
+    partition.has_records = each.start && each.end > each.start;
+  }
+  queue_inspector::add_subscriptions(group.snapshot, view, facts);
+  for (auto& [name, partition] : facts.partitions) {
+    partition.has_leader = view.is_live(view.partition(name)->leader);
+    const auto found = figures.find(name);
+    if (found == figures.end()) continue;
+    partition.sessions = found->second.sessions;
+    partition.in_flight = found->second.in_flight;
+    partition.delivered = found->second.delivered;
+  }
+  queue_inspector::add_state_partitions(view, min_insync_replicas, facts);
+  return facts;
+}
+
+QueueInspector::QueueInspector(LagMonitor& lags, const Configs& configs,
+                               MinInsyncReplicasOf min_insync_replicas, Duration patience)
+    : lags_(lags),
+      configs_(configs),
+      min_insync_replicas_(std::move(min_insync_replicas)),
+      patience_(patience) {}
+
+void QueueInspector::figures(const MeasuredGroup& group,
+                             Function<void(ShareFiguresByPartition)> done) {
+  const UnreadRecords::Ports& ports = lags_.lookup_ports();
+  const ClusterViewPtr view = ports.view.get();
+  std::map<BrokerId, std::set<TopicPartition>> by_leader;
+  for (const ReadPosition& each : group.positions)
+    if (const PartitionView* partition = view->partition(each.partition))
+      by_leader[partition->leader].insert(each.partition);
+  Question question;
+  question.group = group.snapshot.group;
+  question.wants_share_figures = true;
+  const std::string query = query_of(question);
+  DescribeClusterRequest request;
+  request.explain_alone = true;
+  request.question = query;
+  const auto found = std::make_shared<ShareFiguresByPartition>();
+  const auto gathering = Gathering::begin(
+      ports.loop, [found, done = std::move(done)]() mutable { done(std::move(*found)); });
+  for (auto& each : by_leader) {
+    auto take = [found, led = std::move(each.second)](
+                    const Result<Answer<DescribeClusterResponse>>& answer) {
+      if (!answer || answer->message.wall_ms < 0) return;
+      for (const TopicPartition& name : led) (*found)[name] = ShareFigures();
+      for (const auto& notice : answer->message.problems)
+        if (const auto read = figures_in(problem_of(notice)); read && led.contains(read->first))
+          (*found)[read->first] = read->second;
+    };
+    ask_broker<DescribeClusterResponse>(ports.links, each.first, request, 0, patience_, *gathering,
+                                        std::move(take));
+  }
+  gathering->all_are_asked();
+}
+
+void QueueInspector::explain(const std::string& group, Function<void(Problems)> done) {
+  lags_.group(group, [this, done = std::move(done)](const MeasuredGroup* found,
+                                                    const std::string&) mutable {
+    if (found == nullptr || !found->snapshot.share) return done({});
+    figures(*found, [this, measured = *found,
+                     done = std::move(done)](const ShareFiguresByPartition& reported) mutable {
+      QueueFacts facts =
+          queue_facts(measured, reported, *lags_.lookup_ports().view.get(), min_insync_replicas_);
+      facts.starts_at_latest = configs_.groups.of(facts.group)->share_auto_offset_reset.kind ==
+                               GroupConfig::OffsetReset::Kind::latest;
+      facts.state_replication_factor = static_cast<size_t>(
+          configs_.broker.get()->config.share_coordinator_state_topic_replication_factor);
+      done(explain_queue(facts));
+    });
+  });
+}
+
+void QueueInspector::add_gate(const Question& question, Problems& problems) const {
+  if (configs_.gate.offered()) return;
+  const auto add = [&](std::string subject, Severity severity) {
+    problems.push_back(explain_shares_not_offered(
+        std::move(subject), why_not_offered("share groups", &configs_.gate), severity));
+  };
+  const auto is_missing = [](const Problem& each) { return each.kind == "group-missing"; };
+  if (question.is_about_everything()) {
+    if (lags_.lookup_ports().view.get()->topic(kShareGroupStateTopic) != nullptr)
+      add("share groups", Severity::notice);
+  } else if (question.group && std::ranges::any_of(problems, is_share_group_description)) {
+    add("group " + *question.group, Severity::error);
+  } else if (std::ranges::any_of(problems, is_missing)) {
+    // A share group cannot come into existence while the gate is closed.
+    add("share groups", Severity::notice);
+  }
+}
+
+}  // namespace quokka
