@@ -106,6 +106,27 @@ groups:
           summary: >-
             The balancer cannot move partitions that must move, or has stopped automatic repair.
             `quokka balance --status` shows the causes
+      # Only Quokka has the metrics of these two alerts. An age of 0 means that the backlog consists
+      # of transaction markers.
+      - alert: KafkaShareGroupStalled
+        expr: >-
+          max by (job, group, topic) (kafka_sharegroup_backlog) > 0
+          unless max by (job, group, topic) (changes(kafka_sharegroup_start_offsets[5m])) > 0
+          unless max by (job, group, topic) (kafka_sharegroup_backlog_seconds) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The share group {{ $labels.group }} makes no progress in {{ $labels.topic }}. Its
+            backlog is {{ $value }}. `quokka explain` with --group shows the cause
+      - alert: KafkaDeadLettersFail
+        expr: sum by (job, group) (kafka_server_sharepartitionmetrics_faileddeadletters) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Dead letters of the share group {{ $labels.group }} that cannot be written:
+            {{ $value }}. `quokka explain` shows the cause
       - alert: KafkaUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m
