@@ -57,6 +57,8 @@ constexpr FamilyHelp kHelp[] = {
     {"kafka_server_ZooKeeperClientMetrics", "Requests to ZooKeeper, and their times in ms"},
     {"kafka_server_group_coordinator_metrics",
      "Partitions of __consumer_offsets that this broker coordinates, and their load times in ms in the last minute"},
+    {"kafka_server_share_coordinator_metrics",
+     "Partitions of __share_group_state that this broker coordinates, and their load times in ms in the last minute"},
     {"kafka_server_socket_server_metrics", "Connections of clients and brokers"},
     {"kafka_server_transaction_coordinator_metrics",
      "Partitions of __transaction_state that this broker coordinates, and their load times in ms in the last minute"},

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "coord/causes/delivery_causes.h"
+#include "coord/causes/setting_causes.h"
 
 namespace quokka::queue_causes_test {
 namespace {
@@ -97,6 +98,13 @@ TEST(DeliveryCauses, BriefTroubleIsReportedOnlyIfAsked) {
   EXPECT_THAT(problems[3].advice, HasSubstr("share.record.lock.duration.ms"));
   facts.recent.accepted = 10;
   EXPECT_EQ(explain_delivery(facts, WallTime{20'000}, false).size(), 3U);
+}
+
+TEST(ShareStateRisks, OnlyTheStateTopicMustKeepAllRecords) {
+  EXPECT_EQ(kinds_of(risks_of_topics({{"jobs", 1, 1, false, false}, {"__share_group_state"}}, 1)),
+            "");
+  EXPECT_EQ(kinds_of(risks_of_topics({{"__share_group_state", 1, 1, false, false}}, 1)),
+            "share-state-retention");
 }
 
 TEST(DeliveryCauses, TheSessionLimitIsReportedWhenItIsReached) {

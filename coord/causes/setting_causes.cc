@@ -66,6 +66,16 @@ Problems risks_of_topics(const std::vector<TopicSafety>& topics, size_t brokers)
        "records, and these are lost.",
        "Set it to false, unless lost records do not matter."},
       [](const TopicSafety& each) { return each.has_unclean_elections; });
+  add({"share-state-retention",
+       Severity::warning,
+       "",
+       {},
+       "Retention or compaction can delete the state of share groups, which then lose their "
+       "positions.",
+       "Set cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1 for this topic."},
+      [](const TopicSafety& each) {
+        return each.topic == kShareGroupStateTopic && !each.keeps_all_records;
+      });
   if (brokers < 2) return problems;
   const size_t wanted = std::min(brokers, kInternalReplicas);
   add({"one-replica",

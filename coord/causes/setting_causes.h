@@ -16,6 +16,7 @@ struct TopicSafety {
   size_t replicas = 0;  // the lowest replica count of any partition
   int32_t min_insync_replicas = 1;
   bool has_unclean_elections = false;  // unclean.leader.election.enable
+  bool keeps_all_records = true;       // it has neither compaction nor a retention limit
 };
 // Returns one problem for each kind of risk, naming the affected topics. The lack of replication is
 // not reported for a cluster with a single broker.

@@ -152,7 +152,8 @@ class Examination {
       const Result<BlockingConnection*> broker = client_.any_broker();
       if (!broker) return;
       auto settings = settings_of(**broker, kTopicResource, some,
-                                  {"min.insync.replicas", "unclean.leader.election.enable"},
+                                  {"min.insync.replicas", "unclean.leader.election.enable",
+                                   "cleanup.policy", "retention.ms", "retention.bytes"},
                                   client_.settings().request_timeout);
       for (const std::string& name : some) {
         TopicSafety& topic = topics.emplace_back();
@@ -163,6 +164,13 @@ class Examination {
         topic.min_insync_replicas =
             number_in<int32_t>(settings[name]["min.insync.replicas"]).value_or(1);
         topic.has_unclean_elections = settings[name]["unclean.leader.election.enable"] == "true";
+        // The values are empty if the user may not describe the topic's configs.
+        const auto is_unlimited = [&](const char* key) {
+          return number_in<int64_t>(settings[name][key]).value_or(-1) < 0;
+        };
+        topic.keeps_all_records =
+            is_unlimited("retention.ms") && is_unlimited("retention.bytes") &&
+            settings[name]["cleanup.policy"].find("compact") == std::string::npos;
       }
     }
     for (Problem& each : risks_of_topics(topics, view_->brokers().size())) add(std::move(each));
