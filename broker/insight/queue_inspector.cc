@@ -11,6 +11,7 @@
 #include "broker/config/kafka4_features.h"
 #include "broker/insight/ask_broker.h"
 #include "broker/journal/coordinator_partition.h"
+#include "broker/share_state/share_coordinator.h"
 #include "coord/causes/problem_messages.h"
 #include "protocol/base/topic_name.h"
 
@@ -43,8 +44,8 @@ void add_state_partitions(const ClusterView& view, const MinInsyncReplicasOf& mi
   if (!facts.has_state_topic) return;
   const auto needed = static_cast<size_t>(min_insync_replicas(state->name));
   for (const auto& [name, partition] : facts.partitions) {
-    const std::string key = facts.group + ":" + view.topic(name.topic)->id.str() + ":" +
-                            std::to_string(name.partition.value);
+    const std::string key =
+        share_coordinator_key({facts.group, view.topic(name.topic)->id, name.partition});
     const PartitionView* holder =
         state->partition(coordinator_partition(key, state->partitions.back().index.value + 1));
     if (holder != nullptr)
