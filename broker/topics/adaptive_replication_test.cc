@@ -35,6 +35,7 @@ TEST_F(AdaptiveReplicationTest, ASingleBrokerGetsOneReplicaAfterTheSettleTime) {
   EXPECT_EQ(outcome(kGroupMetadataTopic, 1, 9), "waits");
   EXPECT_EQ(outcome(kGroupMetadataTopic, 1, 10), "1");
   EXPECT_EQ(outcome(kTransactionStateTopic, 1, 10), "1/1");
+  EXPECT_EQ(outcome(kShareGroupStateTopic, 1, 10), "1/1");
 }
 
 TEST_F(AdaptiveReplicationTest, ABrokerThatHasRunAloneForLongDoesNotWait) {
