@@ -11,9 +11,9 @@ namespace quokka {
 
 void handle_delete_share_group_state(Services& services, CallPtr call) {
   using Request = DeleteShareGroupStateRequest;
-  using Response = DeleteShareGroupStateResponse;
-  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::erase, Request>,
-              services, std::move(call), &deny_share_state_call<Response, Request>);
+  using Reply = DeleteShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Reply, ShareStateOperation::Kind::erase, Request>, services,
+              std::move(call), &deny_share_state_call<Reply, Request>);
 }
 
 }  // namespace quokka

@@ -215,7 +215,7 @@ TEST_F(GroupHandlersTest, TheFirstWhoAsksForACoordinatorHasTheTopicMade) {
   EXPECT_EQ(batched->response.coordinators[0].node_id, BrokerId(1));
   EXPECT_NE(*cluster_.zookeeper.data("/config/topics/__consumer_offsets"), "");
   EXPECT_EQ(find(2, "g", 5)->response.coordinators[0].error_code, ErrorCode::INVALID_REQUEST);
-  EXPECT_EQ(find(2, "g", 6)->response.coordinators[0].error_code, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  EXPECT_EQ(find(2, "g", 6)->response.coordinators[0].error_code, ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(find(3, "g", 3)->response.error_code, ErrorCode::INVALID_REQUEST);
 }
 

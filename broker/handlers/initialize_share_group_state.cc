@@ -11,9 +11,9 @@ namespace quokka {
 
 void handle_initialize_share_group_state(Services& services, CallPtr call) {
   using Request = InitializeShareGroupStateRequest;
-  using Response = InitializeShareGroupStateResponse;
-  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::initialize, Request>,
-              services, std::move(call), &deny_share_state_call<Response, Request>);
+  using Reply = InitializeShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Reply, ShareStateOperation::Kind::initialize, Request>,
+              services, std::move(call), &deny_share_state_call<Reply, Request>);
 }
 
 }  // namespace quokka

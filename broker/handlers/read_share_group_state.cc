@@ -12,9 +12,9 @@ namespace quokka {
 
 void handle_read_share_group_state(Services& services, CallPtr call) {
   using Request = ReadShareGroupStateRequest;
-  using Response = ReadShareGroupStateResponse;
-  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::read, Request>, services,
-              std::move(call), &deny_share_state_call<Response, Request>);
+  using Reply = ReadShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Reply, ShareStateOperation::Kind::read, Request>, services,
+              std::move(call), &deny_share_state_call<Reply, Request>);
 }
 
 }  // namespace quokka

@@ -12,9 +12,9 @@ namespace quokka {
 
 void handle_read_share_group_state_summary(Services& services, CallPtr call) {
   using Request = ReadShareGroupStateSummaryRequest;
-  using Response = ReadShareGroupStateSummaryResponse;
-  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::summarize, Request>,
-              services, std::move(call), &deny_share_state_call<Response, Request>);
+  using Reply = ReadShareGroupStateSummaryResponse;
+  run_handler(&serve_share_state_call<Reply, ShareStateOperation::Kind::summarize, Request>,
+              services, std::move(call), &deny_share_state_call<Reply, Request>);
 }
 
 }  // namespace quokka

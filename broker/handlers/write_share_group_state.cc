@@ -12,9 +12,9 @@ namespace quokka {
 
 void handle_write_share_group_state(Services& services, CallPtr call) {
   using Request = WriteShareGroupStateRequest;
-  using Response = WriteShareGroupStateResponse;
-  run_handler(&serve_share_state_call<Response, ShareStateOperation::Kind::write, Request>,
-              services, std::move(call), &deny_share_state_call<Response, Request>);
+  using Reply = WriteShareGroupStateResponse;
+  run_handler(&serve_share_state_call<Reply, ShareStateOperation::Kind::write, Request>, services,
+              std::move(call), &deny_share_state_call<Reply, Request>);
 }
 
 }  // namespace quokka
