@@ -21,7 +21,7 @@ struct BrokerMachine::Life {
       plain.push_back(loop.get());
     }
     streams.push_back(network.streams(machine.host, coordination));
-    server = std::make_unique<BrokerServer>(network, machine.host, plain);
+    server = std::make_unique<BrokerServer>(network, machine.host, plain, owner.around_.on_response);
     zookeeper_loop = std::make_unique<DistantLoop>(machine.agenda, coordination);
     node = std::make_unique<Node>(owner.config_, NodePorts{std::move(with_streams),
                                                            {coordination, *streams.back()},

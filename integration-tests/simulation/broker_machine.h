@@ -28,6 +28,7 @@ class BrokerMachine {
     std::function<bool(int broker, bool drops)> may_fail_disk;
     // After a life that left less on its disk than it had written.
     std::function<void(int broker)> on_data_lost;
+    BrokerServer::OnResponse on_response;
   };
 
   BrokerMachine(Surroundings surroundings, int id, Properties properties);

@@ -120,7 +120,7 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
 
 class BrokerServer::ServedCall final : public Call {
  public:
-  explicit ServedCall(std::shared_ptr<Exchange> exchange) : exchange_(std::move(exchange)) {}
+  ServedCall(std::shared_ptr<Exchange> exchange, const OnResponse& on_response) : exchange_(std::move(exchange)), on_response_(on_response) {}
   ~ServedCall() override {
     if (!settled_) settle({Connection::Outcome::Kind::close, {}});
   }
@@ -131,7 +131,10 @@ class BrokerServer::ServedCall final : public Call {
   Peer& peer() override { return exchange_->peer; }
   Loop& loop() override { return *exchange_->loop; }
   MonoTime arrived() const override { return exchange_->arrived; }
-  void answer(Response response) override { settle({Connection::Outcome::Kind::answer, std::move(response)}); }
+  void answer(Response response) override {
+    on_response_(*this, response);
+    settle({Connection::Outcome::Kind::answer, std::move(response)});
+  }
   void answer_nothing() override { settle({Connection::Outcome::Kind::nothing, {}}); }
   void close(std::string_view why) override {
     log_warn("a call of {} ends its connection: {}", exchange_->head.client_id, why);
@@ -159,6 +162,7 @@ class BrokerServer::ServedCall final : public Call {
   }
 
   const std::shared_ptr<Exchange> exchange_;
+  const OnResponse& on_response_;
   bool settled_ = false;
 };
 
@@ -182,7 +186,7 @@ void BrokerServer::Connection::cut_frames() {
     exchange->peer.principal = "User:ANONYMOUS";
     exchange->peer.inter_broker = true;
     exchange->peer.may_be_broker = true;
-    exchange->place = order_.on_arrived(head->api_key == kProduceKey);
+    exchange->place = order_.on_arrived(is_pipelined(head->api_key));
     slots_.push_back({std::move(exchange), std::nullopt});
   }
   frame_.erase(frame_.begin(), frame_.begin() + static_cast<std::ptrdiff_t>(at));
@@ -206,7 +210,7 @@ void BrokerServer::Connection::deliver() {
     if (!place) break;
     const auto exchange = std::move(slots_[*place - order_.first()].exchange);
     exchange->state = state_;
-    server_.handler_->on_call(std::make_unique<ServedCall>(exchange));
+    server_.handler_->on_call(std::make_unique<ServedCall>(exchange, server_.on_response_));
   }
 }
 
@@ -260,8 +264,13 @@ void BrokerServer::Connection::write_more() {
   });
 }
 
-BrokerServer::BrokerServer(Network& network, std::string host, std::vector<Loop*> loops)
-    : network_(network), host_(std::move(host)), loops_(std::move(loops)), served_(handled_keys()), admitted_(keys_served_first()) {}
+BrokerServer::BrokerServer(Network& network, std::string host, std::vector<Loop*> loops, OnResponse on_response)
+    : network_(network),
+      host_(std::move(host)),
+      loops_(std::move(loops)),
+      on_response_(std::move(on_response)),
+      served_(handled_keys()),
+      admitted_(keys_served_first()) {}
 
 BrokerServer::~BrokerServer() = default;
 

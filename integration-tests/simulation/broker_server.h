@@ -17,8 +17,11 @@ class BrokerServer final : public CallSource {
  public:
   static constexpr uint16_t kPort = 9092;
 
+  // Sees the response of a call before it is sent, and also if it cannot be sent.
+  using OnResponse = std::function<void(const Call&, const Response&)>;
+
   // All outlive it; connections are spread over `loops`.
-  BrokerServer(Network& network, std::string host, std::vector<Loop*> loops);
+  BrokerServer(Network& network, std::string host, std::vector<Loop*> loops, OnResponse on_response);
   ~BrokerServer() override;
 
   Result<std::vector<ListenerEndpoint>> listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) override;
@@ -39,6 +42,7 @@ class BrokerServer final : public CallSource {
   Network& network_;
   const std::string host_;
   const std::vector<Loop*> loops_;
+  const OnResponse on_response_;
   const ServedKeys served_;
   ServedKeys admitted_;
   std::string inter_broker_;

@@ -44,6 +44,7 @@ class History {
   void on_committed_batch(const TopicPartition& partition, Bytes batch, const std::string& seen_by);
   // Compares one batch that a replica holds below what is committed. Not known as committed: nothing is said.
   bool is_committed(const TopicPartition& partition, Offset base) const;
+  // All offsets below it are committed.
   Offset committed_end(const TopicPartition& partition) const;
 
   // At the end, when everything has come to rest and was given to on_committed_batch: nothing promised is missing, doubled or out of order.

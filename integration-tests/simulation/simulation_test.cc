@@ -47,6 +47,13 @@ TEST_F(SimulationTest, TheBalancerMovesReplicasAndComesToRest) {
   EXPECT_GT(moves, 0u);
 }
 
+TEST_F(SimulationTest, AQueueKeepsItsPromises) {
+  const RunReport report = run_seed({8, Duration::seconds(20), false, Fault::kill});
+  EXPECT_FALSE(report.violation) << report.violation.value_or("");
+  const QueueChecker::Counts& counts = report.queue;
+  EXPECT_GT(std::min({counts.accepted, counts.released, counts.rejected, counts.renewed, counts.at_limit}), 0u) << counts.str();
+}
+
 // The reads hang for two minutes, so a step of the failover that waits for one cannot pass.
 TEST_F(SimulationTest, HungColdReadsDoNotDelayAFailover) {
   RunSettings settings;

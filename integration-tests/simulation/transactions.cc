@@ -289,6 +289,7 @@ void CommittedReader::fetch(int partition) {
                                     [&](const FetchedRecord& seen) {
                                       const auto id = seen.record.value ? decode_value(*seen.record.value) : std::nullopt;
                                       if (id) transactions_.on_read(name_of(partition), {id->producer, id->number / kRecordsMax}, id->number % kRecordsMax);
+                                      offsets_[name_of(partition)].push_back(seen.record.offset);
                                       return true;
                                     });
     if (!next) return history_.violated(name_of(partition).str() + ": " + next.error().message);

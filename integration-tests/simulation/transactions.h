@@ -99,6 +99,8 @@ class CommittedReader final : public Client {
   void look_for_end() { at_end_.clear(); }
   bool has_seen_end() const { return at_end_.size() == static_cast<size_t>(shape_.partitions); }
   std::string position() const;
+  // The offsets of the committed records that it has read, by partition.
+  const std::map<TopicPartition, std::vector<Offset>>& offsets() const { return offsets_; }
 
  private:
   void fetch(int partition);
@@ -108,6 +110,7 @@ class CommittedReader final : public Client {
   DecompressionScratch scratch_;
   std::map<int, Offset> positions_, stable_, ends_;
   std::set<int> at_end_;
+  std::map<TopicPartition, std::vector<Offset>> offsets_;
 };
 
 // All of it.
@@ -115,6 +118,7 @@ class Transactions {
  public:
   Transactions(Agenda& agenda, Network& network, int brokers, History& history);
 
+  const std::string& topic() const { return shape_.topic; }
   void start();
   void finish();
   bool is_done() const;

@@ -97,14 +97,7 @@ World::World(RunSettings settings)
     if (is_by_seed ? settings_.seed % 4 == 1 : agenda_.draw.one_in(2)) chosen_.push_back(static_cast<Fault>(i));
   }
   if (settings_.only) chosen_ = {*settings_.only};
-  if (agenda_.draw.one_in(3)) {
-    transactions_ = std::make_unique<Transactions>(agenda_, network_, shape_.brokers, history_);
-  }
-  if (agenda_.draw.one_in(3)) group_ = std::make_unique<Group>(agenda_, network_, shape_, history_);
-  if (transactions_ || group_) {
-    // Nobody has made their topics durable.
-    std::erase_if(chosen_, [](Fault fault) { return fault == Fault::power_loss || fault == Fault::power_loss_all || fault == Fault::disk_sync_drops; });
-  }
+  choose_workloads();
   if (has_two_disks_) {
     // With the other disk a broker lives on, and its replicas stay offline until somebody restarts it.
     std::erase_if(chosen_,
@@ -112,19 +105,49 @@ World::World(RunSettings settings)
   }
   if (chosen_.empty()) chosen_ = {Fault::kill};
   pace_ = agenda_.draw.span(Duration::seconds(1), Duration::seconds(8));
-  for (int id = 1; id <= shape_.brokers; ++id) {
-    brokers_.push_back(std::make_unique<BrokerMachine>(
-        BrokerMachine::Surroundings{agenda_, network_, zookeeper_, [this](const std::string& what) { trace(what); },
-                                    [this](int broker, bool drops) { return !is_delicate() && (!drops || may_lose_data(broker)); },
-                                    [this](int broker) { observer_.on_data_lost(broker); }},
-        id, properties_of(id, has_two_disks_, settings_.seed % 5 != 0)));
+  for (int id = 1; id <= shape_.brokers; ++id) add_broker(id);
+}
+
+void World::choose_workloads() {
+  if (agenda_.draw.one_in(3)) {
+    transactions_ = std::make_unique<Transactions>(agenda_, network_, shape_.brokers, history_);
   }
+  // Eight consecutive seeds cover the variants that the seed selects.
+  if (settings_.seed / 8 % 4 == 1) {
+    std::vector<std::string> topics{shape_.topic};
+    if (transactions_) topics.push_back(transactions_->topic());
+    queue_ = std::make_unique<Queue>(agenda_, network_, shape_, std::move(topics));
+  } else if (agenda_.draw.one_in(3)) {
+    group_ = std::make_unique<Group>(agenda_, network_, shape_, history_);
+  }
+  if (transactions_ || group_ || (queue_ && !shape_.durable)) {
+    // Nobody has made their topics durable.
+    std::erase_if(chosen_, [](Fault fault) { return fault == Fault::power_loss || fault == Fault::power_loss_all || fault == Fault::disk_sync_drops; });
+  }
+}
+
+void World::add_broker(int id) {
+  Properties properties = properties_of(id, has_two_disks_, settings_.seed % 5 != 0);
+  if (queue_) {
+    for (const auto& [key, value] : queue_->broker_properties()) properties[key] = value;
+    // The group's internal topics must survive a power loss if its records do.
+    if (shape_.durable) properties["log.flush.interval.messages"] = "1";
+  }
+  const auto on_response = [this](const Call& call, const Response& response) {
+    if (queue_ && call.api_key() == static_cast<int16_t>(ApiKey::SHARE_FETCH)) queue_->on_share_fetch_answered(response, call.version());
+  };
+  brokers_.push_back(std::make_unique<BrokerMachine>(
+      BrokerMachine::Surroundings{agenda_, network_, zookeeper_, [this](const std::string& what) { trace(what); },
+                                  [this](int broker, bool drops) { return !is_delicate() && (!drops || may_lose_data(broker)); },
+                                  [this](int broker) { observer_.on_data_lost(broker); }, on_response},
+      id, std::move(properties)));
 }
 
 World::~World() {
   // What the loops of one machine hold may refer to its own parts only; sessions go before the server they are connected to.
   transactions_.reset();
   group_.reset();
+  queue_.reset();
   readers_.clear();
   producers_.clear();
   topic_maker_.reset();
@@ -153,7 +176,8 @@ void World::begin() {
   if (std::any_of(chosen_.begin(), chosen_.end(), loses_power)) configs["segment.ms"] = "1500";
   topic_maker_->start(configs, [this] {
     int id = 1;
-    const auto producers = agenda_.draw.between(2, 4);
+    // A queue takes the place of some of the other load.
+    const auto producers = queue_ ? 2 : agenda_.draw.between(2, 4);
     for (int64_t i = 0; i < producers; ++i, ++id) {
       Producer::Settings settings;
       settings.idempotent = i == 0 || !agenda_.draw.one_in(4);
@@ -163,12 +187,13 @@ void World::begin() {
       producers_.push_back(std::make_unique<Producer>(agenda_, network_, shape_, id, settings, history_));
       producers_.back()->start();
     }
-    for (int i = 0; i < 2; ++i, ++id) {
+    for (int i = 0; i < (queue_ ? 0 : 2); ++i, ++id) {
       readers_.push_back(std::make_unique<Reader>(agenda_, network_, shape_, id, history_));
       readers_.back()->start();
     }
     if (transactions_) transactions_->start();
     if (group_) group_->start();
+    if (queue_) queue_->start();
     if (has_two_disks_) move_later();
   });
 }
@@ -201,6 +226,7 @@ std::string World::any_host() {
   if (which <= shape_.brokers) return "b" + std::to_string(which);
   if (transactions_ && agenda_.draw.one_in(2)) return agenda_.draw.one_of(transactions_->writers())->host();
   if (group_ && agenda_.draw.one_in(2)) return agenda_.draw.one_of(group_->members())->host();
+  if (queue_ && agenda_.draw.one_in(2)) return queue_->any_host();
   return "c" + std::to_string(which - shape_.brokers);
 }
 
@@ -272,6 +298,7 @@ bool World::disturb_network(Fault fault) {
     std::vector<std::string> in, out;
     for (const auto& each : brokers_) (draw.one_in(2) ? in : out).push_back(each->host());
     for (int i = 1; i <= 2; ++i) (draw.one_in(2) ? in : out).push_back("c" + std::to_string(i));
+    if (queue_) (draw.one_in(2) ? in : out).push_back(queue_->any_host());
     for (const std::string& a : in) {
       for (const std::string& b : out) {
         ways.emplace_back(a, b);
@@ -435,6 +462,7 @@ void World::check_end() {
   if (!run_until(deadline, at_rest)) return history_.violated("liveness: " + observer_.unrest(static_cast<size_t>(shape_.partitions)));
   history_.check_promises();
   if (transactions_ && !history_.violation()) check_transactions(deadline);
+  if (queue_ && !history_.violation()) check_queue();
   if (!group_ || history_.violation()) return;
   group_->settle();
   if (!run_until(deadline + Duration::seconds(90), [this] { return group_->is_done(); }))
@@ -470,10 +498,33 @@ void World::check_transactions(MonoTime deadline) {
   transactions_->history().check_end();
 }
 
+// The logs no longer change, and the other checks have found every acknowledged record in them.
+void World::check_queue() {
+  QueueChecker& checker = queue_->checker();
+  for (int index = 0; index < shape_.partitions; ++index) {
+    const TopicPartition partition{shape_.topic, PartitionIndex(index)};
+    for (int64_t offset = 0; offset < history_.committed_end(partition).value; ++offset) checker.on_committed({partition, Offset(offset)});
+  }
+  if (transactions_) {
+    for (const auto& [partition, offsets] : transactions_->reader().offsets()) {
+      for (const Offset offset : offsets) checker.on_committed({partition, offset});
+    }
+  }
+  queue_->drain();
+  const MonoTime deadline = agenda_.now() + kSettle;
+  while (!checker.is_drained() && agenda_.now() < deadline && !history_.violation()) run_until(agenda_.now() + Duration::millis(500));
+  const std::vector<QueueViolation> violations = checker.violations();
+  for (const QueueViolation& each : violations) trace("queue: " + each.text);
+  if (violations.empty()) return;
+  const bool is_stuck = violations[0].kind == QueueViolation::Kind::lost;
+  history_.violated(fmt::format("queue, first of {}: {}{}", violations.size(), violations[0].text, is_stuck ? queue_->last_errors() : ""));
+}
+
 RunReport World::run() {
   begin();
   // Healthy first, so that there is something to lose.
-  run_until(agenda_.now() + Duration::seconds(60), [this] { return history_.acknowledged() > 10; });
+  run_until(agenda_.now() + Duration::seconds(60), [this] { return history_.acknowledged() > 10 && (!queue_ || queue_->has_started()); });
+  if (queue_ && !queue_->has_started()) history_.violated("liveness: a healthy cluster does not apply group configs");
   if (!history_.violation() && history_.acknowledged() <= 10) history_.violated("liveness: a healthy cluster acknowledges nothing");
   disturbing_ = true;
   disturb_later();
@@ -507,6 +558,7 @@ RunReport World::run() {
     report.group_generations = group_->history().generations();
     report.group_commits = group_->history().commits();
   }
+  if (queue_) report.queue = queue_->checker().counts();
   report.faults = faults_;
   report.balancer_moves = observer_.balancer().moves();
   if (report.violation) trace("VIOLATED " + *report.violation);

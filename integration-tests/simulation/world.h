@@ -13,6 +13,7 @@
 #include "integration-tests/simulation/client.h"
 #include "integration-tests/simulation/groups.h"
 #include "integration-tests/simulation/observer.h"
+#include "integration-tests/simulation/queues.h"
 #include "integration-tests/simulation/transactions.h"
 #include "protocol/base/testing/log_capture.h"
 
@@ -67,6 +68,7 @@ struct RunReport {
   int64_t leader_epochs = 0;              // elections
   uint64_t transactions_committed = 0, transactions_aborted = 0, transactions_unknown = 0;
   uint64_t group_generations = 0, group_commits = 0;
+  QueueChecker::Counts queue;
   std::array<uint64_t, kFaults> faults{};
 };
 
@@ -87,6 +89,8 @@ class World {
   FailoverReport fail_over_while_reads_hang();
 
  private:
+  void choose_workloads();
+  void add_broker(int id);
   void begin();
   // Runs events until `when`, or until something is violated. With a condition it ends when that holds; false if it never did.
   bool run_until(MonoTime when, const std::function<bool()>& condition = nullptr);
@@ -110,6 +114,7 @@ class World {
   void check_end();
   void check_balancer_rests();
   void check_transactions(MonoTime deadline);
+  void check_queue();
   BrokerMachine& broker(int id) { return *brokers_[static_cast<size_t>(id - 1)]; }
   int any_broker();
   std::string any_host();
@@ -137,6 +142,7 @@ class World {
   std::vector<std::unique_ptr<Reader>> readers_;
   std::unique_ptr<Transactions> transactions_;  // in some runs
   std::unique_ptr<Group> group_;                // in some runs
+  std::unique_ptr<Queue> queue_;                // in some runs
   std::array<uint64_t, kFaults> faults_{};
   std::vector<Fault> chosen_;  // those of this run
   const bool has_two_disks_;   // replicas move between them
