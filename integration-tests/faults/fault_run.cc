@@ -4,6 +4,8 @@
 
 #include <exception>
 
+#include "integration-tests/faults/queue_workers.h"
+
 namespace quokka {
 namespace {
 
@@ -100,7 +102,8 @@ FaultOutcome run_fault(const FaultRow& row, uint32_t seed) {
     SceneOptions options;
     options.seed = seed;
     options.load = row.load;
-    if (row.load == Load::W3 || row.load == Load::W4) prepare_for_coordinators(options);
+    if (row.load == Load::W3 || row.load == Load::W4 || row.load == Load::W6) prepare_for_coordinators(options);
+    if (row.load == Load::W6) options.cluster.keys.merge(QueueWorkers::broker_keys());
     if (row.load == Load::W5) prepare_for_cleaning(options);
     options.cluster.session_timeout_ms = Scene::session_timeout_ms;
     options.cluster.tick_ms = Scene::tick_ms;

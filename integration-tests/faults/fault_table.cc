@@ -10,6 +10,7 @@
 #include "integration-tests/faults/network_rows.h"
 #include "integration-tests/faults/pause_rows.h"
 #include "integration-tests/faults/proxy_rows.h"
+#include "integration-tests/faults/queue_rows.h"
 #include "integration-tests/faults/start_rows.h"
 #include "integration-tests/faults/topic_rows.h"
 #include "integration-tests/faults/transaction_rows.h"
@@ -106,6 +107,10 @@ std::span<const FaultRow> fault_rows() {
       {"F40", "kill -9 of leaders as they clean, DeleteRecords under way", Load::W5, fault(kill_leader_as_it_cleans)},
       {"F40", "kill -9 of followers as they clean, DeleteRecords under way", Load::W5, fault(kill_follower_as_it_cleans)},
       {"F40", "kill -9 of each in turn as it cleans, DeleteRecords under way", Load::W5, fault(kill_each_as_it_cleans)},
+      {"F41", "kill -9 of the leader of a queue's partition", Load::W6, fault(kill_queue_leader), {}, Scene::failover_ms},
+      {"F42", "kill -9 of the share coordinator", Load::W6, fault(kill_share_coordinator), {}, Scene::failover_ms},
+      {"F43", "kill -9 of a share group's coordinator", Load::W6, fault(kill_share_group_coordinator), {}, Scene::failover_ms},
+      {"F44", "SIGTERM and start of each in turn, under a share group", Load::W6, fault(restart_each_under_queue), {}, 3000},
   };
   return rows;
 }

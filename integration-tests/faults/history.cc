@@ -248,6 +248,9 @@ const char* name(Anomaly anomaly) {
     case Anomaly::resurrected: return "resurrected";
     case Anomaly::tombstone_gone_early: return "tombstone gone early";
     case Anomaly::deleted_early: return "deleted early";
+    case Anomaly::two_holders: return "two holders";
+    case Anomaly::delivered_again: return "delivered again";
+    case Anomaly::wrong_delivery_count: return "wrong delivery count";
   }
   return "?";
 }

@@ -99,12 +99,17 @@ enum class Anomaly {
   resurrected,           // a key that was deleted last has an older value
   tombstone_gone_early,  // a reader does not get a tombstone that is younger than delete.retention.ms
   deleted_early,         // a log begins behind a record that neither its age nor a DeleteRecords let go
+  // Of share groups (queue_workers.h). There `not_given` is a record that is neither accepted nor given up.
+  two_holders,           // a record is delivered while another lock on it is valid
+  delivered_again,       // a record is delivered after its confirmed acceptance or rejection
+  wrong_delivery_count,  // above the limit, or not above that of a confirmed release
 };
 inline constexpr std::array all_anomalies = {
     Anomaly::lost,       Anomaly::undelivered,       Anomaly::duplicate,  Anomaly::inconsistent_offset, Anomaly::reordered,    Anomaly::phantom,
     Anomaly::poll_skip,  Anomaly::nonmonotonic_poll, Anomaly::divergence, Anomaly::two_controllers,     Anomaly::aborted_read, Anomaly::early_read,
     Anomaly::torn,       Anomaly::copied_twice,      Anomaly::not_copied, Anomaly::offset_went_back,    Anomaly::two_owners,   Anomaly::not_given,
-    Anomaly::resurrected, Anomaly::tombstone_gone_early, Anomaly::deleted_early};
+    Anomaly::resurrected, Anomaly::tombstone_gone_early, Anomaly::deleted_early, Anomaly::two_holders, Anomaly::delivered_again,
+    Anomaly::wrong_delivery_count};
 const char* name(Anomaly anomaly);
 
 // Counts by class, and the first few of each in words.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "integration-tests/faults/queue_workers.h"
 #include "integration-tests/faults/replica_files.h"
 
 namespace quokka {
@@ -16,6 +17,7 @@ const char* name(Load load) {
     case Load::W3: return "W3";
     case Load::W4: return "W4";
     case Load::W5: return "W5";
+    case Load::W6: return "W6";
   }
   return "?";
 }
@@ -98,6 +100,7 @@ std::unique_ptr<SideLoad> Scene::make_side_load() {
       options.run = options_.seed;
       return std::make_unique<Updaters>(options);
     }
+    case Load::W6: return std::make_unique<QueueWorkers>(cluster_, topic_, options_.seed);
   }
   return nullptr;
 }

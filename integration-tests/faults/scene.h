@@ -18,15 +18,16 @@
 
 namespace quokka {
 
-// W3 to W5 are loads beside W1: W3 and W4 on the topic that W1 writes.
+// W3 to W6 are loads beside W1: W3, W4 and W6 on the topic that W1 writes.
 enum class Load {
   W1,  // acks=all, idempotent
   W2,  // acks=1
   W3,  // W1, and transactional copies of it
   W4,  // W1, and a group that reads it
   W5,  // W1, and updates of keys of compacted topics
+  W6,  // W1, and a share group that works through it
 };
-inline constexpr int coordinator_partitions = 5;  // of each coordinators' topic, under W3 and W4
+inline constexpr int coordinator_partitions = 5;  // of each coordinators' topic, under W3, W4 and W6
 const char* name(Load load);
 
 struct SceneOptions {

@@ -1,4 +1,4 @@
-// A load beside the first one: on the topic that the first writes (W3, W4) or on topics of its own (W5). Judged with it.
+// A load beside the first one: on the topic that the first writes (W3, W4, W6) or on topics of its own (W5). Judged with it.
 #pragma once
 
 #include <string>
