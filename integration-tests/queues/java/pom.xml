@@ -1,0 +1,20 @@
+<project>
+  <!-- The client and the tools of Apache Kafka 4.4. real-clients.sh copies the jars. -->
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>quokka</groupId>
+  <artifactId>queue-test</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-tools</artifactId>
+      <version>4.4.0</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>1.7.36</version>
+    </dependency>
+  </dependencies>
+</project>
