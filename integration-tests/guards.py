@@ -276,6 +276,24 @@ UNIT = [
     ("H72", "broker/log", "FailedSync.H72*"),
     ("H73", "broker/log", "ReadErrors.H73*"),
     ("deletion", "broker/log", "LogDirectories.ADeletionWaits*"),
+    # Queues
+    ("Q1 a", "broker/share_state", "ShareStateShardTest.Q1*"),
+    ("Q1 b", "broker/share_state", "ShareStateShardTest.Q1*"),
+    ("Q1 c", "broker/share_state", "ShareStateShardTest.Q1*"),
+    ("Q2 a", "broker/share_state", "ShareStateShardTest.Q2*"),
+    ("Q2 b", "broker/share_state", "ShareStateShardTest.Q2*"),
+    ("Q3", "broker/share_state", "ShareStateShardTest.Q3*"),
+    ("Q4 a", "broker/share_state", "ShareStateSchedules.Q4*"),
+    ("Q4 b", "broker/share_state", "ShareStateShardTest.Q4*"),
+    ("Q5", "broker/share/dead_letters", "DeadLetterWriterTest.Q5*"),
+    ("Q10", "broker/share/core", "DeliveryCoreTest.ANewLeaderDeliversTheGaps*"),
+    ("Q11", "broker/share/core", "DeliveryCoreTest.OnlyTheHolder*"),
+    ("Q12", "broker/share", "ShareDeliveryTest.RecordsThatReplaceATruncatedTail*"),
+    ("Q13", "broker/share", "ShareDeliveryTest.TheLatestOffsetIsChosenOnce"),
+    ("Q14", "broker/share", "OfferedBatches.MarkersAndAborted*"),
+    ("Q15", "broker/share", "ShareDeliveryTest.AFailedWriteIsRepeated*"),
+    ("Q16", "broker/share", "ShareDeliveryTest.AnAcknowledgementIsConfirmedOnly*"),
+    ("Q17", "broker/share", "ShareDeliveryTest.AFormerLeaderDeliversNothing"),
 ]
 
 # Those that the simulation finds, or did not find in 400 seeds. Several guards of one entry are off at once.
