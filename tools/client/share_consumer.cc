@@ -14,6 +14,7 @@ constexpr Duration kLeadersAgeMax = Duration::seconds(30);
 // The coordinator assigns a partition only after it has initialized its state, which is usually
 // just after the first heartbeat. A member without partitions therefore asks early.
 constexpr Duration kUnassignedHeartbeatInterval = Duration::millis(500);
+constexpr size_t kRememberedWarningsMax = 100;
 
 Status status_of(const Result<Answer<ShareFetchResponse>>& fetched) {
   if (!fetched) return fetched.error();
@@ -202,7 +203,7 @@ Status Consumer::deliver(BrokerId id, const Fetched& fetched, const OnRecord& on
       if (!visited)
         return Error{visited.code(),
                      name_of(partition.partition_index) + ": " + visited.error().message};
-      if (!partition.acquired_records.empty()) last_warning_.clear();
+      if (!partition.acquired_records.empty()) warnings_.clear();
       if (is_stopped) return {};
     }
   }
@@ -263,8 +264,9 @@ Status Consumer::close() {
 
 Status Consumer::unless_retriable(const Status& status) {
   if (status || !is_retriable(status.code())) return status;
-  if (status.error().message != last_warning_) warn_(status.error().message + "; trying again");
-  last_warning_ = status.error().message;
+  if (warnings_.size() >= kRememberedWarningsMax) warnings_.clear();
+  if (warnings_.insert(status.error().message).second)
+    warn_(status.error().message + "; trying again");
   return {};
 }
 

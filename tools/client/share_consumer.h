@@ -91,7 +91,7 @@ class Consumer {
   std::map<BrokerId, Leader> leaders_;
   // Fetches in flight share the queue, because they may outlive the consumer.
   const std::shared_ptr<Responses> responses_ = std::make_shared<Responses>();
-  std::string last_warning_;
+  std::set<std::string> warnings_;  // since the last records arrived
   DecompressionScratch scratch_;
 };
 
