@@ -2,8 +2,9 @@
 // records. Version 2 also renews locks. The response waits until the result is durable.
 #include "protocol/messages/share_acknowledge.h"
 
+#include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/share_call.h"
+#include "broker/share/share_call.h"
 
 namespace quokka {
 

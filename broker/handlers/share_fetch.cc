@@ -6,10 +6,11 @@
 #include "protocol/messages/share_fetch.h"
 
 #include "broker/config/configuration.h"
+#include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/handlers/share_call.h"
 #include "broker/metrics/traffic.h"
 #include "broker/quota/client_quotas.h"
+#include "broker/share/share_call.h"
 
 namespace quokka {
 

@@ -62,7 +62,7 @@ void ShareOperation::acknowledge(size_t index) {
   if (slot.named == nullptr || !slot.named->acknowledges) return;
   Status& status = slot.part.acknowledged;
   if (status) status = slot.named->validity;
-  if (!status || slot.named->acknowledgements.empty()) return;
+  if (!status) return;
   status = slot.partition->refresh();
   if (status) status = slot.partition->acknowledge(request_.member, slot.named->acknowledgements);
   if (!status || !guard_on("Q16")) return;

@@ -110,11 +110,12 @@ void ShareStateRouter::attempt(Pending pending) {
           on_result(std::move(pending), std::move(result));
         });
   }
-  // The leader may be a broker that does not know these requests.
-  if (!ports_.is_offered)
-    return retry(std::move(pending), unavailable(why_not_offered("share groups", ports_.gate)));
+  // One broker without share groups must not stop the running groups of all others. If it is the
+  // coordinator, it closes the connection.
   if (partition != nullptr && partition->leader.value >= 0)
     return send_to(partition->leader, *index, std::move(pending));
+  if (topic == nullptr && !ports_.is_offered)
+    return retry(std::move(pending), unavailable(why_not_offered("share groups", ports_.gate)));
   // A view without brokers has not been filled yet, so it does not show that the topic is missing.
   if (topic == nullptr && !view->brokers().empty() && !is_stopped_) ports_.create_topic();
   const std::string name(kShareGroupStateTopic);

@@ -41,7 +41,7 @@ INCLUDES = {
     "broker/replica": BROKER_REPLICA,
     "broker/journal": BROKER_REPLICA + ["broker/replica"],
     "broker/share_state": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
-    "broker/share": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/fetch", "broker/share_state"],
+    "broker/share": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/fetch", "broker/share_state", "broker/security", "broker/subsystem"],
     "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/share_state"],
     "broker/txn": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
     "broker/fetch": BROKER_REPLICA + ["broker/replica", "broker/quota"],

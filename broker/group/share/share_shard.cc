@@ -73,6 +73,7 @@ void ShareGroupShard::heartbeat(const ShareHeartbeat& beat,
 
 void ShareGroupShard::describe(const std::string& group,
                                Function<void(Result<ShareGroupDescription>)> done) {
+  if (group.empty()) return done(Error{ErrorCode::INVALID_GROUP_ID, "The group id is empty."});
   if (ports_.is_other_group(group)) return done(share_shard::not_a_share_group(group));
   const Result<const ShareGroup*> found = core_.find(group);
   if (!found) return respond_when_committed<ShareGroupDescription>(found.error(), std::move(done));

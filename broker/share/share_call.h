@@ -6,9 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/handlers/handler.h"
 #include "broker/replica/current_leaders.h"
+#include "broker/request/reply.h"
+#include "broker/security/authorizer.h"
 #include "broker/share/share_delivery.h"
+#include "broker/subsystem/services.h"
 
 namespace quokka::share_call {
 
@@ -33,7 +35,7 @@ Status add_partitions(const Message& message, ShareRequest& request) {
     for (const auto& partition : topic.partitions) {
       ShareRequest::Named& named = request.partitions.emplace_back();
       named.id = {topic.topic_id, partition.partition_index};
-      named.acknowledges = !request.is_fetch || !partition.acknowledgement_batches.empty();
+      named.acknowledges = !partition.acknowledgement_batches.empty();
       for (const auto& batch : partition.acknowledgement_batches) {
         add_batch(batch.first_offset, batch.last_offset, batch.acknowledge_types,
                   message.is_renew_ack, named);

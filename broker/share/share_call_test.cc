@@ -1,4 +1,4 @@
-#include "broker/handlers/share_call.h"
+#include "broker/share/share_call.h"
 
 #include <gtest/gtest.h>
 
