@@ -161,9 +161,14 @@ const ConfigKey* find_group_key(std::string_view name) {
 
 Status check_group_overrides(const Properties& overrides, const BrokerConfig& broker) {
   std::vector<std::string> remarks;
-  (void)usable_group_overrides(overrides, broker, &remarks);
-  if (remarks.empty()) return {};
-  return invalid_config(remarks.front());
+  Properties usable = usable_group_overrides(overrides, broker, &remarks);
+  if (!remarks.empty()) return invalid_config(remarks.front());
+  // A stored name stays in force if the prefix changes, so that no dead letter is dropped silently.
+  const std::string key(group_overrides::kDeadLetterTopic);
+  const std::string& topic = usable[key];
+  const std::string& prefix = broker.errors_deadletterqueue_topic_name_prefix;
+  if (topic.empty() || topic.starts_with(prefix)) return {};
+  return invalid_config(fmt::format("{} must begin with '{}' ({}.prefix).", key, prefix, key));
 }
 
 Properties usable_group_overrides(const Properties& overrides, const BrokerConfig& broker,

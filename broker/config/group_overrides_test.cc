@@ -64,6 +64,7 @@ TEST(GroupOverridesTest, RejectsWhatWouldNotBeObeyed) {
                      broker_with({{"group.share.min.session.timeout.ms", "1"}})),
             "share.session.timeout.ms must be greater than share.heartbeat.interval.ms");
   EXPECT_EQ(error_of({{"consumer.assignment.interval.ms", "0"}}), "");
+  EXPECT_NE(error_of({{"errors.deadletterqueue.topic.name", "dead"}}), "");
   for (const auto& [key, value] : Properties{{"consumer.assignment.interval.ms", "1000"},
                                              {"errors.deadletterqueue.topic.name", "__x"},
                                              {"share.auto.offset.reset", "none"},

@@ -141,7 +141,7 @@ TEST_F(ShareStateRouterTest, ARemoteReadReturnsTheWholeState) {
   EXPECT_EQ(state, (ShareState{3, LeaderEpoch(7), Offset(5), 3, {expected}}));
 }
 
-TEST_F(ShareStateRouterTest, NeitherCreatesNorSendsWhileShareGroupsAreNotOffered) {
+TEST_F(ShareStateRouterTest, OnlyUsesAnExistingTopicWhileShareGroupsAreNotOffered) {
   is_offered_ = false;
   give_leadership_to(kNoLeader);
   write(0);
@@ -150,7 +150,7 @@ TEST_F(ShareStateRouterTest, NeitherCreatesNorSendsWhileShareGroupsAreNotOffered
   wait(9000);
   EXPECT_EQ(results_, std::vector{ErrorCode::COORDINATOR_NOT_AVAILABLE});
   EXPECT_EQ(creations_, 0);
-  EXPECT_EQ(remote_.connections(), 0u);
+  EXPECT_GT(remote_.connections(), 0u);
 }
 
 }  // namespace

@@ -164,6 +164,7 @@ void MetadataAnswer::fail(ErrorCode error) {
     topic.name = wanted.name.value_or(std::string_view());
     topic.topic_id = wanted.topic_id;
   }
+  refusal.error_code = error;
   refusal.topics = topics;
   reply(std::move(call_), refusal);
 }
