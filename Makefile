@@ -1,7 +1,7 @@
 # Quokka's build is this one non-recursive Makefile. `make -j2` builds the release variant, and
 # VARIANT=debug|asan|tsan builds another one beside it.
 #
-#   all unit-test integration-test install-test mixed-test short-mixed-test faults simulation
+#   all unit-test integration-test install-test mixed-test short-mixed-test queue-test faults simulation
 #   broken-guards check tidy format compile_commands.json asan tsan thread-safety fuzz bench
 #   bench-programs install deb tar clean
 #
@@ -128,7 +128,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -278,6 +278,9 @@ SHORT_MIXED_TESTS := TakeOverTest. \
 short-mixed-test: mixed-program
 	@$(LAY_OUT_KAFKA)
 	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
+# The clients and tools of Kafka 4, which the script installs below build/.
+queue-test: all
+	@integration-tests/queues/real-clients.sh $(OUT)
 
 # `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
 # events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.

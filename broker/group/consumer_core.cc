@@ -189,7 +189,7 @@ void ConsumerCore::refresh_patterns(Group& group, ConsumerChange& change, const 
       change.require_new_epoch();
   }
   change.refresh_patterns(std::move(matched));
-  if (change.is_new_epoch()) group.topics_revision = 0;  // If the log refuses the change, the next heartbeat makes it again.
+  if (change.is_new_epoch()) group.topics_revision = 0;  // If the log rejects the change, the next heartbeat makes it again.
 }
 
 Status ConsumerCore::update_member(Group& group, ConsumerChange& change, const std::string& member_id, ConsumerSubscription subscription,
@@ -197,7 +197,7 @@ Status ConsumerCore::update_member(Group& group, ConsumerChange& change, const s
   change.subscribe(member_id, std::move(subscription));
   const uint64_t revision = topics_.revision();
   refresh_patterns(group, change, member_id);
-  // If the log refuses the change, the next heartbeat makes it again.
+  // If the log rejects the change, the next heartbeat makes it again.
   if ((change.is_new_epoch() || group.topics_revision != revision) && change.refresh_topics() && !change.is_new_epoch()) group.topics_revision = revision;
   change.begin_epoch();
   change.compute_target();

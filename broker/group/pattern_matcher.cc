@@ -13,7 +13,7 @@ namespace pattern_matcher {
 namespace {
 
 constexpr Duration kTick = Duration::seconds(1);
-// A match that nobody holds stays for this many ticks, since its client is about to retry.
+// An unused match stays for this many ticks, since its client is about to retry.
 constexpr int kIdleTicksMax = 10;
 // One step has this budget. An ACL check costs 1. A match costs more, because it can be slow.
 constexpr size_t kStepBudget = 4'096, kMatchCost = 64;
@@ -95,6 +95,10 @@ Result<PatternMatchPtr> PatternMatcher::match(const std::string& expression,
   bool starts_ticking = false;
   {
     MutexLock lock(mutex_);
+    const bool is_full =
+        matches_ >= limits_.matches_max || patterns_.size() >= limits_.expressions_max;
+    // Otherwise rejected heartbeats could use up the limits and lock out all other clients.
+    if (is_full) forget_unused(0);
     if (matches_ >= limits_.matches_max ||
         (patterns_.size() >= limits_.expressions_max && !patterns_.contains(expression)))
       return Error{
@@ -162,19 +166,25 @@ void PatternMatcher::start_work() {
   pool_.run([this] { work(); });
 }
 
+void PatternMatcher::forget_unused(int idle_ticks_min) {
+  for (const auto& [expression, pattern] : patterns_) {
+    matches_ -= std::erase_if(pattern->viewers, [&](const auto& viewer) {
+      return viewer.second.use_count() == 1 && viewer.second->idle_ticks >= idle_ticks_min;
+    });
+  }
+  std::erase_if(patterns_, [](const auto& each) { return each.second->viewers.empty(); });
+}
+
 void PatternMatcher::tick() {
   bool continues = false;
   {
     MutexLock lock(mutex_);
     for (const auto& [expression, pattern] : patterns_) {
-      matches_ -= std::erase_if(pattern->viewers, [](const auto& viewer) {
-        Match& match = *viewer.second;
-        match.idle_ticks = viewer.second.use_count() > 1 ? 0 : match.idle_ticks + 1;
-        return match.idle_ticks > pattern_matcher::kIdleTicksMax;
-      });
-      if (!pattern->viewers.empty()) enqueue(pattern);
+      for (const auto& [identity, match] : pattern->viewers)
+        match->idle_ticks = match.use_count() > 1 ? 0 : match->idle_ticks + 1;
     }
-    std::erase_if(patterns_, [](const auto& each) { return each.second->viewers.empty(); });
+    forget_unused(pattern_matcher::kIdleTicksMax + 1);
+    for (const auto& [expression, pattern] : patterns_) enqueue(pattern);
     for (Waiter& waiter : waiters_) ++waiter.ticks;
     continues = is_ticking_ = !patterns_.empty() && !is_stopped_;
   }

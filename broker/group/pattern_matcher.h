@@ -58,6 +58,7 @@ class PatternMatcher {
   using SortedNames = std::shared_ptr<const std::vector<std::string>>;
 
   void enqueue(const std::shared_ptr<Pattern>& pattern) REQUIRES(mutex_);
+  void forget_unused(int idle_ticks_min) REQUIRES(mutex_);
   void start_work() EXCLUDES(mutex_);
   void tick();
   void release_waiters() EXCLUDES(mutex_);

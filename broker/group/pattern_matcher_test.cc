@@ -87,10 +87,11 @@ TEST_F(PatternMatcherTest, LimitsExpressionsAndForgetsUnusedOnes) {
   learn_cluster();
   EXPECT_EQ(matcher_.match("(", {}).code(), ErrorCode::INVALID_REGULAR_EXPRESSION);
   const PatternMatchPtr held = match("a");
-  match("b");
+  PatternMatchPtr dropped = match("b");
   EXPECT_EQ(matcher_.match("c", {}).code(), ErrorCode::INVALID_REGULAR_EXPRESSION);
   loop_.run_ready();
-  loop_.advance(Duration::seconds(15));
+  loop_.advance(Duration::seconds(2));
+  dropped.reset();
   EXPECT_TRUE(matcher_.match("c", {}).ok());
   EXPECT_EQ(match("a"), held);
 }

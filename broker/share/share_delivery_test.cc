@@ -282,6 +282,24 @@ TEST_F(ShareDeliveryTest, RecordsThatReplaceATruncatedTailAreDelivered) {
   EXPECT_EQ(fetch(a_), "10-19/1");
 }
 
+TEST_F(ShareDeliveryTest, ATruncationIsRememberedIfTheLoadFails) {
+  append(10);
+  move_leadership_away_and_back();
+  append(10);
+  state() = {1, LeaderEpoch(0), Offset(15), 0, {}};
+  store_.holds = true;
+  fetch(a_);
+  std::exchange(store_.held, {}).front()();  // the summary
+  run();
+  store_.failure = ErrorCode::REQUEST_TIMED_OUT;
+  store_.failures_take_effect = true;
+  store_.release();
+  run();
+  store_.failure = ErrorCode::NONE;
+  pass(300);
+  EXPECT_EQ(got(a_), "10-19/1");
+}
+
 TEST_F(ShareDeliveryTest, ANewSessionSeesAResetOfTheOffsets) {
   append(10);
   fetch(a_);
@@ -363,6 +381,16 @@ TEST_F(ShareDeliveryTest, ARejectedRecordWaitsForItsDeadLetter) {
   letters_.result = {};
   pass(1000);
   EXPECT_EQ(letters_.all.size(), 2u);
+  EXPECT_EQ(state().start_offset, Offset(10));
+}
+
+TEST_F(ShareDeliveryTest, ARecordOfTheDeadLetterTopicGetsNoFurtherDeadLetter) {
+  config_.errors_deadletterqueue_topic_name = kPartition.topic;
+  configs_.set("jobs", config_);
+  append(10);
+  fetch(a_);
+  acknowledge(a_, 0, 9, AcknowledgeType::reject);
+  EXPECT_TRUE(letters_.all.empty());
   EXPECT_EQ(state().start_offset, Offset(10));
 }
 

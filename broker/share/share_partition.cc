@@ -20,9 +20,12 @@ constexpr Duration kLockCheckSpacing = Duration::millis(50);
 constexpr Duration kUnusedMax = Duration::seconds(300);
 constexpr int64_t kFirstReadBytes = 1 << 20, kReadBytesMin = 16 << 10;
 
-DeliveryRules rules_of(const GroupConfig& config) {
+// A dead letter of a record in the dead-letter topic itself would come back to the group forever.
+DeliveryRules rules_of(const GroupConfig& config, const std::string& topic) {
+  const std::string& dead_letter_topic = config.errors_deadletterqueue_topic_name;
   return {config.share_delivery_count_limit, config.share_partition_max_record_locks,
-          config.share_renew_acknowledge_enable, !config.errors_deadletterqueue_topic_name.empty()};
+          config.share_renew_acknowledge_enable,
+          !dead_letter_topic.empty() && dead_letter_topic != topic};
 }
 
 // After these errors, the state in memory is outdated.
@@ -89,7 +92,7 @@ Status SharePartition::refresh() {
   offsets_ = *offsets;
   config_ = ports_.configs.of(key_.group);
   if (core_) {
-    core_->set_rules(rules_of(*config_));
+    core_->set_rules(rules_of(*config_, topic_));
     core_->on_log_start(offsets_.log_start);
   } else if (!is_loading_ && loop_.now() >= retry_state_at_) {
     load();
@@ -103,8 +106,8 @@ Status SharePartition::load_error() const {
   if (state_status_.code() != ErrorCode::GROUP_ID_NOT_FOUND) return {};
   // The Java client throws an exception of its own on any code that it does not expect here.
   return Error{ErrorCode::UNKNOWN_SERVER_ERROR,
-               "The share group has no state for this partition. Join the group, and fetch only "
-               "the partitions that it assigns."};
+               "The share group has no state for this partition. Fetch only assigned partitions. "
+               "If __share_group_state was deleted, reset or delete the group's offsets."};
 }
 
 void SharePartition::load() {
@@ -125,7 +128,7 @@ void SharePartition::on_loaded(Result<ShareState> state) {
   }
   state_status_ = {};
   state_epoch_ = state->state_epoch;
-  core_.emplace(*state, rules_of(*config_));
+  core_.emplace(*state, rules_of(*config_, topic_));
   wants_write_ = !core_->is_at_rest();  // the write hands on the dead letters
   work();
 }
@@ -137,6 +140,7 @@ void SharePartition::unload(const Error& why) {
   ++generation_;
   is_loading_ = is_reading_ = is_writing_ = is_sending_dead_letters_ = wants_write_ = false;
   state_status_ = dead_letter_status_ = Status();
+  retry_dead_letters_at_ = {};
   lock_timer_at_.reset();
   watch_.reset();
   for (std::vector<Stored>* awaiting : {&awaiting_this_write_, &awaiting_next_write_}) {
@@ -331,7 +335,7 @@ void SharePartition::on_written(const Status& status, std::vector<DeadLetters::R
 }
 
 void SharePartition::send_dead_letters(std::vector<DeadLetters::Range> letters) {
-  if (config_->errors_deadletterqueue_topic_name.empty()) {
+  if (!rules_of(*config_, topic_).keeps_dead_letters) {
     dead_letter_status_ = {};
     return core_->archive(letters);
   }

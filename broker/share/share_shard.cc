@@ -133,10 +133,12 @@ std::vector<ShareSlot> ShareShard::slots_of(ShareRequest& request, Session& sess
     Session::Entry* kept = is_fetched ? &entry++->second : nullptr;
     if (kept != nullptr) slot.partition = kept->partition;
 
-    Status found = Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, {}};
+    Status found;
     if (may_read) {
       found = look_up(request.group, *topic, slot);
-    } else if (topic == nullptr) {
+    } else if (topic != nullptr) {
+      found = Error{ErrorCode::TOPIC_AUTHORIZATION_FAILED, "The client needs Read on the topic."};
+    } else {
       found = Error{
           view->brokers().empty() ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_ID,
           {}};

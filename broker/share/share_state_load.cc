@@ -16,7 +16,6 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
   StateLoader(Loop& loop, const SharePorts& ports, ShareStateLoad load, ShareStateStore::Read done)
       : loop_(loop), ports_(ports), load_(std::move(load)), done_(std::move(done)) {}
 
-  // The summary comes first, because a read replaces the epoch of the previous leader.
   void start() { ports_.store.summarize(load_.key, then(&StateLoader::on_summary)); }
 
  private:
@@ -31,8 +30,23 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     };
   }
 
+  // The previous leader's epoch is the only evidence of a truncation, and a read with our own epoch
+  // replaces it. The state is therefore first read with that epoch, in case the load fails later.
   void on_summary(Result<ShareState> summary) {
     previous_leader_epoch_ = summary->leader_epoch;
+    if (previous_leader_epoch_.value < 0 || previous_leader_epoch_ >= load_.leader_epoch)
+      return take_over({});
+    ports_.store.read(load_.key, previous_leader_epoch_, then(&StateLoader::on_previous_state));
+  }
+
+  void on_previous_state(Result<ShareState> state) {
+    state_ = *std::move(state);
+    const Result<Partition::OffsetView> offsets = load_.replica->offsets(LeaderEpoch(), true);
+    if (!offsets) return done_(offsets.error());
+    if (!rewind_if_truncated(*offsets)) take_over({});
+  }
+
+  void take_over(Status) {
     ports_.store.read(load_.key, load_.leader_epoch, then(&StateLoader::on_state));
   }
 
@@ -41,12 +55,7 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     const Result<Partition::OffsetView> offsets = load_.replica->offsets(LeaderEpoch(), true);
     if (!offsets) return done_(offsets.error());
     if (state_.start_offset.value < 0) return choose_start(*offsets);
-    const Offset intact_end = end_of_previous_leader(*offsets);
-    const Offset state_end =
-        state_.batches.empty() ? state_.start_offset : state_.batches.back().last.next();
-    if (guard_on("Q12") && previous_leader_epoch_.value >= 0 && state_end > intact_end)
-      return rewind(intact_end);
-    done_(std::move(state_));
+    if (!rewind_if_truncated(*offsets)) done_(std::move(state_));
   }
 
   // Up to this offset, the log has the same records as that of the leader that used the state last.
@@ -59,7 +68,12 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
 
   // An unclean election or a power loss has truncated the log, so other records get the offsets
   // that the state counts as finished. Only a new state epoch can lower the start offset.
-  void rewind(Offset intact_end) {
+  bool rewind_if_truncated(const Partition::OffsetView& offsets) {
+    if (!guard_on("Q12") || previous_leader_epoch_.value < 0) return false;
+    const Offset intact_end = end_of_previous_leader(offsets);
+    const Offset state_end =
+        state_.batches.empty() ? state_.start_offset : state_.batches.back().last.next();
+    if (state_end <= intact_end) return false;
     state_ = {state_.state_epoch + 1,
               load_.leader_epoch,
               std::min(state_.start_offset, intact_end),
@@ -72,10 +86,8 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
         state_.start_offset.value);
     previous_leader_epoch_ = {};
     ports_.store.initialize(load_.key, state_.state_epoch, state_.start_offset,
-                            then(&StateLoader::on_rewound));
-  }
-  void on_rewound(Status) {
-    ports_.store.read(load_.key, load_.leader_epoch, then(&StateLoader::on_state));
+                            then(&StateLoader::take_over));
+    return true;
   }
 
   void choose_start(const Partition::OffsetView& offsets) {

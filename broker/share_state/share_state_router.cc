@@ -120,9 +120,11 @@ void ShareStateRouter::attempt(Pending pending) {
   if (topic == nullptr && !view->brokers().empty() && !is_stopped_) ports_.create_topic();
   const std::string name(kShareGroupStateTopic);
   retry(std::move(pending),
-        unavailable(index ? TopicPartition{name, *index}.str() + " has no leader."
-                          : name + " has not been created yet. Its creation needs as many brokers "
-                                   "as share.coordinator.state.topic.replication.factor."));
+        unavailable(
+            index ? TopicPartition{name, *index}.str() + " has no leader."
+                  : name + " has not been created yet. Its creation needs as many brokers "
+                           "as share.coordinator.state.topic.replication.factor, which defaults to "
+                           "offsets.topic.replication.factor."));
 }
 
 void ShareStateRouter::send_to(BrokerId coordinator, PartitionIndex partition, Pending pending) {

@@ -265,8 +265,9 @@ Status Consumer::close() {
 Status Consumer::unless_retriable(const Status& status) {
   if (status || !is_retriable(status.code())) return status;
   if (warnings_.size() >= kRememberedWarningsMax) warnings_.clear();
-  if (warnings_.insert(status.error().message).second)
-    warn_(status.error().message + "; trying again");
+  const std::string& message = status.error().message;
+  if (warnings_.insert(message).second)
+    warn_(message + (message.ends_with('.') ? " Trying again." : "; trying again"));
   return {};
 }
 
