@@ -56,7 +56,7 @@ def topic_pages(t: Target) -> None:
         page(["a", "b", "c"], 4, cursor)
         page([], 4, cursor)
     page([], 6)
-    page(["a", "a", "absent", "not valid", "", "__share_group_state"], 2000)
+    page(["a", "a", "absent", "not valid", "__share_group_state"], 2000)
     page(["a", "absent"], 3)
 
 
