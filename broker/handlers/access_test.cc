@@ -77,34 +77,6 @@ std::map<int16_t, std::string> full_requests(ApiKey key) {
   return bodies;
 }
 
-// If this test fails for an API, anyone who reaches the broker can use that API, and its row in
-// handled_apis.cc needs an authorization step. The exceptions return the same to every client, list
-// only what the client may see, or check the owner of a delegation token. DescribeConfigs is an
-// exception because its vectors name a resource type that does not exist.
-TEST_F(AccessTest, EveryApiAsksForARight) {
-  const std::set<ApiKey> exceptions = {
-      ApiKey::API_VERSIONS,           ApiKey::SASL_HANDSHAKE,
-      ApiKey::SASL_AUTHENTICATE,      ApiKey::ENVELOPE,
-      ApiKey::DESCRIBE_CLUSTER,       ApiKey::LIST_GROUPS,
-      ApiKey::LIST_TRANSACTIONS,      ApiKey::DESCRIBE_DELEGATION_TOKEN,
-      ApiKey::RENEW_DELEGATION_TOKEN, ApiKey::EXPIRE_DELEGATION_TOKEN,
-      ApiKey::DESCRIBE_CONFIGS};
-  for (const HandledApi& api : handled_apis()) {
-    if (exceptions.contains(api.key)) continue;
-    bool is_denied = false;
-    for (const auto& [version, body] : full_requests(api.key)) {
-      log_.drain();
-      auto call = std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(api.key),
-                                                version, body, std::make_shared<CallOutcome>());
-      call->peer().principal = "User:nobody";
-      api.handle(*broker_->services, std::move(call));
-      cluster_.loop.run_ready();
-      is_denied = is_denied || log_.contains("Principal = User:nobody is Denied");
-    }
-    EXPECT_TRUE(is_denied) << name(api.key) << " is served to a client without any right";
-  }
-}
-
 struct SampleRequest {
   std::string label;
   int16_t version;
@@ -136,15 +108,54 @@ void add_config_samples(std::multimap<ApiKey, SampleRequest>& samples) {
   add(IncrementalAlterConfigsRequest());
 }
 
+void add_topic_id_samples(std::multimap<ApiKey, SampleRequest>& samples, const TopicId& topic_id) {
+  // Adds a request for partition 0 of the topic.
+  const auto add = [&](auto request, int16_t version) {
+    std::vector<std::remove_cvref_t<decltype(request.topics[0])>> topics(1);
+    std::vector<std::remove_cvref_t<decltype(topics[0].partitions[0])>> partitions(1);
+    topics[0].topic_id = topic_id;
+    topics[0].partitions = partitions;
+    request.group_id = kGroupName;
+    request.member_id = "member";
+    request.topics = topics;
+    add_sample(samples, " of a known topic", request, version);
+  };
+  add(OffsetCommitRequest(), 10);
+  add(ShareFetchRequest(), 2);
+
+  using Acknowledged = ShareAcknowledgeRequest::AcknowledgeTopic;
+  const std::vector<int8_t> accept{1};
+  const std::vector<Acknowledged::AcknowledgePartition::AcknowledgementBatch> batches{
+      {Offset(0), Offset(0), accept}};
+  const std::vector<Acknowledged::AcknowledgePartition> partitions{{PartitionIndex(0), batches}};
+  const std::vector<Acknowledged> acknowledged{{topic_id, partitions}};
+  add_sample(samples, " of a known topic",
+             ShareAcknowledgeRequest{kGroupName, "member", 1, false, acknowledged}, 2);
+
+  using Group = OffsetFetchRequest::OffsetFetchRequestGroup;
+  const std::vector<PartitionIndex> indexes(1);
+  const std::vector<Group::OffsetFetchRequestTopics> topics{{"", indexes, topic_id}};
+  const std::vector<Group> groups{{kGroupName, std::nullopt, -1, Array(topics)}};
+  OffsetFetchRequest fetch;
+  fetch.groups = groups;
+  add_sample(samples, " of a known topic", fetch, 10);
+}
+
 // Requests that reach checks which the values of the message vectors do not reach.
 std::multimap<ApiKey, SampleRequest> handmade_samples(const TopicId& topic_id) {
   std::multimap<ApiKey, SampleRequest> samples;
   add_config_samples(samples);
+  add_topic_id_samples(samples, topic_id);
+
+  const std::vector<DescribeTopicPartitionsRequest::TopicRequest> described{{kTopicName}};
+  add_sample(samples, " without a cursor", DescribeTopicPartitionsRequest{described, 1, {}}, 0);
 
   FindCoordinatorRequest find;
   find.key = kTransaction;
   find.key_type = 1;
   add_sample(samples, " of a transaction", find, 3);
+  const std::vector<std::string_view> share_keys{"billing:AAAAAAAAAAAAAAAAAAAAAQ:0"};
+  add_sample(samples, " of a share partition", FindCoordinatorRequest{"", 2, share_keys}, 6);
 
   InitProducerIdRequest init;
   init.transactional_id = std::nullopt;
@@ -191,6 +202,39 @@ std::multimap<ApiKey, SampleRequest> handmade_samples(const TopicId& topic_id) {
   move.is_from_balancer = true;
   add_sample(samples, " of the balancer", move, 2);
   return samples;
+}
+
+// If this test fails for an API, anyone who reaches the broker can use that API, and its row in
+// handled_apis.cc needs an authorization step. The exceptions return the same to every client, list
+// only what the client may see, or check the owner of a delegation token. DescribeConfigs is an
+// exception because its vectors name a resource type that does not exist.
+TEST_F(AccessTest, EveryApiAsksForARight) {
+  const std::set<ApiKey> exceptions = {
+      ApiKey::API_VERSIONS,           ApiKey::SASL_HANDSHAKE,
+      ApiKey::SASL_AUTHENTICATE,      ApiKey::ENVELOPE,
+      ApiKey::DESCRIBE_CLUSTER,       ApiKey::LIST_GROUPS,
+      ApiKey::LIST_TRANSACTIONS,      ApiKey::DESCRIBE_DELEGATION_TOKEN,
+      ApiKey::RENEW_DELEGATION_TOKEN, ApiKey::EXPIRE_DELEGATION_TOKEN,
+      ApiKey::DESCRIBE_CONFIGS};
+  const std::multimap<ApiKey, SampleRequest> samples = handmade_samples(TopicId());
+  for (const HandledApi& api : handled_apis()) {
+    if (exceptions.contains(api.key)) continue;
+    bool is_denied = false;
+    std::map<int16_t, std::string> requests = full_requests(api.key);
+    // The cursor of this API's vector is invalid, which is reported before any check.
+    if (api.key == ApiKey::DESCRIBE_TOPIC_PARTITIONS)
+      requests[0] = samples.find(api.key)->second.body;
+    for (const auto& [version, body] : requests) {
+      log_.drain();
+      auto call = std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(api.key),
+                                                version, body, std::make_shared<CallOutcome>());
+      call->peer().principal = "User:nobody";
+      api.handle(*broker_->services, std::move(call));
+      cluster_.loop.run_ready();
+      is_denied = is_denied || log_.contains("Principal = User:nobody is Denied");
+    }
+    EXPECT_TRUE(is_denied) << name(api.key) << " is served to a client without any right";
+  }
 }
 
 // Returns the error codes of a response in wire order, each preceded by a space.
