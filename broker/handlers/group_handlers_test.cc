@@ -411,7 +411,7 @@ TEST_F(OneMemberTest, IsDescribedAndItsGroupListed) {
   ASSERT_EQ(described->response.groups.size(), 2u);
   EXPECT_EQ(described->response.groups[0].group_state, "Stable");
   EXPECT_EQ(described->response.groups[0].members[0].client_host, "/127.0.0.1");
-  EXPECT_EQ(described->response.groups[0].authorized_operations, 328);
+  EXPECT_EQ(described->response.groups[0].authorized_operations, 3400);
   EXPECT_EQ(described->response.groups[1].group_state, "Dead");
   EXPECT_TRUE(described->response.groups[0].rebalances.empty()) << "nobody asked for what Kafka has not";
   const auto explained = describe(true);
@@ -555,7 +555,7 @@ TEST_F(GroupHandlersTest, AMemberOfTheConsumerProtocolFromItsFirstHeartbeatToIts
   EXPECT_EQ(group.group_epoch, 1);
   EXPECT_EQ(group.assignment_epoch, 1);
   EXPECT_EQ(group.assignor_name, "uniform");
-  EXPECT_EQ(group.authorized_operations, 328);
+  EXPECT_EQ(group.authorized_operations, 3400);
   ASSERT_EQ(group.members.size(), 1u);
   EXPECT_EQ(group.members[0].client_host, "/127.0.0.1");
   ASSERT_EQ(group.members[0].assignment.topic_partitions.size(), 1u);
