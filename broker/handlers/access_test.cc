@@ -291,8 +291,9 @@ class AclLadder {
     std::vector<Authorizer::Change> granted;
     while (granted.size() < 10) {
       broker_.authorizer->replace_all(granted);
-      log_.drain();
       const auto outcome = std::make_shared<CallOutcome>();
+      if (key == ApiKey::SHARE_ACKNOWLEDGE) open_share_session(outcome->connection);
+      log_.drain();
       auto call = std::make_unique<CallForTest>(cluster_.loop, static_cast<int16_t>(key),
                                                 sample.version, sample.body, outcome);
       call->peer().principal = "User:nobody";
@@ -318,6 +319,17 @@ class AclLadder {
   }
 
  private:
+  // ShareAcknowledge checks topics only within a session. A super user opens it.
+  void open_share_session(const std::shared_ptr<ConnectionForTest>& connection) {
+    ShareFetchRequest request;
+    request.group_id = kGroupName;
+    request.member_id = "member";
+    CallUnderTest call(cluster_.loop, request, 2);
+    call.outcome().connection = connection;
+    handle_share_fetch(*broker_.services, call.take());
+    cluster_.loop.run_ready();
+  }
+
   std::vector<AuditedCheck> audited_checks() {
     std::vector<AuditedCheck> checks;
     for (const std::string& line : log_.drain()) {

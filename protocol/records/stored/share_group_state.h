@@ -54,10 +54,10 @@ inline void fields(Codec& c, ShareSnapshotValue& m) {
   c.field(m.state_epoch, "state_epoch");
   c.field(m.leader_epoch, "leader_epoch");
   c.field(m.start_offset, "start_offset");
+  c.tag(m.delivery_complete_count, 0, "delivery_complete_count", always());
   c.field(m.create_timestamp, "create_timestamp");
   c.field(m.write_timestamp, "write_timestamp");
   c.field(m.state_batches, "state_batches");
-  c.tag(m.delivery_complete_count, 0, "delivery_complete_count", always());
 }
 
 struct ShareUpdateKey {
@@ -101,8 +101,8 @@ inline void fields(Codec& c, ShareUpdateValue& m) {
   c.field(m.snapshot_epoch, "snapshot_epoch");
   c.field(m.leader_epoch, "leader_epoch");
   c.field(m.start_offset, "start_offset");
-  c.field(m.state_batches, "state_batches");
   c.tag(m.delivery_complete_count, 0, "delivery_complete_count", always());
+  c.field(m.state_batches, "state_batches");
 }
 
 }  // namespace quokka
