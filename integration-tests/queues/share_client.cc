@@ -119,6 +119,7 @@ void ShareClient::join() {
 void ShareClient::leave() {
   member_epoch_ = -1;
   if (const Status status = heartbeat(); !status) throw std::runtime_error(status.error().message);
+  member_epoch_ = 0;
 }
 
 Status ShareClient::find_leader() {
