@@ -26,16 +26,16 @@ void run_share_state_operations(ShareCoordinator& coordinator,
 template <class Response, class Request, class ResultAt>
 void reply_with_share_states(CallPtr call, const Request& request, ResultAt result_at) {
   using Topic = ElementOf<decltype(Response::results)>;
-  using Partition = ElementOf<decltype(Topic::partitions)>;
+  using PartitionResult = ElementOf<decltype(Topic::partitions)>;
   std::vector<Topic> topics;
-  std::vector<std::vector<Partition>> partitions;
-  std::vector<decltype(state_to_wire(ShareState(), std::declval<Partition&>()))> batches;
+  std::vector<std::vector<PartitionResult>> partitions;
+  std::vector<decltype(state_to_wire(ShareState(), std::declval<PartitionResult&>()))> batches;
   size_t next = 0;
   for (const auto& topic : request.topics) {
-    std::vector<Partition>& results = partitions.emplace_back();
+    std::vector<PartitionResult>& results = partitions.emplace_back();
     for (const auto& requested : topic.partitions) {
       const Result<ShareState>& result = result_at(next++);
-      Partition& partition = results.emplace_back();
+      PartitionResult& partition = results.emplace_back();
       partition.partition = requested.partition;
       partition.error_code = result.code();
       if (result)
