@@ -110,9 +110,13 @@ void add_scripts(Offers& offers) {
       const std::string help = output_of({entry.path().string(), "--help"}) +
                                output_of({entry.path().string(), "--help", "options"});
       add_matches(help, option_of_tool, "option " + file + " ", offers);
-      if (const size_t properties = help.find("--property "); properties != std::string::npos)
+      // The help describes --property under the name that Kafka 4 gave it.
+      for (const char* option : {"--property ", "--formatter-property ", "--reader-property "}) {
+        const size_t properties = help.find(option);
+        if (properties == std::string::npos) continue;
         add_matches(help.substr(properties, help.find("\n--", properties) - properties), dotted,
                     "property " + file + " ", offers);
+      }
     } else if (std::regex_search(text, found, usage)) {
       offers.insert("script " + file);
       add_matches(found.str(), option_in_usage, "option " + file + " ", offers);

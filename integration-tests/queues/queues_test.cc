@@ -173,7 +173,17 @@ TEST_F(QueuesTest, ABrokerWithoutShareGroupsIsNamedInTheError) {
   // A group that has members goes on.
   EXPECT_TRUE(member.heartbeat().ok());
   EXPECT_EQ(take(member, 1), Texts{"a/1"});
+  // The topics of later tests must not get a replica on broker 9.
+  const auto metadata_lists = [&](size_t brokers) {
+    return eventually(client_timeout_ms, [&] {
+      const auto metadata = KafkaAdmin(bootstrap()).metadata();
+      return metadata->brokers()->size() == brokers;
+    });
+  };
+  EXPECT_TRUE(metadata_lists(4));
   znodes().remove("/brokers/ids/9");
+  EXPECT_TRUE(metadata_lists(3));
+  cluster().wait_for_metadata();
   ASSERT_EQ(status.code(), ErrorCode::INVALID_REQUEST);
   EXPECT_THAT(status.error().message, testing::HasSubstr("broker 9"));
   EXPECT_TRUE(eventually(client_timeout_ms, [&] { return newcomer.heartbeat().ok(); }));
