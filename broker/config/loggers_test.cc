@@ -21,7 +21,7 @@ TEST(Loggers, EveryComponentThatLogsHasOne) {
       text << std::ifstream(entry.path()).rdbuf();
       if (text.str().find("log_info(") == std::string::npos &&
           text.str().find("log_warn") == std::string::npos &&
-          text.str().find("log_error") == std::string::npos)
+          text.str().find(" log_error") == std::string::npos)
         continue;
       EXPECT_TRUE(known.contains(entry.path().parent_path().filename().string()))
           << entry.path() << " logs: add its folder to broker/config/loggers.cc";

@@ -353,7 +353,7 @@ TEST_F(TopicHandlersTest, SettingsOfTopicsAreReadAndOfThisBrokerOnly) {
       EXPECT_EQ(described->response.results[0].error_code, row.error) << int{row.type} << row.name;
     }
   }
-  const auto mixed = describe({topic, Resource{32, "group", std::nullopt}});
+  const auto mixed = describe({topic, Resource{64, "group", std::nullopt}});
   EXPECT_EQ(mixed->response.results[0].error_code, ErrorCode::INVALID_REQUEST) << "one unknown type refuses all";
 }
 

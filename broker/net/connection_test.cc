@@ -225,7 +225,7 @@ TEST(Connection, B8OnlyAWindowOfPipelinedRequestsIsInFlight) {
 
 TEST(Connection, B9UnknownKeysAndVersionsCloseTheConnection) {
   TestServer server;
-  for (auto [key, version] : std::vector<std::pair<int16_t, int16_t>>{{1000, 0}, {-1, 0}, {3, 13}, {3, -1}, {55, 0}}) {
+  for (auto [key, version] : std::vector<std::pair<int16_t, int16_t>>{{1000, 0}, {-1, 0}, {3, 14}, {3, -1}, {55, 0}}) {
     RawClient client(server.port);
     client.send(request(key, version, 1, ""));
     EXPECT_TRUE(client.is_closed_by_peer()) << key << " " << version;

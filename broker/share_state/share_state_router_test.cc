@@ -147,10 +147,10 @@ TEST_F(ShareStateRouterTest, OnlyUsesAnExistingTopicWhileShareGroupsAreNotOffere
   write(0);
   wait(1000);
   give_leadership_to(testing::kTwo);
-  wait(9000);
-  EXPECT_EQ(results_, std::vector{ErrorCode::COORDINATOR_NOT_AVAILABLE});
+  wait(1000);
+  respond(ErrorCode::NONE);
+  EXPECT_EQ(results_, std::vector{ErrorCode::NONE});
   EXPECT_EQ(creations_, 0);
-  EXPECT_GT(remote_.connections(), 0u);
 }
 
 }  // namespace

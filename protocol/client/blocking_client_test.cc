@@ -86,7 +86,7 @@ TEST(BlockingClient, AgreesOnVersionsAndFindsBrokers) {
     EXPECT_FALSE((*controller)->serves(ApiKey::PRODUCE));
     EXPECT_EQ((*controller)->version_of(ApiKey::PRODUCE, 0, 11).code(), ErrorCode::UNSUPPORTED_VERSION);
     EXPECT_EQ((*controller)->version_of(ApiKey::METADATA, 4, 9).value(), 9);
-    EXPECT_EQ((*controller)->version_of(ApiKey::METADATA, 13, 14).code(), ErrorCode::UNSUPPORTED_VERSION);
+    EXPECT_EQ((*controller)->version_of(ApiKey::METADATA, 14, 15).code(), ErrorCode::UNSUPPORTED_VERSION);
   }
 }
 
