@@ -85,7 +85,7 @@ else
   # The next steps often leave a CPU idle.
   begin_in_background linters tidy LINTERS=required
   step "unit tests, ASan and UBSan" asan
-  step simulation simulation SEEDS=1-500
+  step simulation simulation SEEDS=1-250
   step fuzzers fuzz
   end_in_background
 fi

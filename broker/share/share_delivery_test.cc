@@ -259,6 +259,7 @@ TEST_F(ShareDeliveryTest, TheLatestOffsetIsChosenOnce) {
   state().start_offset = Offset(-1);
   append(10);
   EXPECT_EQ(fetch(a_), "waiting");
+  EXPECT_EQ(state().start_offset, Offset(10));
   pass(500);
   move_leadership_away_and_back();
   append(10);
