@@ -7,7 +7,7 @@ namespace quokka {
 ControllerRunner::ControllerRunner(RunnerConfig config, RunnerDefaults defaults, Ports ports)
     : published_(std::make_shared<Published>()), shell_(std::make_shared<Shell>(std::move(config), std::move(defaults), ports, published_)) {}
 
-ControllerRunner::~ControllerRunner() { shell_->stop(); }
+ControllerRunner::~ControllerRunner() { shell_->stop_without_callbacks(); }
 
 void ControllerRunner::start() { shell_->start(); }
 void ControllerRunner::on_registered() { shell_->stand_for_election(); }

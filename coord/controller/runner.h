@@ -56,6 +56,7 @@ class ControllerRunner {
   };
 
   ControllerRunner(RunnerConfig config, RunnerDefaults defaults, Ports ports);
+  // Pending callbacks are dropped, because the subsystems that passed them are destroyed first.
   ~ControllerRunner();
 
   // On the loop. `on_registered` is to be called whenever this broker has registered itself in a new session: it stands for election then. A session

@@ -93,9 +93,11 @@ int sum_up(const Options& options, int from) {
   Told sum{};
   uint64_t seeds = 0;
   std::map<uint64_t, std::string> violations;
+  std::array<uint64_t, kProcesses> finished{};
   Told told;
   while (read(from, &told, sizeof told) == sizeof told) {
     ++seeds;
+    ++finished[(told.seed - options.first) % kProcesses];
     if (options.each || told.violation[0] != 0) print(told);
     if (told.violation[0] != 0) {
       violations[told.seed] = told.violation.data();
@@ -133,8 +135,10 @@ int sum_up(const Options& options, int from) {
   std::printf("faults:");
   for (size_t i = 0; i < kFaults; ++i) std::printf(" %s %" PRIu64, name(static_cast<Fault>(i)), sum.faults[i]);
   std::printf("\n");
-  // A process that fell over told nothing of its seed.
-  if (seeds != options.last - options.first + 1) std::printf("%" PRIu64 " seeds told nothing: a process fell\n", options.last - options.first + 1 - seeds);
+  for (size_t process = 0; process < kProcesses; ++process) {
+    const uint64_t next = options.first + process + finished[process] * kProcesses;
+    if (next <= options.last) std::printf("Seed %" PRIu64 " crashed its process, whose later seeds were not run.\n", next);
+  }
   return violations.empty() && seeds == options.last - options.first + 1 ? 0 : 1;
 }
 

@@ -40,6 +40,8 @@ class PropagationWaits {
   // delay every command of a script. The client may give up at `deadline`, so the wait also ends
   // after half of the time until then.
   void wait(MonoTime deadline, Task done);
+  // Removes every wait without calling its `done`.
+  void drop_all() { waits_.drop_all(); }
 
  private:
   struct Request {

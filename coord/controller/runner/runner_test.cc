@@ -121,6 +121,20 @@ TEST_F(ThreeBrokers, WaitingForATopicEnds) {
   EXPECT_EQ(*led, ErrorCode::REQUEST_TIMED_OUT);
 }
 
+TEST_F(ThreeBrokers, ADestroyedRunnerCallsNoPendingCallback) {
+  int calls = 0;
+  ControllerRunner& runner = nodes[1]->runner;
+  runner.when_topic_led("never", 1, Duration::seconds(5), [&](ErrorCode) { ++calls; });
+  // The first request waits for ZooKeeper, and the second one waits behind it.
+  nodes[1]->session->hold();
+  AlterIsr asked{"t", {}, PartitionIndex(0), LeaderEpoch(0), PartitionEpoch(0), ids({1, 2}), {}, false};
+  for (int i = 0; i < 2; ++i) runner.alter_partition({BrokerId(1), epoch(1), 3, {asked}}, [&](AlterIsrAnswer) { ++calls; });
+  loop.run_ready();
+  kill(1);
+  loop.advance(Duration::seconds(10));
+  EXPECT_EQ(calls, 0);
+}
+
 TEST_F(ThreeBrokers, PartitionsAreAdded) {
   auto topic = *znodes::parse_topic("t", *zookeeper.data("/brokers/topics/t"));
   topic.partitions[PartitionIndex(2)] = ids({3, 2});

@@ -27,6 +27,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
 
   void start();
   void stop();
+  void stop_without_callbacks();
   void stand_for_election();
   void refuse_through(Function<void(std::string)> refused) { refused_ = std::move(refused); }
   void tell_times_through(Function<void(Duration)> told) { brokers_dealt_with_ = std::move(told); }

@@ -40,6 +40,14 @@ void ControllerRunner::Shell::stop() {
   waits_.end_all(ErrorCode::NOT_CONTROLLER);
 }
 
+void ControllerRunner::Shell::stop_without_callbacks() {
+  refuse_current_ = nullptr;
+  waiting_.clear();
+  waits_.drop_all();
+  propagation_.drop_all();
+  stop();
+}
+
 void ControllerRunner::Shell::stand_for_election() {
   if (!running_) return;
   registered_ = true;

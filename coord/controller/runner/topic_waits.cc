@@ -2,8 +2,11 @@
 
 namespace quokka {
 
-TopicWaits::~TopicWaits() {
+TopicWaits::~TopicWaits() { drop_all(); }
+
+void TopicWaits::drop_all() {
   for (const auto& wait : waits_) loop_.cancel(wait->timer);
+  waits_.clear();
 }
 
 void TopicWaits::wait(Duration timeout, Function<bool()> is_so, Function<void(ErrorCode)> done) {

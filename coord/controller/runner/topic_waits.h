@@ -21,6 +21,8 @@ class TopicWaits {
   void look();
   // Ends every wait.
   void end_all(ErrorCode code);
+  // Removes every wait without calling its `done`.
+  void drop_all();
   bool empty() const { return waits_.empty(); }
 
  private:
