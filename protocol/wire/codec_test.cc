@@ -137,6 +137,21 @@ TEST(Writer, TooLongAStringFailsWithTheWayToIt) {
   EXPECT_TRUE(encode(sample, 2));
 }
 
+struct Failure {
+  static constexpr const char* kName = "Failure";
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 0, kFlexibleFrom = kNeverFlexible;
+  std::string_view error_message;
+};
+void fields(Codec& c, Failure& m) { c.field(m.error_message, "error_message"); }
+
+TEST(Writer, TooLongAnErrorMessageIsTruncatedBetweenCharacters) {
+  const std::string kept(32766, 'x');
+  const std::string message = kept + "\xc3\xa4 is not a consumer group.";
+  const auto encoded = encode(Failure{message}, 0);
+  ASSERT_TRUE(encoded) << encoded.error().message;
+  EXPECT_EQ(encoded->size(), 2 + kept.size());
+}
+
 TEST(Writer, RecordsAreBorrowedOrAHoleBetweenPartsOfOneBlock) {
   const std::string batch = "batch";
   Sample sample;

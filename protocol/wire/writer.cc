@@ -96,7 +96,13 @@ void Writer::null_length() {
 }
 
 void Writer::text(std::string_view v, Name name, bool compact) {
-  if (v.size() > static_cast<size_t>(kTextBytesMax)) return fail(name, "a string of " + std::to_string(v.size()) + " bytes; 32767 are allowed");
+  if (v.size() > static_cast<size_t>(kTextBytesMax)) {
+    // An error message may quote a string of the request that is itself at the limit.
+    if (!std::string_view(name).ends_with("error_message")) return fail(name, "a string of " + std::to_string(v.size()) + " bytes; 32767 are allowed");
+    size_t end = kTextBytesMax;
+    while (end > 0 && (v[end] & 0xc0) == 0x80) --end;  // keeps UTF-8 characters whole
+    v = v.substr(0, end);
+  }
   if (compact) {
     uvarint(static_cast<uint32_t>(v.size()) + 1);
   } else {
