@@ -106,6 +106,14 @@ ShareGroupEffects ShareGroupCore::advance(const std::string& id, ShareGroupTime 
 
 // --- Members
 
+Status ShareGroupCore::check_room_for_group() const {
+  if (groups_.size() < settings_.groups_max) return {};
+  return Error{ErrorCode::GROUP_MAX_SIZE_REACHED,
+               "This partition of __consumer_offsets has reached its limit of " +
+                   std::to_string(settings_.groups_max) +
+                   " share groups. Delete unused ones with kafka-share-groups.sh --delete."};
+}
+
 Status ShareGroupCore::check_join(const ShareHeartbeat& beat, const ShareGroup* group) const {
   const size_t members = group != nullptr ? group->members.size() : 0;
   // The Java client replaces the message of UNSUPPORTED_VERSION, but shows that of INVALID_REQUEST.
@@ -115,9 +123,9 @@ Status ShareGroupCore::check_join(const ShareHeartbeat& beat, const ShareGroup* 
                  "The share group has reached its maximum capacity of " +
                      std::to_string(settings_.members_max) + " members (group.share.max.size)."};
   }
+  if (group == nullptr) return check_room_for_group();
   // An administrator's job needs the group to stay empty.
-  if (group != nullptr && group->job != ShareGroup::Job::none &&
-      group->job != ShareGroup::Job::background)
+  if (group->job != ShareGroup::Job::none && group->job != ShareGroup::Job::background)
     return share_core::busy(beat.group);
   return {};
 }
@@ -205,6 +213,7 @@ Result<ShareGroupCore::Change> ShareGroupCore::on_alter_offsets(const ShareOffse
   if (group) return jobs_.alter_offsets(**group, change, now);
   if (group.code() != ErrorCode::GROUP_ID_NOT_FOUND) return group.error();
   if (change.why_not_offered) return invalid_request(*change.why_not_offered);
+  if (const Status room = check_room_for_group(); !room) return room.error();
   // The request creates the group, which must hold the job even if the log rejects the records.
   ShareGroup& created = groups_[change.group];
   Change made = jobs_.alter_offsets(created, change, now);

@@ -63,6 +63,7 @@ class ShareGroupCore {
   void on_unloaded();
 
  private:
+  Status check_room_for_group() const;
   Status check_join(const ShareHeartbeat& beat, const ShareGroup* group) const;
   Result<ShareGroup*> idle_group(const std::string& id);
   void extend_session(const std::string& id, ShareGroup& group, ShareGroup::Member& member,

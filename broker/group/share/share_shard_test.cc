@@ -67,7 +67,7 @@ class ShareGroupShardTest : public testing::Test,
   ErrorCode beat(const std::string& id, std::optional<Topics> topics = std::nullopt,
                  std::optional<int32_t> epoch = std::nullopt) {
     ShareHeartbeat request;
-    request.group = "g";
+    request.group = group_;
     request.member_id = id;
     request.member_epoch = epoch.value_or(clients_[id].member_epoch);
     request.topics = std::move(topics);
@@ -88,12 +88,12 @@ class ShareGroupShardTest : public testing::Test,
     };
   }
   ErrorCode alter(int32_t partition, int64_t offset) {
-    shard_.alter_offsets({"g", {{{"t", PartitionIndex(partition)}, Offset(offset)}}, std::nullopt},
-                         changed());
+    shard_.alter_offsets(
+        {group_, {{{"t", PartitionIndex(partition)}, Offset(offset)}}, std::nullopt}, changed());
     return settled();
   }
   ErrorCode delete_group() {
-    shard_.delete_group("g", changed());
+    shard_.delete_group(group_, changed());
     return settled();
   }
   // kPending if there is no response yet.
@@ -118,12 +118,13 @@ class ShareGroupShardTest : public testing::Test,
   FakeTopics topics_;
   std::shared_ptr<Log> log_ = std::make_shared<Log>();
   MemoryShareStateStore store_{loop_};
+  std::string group_ = "g";
   bool zookeeper_confirms_ = true;
   std::optional<std::string> why_not_offered_;
   std::map<std::string, ShareHeartbeatReply> clients_;
   ErrorCode error_ = kPending;
   Journal journal_{{}, {loop_, *this, *this}, *this};
-  ShareGroupShard shard_{ShareGroupSettings{.members_max = 300}, ports()};
+  ShareGroupShard shard_{ShareGroupSettings{.members_max = 300, .groups_max = 2}, ports()};
 
  private:
   ShareGroupShard::Ports ports() {
@@ -293,6 +294,20 @@ TEST_F(ShareGroupShardTest, AJoinWritesLittleAndAHeartbeatNothingInALargeGroup) 
   bytes_of_heartbeats();
   EXPECT_LT(log_->bytes.size() - before, 1000U);
   EXPECT_EQ(join("extra"), ErrorCode::GROUP_MAX_SIZE_REACHED);
+}
+
+TEST_F(ShareGroupShardTest, ANewGroupIsRejectedAtTheLimitUntilAnotherIsDeleted) {
+  ASSERT_EQ(alter(0, 5), ErrorCode::NONE);
+  group_ = "second";
+  ASSERT_EQ(join("a"), ErrorCode::NONE);
+  EXPECT_EQ(join("b"), ErrorCode::NONE);
+  group_ = "third";
+  EXPECT_EQ(join("c"), ErrorCode::GROUP_MAX_SIZE_REACHED);
+  EXPECT_EQ(alter(0, 5), ErrorCode::GROUP_MAX_SIZE_REACHED);
+  group_ = "g";
+  ASSERT_EQ(delete_group(), ErrorCode::NONE);
+  group_ = "third";
+  EXPECT_EQ(join("c"), ErrorCode::NONE);
 }
 
 // --- A random schedule

@@ -28,6 +28,8 @@ struct ShareGroupSettings {
     int32_t heartbeat_interval_ms = 5'000;
   };
   size_t members_max = 200;  // group.share.max.size
+  // For one partition of __consumer_offsets. Share groups do not expire, so only this bounds them.
+  size_t groups_max = 10'000;
   // Returns the current configs of a group. Any thread may call it.
   std::function<Timing(const std::string& group)> timing_of = [](const std::string&) {
     return Timing();
