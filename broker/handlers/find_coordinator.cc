@@ -62,9 +62,10 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
     topic_name = kTransactionStateTopic;
     index = parts.transactions.partition_of(key);
   } else {
-    const std::optional<SharePartitionKey> share = key_type == kShare && version >= 6 ? parse_share_coordinator_key(key) : std::nullopt;
+    if (key_type != kShare || version < 6) return {ErrorCode::INVALID_REQUEST};
+    if (!parts.access.allows_cluster()) return {ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+    const std::optional<SharePartitionKey> share = parse_share_coordinator_key(key);
     if (!share) return {ErrorCode::INVALID_REQUEST};
-    if (!parts.access.allows_group(share->group)) return {ErrorCode::GROUP_AUTHORIZATION_FAILED};
     topic_name = kShareGroupStateTopic;
     index = parts.shares.partition_of(*share);
   }
