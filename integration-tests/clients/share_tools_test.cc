@@ -83,6 +83,8 @@ TEST_F(ShareToolsTest, AGroupIsListedAndChangesOnlyWithoutMembers) {
                          [&] { return member.output().find("r0\n") != std::string::npos; }));
   EXPECT_THAT(run("kafka-groups", {"--list"}), ContainsRegex("busy +Share +share.*plain +Classic"));
   EXPECT_THAT(run("kafka-groups", {"--list", "--consumer"}), Not(HasSubstr("busy")));
+  EXPECT_THAT(run("kafka-consumer-groups", {"--describe", "--group", "busy"}, 1),
+              HasSubstr("'busy' is not a consumer group"));
   EXPECT_THAT(groups({"--list", "--state", "stable"}), ContainsRegex("STATE\nbusy +Stable\n$"));
   EXPECT_THAT(groups({"--describe", "--group", "busy", "--members"}),
               ContainsRegex("console-share-consumer +1 +busy:0\n"));

@@ -110,6 +110,9 @@ Result<std::optional<DescribedConsumerGroup>> describe_by_consumer_protocol(Bloc
   if (answer.code() == ErrorCode::UNSUPPORTED_VERSION) return std::optional<DescribedConsumerGroup>();
   if (!answer.ok()) return answer.error();
   const ErrorCode code = code_of(answer->message);
+  // Only the message distinguishes a share group from a missing group.
+  if (code == ErrorCode::GROUP_ID_NOT_FOUND && answer->message.groups[0].error_message.value_or("").ends_with("is not a consumer group."))
+    return Error{code, "Group '" + group + "' is not a consumer group. kafka-groups.sh --list shows its type, and kafka-share-groups.sh manages share groups."};
   if (code == ErrorCode::GROUP_ID_NOT_FOUND || code == ErrorCode::UNSUPPORTED_VERSION) return std::optional<DescribedConsumerGroup>();
   if (code != ErrorCode::NONE) return group_error(group, code);
   return std::optional(described(answer->message.groups[0]));
