@@ -206,6 +206,10 @@ void CoordinationSubsystem::register_broker(StepDone done) {
 
 void CoordinationSubsystem::tick() {
   metrics_->tick();
+  update_kafka4_gate();
+}
+
+void CoordinationSubsystem::update_kafka4_gate() {
   if (kafka4_support_) kafka4_support_->tick();
 }
 

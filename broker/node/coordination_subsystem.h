@@ -33,6 +33,8 @@ class CoordinationSubsystem final : public Subsystem {
   // Waits up to a second for /feature, which the controller of a new cluster creates at about this
   // time, so that the first ApiVersions response already has its version.
   void await_features(StepDone done);
+  // Judges the features of Kafka 4 by the current view, without waiting for the next tick.
+  void update_kafka4_gate();
 
   void tick() override;
 

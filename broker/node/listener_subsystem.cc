@@ -83,6 +83,8 @@ void ListenerSubsystem::admit_brokers() {
 
 void ListenerSubsystem::admit_clients(StepDone done) {
   if (knows_cluster()) {
+    // Only the view shows a stopped Kafka broker that holds replicas.
+    coordination_.update_kafka4_gate();
     calls_.admit_clients();
     return done({});
   }

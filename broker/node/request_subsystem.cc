@@ -31,7 +31,8 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
       topic_creator_({context.loop(), context.services().get<ZookeeperSession>(),
                       context.configuration(), context.view(), context.ports().random,
                       context.services().get<Balancer>(),
-                      context.services().get<const Kafka4Features>().offered}) {
+                      context.services().get<const Kafka4Features>().offered,
+                      context.services().get<const Kafka4Features>().gate}) {
   fetch_reader_.add_source(std::make_unique<SegmentSource>());
   context.services().provide(traffic_, fetch_reader_, scratches_, topic_creator_);
   update_metrics();

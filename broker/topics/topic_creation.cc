@@ -45,7 +45,7 @@ TopicCreator::TopicCreator(Ports ports)
 bool TopicCreator::is_premature(std::string_view name) const { return name == kShareGroupStateTopic && !ports_.offers_kafka4; }
 
 void TopicCreator::create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done) {
-  if (is_premature(plan.name)) return done(Error{ErrorCode::POLICY_VIOLATION, why_not_offered("share groups")});
+  if (is_premature(plan.name)) return done(Error{ErrorCode::POLICY_VIOLATION, why_not_offered("share groups", ports_.kafka4_gate)});
   if (!check_only) return write(std::move(plan), "created", requester, std::move(done));
   check_new_topic(ports_.session, new_topic_of(std::move(plan), TopicId()), [d = std::move(done)](Status status) mutable {
     if (status) d(TopicId());
@@ -71,7 +71,7 @@ void TopicCreator::create_reserved(std::string_view name, const Requester& reque
     automatic_.remove(topic);
     d(std::move(id));
   };
-  if (is_premature(name)) return finished(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, why_not_offered("share groups")});
+  if (is_premature(name)) return finished(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, why_not_offered("share groups", ports_.kafka4_gate)});
   const ConfigSnapshotPtr settings = ports_.configuration.get();
   WantedTopic wanted = automatic_topic(name, settings->config);
   const int replication_factor = wanted.replication_factor;

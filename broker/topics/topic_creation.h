@@ -15,6 +15,7 @@
 namespace quokka {
 
 class Balancer;
+class Kafka4Gate;
 class ViewHolder;
 class ZookeeperSession;
 
@@ -29,6 +30,7 @@ class TopicCreator {
     Random& random;
     const Balancer& balancer;
     const std::atomic<bool>& offers_kafka4;  // Kafka4Features
+    const Kafka4Gate* kafka4_gate = nullptr;
   };
   explicit TopicCreator(Ports ports);
 

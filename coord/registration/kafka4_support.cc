@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "coord/znodes/broker.h"
+#include "coord/znodes/cluster_version.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
 
@@ -15,7 +16,10 @@ std::string obstacle_in_registration(const std::string& id, const std::string& j
   if (broker->has_kafka4_features) return "";
   if (!broker->is_quokka && !broker->has_consumer_protocol)
     return "broker " + id + " runs Apache Kafka";
-  return "broker " + id + " has a protocol version below 3.9 or runs an older release of Quokka";
+  return fmt::format(
+      "broker {} has a protocol version below 3.9 (from its server.properties, or else from znode "
+      "{}) or runs an older release of Quokka",
+      id, znodes::kClusterVersion);
 }
 
 }  // namespace
