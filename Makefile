@@ -53,9 +53,13 @@ else ifeq ($(VARIANT),asan)
   CPPFLAGS += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
   CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=undefined \
     -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
-  # The code of the tests omits UBSan's checks of pointers, which take a fifth of its build time.
-  TEST_CXXFLAGS := -Wno-thread-safety \
-    -fno-sanitize=null,alignment,vptr,function,pointer-overflow,object-size,nonnull-attribute,returns-nonnull-attribute
+  # UBSan's checks in the templates of libraries would double the size of the programs. The
+  # assertions of libstdc++ detect misuse of its containers instead, and ASan covers all code.
+  CPPFLAGS += -D_GLIBCXX_ASSERTIONS
+  CXXFLAGS += -fsanitize-ignorelist=scripts/dev/ubsan-ignorelist.txt
+  # The relocations of a position-independent program would add a quarter to its size.
+  LDFLAGS += -no-pie
+  TEST_CXXFLAGS := -Wno-thread-safety
 else ifeq ($(VARIANT),debug)
   # The quickest build: clang, no optimization and no sanitizers.
   CXX := $(CLANGXX)
@@ -195,14 +199,18 @@ $(OUT)/commit.o: $(OUT)/commit.cc
 	@$(CXX) -c $< -o $@
 $(OUT)/libprotocol.a: $(OUT)/commit.o
 
+# The archives are thin: they refer to the objects instead of copying them.
 define archive_rule
 $(OUT)/lib$(1).a: $(call library_of,$(1))
 	@rm -f $$@
-	@ar rcs $$@ $$^
+	@ar rcsT $$@ $$^
 endef
 $(foreach r,$(ROOMS),$(eval $(call archive_rule,$(r))))
 
-LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(CXXFLAGS) $(QUICK_LINKER) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
+# libstdc++ precedes the archives. Otherwise mold takes std::string's functions, which GoogleTest
+# needs, from an arbitrary member, and with it half of the product.
+LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(CXXFLAGS) $(QUICK_LINKER) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) \
+  $(if $(QUICK_LINKER),-lstdc++) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 
 # The linker keeps the first copy of a template function, so the -O2 objects precede the libraries.
 BROKER_HOT_SOURCES := $(filter broker/%,$(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES))))
