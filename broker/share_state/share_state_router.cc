@@ -15,6 +15,7 @@ using Kind = ShareStateOperation::Kind;
 // With more partitions than the default, some share a connection.
 constexpr size_t kLanes = 50;
 constexpr Duration kBackoffMin = Duration::millis(5), kBackoffMax = Duration::millis(200);
+constexpr Duration kBackoffNotOffered = Duration::seconds(2);
 
 ShareStateStore::Read without_state(ShareStateStore::Done done) {
   return [done = std::move(done)](const Result<ShareState>& result) mutable {
@@ -147,9 +148,16 @@ void ShareStateRouter::send_to(BrokerId coordinator, PartitionIndex partition, P
 }
 
 void ShareStateRouter::on_result(Pending pending, Result<ShareState> result) {
-  if (share_state_router::is_transient(result.code()))
+  if (!share_state_router::is_transient(result.code()))
+    return finish(std::move(pending), std::move(result));
+  if (ports_.is_offered || result.code() != ErrorCode::COORDINATOR_NOT_AVAILABLE)
     return retry(std::move(pending), result.error());
-  finish(std::move(pending), std::move(result));
+  // The coordinator is probably the broker that lacks share groups, and logs each request as an
+  // error.
+  pending.backoff = share_state_router::kBackoffNotOffered;
+  retry(std::move(pending),
+        share_state_router::unavailable("The share coordinator is not available. " +
+                                        why_not_offered("share groups", ports_.gate)));
 }
 
 void ShareStateRouter::retry(Pending pending, Error cause) {

@@ -153,6 +153,23 @@ TEST_F(ShareStateRouterTest, OnlyUsesAnExistingTopicWhileShareGroupsAreNotOffere
   EXPECT_EQ(creations_, 0);
 }
 
+TEST_F(ShareStateRouterTest, NamesTheMissingFeatureWhenSuchACoordinatorHangsUp) {
+  is_offered_ = false;
+  give_leadership_to(testing::kTwo);
+  std::optional<Status> result;
+  router_.initialize(key(0), 1, Offset(0), [&](const Status& status) { result = status; });
+  int attempts = 0;
+  for (int step = 0; step < 150 && !result; ++step) {
+    wait(100);
+    if (remote_.unanswered() == 0) continue;
+    ++attempts;
+    remote_.hang_up();
+  }
+  ASSERT_TRUE(result && !result->ok());
+  EXPECT_NE(result->error().message.find("does not offer share groups"), std::string::npos);
+  EXPECT_LE(attempts, 6);
+}
+
 }  // namespace
 }  // namespace share_state_router_test
 }  // namespace quokka
