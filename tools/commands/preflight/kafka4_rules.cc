@@ -16,8 +16,8 @@ Problem judge_share_group(const ShareGroup& group) {
       "first broker.";
   if (group.has_members)
     return error("share-group", subject,
-                 "The share group has members. They get no more records as soon as one broker runs "
-                 "Kafka, which has no share groups in ZooKeeper mode.",
+                 "The share group has members. They get no more records once their partitions or "
+                 "coordinators move to Kafka, which has no share groups in ZooKeeper mode.",
                  "Let them finish the backlog, stop them, and " + deletion);
   return warning("share-group", subject,
                  "Kafka ignores the share group, so its backlog is not delivered, and its start "
@@ -40,8 +40,10 @@ void check_kafka4_features(const ClusterFacts& cluster, Problems& problems) {
         "group-config", "group " + group,
         "Kafka ignores the group's configs in ZooKeeper mode, and cannot show or delete them. They "
         "apply again when all brokers run Quokka.",
-        "If that is not wanted, delete them with kafka-configs.sh --alter --entity-type groups "
-        "--entity-name NAME --delete-config KEYS, before you replace the first broker."));
+        "If that is not wanted, list them with kafka-configs.sh --describe --entity-type groups "
+        "--entity-name NAME, and delete them with --alter --delete-config KEYS, before you replace "
+        "the first broker. Always delete errors.deadletterqueue.topic.name if its topic no longer "
+        "accepts dead letters."));
   for (const auto& [name, topic] : cluster.topics)
     if (topic.own_configs.contains(std::string(kDeadLetterTopicKey)))
       problems.push_back(error(
