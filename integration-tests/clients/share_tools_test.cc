@@ -16,16 +16,19 @@ using Words = std::vector<std::string>;
 class ShareToolsTest : public ClusterFixture<ShareToolsTest> {
  public:
   static ClusterOptions options() {
-    return coordinator_options({{"share.coordinator.state.topic.num.partitions", "2"}});
+    // With one replica, stopping one broker makes the share coordinator unavailable.
+    return coordinator_options({{"share.coordinator.state.topic.num.partitions", "1"},
+                                {"share.coordinator.state.topic.replication.factor", "1"},
+                                {"share.coordinator.state.topic.min.isr", "1"}});
   }
 
  protected:
   // Creates a topic with the records r0, r1 and so on, and a group of the same name at its start.
-  static void make_queue(const std::string& name, int records) {
+  static void make_queue(const std::string& name, int records, int partitions = 1) {
     cluster().start_all_brokers();
-    KafkaAdmin(bootstrap()).create_topic_and_wait(name, 1, 3);
+    KafkaAdmin(bootstrap()).create_topic_and_wait(name, partitions, 3);
     KafkaProducer producer(bootstrap(), {{"acks", "all"}});
-    for (int n = 0; n < records; ++n) producer.send(name, 0, "r" + std::to_string(n));
+    for (int n = 0; n < records; ++n) producer.send(name, n % partitions, "r" + std::to_string(n));
     producer.flush_all_delivered();
     // The brokers offer share groups once each has seen the registrations of all others.
     ASSERT_TRUE(eventually(client_timeout_ms, [&] {
@@ -74,6 +77,34 @@ TEST_F(ShareToolsTest, TheConsoleConsumerAcknowledgesOnlyWhatItHasPrinted) {
   EXPECT_THAT(groups({"--describe", "--group", "jobs"}), HasSubstr("no offset information"));
 }
 
+TEST_F(ShareToolsTest, TheConsoleConsumerAcquiresNoRecordBeyondMaxMessages) {
+  make_queue("few", 9, 6);
+  std::string printed;
+  for (const char* count : {"1", "2", "4", "2"})
+    printed += run("kafka-console-share-consumer", consuming("few", {"--max-messages", count}));
+  for (int n = 0; n < 9; ++n)
+    EXPECT_THAT(printed, HasSubstr("Delivery:1\tr" + std::to_string(n) + "\n"));
+  EXPECT_THAT(run("kafka-console-share-consumer",
+                  consuming("few", {"--command-property", "enable.auto.commit=false"}), 1),
+              HasSubstr("enable.auto.commit cannot be set"));
+}
+
+TEST_F(ShareToolsTest, AnUnknownStartOffsetIsAnErrorAndIsNotReset) {
+  make_queue("kept", 5);
+  const int coordinator = znodes().partition_state("__share_group_state", 0).value().leader.value;
+  cluster().stop_broker(coordinator);
+  Child reset =
+      start("kafka-share-groups", {"--reset-offsets", "--group", "kept", "--topic", "kept",
+                                   "--to-current", "--dry-run", "--timeout", "9000"});
+  EXPECT_THAT(groups({"--describe", "--group", "kept", "--timeout", "9000"}, 1),
+              HasSubstr("Error: The start offset of kept-0 is unknown"));
+  EXPECT_EQ(reset.wait(client_timeout_ms), 1) << reset.output();
+  EXPECT_THAT(reset.output(), HasSubstr("The start offset of kept-0 is unknown"));
+  cluster().start_all_brokers();
+  EXPECT_THAT(groups({"--describe", "--group", "absent", "--group", "kept"}, 1),
+              ContainsRegex("absent not found.*kept +kept +0 +0 +5\n"));
+}
+
 TEST_F(ShareToolsTest, AGroupIsListedAndChangesOnlyWithoutMembers) {
   make_queue("busy", 1);
   run("kafka-consumer-groups",
@@ -93,6 +124,13 @@ TEST_F(ShareToolsTest, AGroupIsListedAndChangesOnlyWithoutMembers) {
       HasSubstr("is not empty"));
   EXPECT_THAT(groups({"--delete", "--group", "busy", "--group", "plain"}, 1),
               ContainsRegex("is not EMPTY.*'plain' is not a share group"));
+  EXPECT_THAT(
+      groups({"--reset-offsets", "--group", "plain", "--topic", "busy", "--to-latest", "--dry-run"},
+             1),
+      HasSubstr("is not a share group"));
+  EXPECT_THAT(
+      groups({"--reset-offsets", "--group", "typo", "--all-topics", "--to-latest", "--execute"}, 1),
+      HasSubstr("no partition to reset"));
   member.terminate();
   EXPECT_EQ(member.wait(client_timeout_ms), 128 + SIGTERM);
   EXPECT_THAT(groups({"--delete", "--group", "busy"}), HasSubstr("('busy') was successful"));

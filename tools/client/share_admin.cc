@@ -38,14 +38,35 @@ constexpr auto kFirstGroup = [](const auto& response) {
   return response.groups.empty() ? nullptr : &response.groups.front();
 };
 
+GroupProgress progress_in(const DescribeShareGroupOffsetsResponse& response) {
+  GroupProgress progress;
+  for (const auto& topic : response.groups.front().topics) {
+    for (const auto& partition : topic.partitions) {
+      const TopicPartition named{std::string(topic.topic_name), partition.partition_index};
+      const Status status = outcome_of(partition.error_code, partition.error_message,
+                                       "The start offset of " + named.str() + " is unknown");
+      if (status)
+        progress.partitions[named] = {partition.start_offset, partition.leader_epoch,
+                                      partition.lag};
+      else
+        progress.errors.push_back(status.error());
+    }
+  }
+  return progress;
+}
+
 }  // namespace
+
+Error lacks_share_groups(const BlockingConnection& broker) {
+  return {ErrorCode::UNSUPPORTED_VERSION,
+          "The broker at " + broker.address().str() +
+              " does not support share groups. Upgrade all brokers of the cluster."};
+}
 
 Result<BlockingConnection*> share_coordinator(BlockingClient& client, const std::string& group) {
   Result<BlockingConnection*> coordinator = client.coordinating_broker(group);
   if (!coordinator || (*coordinator)->serves(ApiKey::SHARE_GROUP_HEARTBEAT)) return coordinator;
-  return Error{ErrorCode::UNSUPPORTED_VERSION,
-               "The broker at " + (*coordinator)->address().str() +
-                   " does not support share groups. Upgrade all brokers of the cluster."};
+  return lacks_share_groups(**coordinator);
 }
 
 Result<GroupDescription> describe_group(BlockingClient& client, const std::string& group) {
@@ -78,28 +99,22 @@ Result<GroupDescription> describe_group(BlockingClient& client, const std::strin
   return description;
 }
 
-Result<std::map<TopicPartition, PartitionProgress>> describe_offsets(BlockingClient& client,
-                                                                     const std::string& group) {
+Result<GroupProgress> describe_offsets(BlockingClient& client, const std::string& group) {
   DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup wanted{group,
                                                                                  std::nullopt};
   DescribeShareGroupOffsetsRequest request;
   request.groups = {&wanted, 1};
-  const auto response =
-      ask_coordinator<DescribeShareGroupOffsetsResponse>(client, group, request, kFirstGroup);
-  if (!response) return response.error();
-  std::map<TopicPartition, PartitionProgress> progress;
-  for (const auto& topic : response->message.groups.front().topics) {
-    for (const auto& partition : topic.partitions) {
-      const TopicPartition named{std::string(topic.topic_name), partition.partition_index};
-      const Status status = outcome_of(partition.error_code, partition.error_message,
-                                       "Skipping the offset of " + named.str());
-      if (status)
-        progress[named] = {partition.start_offset, partition.leader_epoch, partition.lag};
-      else
-        warn(status.error().message);
-    }
-  }
-  return progress;
+  std::optional<GroupProgress> progress;
+  const Status last = client.persist([&]() -> Status {
+    progress.reset();
+    const auto response =
+        ask_coordinator<DescribeShareGroupOffsetsResponse>(client, group, request, kFirstGroup);
+    if (!response) return response.error();
+    progress = progress_in(response->message);
+    return progress->errors.empty() ? Status() : Status(progress->errors.front());
+  });
+  if (!progress) return last.error();
+  return *std::move(progress);
 }
 
 Status alter_offsets(BlockingClient& client, const std::string& group,

@@ -14,6 +14,9 @@
 
 namespace quokka::share_client {
 
+// Returns the error for a broker that lacks the APIs of share groups.
+Error lacks_share_groups(const BlockingConnection& broker);
+
 // Returns the connection to the group coordinator. Fails with UNSUPPORTED_VERSION if that broker
 // has no share groups.
 Result<BlockingConnection*> share_coordinator(BlockingClient& client, const std::string& group);
@@ -41,10 +44,13 @@ struct PartitionProgress {
   int64_t lag = -1;
 };
 
-// Returns all partitions for which the group has state. Those with an error are left out, with a
-// warning.
-Result<std::map<TopicPartition, PartitionProgress>> describe_offsets(BlockingClient& client,
-                                                                     const std::string& group);
+struct GroupProgress {
+  std::map<TopicPartition, PartitionProgress> partitions;
+  std::vector<Error> errors;  // one for each partition that is missing above
+};
+
+// Returns all partitions for which the group has state. It also retries the errors of partitions.
+Result<GroupProgress> describe_offsets(BlockingClient& client, const std::string& group);
 
 // The group must have no members, and is created if it does not exist. Returns the first error.
 Status alter_offsets(BlockingClient& client, const std::string& group,

@@ -14,6 +14,8 @@ constexpr Duration kLeadersAgeMax = Duration::seconds(30);
 // The coordinator assigns a partition only after it has initialized its state, which is usually
 // just after the first heartbeat. A member without partitions therefore asks early.
 constexpr Duration kUnassignedHeartbeatInterval = Duration::millis(500);
+// A fetch that holds a part of the last wanted records must not keep the other leaders waiting.
+constexpr Duration kTurnWait = Duration::millis(100);
 constexpr size_t kRememberedWarningsMax = 100;
 
 Status status_of(const Result<Answer<ShareFetchResponse>>& fetched) {
@@ -37,6 +39,13 @@ Result<ConsumerConfig> ConsumerConfig::of(std::string group, std::string topic,
     if (properties.contains(key))
       return invalid_config(std::string(key) + " cannot be set when using a share group. Set " +
                             group_key + " with kafka-configs.sh --entity-type groups instead.");
+  // Kafka's share consumer rejects these too.
+  for (const std::string key :
+       {"enable.auto.commit", "group.instance.id", "group.protocol", "group.remote.assignor",
+        "heartbeat.interval.ms", "interceptor.classes", "partition.assignment.strategy",
+        "session.timeout.ms"})
+    if (properties.contains(key))
+      return invalid_config(key + " cannot be set when using a share group. Remove it.");
   if (group.empty()) return invalid_config("The share group id must not be empty.");
   const Result<ConsumerSettings> shared = consumer_settings(properties);
   if (!shared) return shared.error();
@@ -63,20 +72,10 @@ Consumer::Consumer(BlockingClient& client, ConsumerConfig config,
       warn_(std::move(warn)),
       member_(config_.group, random_member_id(), config_.topic) {}
 
-Status Consumer::poll(Duration wait, const OnRecord& on_record) {
+Status Consumer::poll(Duration wait, const OnRecord& on_record, std::optional<int64_t> wanted) {
   if (Status status = unless_retriable(heartbeat()); !status) return status;
   if (Status status = unless_retriable(find_leaders()); !status) return status;
-  for (auto& [id, leader] : leaders_) {
-    if (leader.is_fetching || client_.now() < leader.retry_at) continue;
-    if (leader.partitions.empty()) {
-      if (const Status closed = close_session(id, leader); !closed) warn_(closed.error().message);
-    } else if (const Status started = start_fetch(id, leader); !started) {
-      if (leader.session.has_acknowledgements()) warn_(unconfirmed(started.error()).message);
-      leader.session.reset();
-      leader.retry_at = metadata_due_ = client_.now() + client_.settings().retry_backoff;
-      if (Status status = unless_retriable(started); !status) return status;
-    }
-  }
+  if (Status status = start_fetches(wanted); !status) return status;
   client_.wait([this] { return !responses_->empty(); }, wait);
   for (bool is_stopped = false; !is_stopped && !responses_->empty();) {
     const auto [id, fetched] = std::move(responses_->front());
@@ -141,17 +140,56 @@ Status Consumer::find_leaders() {
   return {};
 }
 
-Status Consumer::start_fetch(BrokerId id, Leader& leader) {
+Status Consumer::start_fetches(std::optional<int64_t> wanted) {
+  std::vector<BrokerId> ready;
+  for (auto& [id, leader] : leaders_) {
+    if (leader.is_fetching && wanted) *wanted -= leader.requested;
+    if (leader.is_fetching || client_.now() < leader.retry_at) continue;
+    if (!leader.partitions.empty())
+      ready.push_back(id);
+    else if (const Status closed = close_session(id, leader); !closed)
+      warn_(closed.error().message);
+  }
+  // If fewer records are wanted than there are leaders, the leaders take turns.
+  std::ranges::sort(ready, {}, [this](BrokerId id) { return leaders_.at(id).last_fetch; });
+  for (size_t i = 0; i < ready.size() && wanted.value_or(1) > 0; ++i) {
+    Leader& leader = leaders_.at(ready[i]);
+    std::optional<int64_t> quota;
+    if (wanted) {
+      quota = (*wanted - 1) / static_cast<int64_t>(ready.size() - i) + 1;
+      *wanted -= *quota;
+    }
+    leader.last_fetch = ++fetches_;
+    if (const Status started = start_fetch(ready[i], leader, quota); !started) {
+      if (leader.session.has_acknowledgements()) warn_(unconfirmed(started.error()).message);
+      leader.session.reset();
+      leader.retry_at = metadata_due_ = client_.now() + client_.settings().retry_backoff;
+      if (Status status = unless_retriable(started); !status) return status;
+    }
+  }
+  return {};
+}
+
+Status Consumer::start_fetch(BrokerId id, Leader& leader, std::optional<int64_t> quota) {
   const Result<BlockingConnection*> broker = client_.broker(id);
   if (!broker) return broker.error();
+  if (!(*broker)->serves(ApiKey::SHARE_FETCH)) return lacks_share_groups(**broker);
   const Result<int16_t> version = (*broker)->version_of(
       ApiKey::SHARE_FETCH, config_.limits.is_record_limit ? 2 : 1, ShareFetchRequest::kVersionMax);
   if (!version) return version.error();
+  FetchLimits limits = config_.limits;
+  if (quota && *version >= 2) {
+    limits.is_record_limit = true;
+    if (*quota < limits.records_max) {
+      limits.records_max = static_cast<int32_t>(*quota);
+      limits.wait = std::min(limits.wait, kTurnWait);
+    }
+  }
+  leader.requested = limits.records_max;
   leader.is_fetching = true;
   leader.sent_acknowledgements = leader.session.has_acknowledgements();
-  (*broker)->start<ShareFetchResponse>(leader.session.fetch(leader.partitions, config_.limits),
-                                       *version,
-                                       client_.settings().request_timeout + config_.limits.wait,
+  (*broker)->start<ShareFetchResponse>(leader.session.fetch(leader.partitions, limits), *version,
+                                       client_.settings().request_timeout + limits.wait,
                                        [responses = responses_, id](Fetched fetched) {
                                          responses->emplace_back(id, std::move(fetched));
                                        });

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -47,8 +48,10 @@ class Consumer {
            std::function<void(const std::string&)> warn);
 
   // Sends the queued acknowledgements with the next fetches, and passes on the records that arrive
-  // within `wait`. An error is final.
-  Status poll(Duration wait, const OnRecord& on_record);
+  // within `wait`. An error is final. All fetches in flight together acquire at most `wanted`
+  // records, because a record that is released unseen has still used up one of its deliveries.
+  Status poll(Duration wait, const OnRecord& on_record,
+              std::optional<int64_t> wanted = std::nullopt);
   // Queues an acknowledgement. Call it before the next poll().
   void acknowledge(const Delivery& delivery, Acknowledgement type);
   // Sends a heartbeat if one is due. Call it during a long pause between polls.
@@ -67,13 +70,16 @@ class Consumer {
     bool is_fetching = false;            // until the response is handled
     bool sent_acknowledgements = false;  // in the last fetch
     MonoTime retry_at = {};
+    int32_t requested = 0;    // the maximum number of records of the last fetch
+    uint64_t last_fetch = 0;  // the value of fetches_ at that time
   };
   using Fetched = Result<Answer<ShareFetchResponse>>;
   using Responses = std::deque<std::pair<BrokerId, Fetched>>;
 
   Status heartbeat();
   Status find_leaders();
-  Status start_fetch(BrokerId id, Leader& leader);
+  Status start_fetches(std::optional<int64_t> wanted);
+  Status start_fetch(BrokerId id, Leader& leader, std::optional<int64_t> quota);
   // Returns the first acknowledgement that failed, and resets the session if the fetch failed.
   Status end_fetch(Leader& leader, const Fetched& fetched);
   Status deliver(BrokerId id, const Fetched& fetched, const OnRecord& on_record, bool& is_stopped);
@@ -89,6 +95,7 @@ class Consumer {
   MonoTime heartbeat_due_{}, metadata_due_{};
   Status reached_;
   std::map<BrokerId, Leader> leaders_;
+  uint64_t fetches_ = 0;
   // Fetches in flight share the queue, because they may outlive the consumer.
   const std::shared_ptr<Responses> responses_ = std::make_shared<Responses>();
   std::set<std::string> warnings_;  // since the last records arrived

@@ -77,12 +77,13 @@ class Console {
     while (wants_more()) {
       const int64_t before = count_;
       Status failure;
-      const Status polled =
-          consumer_.poll(std::clamp(deadline - client_.now(), Duration{}, kInterruptDelay),
-                         [&](const Delivery& delivery, const FetchedRecord& record) {
-                           failure = on_record(delivery, record);
-                           return failure.ok() && wants_more();
-                         });
+      const Status polled = consumer_.poll(
+          std::clamp(deadline - client_.now(), Duration{}, kInterruptDelay),
+          [&](const Delivery& delivery, const FetchedRecord& record) {
+            failure = on_record(delivery, record);
+            return failure.ok() && wants_more();
+          },
+          limit_ == -1 ? std::nullopt : std::optional(limit_ - count_));
       for (const Status& status : {flush(), failure, polled})
         if (!status) return status;
       if (count_ > before) {
@@ -104,7 +105,6 @@ class Console {
   }
 
   Status on_record(const Delivery& delivery, const FetchedRecord& fetched) {
-    ++count_;
     const size_t before = output_.text().size();
     const Status formatted = formatter_.format(
         {topic_, delivery.partition.index, fetched.timestamp_type, fetched.record, delivery.count},
@@ -118,8 +118,10 @@ class Console {
       if (!rejects_errors_) return Error{formatted.code(), cause};
       std::cerr << "ERROR Error processing message, rejecting this message: " << cause << "\n";
       consumer_.acknowledge(delivery, Acknowledgement::reject);
+      ++count_;
       return {};
     }
+    ++count_;
     output_.end_record(partition, delivery.offset);
     buffered_.push_back(delivery);
     return output_.is_full() ? flush() : Status();

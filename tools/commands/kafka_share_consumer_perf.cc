@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "tools/cli/client_settings.h"
+#include "tools/cli/console_options.h"
 #include "tools/cli/interruption.h"
 #include "tools/cli/local_time.h"
 #include "tools/client/share_consumer.h"
@@ -26,7 +27,9 @@ ToolUsage usage() {
       {{"bootstrap-server", Argument::TEXT,
         "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
        {"topic", Argument::TEXT, "REQUIRED: The topic to consume from."},
-       {"num-records", Argument::LONG, "REQUIRED: The number of records to consume.", "messages"},
+       {"num-records", Argument::LONG,
+        "REQUIRED: The minimum number of records to consume. All fetched records are accepted.",
+        "messages"},
        {"group", Argument::TEXT,
         "The share group. Default: perf-share-consumer. A new group starts at the latest offset, "
         "unless its config share.auto.offset.reset is set."},
@@ -187,7 +190,9 @@ class Measurement {
 Status run(const Options& options) {
   const auto properties = client_properties_of(options, "command-config", "command-property");
   if (!properties) return properties.error();
-  auto config = share_client::ConsumerConfig::of(options.text_or("group", "perf-share-consumer"),
+  const Result<std::string> group = group_id_of(options, *properties);
+  if (!group) return group.error();
+  auto config = share_client::ConsumerConfig::of(group->empty() ? "perf-share-consumer" : *group,
                                                  *options.text("topic"), *properties);
   if (!config) return config.error();
   config->check_crcs = false;

@@ -128,6 +128,10 @@ std::optional<std::string> mistake_in(const Options& options) {
     if (options.has(option) && !options.has("describe") &&
         !(option == "state" && options.has("list")))
       return "Option(s) [" + option + "] are unavailable given other options on the command line";
+  for (const std::string option : {"export", "from-file", "to-current", "to-datetime",
+                                   "to-earliest", "to-latest", "to-offset"})
+    if (options.has(option) && !options.has("reset-offsets"))
+      return "Option [" + option + "] needs [reset-offsets]";
   // Kafka's tool ignores --dry-run beside --delete, and deletes.
   if (auto conflict = options.conflict("dry-run", {"delete", "delete-offsets"})) return conflict;
   if (options.number("timeout").value_or(0) < 0) return "--timeout must not be negative";
@@ -136,8 +140,18 @@ std::optional<std::string> mistake_in(const Options& options) {
   return options.conflict("topic", {"list", "describe"});
 }
 
+// A missing group has the same error code, so only the message tells the two apart.
+bool is_of_other_type(const Result<share_client::GroupDescription>& group) {
+  return group.code() == ErrorCode::GROUP_ID_NOT_FOUND &&
+         group.error().message.find("is not a share group") != std::string::npos;
+}
+
 void print_error(const std::string& message) {
   std::cout << "\nError: " << escape_controls(message) << "\n";
+}
+
+void print_failure(const Error& error) {
+  print_error("Executing share group command failed due to " + error.message);
 }
 
 // Each action returns false if it has printed why it could not do all of its work.
@@ -185,31 +199,42 @@ class ShareGroupsTool {
     return true;
   }
 
+  Result<bool> describe(const std::string& id) {
+    const bool is_verbose = options_.has("verbose");
+    const auto group = share_client::describe_group(client_, id);
+    if (!group) return group.error();
+    if (options_.has("members") || options_.has("state")) {
+      if (group->state == "Empty")
+        std::cerr << "\nShare group '" << escape_controls(id) << "' has no active members.\n";
+      std::cout << (options_.has("state") ? share_group_text::state(*group, is_verbose)
+                                          : share_group_text::members(*group, is_verbose));
+      return true;
+    }
+    const auto progress = share_client::describe_offsets(client_, id);
+    if (!progress) return progress.error();
+    if (!progress->partitions.empty() || progress->errors.empty())
+      std::cout << share_group_text::offsets(id, progress->partitions, is_verbose);
+    for (const Error& error : progress->errors) print_error(error.message);
+    return progress->errors.empty();
+  }
+
   Result<bool> describe() {
     const auto ids = chosen_groups();
     if (!ids) return ids.error();
-    const bool is_verbose = options_.has("verbose");
+    bool is_complete = true;
     for (const std::string& id : *ids) {
-      const auto group = share_client::describe_group(client_, id);
-      if (!group) return group.error();
-      if (options_.has("members") || options_.has("state")) {
-        if (group->state == "Empty")
-          std::cerr << "\nShare group '" << escape_controls(id) << "' has no active members.\n";
-        std::cout << (options_.has("state") ? share_group_text::state(*group, is_verbose)
-                                            : share_group_text::members(*group, is_verbose));
-      } else {
-        const auto progress = share_client::describe_offsets(client_, id);
-        if (!progress) return progress.error();
-        std::cout << share_group_text::offsets(id, *progress, is_verbose);
-      }
+      const Result<bool> described = describe(id);
+      if (!described && described.code() != ErrorCode::GROUP_ID_NOT_FOUND) return described;
+      if (!described) print_failure(described.error());
+      is_complete = is_complete && described && *described;
     }
-    return true;
+    return is_complete;
   }
 
   // DeleteGroups would also delete a consumer group, so the type is checked first.
   Status remove(const std::string& id) {
     const auto group = share_client::describe_group(client_, id);
-    if (group.code() == ErrorCode::GROUP_ID_NOT_FOUND)
+    if (is_of_other_type(group))
       return Error{group.code(), "Group '" + id + "' is not a share group."};
     if (!group) return group.error();
     if (group->state != "Empty")
@@ -247,8 +272,10 @@ class ShareGroupsTool {
   Result<OffsetsByPartition> start_offsets(const std::string& id) {
     const auto progress = share_client::describe_offsets(client_, id);
     if (!progress) return progress.error();
+    // A missing partition would be reset to its end, and lose its backlog.
+    if (!progress->errors.empty()) return progress->errors.front();
     OffsetsByPartition offsets;
-    for (const auto& [partition, each] : *progress) offsets[partition] = each.start;
+    for (const auto& [partition, each] : progress->partitions) offsets[partition] = each.start;
     return offsets;
   }
 
@@ -258,13 +285,18 @@ class ShareGroupsTool {
                         [this](const std::string& group) { return start_offsets(group); });
     if (const Status prepared = planner.prepare(); !prepared) return prepared.error();
     const auto group = share_client::describe_group(client_, id);
-    if (!group && group.code() != ErrorCode::GROUP_ID_NOT_FOUND) return group.error();
+    if (is_of_other_type(group) || (!group && group.code() != ErrorCode::GROUP_ID_NOT_FOUND))
+      return group.error();
     if (group && group->state != "Empty" && group->state != "Dead") {
       std::cerr << "Share group '" << escape_controls(id) << "' is not empty.\n";
       return false;
     }
     const Result<OffsetsByPartition> planned = planner.plan(id);
     if (!planned) return planned.error();
+    if (planned->empty())
+      return Error{ErrorCode::INVALID_REQUEST,
+                   "There is no partition to reset for share group '" + id +
+                       "'. Check the group's name, or select topics with --topic."};
     if (options_.has("execute"))
       if (const Status set = share_client::alter_offsets(client_, id, *planned); !set)
         return set.error();
@@ -272,7 +304,7 @@ class ShareGroupsTool {
       std::cout << plan_text({{id, *planned}}, false) << "\n";
     else
       std::cout << share_group_text::new_offsets(id, *planned);
-    return !planned->empty();
+    return true;
   }
 
   Result<bool> remove_offsets() {
@@ -301,11 +333,12 @@ int start(const std::vector<std::string>& arguments) {
   auto settings =
       client_settings(*options.text("bootstrap-server"), *properties, "quokka-share-groups");
   if (!settings) return refuse(settings.error());
-  settings->api_timeout =
-      Duration::millis(std::min<int64_t>(options.number("timeout").value_or(30000), INT32_MAX));
+  if (options.has("timeout") || !properties->contains("default.api.timeout.ms"))
+    settings->api_timeout =
+        Duration::millis(std::min<int64_t>(options.number("timeout").value_or(30000), INT32_MAX));
   BlockingClient client(*std::move(settings), warn);
   const Result<bool> done = ShareGroupsTool(options, client).run();
-  if (!done) print_error("Executing share group command failed due to " + done.error().message);
+  if (!done) print_failure(done.error());
   std::cout << std::flush;
   return done && *done && std::cout.good() ? 0 : 1;
 }

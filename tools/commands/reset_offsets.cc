@@ -110,8 +110,10 @@ Result<OffsetsByPartition> OffsetReset::since(const std::vector<TopicPartition>&
   for (const auto& [partition, offset] : *offsets) {
     if (offset.value >= 0) continue;
     without.push_back(partition);
-    std::cout << "\nWarn: Partition " << partition.partition.value << " from topic " << partition.topic
-              << " is empty. Falling back to latest known offset.\n";
+    // With --export, standard output is a CSV file.
+    std::ostream& out = options_.has("export") ? std::cerr : std::cout;
+    out << "\nWarn: Partition " << partition.partition.value << " from topic " << partition.topic
+        << " is empty. Falling back to latest known offset.\n";
   }
   const auto ends = at(without, kLatestTimestamp);
   if (!ends.ok()) return ends.error();
