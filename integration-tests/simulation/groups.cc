@@ -27,11 +27,11 @@ void GroupHistory::on_assigned(int32_t generation, const std::string& member, co
   }
 }
 
-void GroupHistory::on_committed(int partition, Offset offset) {
+void GroupHistory::on_committed(int partition, Offset offset, Offset committed_when_sent) {
   ++commits_;
-  if (offset < committed(partition))
-    history_.violated(fmt::format("the group commits offset {} of partition {} after {}", offset.value, partition, committed(partition).value));
-  committed_[partition] = offset;
+  if (offset < committed_when_sent)
+    history_.violated(fmt::format("the group commits offset {} of partition {} after {}", offset.value, partition, committed_when_sent.value));
+  committed_[partition] = std::max(offset, committed(partition));
 }
 
 Offset GroupHistory::committed(int partition) const {
@@ -175,12 +175,13 @@ void GroupMember::commit() {
   if (broker == 0) return live();
   using Topic = OffsetCommitRequest::OffsetCommitRequestTopic;
   std::vector<Topic::OffsetCommitRequestPartition> partitions;
-  std::map<int, Offset> offsets;
+  std::map<int, Offset> offsets, before;
   for (auto& [partition, position] : positions_) {
     const Offset end = history_.committed_end(name_of(partition));
     if (position < end) position = settling_ ? end : Offset(draw().between(position.value, end.value));
     if (committed_[partition] == position) continue;
     offsets[partition] = position;
+    before[partition] = group_.committed(partition);
     Topic::OffsetCommitRequestPartition each;
     each.partition_index = PartitionIndex(partition);
     each.committed_offset = position;
@@ -194,7 +195,7 @@ void GroupMember::commit() {
   request.member_id = member_id_;
   request.group_instance_id = instance();
   request.topics = topics;
-  ask<OffsetCommitResponse>(broker, request, 7, [this, offsets](Result<Answer<OffsetCommitResponse>> answer) {
+  ask<OffsetCommitResponse>(broker, request, 7, [this, offsets, before](Result<Answer<OffsetCommitResponse>> answer) {
     if (!answer) return join_again(answer.code());
     ErrorCode error = ErrorCode::NONE;
     for (const auto& partition : answer->message.topics[0].partitions) {
@@ -203,7 +204,7 @@ void GroupMember::commit() {
         error = partition.error_code;
         continue;
       }
-      group_.on_committed(index, offsets.at(index));
+      group_.on_committed(index, offsets.at(index), before.at(index));
       committed_[index] = offsets.at(index);
     }
     if (error == ErrorCode::NONE) return live();

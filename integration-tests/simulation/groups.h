@@ -25,7 +25,8 @@ class GroupHistory {
   // In one generation each partition has one owner. `member`: its id, or the instance id of a static one, who goes on with what it had before it died.
   void on_assigned(int32_t generation, const std::string& member, const std::vector<int>& partitions);
   // Offsets that were acknowledged do not go back, for whoever asks later.
-  void on_committed(int partition, Offset offset);
+  // A response can be delayed until the partition has a new owner, so a commit is compared with what was acknowledged when it was sent.
+  void on_committed(int partition, Offset offset, Offset committed_when_sent);
   Offset committed(int partition) const;
   void on_fetched(int partition, Offset offset, Offset committed_when_asked);
 
