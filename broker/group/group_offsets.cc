@@ -36,16 +36,23 @@ ErrorCode GroupOffsets::check_commit(const Group& group, const OffsetCommit& com
   if (group.is(GroupState::DEAD)) return ErrorCode::COORDINATOR_NOT_AVAILABLE;
   // Consumers that assign partitions themselves, and tools, commit without a generation while the group has no members.
   if (commit.generation < 0 && group.is(GroupState::EMPTY)) return ErrorCode::NONE;
+  // In a transaction the epoch of the producer fences as well, and old clients send no member id.
+  if (commit.generation < 0 && commit.member.member_id.empty() && !commit.member.instance_id)
+    return commit.transaction ? ErrorCode::NONE : ErrorCode::UNKNOWN_MEMBER_ID;
   if (group.consumer) {
     const ConsumerMember* member = group.consumer->member(commit.member.member_id);
     if (guard_on("KIP-848 m") && member != nullptr && !member->is_classic() && !commit.knows_member_epochs && !commit.transaction)
       return ErrorCode::UNSUPPORTED_VERSION;
     const ErrorCode error = guard_on("KIP-848 l") ? group.consumer->check_epoch(commit.member.member_id, commit.generation) : ErrorCode::NONE;
-    return error == ErrorCode::STALE_MEMBER_EPOCH && commit.transaction ? ErrorCode::ILLEGAL_GENERATION : error;
+    if (error != ErrorCode::STALE_MEMBER_EPOCH) return error;
+    // A heartbeat can raise the epoch while a commit is in flight.
+    const auto is_still_owned = [&](const OffsetCommit::Partition& each) {
+      return group.consumer->has_owned_since(commit.member.member_id, each.partition,
+                                             commit.generation);
+    };
+    if (std::ranges::all_of(commit.partitions, is_still_owned)) return ErrorCode::NONE;
+    return commit.transaction ? ErrorCode::ILLEGAL_GENERATION : error;
   }
-  // In a transaction the epoch of the producer fences as well, and old clients send no member id.
-  if (commit.generation < 0 && commit.member.member_id.empty() && !commit.member.instance_id)
-    return commit.transaction ? ErrorCode::NONE : ErrorCode::UNKNOWN_MEMBER_ID;
   if (const ErrorCode error = group.check(commit.member); error != ErrorCode::NONE) return error;
   if (guard_on("generation") && commit.generation != group.generation) return ErrorCode::ILLEGAL_GENERATION;
   // The previous generation has ended, and the members of this one do not know their partitions yet.

@@ -3,7 +3,8 @@
 // Partitions that do not exist are UNKNOWN_TOPIC_OR_PARTITION, whatever the group. Of a partition that is named twice the last offset counts.
 // Version 0 goes to ZooKeeper, one offset after another, as it did when consumers kept offsets there; what is named twice is answered twice.
 // 1: generation and member, and a commit timestamp until 2. 2 to 4: a retention time, which is the offset's own expiry. 6: leader epoch.
-// 7: static members. 9: member epochs of the consumer protocol, whose members must use it; another epoch than the member's is STALE_MEMBER_EPOCH.
+// 7: static members. 9: member epochs of the consumer protocol, whose members must use it; another epoch than the member's is STALE_MEMBER_EPOCH,
+// unless the member has owned all the partitions since that epoch.
 // Version 10 has topic ids instead of names, and an unknown one is UNKNOWN_TOPIC_ID.
 #include <map>
 #include <memory>

@@ -46,8 +46,10 @@ TEST_F(ConsumerProtocolTest, TwoShareOneLeavesAndTheOtherHasAll) {
   EXPECT_EQ(a.description(), "Stable, 2 members");
   const int32_t mine = *a.owned().begin();
   EXPECT_EQ(a.commit(mine, 7, a.epoch()), ErrorCode::NONE);
-  EXPECT_EQ(a.commit(mine, 9, a.epoch() - 1), ErrorCode::STALE_MEMBER_EPOCH);
-  EXPECT_EQ(a.committed(mine), 7);
+  EXPECT_EQ(a.commit(mine, 8, a.epoch() - 1), ErrorCode::NONE);
+  EXPECT_EQ(a.commit(*b.owned().begin(), 9, a.epoch() - 1), ErrorCode::STALE_MEMBER_EPOCH);
+  EXPECT_EQ(a.commit(mine, 9, a.epoch() + 1), ErrorCode::STALE_MEMBER_EPOCH);
+  EXPECT_EQ(a.committed(mine), 8);
   EXPECT_EQ(b.beat_with_epoch(b.epoch() + 7), ErrorCode::FENCED_MEMBER_EPOCH);
   EXPECT_EQ(b.leave(), ErrorCode::NONE);
   EXPECT_TRUE(eventually(client_timeout_ms, [&] { a.beat(); return a.owned().size() == 4u; }));

@@ -280,6 +280,36 @@ TEST_F(ConsumerCore, OffsetsAreCommittedAndFetchedUnderTheMembersEpoch) {
   EXPECT_EQ(h.core.check_fetch("g", {"m9", 2}), ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
+TEST_F(ConsumerCore, AnOlderEpochCommitsOnlyPartitionsThatTheMemberHasOwnedEverSince) {
+  join("A");
+  h.people["delayed"] = h.people["A"];
+  join("B");
+  for (const char* who : {"A", "A", "B"}) h.beat(who);
+  ASSERT_GT(h.people["A"].epoch, h.people["delayed"].epoch);
+  const int32_t kept = h.people["A"].owns.begin()->second.begin()->value;
+  const int32_t moved = h.people["B"].owns.begin()->second.begin()->value;
+  EXPECT_EQ(h.commit("delayed", kept, 5), ErrorCode::NONE);
+  EXPECT_EQ(h.commit("delayed", moved, 5), ErrorCode::STALE_MEMBER_EPOCH);
+
+  h.leave("B");
+  h.beat("A");
+  ASSERT_EQ(h.people["A"].owns, h.people["delayed"].owns);
+  h.move();
+  EXPECT_EQ(h.commit("delayed", kept, 6), ErrorCode::NONE);
+  EXPECT_EQ(h.commit("delayed", moved, 6), ErrorCode::STALE_MEMBER_EPOCH) << "B had it in between";
+  h.people["delayed"].epoch = h.people["A"].epoch + 1;
+  EXPECT_EQ(h.commit("delayed", kept, 7), ErrorCode::STALE_MEMBER_EPOCH);
+}
+
+TEST_F(ConsumerCore, ATransactionCommitsOffsetsWithoutAMemberId) {
+  join("A");
+  OffsetCommit commit;
+  commit.group = "g";
+  commit.partitions.push_back({{"t", PartitionIndex(0)}, {}});
+  commit.transaction.emplace();
+  EXPECT_EQ(h.core.on_offset_commit(commit, h.now()).partitions.at(0), ErrorCode::NONE);
+}
+
 TEST_F(ConsumerCore, ALoadFindsTheGroupAsItWas) {
   h.people["S"].instance = "i";
   join("A");

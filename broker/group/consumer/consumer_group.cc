@@ -48,8 +48,9 @@ void ConsumerGroup::apply_one(const MemberSubscriptionRecord& record) {
 
 void ConsumerGroup::apply_one(const MemberAssignmentRecord& record) {
   const auto found = members_.find(record.member);
+  Owners earlier;
   if (found != members_.end()) {
-    release(record.member, found->second.assignment.assigned);
+    earlier = release(record.member, found->second.assignment.assigned);
     release(record.member, found->second.assignment.revoking);
   }
   if (!record.value) {
@@ -60,8 +61,9 @@ void ConsumerGroup::apply_one(const MemberAssignmentRecord& record) {
   }
   if (found == members_.end()) unsubscribed_.insert(record.member);
   assign(find_or_add(record.member), *record.value);
-  take(record.member, record.value->assigned);
-  if (guard_on("KIP-848 f")) take(record.member, record.value->revoking);
+  const Owner taker{record.member, record.value->epoch};
+  take(taker, record.value->assigned, earlier);
+  if (guard_on("KIP-848 f")) take(taker, record.value->revoking, earlier);
 }
 
 void ConsumerGroup::drop_unfinished() {
@@ -130,19 +132,28 @@ void ConsumerGroup::forget_instance(const std::string& member_id, const Consumer
   if (known != static_members_.end() && known->second == member_id) static_members_.erase(known);
 }
 
-void ConsumerGroup::take(const std::string& member_id, const AssignedPartitions& partitions) {
+void ConsumerGroup::take(const Owner& taker, const AssignedPartitions& partitions,
+                         const Owners& earlier) {
   for (const auto& [topic, indexes] : partitions) {
-    for (const PartitionIndex index : indexes) owners_[{topic, index}] = member_id;
+    for (const PartitionIndex index : indexes) {
+      const auto kept = earlier.find({topic, index});
+      const bool keeps = kept != earlier.end() && kept->second.since_epoch > 0;
+      owners_[{topic, index}] = keeps ? kept->second : taker;
+    }
   }
 }
 
-void ConsumerGroup::release(const std::string& member_id, const AssignedPartitions& partitions) {
+ConsumerGroup::Owners ConsumerGroup::release(const std::string& member_id,
+                                             const AssignedPartitions& partitions) {
+  Owners released;
   for (const auto& [topic, indexes] : partitions) {
     for (const PartitionIndex index : indexes) {
       const auto found = owners_.find({topic, index});
-      if (found != owners_.end() && found->second == member_id) owners_.erase(found);
+      if (found != owners_.end() && found->second.member_id == member_id)
+        released.insert(owners_.extract(found));
     }
   }
+  return released;
 }
 
 // --- Questions
@@ -172,6 +183,16 @@ ErrorCode ConsumerGroup::check_epoch(const std::string& member_id, int32_t epoch
   return found->is_classic() ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::STALE_MEMBER_EPOCH;
 }
 
+bool ConsumerGroup::has_owned_since(const std::string& member_id, const TopicPartition& partition,
+                                    int32_t epoch) const {
+  const auto topic = topics_.find(partition.topic);
+  if (topic == topics_.end()) return false;
+  const auto found = owners_.find({topic->second.id, partition.partition});
+  if (found == owners_.end() || found->second.member_id != member_id) return false;
+  const int32_t since = found->second.since_epoch;
+  return since > 0 && since <= epoch && epoch <= member(member_id)->assignment.epoch;
+}
+
 const AssignedPartitions& ConsumerGroup::target(const std::string& member_id) const {
   static const AssignedPartitions none;
   const auto found = targets_.find(member_id);
@@ -180,7 +201,7 @@ const AssignedPartitions& ConsumerGroup::target(const std::string& member_id) co
 
 const std::string* ConsumerGroup::owner(const TopicId& topic, PartitionIndex partition) const {
   const auto found = owners_.find({topic, partition});
-  return found == owners_.end() ? nullptr : &found->second;
+  return found == owners_.end() ? nullptr : &found->second.member_id;
 }
 
 std::set<std::string> ConsumerGroup::subscribed_names() const {

@@ -48,6 +48,10 @@ class ConsumerGroup {
   const std::string* static_member(const std::string& instance_id) const;
   // NONE if the member has this epoch, else UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH, or for a classic member ILLEGAL_GENERATION.
   ErrorCode check_epoch(const std::string& member_id, int32_t epoch) const;
+  // True if the member had the partition in this epoch and has not given it up since (KIP-1251).
+  // After compaction, a load knows only the epochs from the member's oldest remaining record on.
+  bool has_owned_since(const std::string& member_id, const TopicPartition& partition,
+                       int32_t epoch) const;
   const AssignedPartitions& target(const std::string& member_id) const;
   const std::map<std::string, AssignedPartitions>& targets() const { return targets_; }
   // The member that owns the partition, or that has not confirmed its revocation yet. nullptr if there is none.
@@ -76,6 +80,12 @@ class ConsumerGroup {
   bool counts_are_right() const;
 
  private:
+  struct Owner {
+    std::string member_id;
+    int32_t since_epoch = 0;  // not positive if it is unknown
+  };
+  using Owners = std::map<std::pair<TopicId, PartitionIndex>, Owner>;
+
   void apply_one(const GroupEpochRecord& record);
   void apply_one(const GroupTopicsRecord& record);
   void apply_one(const MemberSubscriptionRecord& record);
@@ -83,8 +93,10 @@ class ConsumerGroup {
   void apply_one(const MemberTargetRecord& record);
   void apply_one(const MemberAssignmentRecord& record);
   void apply_one(const PatternTopicsRecord& record);
-  void release(const std::string& member_id, const AssignedPartitions& partitions);
-  void take(const std::string& member_id, const AssignedPartitions& partitions);
+  // Returns the entries that it has removed.
+  Owners release(const std::string& member_id, const AssignedPartitions& partitions);
+  // Partitions that are in `earlier` keep their epoch.
+  void take(const Owner& taker, const AssignedPartitions& partitions, const Owners& earlier);
   void erase(const std::string& member_id);
   ConsumerMember& find_or_add(const std::string& member_id);
   void subscribe(ConsumerMember& member, ConsumerSubscription subscription);
@@ -100,7 +112,7 @@ class ConsumerGroup {
   std::set<std::string> unsubscribed_;                // members whose subscription has not been seen
   std::map<std::string, std::string> static_members_;  // instance id to member id
   std::map<std::string, AssignedPartitions> targets_;
-  std::map<std::pair<TopicId, PartitionIndex>, std::string> owners_;
+  Owners owners_;
   std::map<std::string, std::set<std::string>> patterns_;
   // Counts over the members, since every request needs them.
   std::map<std::string, size_t> subscribers_;    // of each topic; no entry is 0
