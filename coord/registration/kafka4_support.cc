@@ -1,5 +1,6 @@
 #include "coord/registration/kafka4_support.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "coord/znodes/broker.h"
@@ -93,12 +94,16 @@ void Kafka4Support::read_registration(const std::shared_ptr<Round>& round, const
 
 void Kafka4Support::finish(const Round& round) {
   supporting_ = round.recorded;
+  // In a mixed cluster, the records of all running brokers are removed. Otherwise the last broker
+  // of a rollback would keep its record, because no Quokka broker sees it return as Kafka.
+  const bool is_mixed =
+      std::ranges::any_of(round.registered, [](const auto& each) { return !each.second.empty(); });
   // A broker that has just left is judged by its registration, whose record may not be written yet.
   registered_.insert(round.registered.begin(), round.registered.end());
   for (const auto& [id, earlier] : registered_) {
     const auto current = round.registered.find(id);
     const bool has_features =
-        (current != round.registered.end() ? current->second : earlier).empty();
+        !is_mixed && (current != round.registered.end() ? current->second : earlier).empty();
     if (has_features != round.recorded.contains(id)) record(id, has_features);
     if (has_features)
       supporting_.insert(id);
@@ -130,8 +135,8 @@ std::string Kafka4Support::find_obstacle(const ClusterView& view) const {
   for (const BrokerId holder : holders)
     if (!supporting_.contains(std::to_string(holder.value)))
       return fmt::format(
-          "broker {} is down, holds replicas, and has not run with the features of Kafka 4 (start "
-          "it with them, or reassign its replicas)",
+          "broker {} is down, holds replicas, and did not offer the features of Kafka 4 when it "
+          "last ran (start it with this release of Quokka, or reassign its replicas)",
           holder.value);
   return "";
 }

@@ -14,7 +14,7 @@
 
 namespace quokka {
 
-// Has a child for each broker id whose latest registration had the features.
+// Has a child for each broker id that last ran while all registered brokers had the features.
 inline constexpr std::string_view kKafka4Brokers = "/cluster/quokka_kafka4_brokers";
 
 // Watches the registrations of the brokers. A broker that is down but holds replicas counts too,

@@ -83,5 +83,21 @@ TEST_F(Kafka4SupportTest, JudgesAStoppedBrokerByItsLastRegistrationEvenAfterARes
   EXPECT_EQ(obstacle(), "");
 }
 
+TEST_F(Kafka4SupportTest, TheLastBrokerOfARollbackLeavesNoRecordBehind) {
+  put(2, Software::quokka);
+  place_replicas({BrokerId(1), BrokerId(2)});
+  stop(1);
+  put(1, Software::kafka);
+  // No Quokka broker is left to see that broker 2 runs Kafka too.
+  support_.reset();
+  stop(2);
+  stop(1);
+  put(1, Software::quokka);
+  restart();
+  EXPECT_TRUE(obstacle().starts_with("broker 2 is down, holds replicas"));
+  put(2, Software::quokka);
+  EXPECT_EQ(obstacle(), "");
+}
+
 }  // namespace
 }  // namespace quokka::kafka4_support_test

@@ -225,6 +225,7 @@ class ConfigsTool {
     if (!configured && configured.code() != ErrorCode::UNSUPPORTED_VERSION &&
         configured.code() != ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
       return configured;
+    const std::set<std::string> with_configs = groups;
     if (Status existing = add(add_existing_groups); !existing) return existing;
     if (name && groups.contains(*name)) return describe_resource(kind, *name);
     if (name) {
@@ -233,8 +234,13 @@ class ConfigsTool {
       return {};
     }
     groups.erase("");  // A classic group may have this id, but it cannot have configs.
-    for (const std::string& group : groups)
-      if (Status described = describe_resource(kind, group); !described) return described;
+    for (const std::string& group : groups) {
+      Status described = describe_resource(kind, group);
+      // While group configs are not offered, a broker describes only the groups that have some.
+      const bool is_withheld = described.code() == ErrorCode::INVALID_REQUEST && configured &&
+                               !with_configs.contains(group);
+      if (!described && !is_withheld) return described;
+    }
     return {};
   }
 

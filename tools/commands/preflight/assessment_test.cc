@@ -288,6 +288,7 @@ TEST_F(PreflightTest, TheWayBackNamesWhatTheFeaturesOfKafka4LeaveBehind) {
   cluster().consumer_protocol_groups = {{"moved", true, true, true}};
   topic().own_configs["errors.deadletterqueue.group.enable"] = "false";
   broker(1).static_configs["group.share.record.lock.duration.ms"] = "60001";
+  broker(1).static_configs["group.share.max.record.lock.duration.ms"] = "60001";
   broker(2).static_configs["group.share.record.lock.duration.ms"] = "60000";
   EXPECT_THAT(findings(),
               ElementsAre("error config: broker 1", "error consumer-protocol: group moved",
@@ -297,6 +298,20 @@ TEST_F(PreflightTest, TheWayBackNamesWhatTheFeaturesOfKafka4LeaveBehind) {
   EXPECT_THAT(text(), HasSubstr("stays converted"));
   intent_ = Intent();
   EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(PreflightTest, TheWayBackNeedsShareConfigsWithinKafkasBounds) {
+  go_back({3, 9}, std::nullopt);
+  for (const std::string key :
+       {"record.lock.duration.ms", "heartbeat.interval.ms", "session.timeout.ms"}) {
+    broker(1).static_configs["group.share." + key] = "2000";
+    EXPECT_THAT(findings(), ElementsAre("error config: broker 1")) << key;
+    EXPECT_THAT(text(), HasSubstr("group.share.min." + key));
+    broker(1).static_configs["group.share.min." + key] = " 2000 ";
+    EXPECT_THAT(findings(), IsEmpty()) << key;
+  }
+  broker(2).static_configs["group.share.max.session.timeout.ms"] = "30000";
+  EXPECT_THAT(findings(), ElementsAre("error config: broker 2"));
 }
 
 TEST_F(PreflightTest, ComparesTheFileWithTheCluster) {

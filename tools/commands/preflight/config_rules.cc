@@ -136,6 +136,33 @@ void check_config_for_quokka(const std::string& name, std::string_view value, bo
         "Set a default quota with kafka-configs.sh --entity-type clients --entity-default."));
 }
 
+// Quokka applies these bounds only to group configs. Kafka 3.9 also applies them to the broker's
+// own value, even though it has no share groups in ZooKeeper mode.
+void check_share_bounds(const Properties& configs, const std::string& subject, Problems& problems) {
+  struct Defaults {
+    std::string_view key;
+    int32_t min, value, max;
+  };
+  for (const Defaults& defaults : {Defaults{"record.lock.duration.ms", 15'000, 30'000, 60'000},
+                                   Defaults{"heartbeat.interval.ms", 5'000, 5'000, 15'000},
+                                   Defaults{"session.timeout.ms", 45'000, 45'000, 60'000}}) {
+    const auto read = [&](std::string_view bound, int32_t unset) {
+      const auto found = configs.find(fmt::format("group.share.{}{}", bound, defaults.key));
+      if (found == configs.end()) return unset;
+      return number_in<int32_t>(trimmed(found->second)).value_or(unset);
+    };
+    const int32_t min = read("min.", defaults.min), max = read("max.", defaults.max);
+    const int32_t value = read("", defaults.value);
+    if (min <= value && value <= max) continue;
+    problems.push_back(
+        error("config", subject,
+              fmt::format("Kafka 3.9 does not start unless group.share.{0} ({1}) is between "
+                          "group.share.min.{0} ({2}) and group.share.max.{0} ({3}).",
+                          defaults.key, value, min, max),
+              "Remove these keys."));
+  }
+}
+
 // Configs that Quokka accepts and that newer releases of Kafka no longer do.
 void check_removed_config(const std::string& name, std::string_view value, KafkaRelease target,
                           const std::string& subject, Problems& problems) {
@@ -189,6 +216,7 @@ void check_configs_for_kafka(const Properties& configs, KafkaRelease target,
     }
     check_removed_config(name, value, target, subject, problems);
   }
+  if (target >= KafkaRelease{3, 9}) check_share_bounds(configs, subject, problems);
 }
 
 }  // namespace quokka::preflight_tool
