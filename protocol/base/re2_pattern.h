@@ -22,10 +22,14 @@ class Re2Pattern {
   static constexpr size_t kExpressionBytesMax = 16 << 10;
   // Limits the compiled program together with the cache that matching fills.
   static constexpr size_t kMemoryBytesMax = 1 << 20;
+  // RE2 expands \p classes and counted repetitions before it applies the memory limit.
+  static constexpr size_t kUnicodeClassesMax = 64, kRepetitionsMax = 5'000;
 
   // Fails with INVALID_REGULAR_EXPRESSION if the expression is malformed or exceeds a limit. The
-  // message is meant for the client.
+  // message is meant for the client. A large expression takes too long for an event loop.
   static Result<Re2Pattern> compile(std::string_view expression);
+  // The part of compile() that a caller needs before it stores the expression.
+  static Status check_length(std::string_view expression);
 
   // Returns whether the whole text matches.
   bool matches(std::string_view text) const;

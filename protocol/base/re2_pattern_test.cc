@@ -17,6 +17,32 @@ TEST(Re2Pattern, MatchesTheWholeText) {
   EXPECT_FALSE(pattern.matches({}));
 }
 
+TEST(Re2Pattern, AcceptsJavasNamedGroupsAndLeavesLookalikesAlone) {
+  const auto matches = [](const std::string& rest, const std::string& text) {
+    const Result<Re2Pattern> pattern = Re2Pattern::compile(rest + "(?<kind>orders)");
+    return pattern && pattern->matches(text + "orders");
+  };
+  EXPECT_TRUE(matches("", ""));
+  EXPECT_TRUE(matches(R"(\(?<n>)", "<n>"));
+  EXPECT_TRUE(matches(R"(\Q[(?<n>\E)", "[(?<n>"));
+  EXPECT_TRUE(matches("[^][:digit:](?<n>]", "P"));
+  EXPECT_FALSE(Re2Pattern::compile("(?<=a)b").ok());
+}
+
+TEST(Re2Pattern, LimitsWhatTheParserExpands) {
+  const auto error_of = [](const std::string& part, int count) {
+    std::string expression;
+    for (int i = 0; i < count; ++i) expression += part;
+    const Result<Re2Pattern> pattern = Re2Pattern::compile(expression);
+    return pattern ? "" : pattern.error().message;
+  };
+  EXPECT_EQ(error_of(R"(\pN)", 64), "");
+  EXPECT_THAT(error_of(R"([\PN])", 65), ::testing::HasSubstr("Unicode classes"));
+  EXPECT_EQ(error_of("-[a-z]{1,250}", 20), "");
+  EXPECT_THAT(error_of("-[a-z]{1,250}", 21), ::testing::HasSubstr("add up to"));
+  EXPECT_THAT(error_of("-[a-z]{250,}", 21), ::testing::HasSubstr("add up to"));
+}
+
 TEST(Re2Pattern, DoesNotBacktrack) {
   EXPECT_FALSE(Re2Pattern::compile("(a+)+b")->matches(std::string(10000, 'a')));
 }
