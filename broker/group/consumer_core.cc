@@ -35,6 +35,15 @@ std::optional<Error> error_in(const ConsumerHeartbeat& beat, const ConsumerGroup
   return std::nullopt;
 }
 
+std::string why_withheld(const ConsumerHeartbeat& beat) {
+  if (beat.may_begin_group) return beat.why_no_kafka4;
+  const std::string rule =
+      "No group can begin to use the consumer protocol while a registered broker does not support "
+      "it. ";
+  if (!beat.why_no_kafka4.empty()) return rule + beat.why_no_kafka4;
+  return rule + "Check group.coordinator.rebalance.protocols on every broker.";
+}
+
 bool is_subset(const std::optional<AssignedPartitions>& some, const AssignedPartitions& all) {
   if (!some) return false;
   return std::all_of(some->begin(), some->end(), [&](const auto& each) {
@@ -98,11 +107,13 @@ Result<ConsumerCore::Sender> ConsumerCore::sender_of(const ConsumerGroup& group,
     if (guard_on("KIP-848 p") && !joins)
       return refused(ErrorCode::FENCED_INSTANCE_ID,
                      "Static member " + sender.id + " was fenced: instance id " + *beat.instance_id + " is owned by member " + *same_instance + ".");
-    // The previous member has to leave first, or its session has to expire.
-    if (guard_on("KIP-848 o") && group.member(*same_instance)->assignment.epoch != kStaticLeaveEpoch)
+    // The previous member has to leave first, or its session has to expire. A classic static member
+    // sends nothing when it closes, so it is fenced instead.
+    sender.member = group.member(*same_instance);
+    if (guard_on("KIP-848 o") && !sender.member->is_classic() &&
+        sender.member->assignment.epoch != kStaticLeaveEpoch)
       return refused(ErrorCode::UNRELEASED_INSTANCE_ID,
                      "Static member " + sender.id + " cannot join: instance id " + *beat.instance_id + " is owned by member " + *same_instance + ".");
-    sender.member = group.member(*same_instance);
     sender.replaced = *same_instance;
     return sender;
   }
@@ -123,14 +134,14 @@ ConsumerCore::Beat ConsumerCore::on_heartbeat(const ConsumerHeartbeat& beat, Gro
   if (group != nullptr && group->is(GroupState::DEAD))
     return refusal(beat, refused(ErrorCode::COORDINATOR_NOT_AVAILABLE, "Group " + beat.group + " is being deleted."));
   const bool is_empty = group == nullptr || group->is(GroupState::EMPTY);
-  const bool upgrades = joins && !is_empty && !group->consumer && beat.may_begin_group && may_upgrade(*group);
-  if (upgrades && settings_.consumer.upgrade_needs_kafka4 && !beat.why_no_kafka4.empty())
-    return refusal(beat, refused(ErrorCode::GROUP_ID_NOT_FOUND, "Group " + beat.group + " is a classic group with members. " + beat.why_no_kafka4));
+  const bool upgrades = joins && !is_empty && !group->consumer && may_upgrade(*group);
+  const bool lacks_kafka4 = settings_.consumer.upgrade_needs_kafka4 && !beat.why_no_kafka4.empty();
+  if (upgrades && (lacks_kafka4 || !beat.may_begin_group))
+    return refusal(beat, refused(ErrorCode::GROUP_ID_NOT_FOUND, "Group " + beat.group + " is a classic group with members. " + why_withheld(beat)));
   if (group != nullptr && !group->consumer && !upgrades && !(joins && is_empty))
     return refusal(beat, refused(ErrorCode::GROUP_ID_NOT_FOUND, "Group " + beat.group + " is not a consumer group."));
   if (guard_on("KIP-848 s") && joins && is_empty && !beat.may_begin_group)
-    return refusal(beat, refused(ErrorCode::UNSUPPORTED_VERSION,
-                                 "No group can begin to use the consumer protocol while a registered broker does not support it."));
+    return refusal(beat, refused(ErrorCode::UNSUPPORTED_VERSION, why_withheld(beat)));
 
   static const ConsumerGroup none;
   ConsumerChange change(group != nullptr && group->consumer ? *group->consumer : none, topics_, settings_.consumer);
@@ -163,6 +174,7 @@ Result<PatternMatchPtr> ConsumerCore::match_of(const ConsumerGroup& group, const
     return refused(ErrorCode::INVALID_REGULAR_EXPRESSION, "Group " + beat.group + " has reached its limit of " +
                                                               std::to_string(settings_.consumer.regexes_max) + " different regular expressions.");
   Result<PatternMatchPtr> match = beat.match(*regex);
+  if (const Status valid = match ? (*match)->validity() : Status(); !valid) return valid.error();
   if (!match) return is_new ? match.error() : refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, match.error().message);
   // The member must not be told its target before it is known which topics it may describe.
   if ((*match)->topics() == nullptr)
@@ -353,7 +365,8 @@ void ConsumerCore::send_back_waiting(Group& group, const ConsumerGroup& after, G
     each.answer_sync(SyncAnswer{ErrorCode::REBALANCE_IN_PROGRESS, {}, {}, {}}, effects);
     // The classic session goes on in case the log refuses the change.
     rebalance_.extend_session(group, each, now);
-    begin_session(group, id, *after.member(id), now);
+    // The joining member may have replaced this one.
+    if (const ConsumerMember* member = after.member(id)) begin_session(group, id, *member, now);
   }
 }
 

@@ -8,11 +8,34 @@
 
 namespace quokka {
 
+namespace {
+
+// The coordinator's assignments have no user data, without which an application such as Kafka
+// Streams fails. The standard assignors do not need it, although librdkafka's sticky one sends some.
+Status check_assignor_is_replaceable(const Group& group, const GroupMember& member,
+                                     const std::string& assignor) {
+  for (const char* standard : {"range", "roundrobin", "sticky", "cooperative-sticky"})
+    if (assignor == standard) return {};
+  if (classic_assignment_has_user_data(member.assignment))
+    return Error{ErrorCode::GROUP_ID_NOT_FOUND,
+                 "Group " + group.id + " cannot switch to the consumer protocol while it has " +
+                     "members, because its custom assignor " + assignor + " sends user data."};
+  if (member.assignment.empty() && !group.is(GroupState::STABLE))
+    return Error{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS,
+                 "Group " + group.id + " has a custom assignor and is rebalancing."};
+  return {};
+}
+
+}  // namespace
+
 Result<std::map<std::string, ConsumerMember>> to_consumer_members(const Group& group, const GroupTopics& topics) {
   std::map<std::string, ConsumerMember> members;
   std::set<std::pair<TopicId, PartitionIndex>> owned;
   for (const auto& [id, each] : group.members) {
-    const std::string& metadata = each.metadata(group.protocol.value_or(each.protocols().front().name));
+    const std::string assignor = group.protocol.value_or(each.protocols().front().name);
+    if (const Status status = check_assignor_is_replaceable(group, each, assignor); !status)
+      return status.error();
+    const std::string& metadata = each.metadata(assignor);
     std::optional<ClassicSubscription> said = read_classic_subscription(metadata, topics);
     std::optional<AssignedPartitions> assigned = read_classic_assignment(each.assignment, topics);
     // A rebalance that failed cleared the assignment. The member still has its partitions.

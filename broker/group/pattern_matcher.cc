@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "protocol/base/log.h"
@@ -18,6 +19,10 @@ constexpr int kIdleTicksMax = 10;
 // One step has this budget. An ACL check costs 1. A match costs more, because it can be slow.
 constexpr size_t kStepBudget = 4'096, kMatchCost = 64;
 
+bool has_result(const PatternMatch& match) {
+  return match.topics() != nullptr || !match.validity();
+}
+
 void spend(size_t& budget, size_t cost) { budget -= std::min(budget, cost); }
 
 }  // namespace
@@ -33,6 +38,14 @@ class PatternMatcher::Match final : public PatternMatch {
     MutexLock lock(mutex_);
     return topics_;
   }
+  Status validity() const override {
+    MutexLock lock(mutex_);
+    return validity_;
+  }
+  void reject(const Error& error) {
+    MutexLock lock(mutex_);
+    validity_ = error;
+  }
   void publish(TopicNamesPtr names) {
     MutexLock lock(mutex_);
     topics_ = std::move(names);
@@ -45,14 +58,14 @@ class PatternMatcher::Match final : public PatternMatch {
   const std::shared_ptr<const std::string> expression_;
   mutable Mutex mutex_;
   TopicNamesPtr topics_ GUARDED_BY(mutex_);
+  Status validity_ GUARDED_BY(mutex_);
 };
 
 struct PatternMatcher::Pattern {
-  Pattern(const std::string& text, Re2Pattern compiled)
-      : expression(std::make_shared<const std::string>(text)), program(std::move(compiled)) {}
+  explicit Pattern(const std::string& text)
+      : expression(std::make_shared<const std::string>(text)) {}
 
   const std::shared_ptr<const std::string> expression;
-  const Re2Pattern program;
 
   // The matcher's mutex guards these.
   std::map<std::string, std::shared_ptr<Match>> viewers;  // by identity
@@ -60,6 +73,7 @@ struct PatternMatcher::Pattern {
   bool is_queued = false;
 
   // Only work() uses the others. `matched` has those of `names` that match.
+  std::optional<Result<Re2Pattern>> program;
   SortedNames names = std::make_shared<const std::vector<std::string>>();
   TopicNamesPtr matched = std::make_shared<const std::set<std::string>>();
   // A pass first matches the names that are new in `next_names`.
@@ -75,26 +89,18 @@ struct PatternMatcher::Pattern {
 
 Result<PatternMatchPtr> PatternMatcher::match(const std::string& expression,
                                               const TopicViewer& viewer) {
-  std::shared_ptr<Pattern> pattern;
-  {
-    MutexLock lock(mutex_);
-    if (const auto known = patterns_.find(expression); known != patterns_.end()) {
-      pattern = known->second;
-      if (const auto own = pattern->viewers.find(viewer.identity); own != pattern->viewers.end()) {
-        own->second->idle_ticks = 0;
-        return PatternMatchPtr(own->second);
-      }
-    }
-  }
-  if (pattern == nullptr) {
-    Result<Re2Pattern> program = Re2Pattern::compile(expression);
-    if (!program) return program.error();
-    pattern = std::make_shared<Pattern>(expression, *std::move(program));
-  }
+  if (const Status fits = Re2Pattern::check_length(expression); !fits) return fits.error();
   PatternMatchPtr result;
   bool starts_ticking = false;
   {
     MutexLock lock(mutex_);
+    if (const auto known = patterns_.find(expression); known != patterns_.end()) {
+      const auto& viewers = known->second->viewers;
+      if (const auto own = viewers.find(viewer.identity); own != viewers.end()) {
+        own->second->idle_ticks = 0;
+        return PatternMatchPtr(own->second);
+      }
+    }
     const bool is_full =
         matches_ >= limits_.matches_max || patterns_.size() >= limits_.expressions_max;
     // Otherwise rejected heartbeats could use up the limits and lock out all other clients.
@@ -106,14 +112,13 @@ Result<PatternMatchPtr> PatternMatcher::match(const std::string& expression,
           fmt::format("The coordinator has reached its limit of {} regular expressions, or "
                       "of {} clients that use them. Subscribe to topics by name.",
                       limits_.expressions_max, limits_.matches_max)};
-    pattern = patterns_.try_emplace(expression, pattern).first->second;
-    std::shared_ptr<Match>& own = pattern->viewers[viewer.identity];
-    if (own == nullptr) {
-      own = std::make_shared<Match>(pattern->expression, viewer);
-      ++matches_;
-      pattern->new_viewers.push_back(own);
-      enqueue(pattern);
-    }
+    std::shared_ptr<Pattern>& pattern = patterns_[expression];
+    if (pattern == nullptr) pattern = std::make_shared<Pattern>(expression);
+    const auto own = std::make_shared<Match>(pattern->expression, viewer);
+    pattern->viewers[viewer.identity] = own;
+    ++matches_;
+    pattern->new_viewers.push_back(own);
+    enqueue(pattern);
     result = own;
     starts_ticking = !std::exchange(is_ticking_, true);
   }
@@ -126,7 +131,7 @@ Result<PatternMatchPtr> PatternMatcher::match(const std::string& expression,
 void PatternMatcher::when_ready(PatternMatchPtr match, Task then) {
   {
     MutexLock lock(mutex_);
-    if (match->topics() == nullptr && !is_stopped_)
+    if (!pattern_matcher::has_result(*match) && !is_stopped_)
       return waiters_.push_back({std::move(match), std::move(then), 0});
   }
   then();
@@ -145,7 +150,7 @@ void PatternMatcher::release_waiters() {
   {
     MutexLock lock(mutex_);
     for (Waiter& waiter : std::exchange(waiters_, {})) {
-      if (is_stopped_ || waiter.ticks >= 2 || waiter.match->topics() != nullptr)
+      if (is_stopped_ || waiter.ticks >= 2 || pattern_matcher::has_result(*waiter.match))
         due.push_back(std::move(waiter.then));
       else
         waiters_.push_back(std::move(waiter));
@@ -205,7 +210,7 @@ void PatternMatcher::work() {
       pattern->is_queued = false;
     }
     pattern_matcher::spend(budget, 1);
-    const bool is_done = names_ == nullptr || advance(*pattern, budget);
+    const bool is_done = compile_and_advance(*pattern, budget);
     MutexLock lock(mutex_);
     if (!is_done || (names_ != nullptr && !pattern->new_viewers.empty())) enqueue(pattern);
   }
@@ -232,6 +237,19 @@ void PatternMatcher::refresh_names() {
   view->for_each_topic([&](const TopicView& topic) { names.push_back(topic.name); });
   std::ranges::sort(names);
   names_ = std::make_shared<const std::vector<std::string>>(std::move(names));
+}
+
+bool PatternMatcher::compile_and_advance(Pattern& pattern, size_t& budget) {
+  if (!pattern.program) {
+    pattern.program = Re2Pattern::compile(*pattern.expression);
+    budget = 0;  // Compiling can take long, so it is a step of its own.
+    return false;
+  }
+  if (pattern.program->ok()) return names_ == nullptr || advance(pattern, budget);
+  MutexLock lock(mutex_);
+  for (const auto& match : std::exchange(pattern.new_viewers, {}))
+    match->reject(pattern.program->error());
+  return true;
 }
 
 bool PatternMatcher::advance(Pattern& pattern, size_t& budget) {
@@ -262,7 +280,7 @@ bool PatternMatcher::match_names(Pattern& pattern, size_t& budget) {
     pattern_matcher::spend(budget, names_->size() / 16);
   }
   while (!pattern.unmatched.empty()) {
-    if (pattern.program.matches(pattern.unmatched.back()))
+    if ((*pattern.program)->matches(pattern.unmatched.back()))
       pattern.next_matched.emplace(pattern.unmatched.back());
     pattern.unmatched.pop_back();
     pattern_matcher::spend(budget, pattern_matcher::kMatchCost);

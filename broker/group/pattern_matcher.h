@@ -27,9 +27,9 @@ struct TopicViewer {
 };
 
 // Keeps one PatternMatch for each expression and viewer in use, shared by all groups of the broker,
-// and updates them every second. Each topic name is matched once for each expression. The work runs
-// on one thread of the pool at a time, in short steps, so that no expression can stall an event
-// loop or the other expressions. GroupCoordinator owns it, and any thread may call it.
+// and updates them every second. Each topic name is matched once for each expression. Compiling and
+// matching run on one thread of the pool at a time, so that no expression can stall an event loop,
+// and the expressions take turns. GroupCoordinator owns it, and any thread may call it.
 class PatternMatcher {
  public:
   struct Limits {
@@ -40,9 +40,10 @@ class PatternMatcher {
   PatternMatcher(Loop& loop, Pool& pool, const ViewHolder& view, Limits limits)
       : loop_(loop), pool_(pool), view_(view), limits_(limits) {}
 
-  // Fails with INVALID_REGULAR_EXPRESSION if the expression is invalid or exceeds a limit.
+  // Fails with INVALID_REGULAR_EXPRESSION if the expression is too long or the matcher is full. The
+  // match reports other errors later.
   Result<PatternMatchPtr> match(const std::string& expression, const TopicViewer& viewer);
-  // Calls `then`, on any thread, when `match` has its first result, or after at most two seconds.
+  // Calls `then`, on any thread, when `match` has topics or an error, or after two seconds.
   void when_ready(PatternMatchPtr match, Task then);
   // Ends the updates.
   void stop();
@@ -65,6 +66,7 @@ class PatternMatcher {
 
   // Only work() calls these. Each returns false if the pattern needs another step.
   void work();
+  bool compile_and_advance(Pattern& pattern, size_t& budget);
   bool advance(Pattern& pattern, size_t& budget);
   bool match_names(Pattern& pattern, size_t& budget);
   bool filter_for_viewers(Pattern& pattern, size_t& budget);

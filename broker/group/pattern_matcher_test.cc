@@ -83,9 +83,24 @@ TEST_F(PatternMatcherTest, MatchesManyTopicsInSeveralSteps) {
   EXPECT_EQ(all->topics()->size(), 300u);
 }
 
+TEST_F(PatternMatcherTest, CompilesOnThePoolAndReportsTheErrorToEveryViewer) {
+  for (const char* identity : {"alice", "bob"}) {
+    const PatternMatchPtr malformed = match("(", {identity});
+    EXPECT_TRUE(malformed->validity().ok());
+    bool is_released = false;
+    matcher_.when_ready(malformed, [&] { is_released = true; });
+    loop_.run_ready();
+    ASSERT_TRUE(is_released);
+    EXPECT_EQ(malformed->validity().code(), ErrorCode::INVALID_REGULAR_EXPRESSION);
+  }
+  EXPECT_NE(match("a"), nullptr);
+  EXPECT_TRUE(matcher_.match("b", {}).ok()) << "the malformed expression must make room";
+}
+
 TEST_F(PatternMatcherTest, LimitsExpressionsAndForgetsUnusedOnes) {
   learn_cluster();
-  EXPECT_EQ(matcher_.match("(", {}).code(), ErrorCode::INVALID_REGULAR_EXPRESSION);
+  EXPECT_EQ(matcher_.match(std::string(20'000, 'a'), {}).code(),
+            ErrorCode::INVALID_REGULAR_EXPRESSION);
   const PatternMatchPtr held = match("a");
   PatternMatchPtr dropped = match("b");
   EXPECT_EQ(matcher_.match("c", {}).code(), ErrorCode::INVALID_REGULAR_EXPRESSION);

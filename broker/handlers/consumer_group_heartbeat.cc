@@ -13,6 +13,7 @@
 
 #include "broker/config/kafka4_features.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/group/rejected_heartbeats.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "protocol/messages/consumer_group_heartbeat.h"
@@ -98,15 +99,24 @@ void handle(CallPtr call, Decoded<ConsumerGroupHeartbeatRequest> decoded, GroupC
   ConsumerHeartbeat beat = heartbeat_of(request, *call);
   beat.may_begin_group = consumer_protocol.offered.load();
   const bool has_regex = beat.topic_regex && !beat.topic_regex->empty() && beat.member_epoch >= kJoinEpoch;
-  if (!kafka4.offered.load())
-    beat.why_no_kafka4 = why_not_offered(has_regex ? "subscriptions by regular expression" : "the migration of live groups", kafka4.gate);
+  if (!kafka4.offered.load()) {
+    const char* feature =
+        has_regex ? "subscriptions by regular expression" : "the migration of live groups";
+    if (!beat.may_begin_group) feature = "the consumer protocol";
+    beat.why_no_kafka4 = why_not_offered(feature, kafka4.gate);
+  }
   beat.match = [&groups, viewer = viewer_of(call->peer(), access, authorizer)](const std::string& expression) {
     return groups.patterns().match(expression, viewer);
   };
   // Waiting for the first result saves the client a retry. The coordinator reports errors.
   const Result<PatternMatchPtr> match = has_regex && beat.why_no_kafka4.empty() ? beat.match(*beat.topic_regex) : PatternMatchPtr();
   Task send = [&groups, beat = std::move(beat), call = std::move(call)]() mutable {
-    groups.consumer_heartbeat(std::move(beat), [call = std::move(call)](ConsumerHeartbeatAnswer made) mutable { answer(std::move(call), made); });
+    auto done = [call = std::move(call), group = beat.group, client_id = beat.client_id,
+                 host = beat.client_host](ConsumerHeartbeatAnswer made) mutable {
+      log_rejected_heartbeat(group, client_id, host, {made.error, made.message});
+      answer(std::move(call), made);
+    };
+    groups.consumer_heartbeat(std::move(beat), std::move(done));
   };
   if (!match || *match == nullptr) return send();
   groups.patterns().when_ready(*match, std::move(send));

@@ -642,8 +642,10 @@ TEST_F(GroupHandlersTest, WhatIsNotServedOfTheConsumerProtocolIsRefusedWithAReas
   const auto given = beat(nameless, 0);
   EXPECT_EQ(given->response.error_code, ErrorCode::NONE);
   EXPECT_EQ(given->response.member_id.value_or("").size(), 22u) << "version 0 is given an id";
+  LogCapture capture;
   join.subscribed_topic_regex = "t(";
   EXPECT_EQ(beat(join, 1)->response.error_code, ErrorCode::INVALID_REGULAR_EXPRESSION);
+  EXPECT_TRUE(capture.contains("cg with INVALID_REGULAR_EXPRESSION: The regular expression 't('"));
   broker_->kafka4_offered = false;
   join.subscribed_topic_regex = "t.*";
   EXPECT_EQ(beat(join, 1)->response.error_code, ErrorCode::INVALID_REQUEST);

@@ -9,6 +9,7 @@
 
 #include "broker/config/kafka4_features.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/group/rejected_heartbeats.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "protocol/messages/share_group_heartbeat.h"
@@ -59,8 +60,10 @@ void handle(CallPtr call, Decoded<ShareGroupHeartbeatRequest> decoded, GroupCoor
   beat.client_host = "/" + call->peer().address;
   if (!features.offered.load())
     beat.why_not_offered = why_not_offered("share groups", features.gate);
-  auto done = [call = std::move(call),
+  auto done = [call = std::move(call), group = beat.group, client_id = beat.client_id,
+               host = beat.client_host,
                member_id = beat.member_id](Result<ShareHeartbeatReply> made) mutable {
+    if (!made) log_rejected_heartbeat(group, client_id, host, made.error());
     respond(std::move(call), member_id, made);
   };
   groups.share_heartbeat(std::move(beat), std::move(done));

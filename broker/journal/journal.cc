@@ -232,11 +232,18 @@ void Journal::write(std::vector<uint8_t> batch, TransactionGuard guard, Function
     return ports_.loop.post([done = std::move(done)]() mutable { done(ErrorCode::NOT_LEADER_OR_FOLLOWER); });
   }
   const uint64_t number = next_number_++;
+  const size_t bytes = batch.size();
   // Its end is known when append returns, which is before this runs.
   auto end = std::make_shared<Offset>();
   Result<JournalLog::Appended> appended =
       log_->append(epoch_, std::move(batch), guard, bound([this, number, end](ErrorCode error) { on_settled(number, *end, error); }));
   if (!appended) {
+    if (appended.code() == ErrorCode::MESSAGE_TOO_LARGE ||
+        appended.code() == ErrorCode::RECORD_LIST_TOO_LARGE)
+      log_warn_every(Duration::seconds(10),
+                     "A coordinator's write of {} bytes is too large for {}, so the request fails. "
+                     "Raise max.message.bytes of that topic, and segment.bytes if it is lower",
+                     bytes, settings_.partition);
     if (!was_not_written(appended.code())) bound([this](ErrorCode error) { on_doubt(error); })(appended.code());
     return ports_.loop.post([done = std::move(done), error = appended.code()]() mutable { done(error); });
   }

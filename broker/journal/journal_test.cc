@@ -168,6 +168,15 @@ TEST(Journal, ARefusedWriteLeavesNoTrace) {
   EXPECT_EQ(on.state.values, (Values{{"a", "2"}}));
 }
 
+TEST(Journal, AWriteThatIsTooLargeIsLoggedWithTheRemedy) {
+  LogCapture capture;
+  Fixture on;
+  on.lead();
+  on.log.refuse = ErrorCode::MESSAGE_TOO_LARGE;
+  on.write("a", "1");
+  EXPECT_TRUE(capture.contains("Raise max.message.bytes"));
+}
+
 TEST(Journal, AWriteOfWhoMayNotLeadDoesNotLoadTheStateAgain) {
   Fixture on;
   on.lead();

@@ -42,6 +42,12 @@ std::optional<AssignedPartitions> read_classic_assignment(std::string_view bytes
   return by_id(read->assigned_partitions, topics);
 }
 
+bool classic_assignment_has_user_data(std::string_view bytes) {
+  Arena arena = Arena::for_frame(bytes.size());
+  const auto read = read_versioned<ConsumerProtocolAssignment>(bytes_of(bytes), arena);
+  return read && read->user_data && !read->user_data->empty();
+}
+
 std::string write_classic_assignment(const AssignedPartitions& assigned, const SubscribedTopics& topics, std::string_view subscription) {
   std::vector<std::vector<PartitionIndex>> indexes;
   std::vector<ConsumerProtocolAssignment::TopicPartition> named;

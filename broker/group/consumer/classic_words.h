@@ -21,6 +21,7 @@ struct ClassicSubscription {
 std::optional<ClassicSubscription> read_classic_subscription(std::string_view bytes, const GroupTopics& topics);
 // Only partitions of topics that exist. No bytes mean no partitions: the member has no assignment yet. nullopt if the bytes are no assignment.
 std::optional<AssignedPartitions> read_classic_assignment(std::string_view bytes, const GroupTopics& topics);
+bool classic_assignment_has_user_data(std::string_view bytes);
 // Writes an assignment in the version of the member's subscription. Topics that are not in `topics` are left out.
 std::string write_classic_assignment(const AssignedPartitions& assigned, const SubscribedTopics& topics, std::string_view subscription);
 

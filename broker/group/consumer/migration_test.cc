@@ -33,12 +33,14 @@ std::string bytes_of_subscription(const std::set<std::string>& topics, const Wor
   return {bytes.begin(), bytes.end()};
 }
 
-std::string bytes_of_assignment(const std::string& topic, const std::vector<int32_t>& indexes) {
+std::string bytes_of_assignment(const std::string& topic, const std::vector<int32_t>& indexes,
+                                std::string_view user_data = {}) {
   std::vector<PartitionIndex> list;
   for (const int32_t index : indexes) list.push_back(PartitionIndex(index));
   std::vector<ConsumerProtocolAssignment::TopicPartition> topics{{topic, list}};
   ConsumerProtocolAssignment message;
   message.assigned_partitions = topics;
+  message.user_data = bytes_of(user_data);
   const std::vector<uint8_t> bytes = versioned(message, 1);
   return {bytes.begin(), bytes.end()};
 }
@@ -172,14 +174,14 @@ class Migration : public ::testing::Test {
   }
   std::string has(const std::string& who) { return text_of_words(people[who].owns); }
   // K and L, each with half of t.
-  void classic_group() {
+  void classic_group(std::string_view user_data = {}) {
     const GroupRequestId k = ask_to_join("K"), l = ask_to_join("L");
     h.wait_ms(7'000);
     ASSERT_EQ(take_join("K", k), ErrorCode::NONE);
     ASSERT_EQ(take_join("L", l), ErrorCode::NONE);
     const std::string leader = h.core.find("g")->leader == people["K"].member_id ? "K" : "L";
     const std::map<std::string, std::string> all{{people["K"].member_id, bytes_of_assignment("t", {0, 1})},
-                                                 {people["L"].member_id, bytes_of_assignment("t", {2, 3})}};
+                                                 {people["L"].member_id, bytes_of_assignment("t", {2, 3}, user_data)}};
     ASSERT_EQ(sync(leader, all), ErrorCode::NONE);
     ASSERT_EQ(sync(leader == "K" ? "L" : "K"), ErrorCode::NONE);
     ASSERT_EQ(has("K"), "t-0 t-1");
@@ -286,6 +288,57 @@ TEST_F(MigrationDisabled, AClassicStaticMemberTakesThePlaceOfItsFormerSelf) {
   people["former"] = former;
   EXPECT_EQ(classic_beat("former"), ErrorCode::FENCED_INSTANCE_ID);
   EXPECT_EQ(join("former"), ErrorCode::FENCED_INSTANCE_ID);
+}
+
+TEST_F(Migration, StaticMembersKeepTheirPartitionsWhenTheyRestartWithTheConsumerProtocol) {
+  people["K"].instance = h.people["A"].instance = h.people["C"].instance = "k";
+  people["L"].instance = h.people["B"].instance = "l";
+  classic_group();
+  ASSERT_EQ(h.join("A").error, ErrorCode::NONE);
+  EXPECT_EQ(h.text(h.people["A"].owns), "t 0 1");
+  EXPECT_EQ(classic_beat("K"), ErrorCode::FENCED_INSTANCE_ID);
+  ASSERT_EQ(h.join("B").error, ErrorCode::NONE);
+  EXPECT_EQ(h.text(h.people["B"].owns), "t 2 3");
+  EXPECT_EQ(h.join("C").error, ErrorCode::UNRELEASED_INSTANCE_ID);
+  h.move();
+  EXPECT_EQ(h.group()->members().size(), 2u);
+  EXPECT_EQ(h.group()->classic_members(), 0u);
+}
+
+TEST_F(Migration, AGroupWhoseCustomAssignorSendsUserDataStaysClassic) {
+  people["K"].protocol = people["L"].protocol = "stream";
+  classic_group("tasks");
+  EXPECT_EQ(h.join("A").error, ErrorCode::GROUP_ID_NOT_FOUND);
+  EXPECT_EQ(classic_beat("K"), ErrorCode::NONE);
+}
+
+TEST_F(Migration, ACustomAssignorIsJudgedOnlyWhenItHasAssigned) {
+  people["K"].protocol = "custom";
+  const GroupRequestId request = ask_to_join("K");
+  EXPECT_EQ(h.join("A").error, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  h.wait_ms(7'000);
+  ASSERT_EQ(take_join("K", request), ErrorCode::NONE);
+  ASSERT_EQ(sync("K", {{people["K"].member_id, bytes_of_assignment("t", {0})}}), ErrorCode::NONE);
+  EXPECT_EQ(h.join("A").error, ErrorCode::NONE);
+}
+
+TEST_F(Migration, TheUserDataOfAStandardAssignorDoesNotPreventTheUpgrade) {
+  people["K"].protocol = people["L"].protocol = "cooperative-sticky";
+  classic_group("previous assignment");
+  EXPECT_EQ(h.join("A").error, ErrorCode::NONE);
+}
+
+TEST_F(Migration, AJoinBesideAKafkaBrokerIsRejectedWithTheCause) {
+  ConsumerHeartbeat beat;
+  beat.group = "g";
+  beat.rebalance_timeout_ms = 30'000;
+  beat.topics = {"t"};
+  beat.owned.emplace();
+  beat.may_begin_group = false;
+  beat.why_no_kafka4 = "Broker 2 runs Apache Kafka.";
+  EXPECT_TRUE(h.ask("A", beat).message.ends_with(beat.why_no_kafka4));
+  classic_group();
+  EXPECT_TRUE(h.ask("A", beat).message.ends_with(beat.why_no_kafka4));
 }
 
 TEST_F(MigrationDisabled, NeitherUpgradesNorDowngrades) {
@@ -401,11 +454,15 @@ TEST_F(Migration, WhoWaitsForARebalanceIsSentBackWhenTheGroupGoesOver) {
 }
 
 TEST_F(Migration, AGroupThatTheNewcomerMayNotEnterStaysAsItIs) {
-  people["K"].instance = "k";
   classic_group();
   const GroupRequestId waiting = ask_to_join("M");
-  h.people["A"].instance = "k";
-  EXPECT_EQ(h.join("A").error, ErrorCode::UNRELEASED_INSTANCE_ID);
+  ConsumerHeartbeat beat;
+  beat.group = "g";
+  beat.rebalance_timeout_ms = 30'000;
+  beat.owned.emplace();
+  beat.topic_regex = "(";
+  beat.match = [](const std::string&) { return Error{ErrorCode::INVALID_REGULAR_EXPRESSION, {}}; };
+  EXPECT_EQ(h.ask("A", beat).error, ErrorCode::INVALID_REGULAR_EXPRESSION);
   EXPECT_EQ(h.group(), nullptr);
   EXPECT_EQ(h.joined.count(waiting), 0u) << "who waits goes on waiting";
 }

@@ -6,6 +6,8 @@
 #include <set>
 #include <string>
 
+#include "protocol/base/result.h"
+
 namespace quokka {
 
 using TopicNamesPtr = std::shared_ptr<const std::set<std::string>>;
@@ -17,6 +19,8 @@ class PatternMatch {
   virtual const std::string& expression() const = 0;
   // Null until the first result is there. The pointer changes whenever the topics do.
   virtual TopicNamesPtr topics() const = 0;
+  // Fails once the expression has turned out to be invalid. It then never has topics.
+  virtual Status validity() const = 0;
 
  protected:
   ~PatternMatch() = default;

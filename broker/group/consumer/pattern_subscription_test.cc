@@ -9,6 +9,7 @@ namespace {
 struct FixedMatch final : PatternMatch {
   const std::string& expression() const override { return text; }
   TopicNamesPtr topics() const override { return names; }
+  Status validity() const override { return {}; }
 
   std::string text = "[tu]";
   TopicNamesPtr names;
