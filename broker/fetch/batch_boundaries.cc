@@ -11,6 +11,11 @@ namespace {
 constexpr int64_t kLegacyBatchBytesMin = 26;  // magic 0 without a key and a value
 constexpr int64_t kHeaderChunkBytes = 8192;   // one read covers the headers of many small batches
 
+bool header_allows_gaps(const BatchView& header) {
+  if (!header.is_v2()) return header.is_compressed();
+  return !header.is_control() && header.records_count() != int64_t{header.last_offset_delta()} + 1;
+}
+
 }  // namespace
 
 Result<std::vector<BatchBoundary>> find_batch_boundaries(const SourceRecords& records) {
@@ -37,7 +42,8 @@ Result<std::vector<BatchBoundary>> find_batch_boundaries(const SourceRecords& re
     if (bytes > left) break;
     batches.push_back({header.base_offset(), header.last_offset(), position, bytes,
                        header.is_transactional() ? header.producer_id() : ProducerId(),
-                       header.is_control(), !header.is_v2()});
+                       header.is_control(), !header.is_v2() && header.is_compressed(),
+                       header_allows_gaps(header)});
     position += bytes;
     loaded = loaded.subspan(std::min(static_cast<size_t>(bytes), loaded.size()));
   }

@@ -12,6 +12,13 @@
 
 namespace quokka {
 
+// Consecutive offsets that all have a record. `last` is inclusive.
+struct RecordRun {
+  Offset first, last;
+
+  bool operator==(const RecordRun&) const = default;
+};
+
 // The offsets and the place of one whole batch within SourceRecords.
 struct BatchBoundary {
   // For a compressed message set of magic 0 or 1, both are its last offset.
@@ -20,7 +27,10 @@ struct BatchBoundary {
   int64_t bytes = 0;
   ProducerId transaction{};  // the producer of a transactional batch or marker, else -1
   bool is_control = false;
-  bool is_legacy = false;  // magic 0 or 1
+  bool hides_base_offset = false;  // a compressed message set
+  bool may_have_gaps = false;      // the header does not prove that every offset has a record
+  // Set if the batch may have gaps, unless it is damaged (record_runs.h).
+  std::optional<std::vector<RecordRun>> runs{};
 
   bool operator==(const BatchBoundary&) const = default;
 };
@@ -34,7 +44,8 @@ struct SourceRecords {
 
   Offset base_offset;             // of the first batch
   int64_t first_batch_bytes = 0;  // its full size, even if it is cut
-  // Empty unless SourceRead::lists_batches is set. It leaves out a last batch that a limit has cut.
+  // Empty unless SourceRead::lists_batches is set. It may end before the bytes do, and it never
+  // lists a batch that a limit has cut.
   std::vector<BatchBoundary> batches;
   // For read_committed. It may list more transactions than the batches contain.
   std::vector<AbortedTransaction> aborted;

@@ -1,8 +1,10 @@
 #include "broker/fetch/segment_source.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/fetch/batch_boundaries.h"
+#include "broker/fetch/record_runs.h"
 
 namespace quokka {
 namespace {
@@ -32,6 +34,10 @@ bool needs_content(const SourceRead& read, const SourceRecords& records) {
   return (read.into_memory || read.lists_batches) && records.bytes() > 0;
 }
 
+bool needs_runs(const Result<SourceRecords>& records) {
+  return records && std::ranges::any_of(records->batches, &BatchBoundary::may_have_gaps);
+}
+
 Result<SourceRecords> read_content(const SourceRead& read, SourceRecords records) {
   if (read.into_memory) {
     if (const Status status = load_buffer(records); !status) return status.error();
@@ -56,13 +62,18 @@ std::optional<Result<SourceRecords>> SegmentSource::try_read(const SourceRead& r
   if (!records || !needs_content(read, *records)) return records;
   const FileSlice& slice = records->slice;
   if (!slice.file->is_cached(slice.position, slice.length)) return std::nullopt;
-  return read_content(read, *std::move(records));
+  records = read_content(read, *std::move(records));
+  if (needs_runs(records)) return std::nullopt;
+  return records;
 }
 
 Result<SourceRecords> SegmentSource::read_blocking(const SourceRead& read, MonoTime /*deadline*/) {
   Result<SourceRecords> records = locate_records(read.snapshot.plan);
   if (!records || !needs_content(read, *records)) return records;
-  return read_content(read, *std::move(records));
+  records = read_content(read, *std::move(records));
+  if (!needs_runs(records)) return records;
+  if (const Status status = find_record_runs(*records); !status) return status.error();
+  return records;
 }
 
 }  // namespace quokka

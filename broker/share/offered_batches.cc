@@ -22,20 +22,27 @@ std::vector<OfferedBatch> offered_batches(Offset from, const SourceRecords& reco
       aborting.insert(next_aborted->producer_id);
     const bool is_aborted = guard_on("Q14") && aborting.contains(batch.transaction);
     if (batch.is_control) aborting.erase(batch.transaction);
-    // The header of a compressed message set names only its last offset.
-    const Offset first = batch.is_legacy ? std::min(from, batch.base_offset) : batch.base_offset;
-    offered.push_back({first, batch.last_offset, !batch.is_control && !is_aborted});
+    const bool is_deliverable = !batch.is_control && !is_aborted;
+    Offset first = batch.hides_base_offset ? std::min(from, batch.base_offset) : batch.base_offset;
+    // Clients do not acknowledge a response without any record, so a lock on gaps would stop the
+    // partition until it has expired as often as the delivery limit allows.
+    if (is_deliverable && batch.runs) {
+      for (const RecordRun& run : *batch.runs) offered.push_back({run.first, run.last});
+      if (!batch.runs->empty()) first = batch.runs->back().last.next();
+    }
+    if (first <= batch.last_offset)
+      offered.push_back({first, batch.last_offset, is_deliverable && !batch.runs});
     from = batch.last_offset.next();
   }
   return offered;
 }
 
 void keep_batches(SourceRecords& records, Offset first, Offset last) {
-  const auto batch_of = [&](Offset offset) {
+  const auto batch_of = [&](Offset offset) -> const BatchBoundary& {
     return *std::ranges::lower_bound(records.batches, offset, {}, &BatchBoundary::last_offset);
   };
   const int64_t begin = batch_of(first).position;
-  const BatchBoundary last_batch = batch_of(last);
+  const BatchBoundary& last_batch = batch_of(last);
   const int64_t bytes = last_batch.position + last_batch.bytes - begin;
   if (records.buffer)
     std::memmove(records.buffer.get(), records.buffer.get() + begin, static_cast<size_t>(bytes));

@@ -25,10 +25,10 @@ struct AcquiredRange {
   bool operator==(const AcquiredRange&) const = default;
 };
 
-// One record batch of the log.
+// One record batch of the log, or a part of one in which compaction has left gaps.
 struct OfferedBatch {
   Offset first, last;
-  bool is_deliverable = true;  // false for a transaction marker or an aborted batch
+  bool is_deliverable = true;  // false for a transaction marker, an aborted batch or a gap
 };
 
 struct AcquireLimit {
