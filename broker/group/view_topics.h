@@ -18,6 +18,11 @@ class ViewTopics final : public GroupTopics {
     if (found == nullptr || found->id.is_zero() || found->partitions.empty()) return std::nullopt;
     return TopicFacts{found->id, found->partitions.back().index.value + 1};
   }
+  LeaderEpoch leader_epoch(const TopicPartition& partition) const override {
+    const ClusterViewPtr view = view_.get();
+    const PartitionView* found = view->partition(partition);
+    return found != nullptr ? found->leader_epoch : LeaderEpoch();
+  }
   // This broker leads a partition of __consumer_offsets. If the view does not have that topic, it is too old to be used.
   uint64_t revision() const override {
     const ClusterViewPtr view = view_.get();

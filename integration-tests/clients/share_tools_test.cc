@@ -131,6 +131,10 @@ TEST_F(ShareToolsTest, AGroupIsListedAndChangesOnlyWithoutMembers) {
   EXPECT_THAT(
       groups({"--reset-offsets", "--group", "typo", "--all-topics", "--to-latest", "--execute"}, 1),
       HasSubstr("no partition to reset"));
+  EXPECT_THAT(
+      groups({"--reset-offsets", "--group", "new", "--topic", "busy:7", "--to-latest", "--execute"},
+             1),
+      HasSubstr("partition busy-7 does not exist"));
   member.terminate();
   EXPECT_EQ(member.wait(client_timeout_ms), 128 + SIGTERM);
   EXPECT_THAT(groups({"--delete", "--group", "busy"}), HasSubstr("('busy') was successful"));

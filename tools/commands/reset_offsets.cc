@@ -15,6 +15,19 @@ std::vector<TopicPartition> names_of(const OffsetsByPartition& offsets) {
   return names;
 }
 
+// ListOffsets would retry a mistyped partition until its timeout. All are of one topic.
+Status check_partitions_exist(BlockingClient& client, const std::vector<TopicPartition>& named) {
+  if (named.empty()) return {};
+  const auto existing = partitions_of_topic(client, named.front().topic);
+  if (!existing.ok()) return existing.error();
+  for (const TopicPartition& each : named) {
+    if (std::ranges::binary_search(*existing, each)) continue;
+    return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                 "partition " + each.str() + " does not exist"};
+  }
+  return {};
+}
+
 }  // namespace
 
 const std::vector<std::string>& reset_scenarios() {
@@ -68,6 +81,7 @@ Result<std::vector<TopicPartition>> OffsetReset::partitions_of(const std::string
   for (const std::string& topic : options_.texts("topic")) {
     const auto partitions = chosen_partitions(client_, topic);
     if (!partitions.ok()) return partitions.error();
+    if (Status known = check_partitions_exist(client_, *partitions); !known) return known.error();
     all.insert(all.end(), partitions->begin(), partitions->end());
   }
   return all;

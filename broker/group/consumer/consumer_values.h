@@ -44,6 +44,7 @@ struct TopicFacts {
 class GroupTopics {
  public:
   virtual std::optional<TopicFacts> find(const std::string& topic) const = 0;  // nullopt if it does not exist
+  virtual LeaderEpoch leader_epoch(const TopicPartition& partition) const = 0;  // -1 if unknown
   // Changes whenever topics may have changed. 0: the metadata has not arrived yet, and find() must not be used.
   virtual uint64_t revision() const = 0;
 

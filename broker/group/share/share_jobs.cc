@@ -107,6 +107,7 @@ ShareStateJobs::Change ShareStateJobs::alter_offsets(ShareGroup& group,
       topic.name = partition.topic;
       if (!topic.initialized.contains(index)) topic.initializing.insert(index);
       job.steps.push_back({facts->id, index, start, made.items.size() - 1});
+      if (start.value > 0) job.steps.back().leader_epoch = topics_.leader_epoch(partition);
     }
   }
   if (job.steps.empty()) return made;

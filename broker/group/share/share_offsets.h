@@ -26,7 +26,7 @@ struct ShareGroupPorts {
 
 struct ShareOffsetsQuery {
   std::string group;
-  std::optional<std::vector<TopicPartition>> partitions;  // nullopt: all that have state
+  std::optional<std::vector<TopicPartition>> partitions;  // nullopt: all of the topics with state
   bool wants_lag = false;
 };
 
@@ -41,7 +41,8 @@ struct SharePartitionOffset {
 using ShareOffsets = std::vector<SharePartitionOffset>;
 
 // Call it on `loop`, where `done` also runs. `ports` must outlive the read. The result has the
-// order of the query. A partition without state has the start offset -1 and no error.
+// order of the query. A partition without state has no error. Its start offset is 0 if other
+// partitions of its topic have state, and otherwise -1.
 void read_share_offsets(Loop& loop, const ShareGroupPorts& ports, const GroupTopics& topics,
                         const ShareGroupState& state, const ShareOffsetsQuery& query,
                         Function<void(ShareOffsets)> done);

@@ -37,6 +37,21 @@ Error not_a_share_group(const std::string& group) {
           "Group " + shown_group_id(group) + " is not a share group."};
 }
 
+// A leader can tell that the log was truncated below the start offset only if the state has the
+// leader epoch of that offset. InitializeShareGroupState has no such field, but a read stores one.
+void initialize(ShareStateStore& store, const SharePartitionKey& key, int32_t state_epoch,
+                const ShareStateJob::Step& step, ShareStateStore::Done done) {
+  auto store_epoch = [&store, key, epoch = step.leader_epoch,
+                      done = std::move(done)](const Status& initialized) mutable {
+    if (!initialized || epoch.value < 0) return done(initialized);
+    store.read(key, epoch, [report = std::move(done)](const Result<ShareState>& read) mutable {
+      // After FENCED_LEADER_EPOCH, a newer leader has stored its own epoch.
+      report(read || read.code() == ErrorCode::FENCED_LEADER_EPOCH ? Status() : read.error());
+    });
+  };
+  store.initialize(key, state_epoch, *step.start, std::move(store_epoch));
+}
+
 }  // namespace
 }  // namespace share_shard
 
@@ -183,8 +198,7 @@ void ShareGroupShard::run_job(const std::string& group, ShareStateJob planned, S
     const ShareStateJob::Step& step = job->steps[index];
     SharePartitionKey key{group, step.topic, step.partition};
     if (!step.start) return ports_.broker.store().erase(std::move(key), std::move(report));
-    ports_.broker.store().initialize(std::move(key), job->state_epoch, *step.start,
-                                     std::move(report));
+    share_shard::initialize(ports_.broker.store(), key, job->state_epoch, step, std::move(report));
   };
   run_state_calls(ports_.loop, job->steps.size(), std::move(start),
                   [this, group, job, unloaded, load = load_,

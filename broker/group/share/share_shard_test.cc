@@ -136,7 +136,13 @@ class ShareGroupShardTest : public testing::Test,
       }
       done(deleted);
     };
-    const ShareGroupPorts broker{[this]() -> ShareStateStore& { return store_; }, nullptr};
+    const auto read_ends = [](const std::vector<TopicPartition>& partitions,
+                              Function<void(EndOffsets)> done) {
+      EndOffsets ends;
+      for (const TopicPartition& each : partitions) ends[each] = Offset(7);
+      done(ends);
+    };
+    const ShareGroupPorts broker{[this]() -> ShareStateStore& { return store_; }, read_ends};
     return {loop_,  journal_,     topics_,
             broker, find_deleted, [](const std::string&) { return false; }};
   }
@@ -177,6 +183,27 @@ TEST_F(ShareGroupShardTest, OnlyAddedPartitionsStartAtZeroEvenAfterFailuresAndAF
   EXPECT_EQ(state(2).start_offset, Offset(0));
   beat("a");
   EXPECT_EQ(assigned("a"), 3U);
+}
+
+TEST_F(ShareGroupShardTest, AResetStoresTheLeaderEpochThatRevealsALaterTruncation) {
+  topics_.set_leader_epoch(LeaderEpoch(4));
+  ASSERT_EQ(alter(0, 100), ErrorCode::NONE);
+  EXPECT_EQ(state(0).start_offset, Offset(100));
+  EXPECT_EQ(state(0).leader_epoch, LeaderEpoch(4));
+}
+
+TEST_F(ShareGroupShardTest, DescribesAPartitionThatWasAddedWhileTheGroupWasEmpty) {
+  join("a");
+  leave("a");
+  topics_.set("t", 3);
+  ShareOffsets offsets;
+  shard_.describe_offsets({group_, std::nullopt, true},
+                          [&](Result<ShareOffsets> read) { offsets = read.value(); });
+  settled();
+  ASSERT_EQ(offsets.size(), 3U);
+  EXPECT_EQ(offsets[1].start, Offset(-1));
+  EXPECT_EQ(offsets[2].start, Offset(0));
+  EXPECT_EQ(offsets[2].lag, 7);
 }
 
 TEST_F(ShareGroupShardTest, ChecksMembersAndTheirEpochs) {

@@ -112,6 +112,7 @@ struct ShareStateJob {
     PartitionIndex partition;
     std::optional<Offset> start;  // nullopt erases the state
     size_t item = 0;              // the position in the administrator's request
+    LeaderEpoch leader_epoch{};   // of the log that `start` refers to, or -1
   };
   int32_t state_epoch = 0;
   std::vector<Step> steps;

@@ -20,6 +20,7 @@ class FakeTopics final : public GroupTopics {
     topics_.erase(name);
     ++revision_;
   }
+  void set_leader_epoch(LeaderEpoch epoch) { leader_epoch_ = epoch; }
   void forget() { revision_ = 0; }
 
   std::optional<TopicFacts> find(const std::string& topic) const override {
@@ -32,10 +33,12 @@ class FakeTopics final : public GroupTopics {
     }
     return std::nullopt;
   }
+  LeaderEpoch leader_epoch(const TopicPartition&) const override { return leader_epoch_; }
   uint64_t revision() const override { return revision_; }
 
  private:
   std::map<std::string, TopicFacts> topics_;
+  LeaderEpoch leader_epoch_{0};
   uint64_t revision_ = 1;
   uint64_t ids_ = 0;
 };
