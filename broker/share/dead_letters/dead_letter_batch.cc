@@ -95,9 +95,12 @@ class Collector {
                                            : "Offset delivery count exceeded the threshold.";
       headers.push_back({"__dlq.errors.message", bytes_of(message)});
     }
-    const bool is_too_large =
-        kBatchHeaderBytes + BatchBuilder::record_size_max(key, value, headers) > bytes_max_;
-    if (!letters_.copies_records || is_too_large) key = value = std::nullopt;
+    const auto fits = [&] {
+      return kBatchHeaderBytes + BatchBuilder::record_size_max(key, value, headers) <= bytes_max_;
+    };
+    const bool is_too_large = !fits();
+    if (!letters_.copies_records || is_too_large) value = std::nullopt;
+    if (!letters_.copies_records || !fits()) key = std::nullopt;
     const size_t limit =
         builder_.records_count() == 0 ? bytes_max_ : std::min(bytes_max_, kBatchBytesWanted);
     is_full_ = builder_.plain_size() + BatchBuilder::record_size_max(key, value, headers) > limit;

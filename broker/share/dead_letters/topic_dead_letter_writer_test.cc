@@ -58,6 +58,16 @@ TEST(DeadLetterBatches, HaveKafkasHeaders) {
   EXPECT_EQ(record.key->size(), 3u);
 }
 
+TEST(DeadLetterBatches, KeepTheKeyOfAValueThatIsTooLarge) {
+  const auto source = batch_of({.value_bytes = 2000});
+  const auto built = build_dead_letter_batch(letters_for(0, 0), source, Offset(0), 999, kNow);
+  const BatchView batch(built->bytes);
+  RecordView record;
+  ASSERT_TRUE(RecordCursor(batch, batch.payload()).next(record));
+  EXPECT_TRUE(record.key);
+  EXPECT_FALSE(record.value);
+}
+
 TEST(DeadLetterBatches, SkipGapsAndMarkersAndSurviveDamage) {
   BatchFields fields;
   fields.compression.codec = CompressionCodec::GZIP;
@@ -211,7 +221,7 @@ TEST_F(DeadLetterWriterTest, ALocalWriteWaitsForAllInSyncReplicas) {
 
 TEST_F(DeadLetterWriterTest, SplitsBatchesAndLeavesOutACopyThatIsTooLarge) {
   add_topic("dlq.t", {5, 5}, 2, kTwo);
-  config_.max_message_bytes = 700;
+  config_.max_message_bytes = 750;
   write(letters_for(3, 6));
   EXPECT_EQ(respond(), (Texts{"3:20", "4:null", "5:null"}));
   EXPECT_EQ(respond(), Texts{"6:20"});
