@@ -17,6 +17,7 @@ const TITLES = {
   'group-rebalancing': 'Rebalance in progress',
   'log-not-cleaned': 'Compaction has stopped',
   'queue-dead-letters-fail': 'Dead letters cannot be written',
+  'queue-discards': 'A queue gives up records',
   'queue-lock-limit': 'A queue is at its lock limit',
   'queue-not-offered': 'Not offered',
   'queue-redelivers': 'A queue keeps redelivering',

@@ -37,6 +37,7 @@ DeliveryFacts DeliveryHistory::facts_of(const SharePartitionStatus& status) cons
     facts.dead_letter_failure =
         DeliveryFacts::Failure{status.dead_letter_error, *known.dead_letters_fail_since};
   facts.archiving = status.archiving;
+  facts.keeps_dead_letters = status.keeps_dead_letters;
   facts.is_at_lock_limit = status.is_at_lock_limit;
   facts.lock_limit = status.lock_limit;
   if (const auto& lock = status.oldest_lock)
@@ -45,7 +46,8 @@ DeliveryFacts DeliveryHistory::facts_of(const SharePartitionStatus& status) cons
   if (status.is_loaded && status.reads_committed && held_back > 0 && status.backlog <= held_back)
     facts.waits_at_transaction = status.last_stable_offset;
   const DeliveryCounts &now = status.counts, &before = known.before_last_window;
-  facts.recent = {now.accepted - before.accepted, now.released - before.released,
+  facts.recent = {now.accepted - before.accepted,
+                  now.released + now.abandoned - before.released - before.abandoned,
                   now.lock_timeouts - before.lock_timeouts, now.exhausted - before.exhausted};
   return facts;
 }

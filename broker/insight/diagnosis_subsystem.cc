@@ -28,8 +28,7 @@ DiagnosisSubsystem::DiagnosisSubsystem(NodeContext& context, const LogCleaner* c
                 context.services().get<ZookeeperSession>(), context.topic_configs(),
                 context.services().get<Traffic>()},
                local_fact_sources(context, cleaner),
-               {context.configuration(), context.services().get<const GroupConfigs>(),
-                *context.services().get<const Kafka4Features>().gate}) {
+               {context.configuration(), *context.services().get<const Kafka4Features>().gate}) {
   context.services().provide(insight_);
   context.metrics().collect([this](MetricSink& sink) { insight_.lags().collect(sink); });
   context.metrics().collect([this](MetricSink& sink) { insight_.shares().collect(sink); });

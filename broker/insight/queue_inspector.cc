@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "broker/config/configuration.h"
-#include "broker/config/group_config.h"
 #include "broker/config/kafka4_features.h"
 #include "broker/insight/ask_broker.h"
 #include "broker/journal/coordinator_partition.h"
@@ -71,7 +70,8 @@ QueueFacts queue_facts(const MeasuredGroup& group, const ShareFiguresByPartition
     QueuePartition& partition = facts.partitions[each.partition];
     partition.backlog = unread_count(each);
     partition.oldest_s = each.seconds;
-    partition.has_records = each.start && each.end > each.start;
+    // After a truncation, only the group's next fetch finds out where it continues.
+    if (each.end && each.committed > *each.end) partition.backlog.reset();
   }
   queue_inspector::add_subscriptions(group.snapshot, view, facts);
   for (auto& [name, partition] : facts.partitions) {
@@ -81,6 +81,7 @@ QueueFacts queue_facts(const MeasuredGroup& group, const ShareFiguresByPartition
     partition.sessions = found->second.sessions;
     partition.in_flight = found->second.in_flight;
     partition.delivered = found->second.delivered;
+    partition.skipped_at_start = found->second.skipped;
   }
   queue_inspector::add_state_partitions(view, min_insync_replicas, facts);
   return facts;
@@ -134,8 +135,6 @@ void QueueInspector::explain(const std::string& group, Function<void(Problems)> 
                      done = std::move(done)](const ShareFiguresByPartition& reported) mutable {
       QueueFacts facts =
           queue_facts(measured, reported, *lags_.lookup_ports().view.get(), min_insync_replicas_);
-      facts.starts_at_latest = configs_.groups.of(facts.group)->share_auto_offset_reset.kind ==
-                               GroupConfig::OffsetReset::Kind::latest;
       facts.state_replication_factor = static_cast<size_t>(
           configs_.broker.get()->config.share_coordinator_state_topic_replication_factor);
       done(explain_queue(facts));

@@ -11,7 +11,6 @@
 namespace quokka {
 
 class Configuration;
-class GroupConfigs;
 class Kafka4Gate;
 
 // Combines what is known about a share group with the cluster metadata. It leaves the facts that
@@ -26,7 +25,6 @@ class QueueInspector {
   // They must outlive this object.
   struct Configs {
     const Configuration& broker;
-    const GroupConfigs& groups;
     const Kafka4Gate& gate;
   };
   // `patience` is the timeout of each request.

@@ -17,6 +17,7 @@ struct ShareFigures {
   int64_t sessions = 0, in_flight = 0;
   int64_t delivered = 0, redelivered = 0, accepted = 0, released = 0, rejected = 0;
   int64_t lock_timeouts = 0, given_up = 0, dead_letters = 0;
+  int64_t skipped = 0;  // by share.auto.offset.reset=latest
 
   bool operator==(const ShareFigures&) const = default;
 };
@@ -27,7 +28,8 @@ inline constexpr std::pair<std::string_view, int64_t ShareFigures::*> kShareFigu
     {"delivered", &ShareFigures::delivered}, {"redelivered", &ShareFigures::redelivered},
     {"accepted", &ShareFigures::accepted},   {"released", &ShareFigures::released},
     {"rejected", &ShareFigures::rejected},   {"lock_timeouts", &ShareFigures::lock_timeouts},
-    {"given_up", &ShareFigures::given_up},   {"dead_letters", &ShareFigures::dead_letters}};
+    {"given_up", &ShareFigures::given_up},   {"dead_letters", &ShareFigures::dead_letters},
+    {"skipped", &ShareFigures::skipped}};
 
 // A partition is missing if its leader did not respond. One that is not loaded has zeros.
 using ShareFiguresByPartition = std::map<TopicPartition, ShareFigures>;

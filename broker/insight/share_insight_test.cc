@@ -79,6 +79,8 @@ TEST(DeliveryHistory, ForgetsOldCountsAndEndedFailures) {
   EXPECT_FALSE(facts_at(122).state_failure);
   partition.counts.delivered = partition.counts.released = 2;  // reloaded
   EXPECT_EQ(facts_at(123).recent.released, 2);
+  partition.counts.abandoned = 3;
+  EXPECT_EQ(facts_at(124).recent.released, 5);
 }
 
 TEST(ShareFigures, SurviveTheWayBetweenBrokers) {

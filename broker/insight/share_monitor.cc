@@ -19,7 +19,7 @@ Problems share_figures_of(const ShareStatus& status, const std::string& group) {
         notice_of_figures({each.topic, each.key.partition},
                           {each.sessions, each.in_flight, counts.delivered, counts.redelivered,
                            counts.accepted, counts.released, counts.rejected, counts.lock_timeouts,
-                           counts.exhausted, counts.dead_letters}));
+                           counts.exhausted, counts.dead_letters, each.skipped_at_start}));
   }
   return notices;
 }

@@ -13,6 +13,7 @@
 #include "broker/share_state/testing/memory_share_state_store.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/testing/log_capture.h"
+#include "protocol/records/batch_builder.h"
 
 namespace quokka::testing {
 namespace {
@@ -68,6 +69,23 @@ class ShareDeliveryTest : public ::testing::Test {
     ASSERT_TRUE(append_one(*partition,
                            {to_append(batch_of({.records = records})), partition->leader_epoch()}));
     run();
+  }
+  // Appends a batch of `span` offsets, of which compaction has left these.
+  void append_compacted(int64_t span, const std::vector<int64_t>& deltas) {
+    BatchFields fields;
+    if (!deltas.empty()) fields.compression.codec = CompressionCodec::GZIP;
+    BatchBuilder builder(fields);
+    for (const int64_t delta : deltas)
+      builder.add_at(Offset(delta), 0, bytes_of("k"), bytes_of("v"));
+    builder.set_last_offset(Offset(span - 1));
+    ASSERT_TRUE(append_one(*on_.partition(), {to_append(builder.build()), LeaderEpoch(0)}));
+    run();
+  }
+  SharePartitionStatus partition_status() {
+    ShareStatus status;
+    delivery_.status([&](ShareStatus now) { status = std::move(now); });
+    run();
+    return status.partitions.at(0);
   }
   ShareRequest request_of(Member& member, std::vector<Acknowledgement> acknowledgements = {}) {
     ShareRequest request;
@@ -158,6 +176,32 @@ TEST_F(ShareDeliveryTest, AResponseHasAFileSliceOfJustItsBatches) {
   const auto batch = static_cast<int64_t>(batch_of({.records = 10}).size());
   EXPECT_EQ(records.slice.position, batch);
   EXPECT_EQ(records.slice.length, batch);
+}
+
+TEST_F(ShareDeliveryTest, OffsetsThatCompactionHasRemovedAreNeverAcquired) {
+  append_compacted(600, {});
+  append_compacted(20'000, {9'000, 9'001, 9'005, 15'000});
+  EXPECT_EQ(fetch(a_), "9600-9601/1 9605-9605/1");
+  EXPECT_EQ(acknowledge(a_, 9'600, 9'601), "");
+  EXPECT_EQ(acknowledge(a_, 9'605, 9'605, AcknowledgeType::release), "");
+  move_leadership_away_and_back();
+  EXPECT_EQ(fetch(b_), "9605-9605/2");
+  EXPECT_EQ(acknowledge(b_, 9'605, 9'605), "");
+  EXPECT_EQ(fetch(b_), "15600-15600/1");
+  EXPECT_EQ(acknowledge(b_, 15'600, 15'600), "");
+  EXPECT_EQ(state().start_offset, Offset(20'600));
+}
+
+TEST_F(ShareDeliveryTest, ARecordThatCrashingConsumersUseUpIsCountedAndLogged) {
+  append(1);
+  for (int delivery = 1; delivery <= 5; ++delivery) {
+    Member crashing{"c"};
+    EXPECT_EQ(fetch(crashing), "0-0/" + std::to_string(delivery));
+    crashing.connection.reset();
+    pass(0);
+  }
+  EXPECT_EQ(partition_status().counts.abandoned, 5);
+  EXPECT_TRUE(log_.contains("share.delivery.count.limit"));
 }
 
 TEST_F(ShareDeliveryTest, ANewBatchWakesOneWaitingMemberInTurn) {
@@ -260,10 +304,12 @@ TEST_F(ShareDeliveryTest, TheLatestOffsetIsChosenOnce) {
   append(10);
   EXPECT_EQ(fetch(a_), "waiting");
   EXPECT_EQ(state().start_offset, Offset(10));
+  EXPECT_EQ(partition_status().skipped_at_start, 10);
   pass(500);
   move_leadership_away_and_back();
   append(10);
   EXPECT_EQ(fetch(a_), "10-19/1");
+  EXPECT_EQ(partition_status().skipped_at_start, 0) << "another leader may have delivered them";
 }
 
 TEST_F(ShareDeliveryTest, AGroupCanStartByDuration) {
@@ -373,11 +419,8 @@ TEST_F(ShareDeliveryTest, ARejectedRecordWaitsForItsDeadLetter) {
   append(10);
   fetch(a_);
   EXPECT_EQ(acknowledge(a_, 0, 9, AcknowledgeType::reject), "");
-  ShareStatus status;
-  delivery_.status([&](ShareStatus now) { status = std::move(now); });
-  run();
-  EXPECT_EQ(status.partitions.at(0).dead_letter_error, "no such topic");
-  EXPECT_EQ(status.partitions.at(0).archiving, 10);
+  EXPECT_EQ(partition_status().dead_letter_error, "no such topic");
+  EXPECT_EQ(partition_status().archiving, 10);
   EXPECT_EQ(state().start_offset, Offset(0));
   letters_.result = {};
   pass(1000);

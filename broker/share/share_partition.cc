@@ -4,7 +4,6 @@
 
 #include "broker/replica/current_leaders.h"
 #include "broker/share/offered_batches.h"
-#include "broker/share/share_state_load.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/base/untrusted_text.h"
@@ -112,23 +111,24 @@ Status SharePartition::load_error() const {
 
 void SharePartition::load() {
   is_loading_ = true;
-  load_share_state(
-      loop_, ports_, {key_, replica_, offsets_.leader_epoch, config_},
-      on_loop<ShareState>([this](Result<ShareState> state) { on_loaded(std::move(state)); }));
+  load_share_state(loop_, ports_, {key_, replica_, offsets_.leader_epoch, config_},
+                   on_loop<LoadedShareState>(
+                       [this](Result<LoadedShareState> loaded) { on_loaded(std::move(loaded)); }));
 }
 
-void SharePartition::on_loaded(Result<ShareState> state) {
+void SharePartition::on_loaded(Result<LoadedShareState> loaded) {
   is_loading_ = false;
-  if (!state) {
-    state_status_ = state.error();
+  if (!loaded) {
+    state_status_ = loaded.error();
     log_warn_every(Duration::seconds(10),
                    "Could not load the state of the share group {} for {}: {}",
-                   escape_controls(key_.group), replica_->name().str(), state.error().message);
+                   escape_controls(key_.group), replica_->name().str(), loaded.error().message);
     return retry_later();
   }
   state_status_ = {};
-  state_epoch_ = state->state_epoch;
-  core_.emplace(*state, rules_of(*config_, topic_));
+  state_epoch_ = loaded->state.state_epoch;
+  skipped_at_start_ = loaded->skipped_at_start;
+  core_.emplace(loaded->state, rules_of(*config_, topic_));
   wants_write_ = !core_->is_at_rest();  // the write hands on the dead letters
   work();
 }
@@ -364,7 +364,19 @@ void SharePartition::retry_later() {
   });
 }
 
+void SharePartition::log_discarded_records() {
+  const int64_t exhausted = counts().exhausted;
+  const int64_t added = exhausted - std::exchange(exhausted_at_last_tick_, exhausted);
+  if (added == 0 || rules_of(*config_, topic_).keeps_dead_letters) return;
+  log_warn_every(
+      Duration::seconds(10),
+      "The share group {} has given up {} of the records of {}-{} at share.delivery.count.limit. "
+      "To keep such records, set errors.deadletterqueue.topic.name for the group",
+      escape_controls(key_.group), added, topic_, key_.partition.value);
+}
+
 bool SharePartition::on_tick() {
+  log_discarded_records();
   if (!dead_letter_status_ && !is_sending_dead_letters_) wants_write_ = true;
   work();
   if (sessions_ > 0) return false;
@@ -382,6 +394,7 @@ SharePartitionStatus SharePartition::status() const {
   status.last_stable_offset = offsets_.last_stable_offset;
   status.reads_committed = config_ && config_->share_reads_committed;
   status.sessions = sessions_;
+  status.skipped_at_start = skipped_at_start_;
   if (!state_status_) status.state_error = state_status_.error().message;
   if (!dead_letter_status_) status.dead_letter_error = dead_letter_status_.error().message;
   if (core_) core_->describe(status, loop_.now());

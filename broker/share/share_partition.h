@@ -11,6 +11,7 @@
 #include "broker/fetch/record_source.h"
 #include "broker/share/core/delivery_core.h"
 #include "broker/share/share_ports.h"
+#include "broker/share/share_state_load.h"
 
 namespace quokka {
 
@@ -89,7 +90,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   template <class T, class Step>
   Function<void(Result<T>)> on_loop(Step step);
   void load();
-  void on_loaded(Result<ShareState> state);
+  void on_loaded(Result<LoadedShareState> loaded);
   void unload(const Error& why);
   bool can_deliver();
   void work();
@@ -100,6 +101,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   void on_written(const Status& status, std::vector<DeadLetters::Range> letters);
   void send_dead_letters(std::vector<DeadLetters::Range> letters);
   void retry_later();
+  void log_discarded_records();
 
   Loop& loop_;
   const SharePorts ports_;
@@ -115,6 +117,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   std::optional<DeliveryCore> core_;
   int32_t state_epoch_ = 0;
   DeliveryCounts earlier_counts_;
+  int64_t skipped_at_start_ = 0;
+  int64_t exhausted_at_last_tick_ = 0;
 
   bool is_loading_ = false, is_reading_ = false, is_writing_ = false;
   bool is_sending_dead_letters_ = false, is_work_scheduled_ = false;

@@ -13,7 +13,7 @@ namespace {
 // One load. The callback of its current step owns it.
 class StateLoader : public std::enable_shared_from_this<StateLoader> {
  public:
-  StateLoader(Loop& loop, const SharePorts& ports, ShareStateLoad load, ShareStateStore::Read done)
+  StateLoader(Loop& loop, const SharePorts& ports, ShareStateLoad load, ShareStateLoaded done)
       : loop_(loop), ports_(ports), load_(std::move(load)), done_(std::move(done)) {}
 
   void start() { ports_.store.summarize(load_.key, then(&StateLoader::on_summary)); }
@@ -55,7 +55,7 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     const Result<Partition::OffsetView> offsets = load_.replica->offsets(LeaderEpoch(), true);
     if (!offsets) return done_(offsets.error());
     if (state_.start_offset.value < 0) return choose_start(*offsets);
-    if (!rewind_if_truncated(*offsets)) done_(std::move(state_));
+    if (!rewind_if_truncated(*offsets)) finish();
   }
 
   // Up to this offset, the log has the same records as that of the leader that used the state last.
@@ -95,7 +95,10 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     const GroupConfig::OffsetReset reset = load_.config->share_auto_offset_reset;
     const Offset latest =
         load_.config->share_reads_committed ? offsets.last_stable_offset : offsets.high_watermark;
-    if (reset.kind == Kind::latest) return store_start(latest);
+    if (reset.kind == Kind::latest) {
+      skipped_ = latest - offsets.log_start;
+      return store_start(latest);
+    }
     if (reset.kind == Kind::earliest) return store_start(offsets.log_start);
     const int64_t timestamp = std::max<int64_t>(0, loop_.wall_now().ms - reset.duration_ms);
     ports_.reader.timestamps().search(
@@ -112,23 +115,25 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
 
   void store_start(Offset start) {
     state_ = {state_.state_epoch, load_.leader_epoch, start, 0, {}};
-    if (!guard_on("Q13")) return done_(std::move(state_));
+    if (!guard_on("Q13")) return finish();
     ports_.store.write(load_.key, state_, then(&StateLoader::on_start_stored));
   }
-  void on_start_stored(Status) { done_(std::move(state_)); }
+  void on_start_stored(Status) { finish(); }
+  void finish() { done_(LoadedShareState{std::move(state_), skipped_}); }
 
   Loop& loop_;
   const SharePorts ports_;
   const ShareStateLoad load_;
-  ShareStateStore::Read done_;
+  ShareStateLoaded done_;
   LeaderEpoch previous_leader_epoch_;
   ShareState state_;
+  int64_t skipped_ = 0;
 };
 
 }  // namespace
 
 void load_share_state(Loop& loop, const SharePorts& ports, ShareStateLoad load,
-                      ShareStateStore::Read done) {
+                      ShareStateLoaded done) {
   std::make_shared<StateLoader>(loop, ports, std::move(load), std::move(done))->start();
 }
 

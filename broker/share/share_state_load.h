@@ -15,10 +15,17 @@ struct ShareStateLoad {
   std::shared_ptr<const GroupConfig> config;
 };
 
+struct LoadedShareState {
+  ShareState state;
+  // The offsets that this load has passed over, because share.auto.offset.reset is latest.
+  int64_t skipped_at_start = 0;
+};
+using ShareStateLoaded = Function<void(Result<LoadedShareState>)>;
+
 // Reads the state, which fences earlier leaders. If the state has no start offset, it applies
 // share.auto.offset.reset and stores the result, so that a later leader cannot choose a higher one.
 // Call it on `loop`. `done` runs there later, with a state whose start offset is not negative.
 void load_share_state(Loop& loop, const SharePorts& ports, ShareStateLoad load,
-                      ShareStateStore::Read done);
+                      ShareStateLoaded done);
 
 }  // namespace quokka

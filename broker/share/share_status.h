@@ -21,6 +21,7 @@ struct DeliveryCounts {
   int64_t rejected = 0;
   int64_t renewed = 0;
   int64_t lock_timeouts = 0;
+  int64_t abandoned = 0;     // still locked when their session ended
   int64_t exhausted = 0;     // given up at the limit of deliveries
   int64_t dead_letters = 0;  // written to the dead-letter topic
 };
@@ -33,6 +34,7 @@ inline DeliveryCounts& operator+=(DeliveryCounts& sum, const DeliveryCounts& mor
   sum.rejected += more.rejected;
   sum.renewed += more.renewed;
   sum.lock_timeouts += more.lock_timeouts;
+  sum.abandoned += more.abandoned;
   sum.exhausted += more.exhausted;
   sum.dead_letters += more.dead_letters;
   return sum;
@@ -46,6 +48,8 @@ struct SharePartitionStatus {
   Offset high_watermark;
   Offset last_stable_offset;
   bool reads_committed = false;
+  bool keeps_dead_letters = false;
+  int64_t skipped_at_start = 0;  // as in LoadedShareState
 
   int64_t backlog = 0;    // offsets below the high watermark that are not finished
   int64_t in_flight = 0;  // locked for a member

@@ -84,6 +84,14 @@ Problems explain_delivery(const DeliveryFacts& facts, WallTime now, bool is_aske
   const int64_t returned = facts.recent.released + facts.recent.lock_timeouts;
   if (returned > facts.recent.accepted && (is_asked || returned >= delivery_causes::kReturnsMany))
     problems.push_back(delivery_causes::explain_returns(facts));
+  if (facts.recent.exhausted > 0 && !facts.keeps_dead_letters)
+    problems.push_back(finding(
+        facts, "queue-discards",
+        "In the last one to two minutes, " + std::to_string(facts.recent.exhausted) +
+            " of the records of " + partition +
+            " reached share.delivery.count.limit. The group gives them up without a dead letter.",
+        "Check why the consumers fail on them. To keep such records, set "
+        "errors.deadletterqueue.topic.name for the group."));
   if (facts.waits_at_transaction && is_asked)
     problems.push_back(
         finding(facts, "queue-waits-for-transaction",

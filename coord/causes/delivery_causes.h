@@ -25,7 +25,7 @@ struct DeliveryFacts {
     std::string member;
     Duration held_for;
   };
-  // Counts of records in the last one to two minutes.
+  // Counts of records in the last one to two minutes. The end of a session counts as a release.
   struct Recent {
     int64_t accepted = 0, released = 0, lock_timeouts = 0, exhausted = 0;
   };
@@ -34,6 +34,7 @@ struct DeliveryFacts {
   TopicPartition partition;
   std::optional<Failure> state_failure, dead_letter_failure;
   int64_t archiving = 0;  // records that wait for the dead-letter topic
+  bool keeps_dead_letters = false;
   bool is_at_lock_limit = false;
   int32_t lock_limit = 0;
   std::optional<Lock> oldest_lock;

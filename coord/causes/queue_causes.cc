@@ -108,27 +108,36 @@ void explain_members(const QueueFacts& facts, bool is_state_available, Problems&
 
 Problem explain_progress(const QueueFacts& facts) {
   int64_t in_flight = 0, delivered = 0;
-  bool has_records = false, has_any_backlog = false;
+  bool has_skipped = false, has_any_backlog = false;
   for (const auto& [name, partition] : facts.partitions) {
     in_flight += partition.in_flight;
     delivered += partition.delivered;
-    has_records = has_records || partition.has_records;
+    has_skipped = has_skipped || partition.skipped_at_start > 0;
     has_any_backlog = has_any_backlog || has_backlog(partition);
   }
   if (has_any_backlog)
     return finding(facts, "queue-backlog", Severity::notice,
                    backlog_text(facts) + " Records in flight: " + std::to_string(in_flight) + ".",
                    "");
-  if (!facts.starts_at_latest || !has_records || delivered > 0)
+  const std::string unknown =
+      partitions_where(facts, [](const QueuePartition& each) { return !each.backlog; });
+  if (!unknown.empty())
+    return finding(facts, "queue-backlog-unknown", Severity::notice,
+                   "The backlog of " + unknown +
+                       " is unknown, because the group has no start offset within the log.",
+                   "The group's next fetch sets one. If __share_group_state was deleted, reset the "
+                   "group's offsets first.");
+  if (!has_skipped || delivered > 0)
     return finding(facts, "queue-empty", Severity::notice, "The group has no backlog.", "");
   return finding(
       facts, "queue-started-at-latest", Severity::notice,
-      "The group has no backlog. Its share.auto.offset.reset is latest, so it does not get the "
-      "records that were written before its first fetch.",
+      "The group has no backlog. It started with share.auto.offset.reset=latest, so it does not "
+      "get the records that were written before its first fetch.",
       "To process those too, stop the consumers and run kafka-share-groups.sh --reset-offsets "
       "--to-earliest --all-topics --execute --group " +
           shell_quoted(facts.group) +
-          ". For a new group, set share.auto.offset.reset=earliest with kafka-configs.sh "
+          ". That also repeats accepted records. For a new group, set "
+          "share.auto.offset.reset=earliest with kafka-configs.sh "
           "--entity-type groups before it starts.");
 }
 

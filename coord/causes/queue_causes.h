@@ -20,10 +20,11 @@ struct QueuePartition {
   bool is_assigned = false;
   std::optional<int64_t> backlog;   // nullopt if it is unknown, or if the group has not started
   std::optional<double> oldest_s;   // the age of the oldest unfinished record
-  bool has_records = false;         // the log is not empty
   std::optional<int64_t> sessions;  // those that fetch it; nullopt if the leader did not respond
   int64_t in_flight = 0;
   int64_t delivered = 0;  // since the leader loaded the share partition
+  // The offsets that the leader passed over at that time, by share.auto.offset.reset=latest.
+  int64_t skipped_at_start = 0;
 };
 
 // A partition of __share_group_state that holds some of the group's state.
@@ -37,7 +38,6 @@ struct QueueFacts {
   std::string group;
   size_t members = 0;
   bool are_members_known = true;  // else they are the last known ones, and explain nothing
-  bool starts_at_latest = false;  // share.auto.offset.reset
   std::map<TopicPartition, QueuePartition> partitions;
   std::vector<std::string> missing_topics;  // members subscribe to them, but they do not exist
   std::string incomplete_reason;            // a sentence, or "" if all figures are current

@@ -23,7 +23,7 @@ class QueueCausesTest : public testing::Test {
   QueueCausesTest() {
     facts_.group = "it's";
     facts_.members = 1;
-    jobs().is_subscribed = jobs().is_assigned = jobs().has_records = true;
+    jobs().is_subscribed = jobs().is_assigned = true;
     jobs().backlog = 12;
     jobs().oldest_s = 300;
     jobs().sessions = 1;
@@ -56,11 +56,16 @@ TEST_F(QueueCausesTest, NamesTheStepAtWhichTheMembersStop) {
 TEST_F(QueueCausesTest, BlamesLatestOnlyIfNothingWasDelivered) {
   jobs().backlog = 0;
   EXPECT_EQ(kinds(), "queue-empty");
-  facts_.starts_at_latest = true;
+  jobs().skipped_at_start = 5;
   ASSERT_EQ(kinds(), "queue-started-at-latest");
   EXPECT_THAT(explain_queue(facts_)[0].advice, testing::Not(HasSubstr("--group it's")));
   jobs().delivered = 1;
   EXPECT_EQ(kinds(), "queue-empty");
+}
+
+TEST_F(QueueCausesTest, AnUnknownBacklogIsNotCalledEmpty) {
+  jobs().backlog = std::nullopt;
+  EXPECT_EQ(kinds(), "queue-backlog-unknown");
 }
 
 TEST_F(QueueCausesTest, BlamesTheStateTopicInsteadOfTheMembers) {
@@ -98,6 +103,14 @@ TEST(DeliveryCauses, BriefTroubleIsReportedOnlyIfAsked) {
   EXPECT_THAT(problems[3].advice, HasSubstr("share.record.lock.duration.ms"));
   facts.recent.accepted = 10;
   EXPECT_EQ(explain_delivery(facts, WallTime{20'000}, false).size(), 3U);
+}
+
+TEST(DeliveryCauses, RecordsThatAreGivenUpWithoutADeadLetterAreReported) {
+  DeliveryFacts facts;
+  facts.recent = {.accepted = 1000, .released = 5, .exhausted = 1};
+  EXPECT_EQ(kinds_of(explain_delivery(facts, WallTime{0}, false)), "queue-discards");
+  facts.keeps_dead_letters = true;
+  EXPECT_EQ(kinds_of(explain_delivery(facts, WallTime{0}, true)), "");
 }
 
 TEST(ShareStateRisks, OnlyTheStateTopicMustKeepAllRecords) {

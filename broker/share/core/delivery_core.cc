@@ -291,7 +291,9 @@ void DeliveryCore::apply(Ranges::iterator range, AcknowledgeType type, MonoTime 
 
 void DeliveryCore::release_all(std::string_view member) {
   for (auto range = ranges_.begin(); range != ranges_.end(); ++range) {
-    if (range->second.phase == Phase::acquired && range->second.member == member) release(range);
+    if (range->second.phase != Phase::acquired || range->second.member != member) continue;
+    counts_.abandoned += range->second.end - range->first;
+    release(range);
   }
   advance_start();
 }
@@ -387,6 +389,7 @@ void DeliveryCore::describe(SharePartitionStatus& status, MonoTime now) const {
   status.archiving = offsets_in(Phase::archiving);
   status.is_at_lock_limit = end_ - start_ >= rules_.record_locks_max;
   status.lock_limit = rules_.record_locks_max;
+  status.keeps_dead_letters = rules_.keeps_dead_letters;
   for (const auto& [first, range] : ranges_) {
     if (range.phase != Phase::acquired) continue;
     status.oldest_lock = {first, range.member, now - range.since, range.deliveries};
