@@ -27,7 +27,10 @@ std::vector<OfferedBatch> offered_batches(Offset from, const SourceRecords& reco
     // Clients do not acknowledge a response without any record, so a lock on gaps would stop the
     // partition until it has expired as often as the delivery limit allows.
     if (is_deliverable && batch.runs) {
-      for (const RecordRun& run : *batch.runs) offered.push_back({run.first, run.last});
+      int64_t count = 0;
+      for (const RecordRun& run : *batch.runs) count += run.last - run.first + 1;
+      for (const RecordRun& run : *batch.runs)
+        offered.push_back({run.first, run.last, true, count});
       if (!batch.runs->empty()) first = batch.runs->back().last.next();
     }
     if (first <= batch.last_offset)

@@ -192,6 +192,12 @@ TEST_F(ShareDeliveryTest, OffsetsThatCompactionHasRemovedAreNeverAcquired) {
   EXPECT_EQ(state().start_offset, Offset(20'600));
 }
 
+TEST_F(ShareDeliveryTest, TheFourthDeliveryOfACompactedBatchHasHalfOfItsRecords) {
+  append_compacted(7, {0, 2, 4, 6});
+  state().batches = {{Offset(0), Offset(0), DeliveryState::available, 3}};
+  EXPECT_EQ(fetch(a_), "0-0/4 2-2/1");
+}
+
 TEST_F(ShareDeliveryTest, ARecordThatCrashingConsumersUseUpIsCountedAndLogged) {
   append(1);
   for (int delivery = 1; delivery <= 5; ++delivery) {

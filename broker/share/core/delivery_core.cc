@@ -182,8 +182,8 @@ int64_t DeliveryCore::share_of(Ranges::const_iterator range, const OfferedBatch&
     return reservation.records == 0 ? 1 : 0;
   }
   if (deliveries >= suspect_from) {
-    const int64_t portion =
-        std::max(batch.last - batch.first + 1, range->second.end - range->first);
+    const int64_t portion = std::max(
+        {batch.batch_records, batch.last - batch.first + 1, range->second.end - range->first});
     const int32_t halvings = std::min(deliveries - suspect_from + 1, 32);
     reservation.limit = {
         std::min(reservation.limit.records, std::max<int64_t>(1, portion >> halvings)), true};

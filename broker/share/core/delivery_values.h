@@ -29,6 +29,7 @@ struct AcquiredRange {
 struct OfferedBatch {
   Offset first, last;
   bool is_deliverable = true;  // false for a transaction marker, an aborted batch or a gap
+  int64_t batch_records = 0;   // for a part, the records of the whole batch
 };
 
 struct AcquireLimit {
