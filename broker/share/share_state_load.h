@@ -17,7 +17,7 @@ struct ShareStateLoad {
 
 struct LoadedShareState {
   ShareState state;
-  // The offsets that this load has passed over, because share.auto.offset.reset is latest.
+  // How many offsets were skipped, if this load applied share.auto.offset.reset=latest.
   int64_t skipped_at_start = 0;
 };
 using ShareStateLoaded = Function<void(Result<LoadedShareState>)>;

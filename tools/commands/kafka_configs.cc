@@ -236,7 +236,7 @@ class ConfigsTool {
     groups.erase("");  // A classic group may have this id, but it cannot have configs.
     for (const std::string& group : groups) {
       Status described = describe_resource(kind, group);
-      // While group configs are not offered, a broker describes only the groups that have some.
+      // In a mixed cluster, DescribeConfigs rejects a group that has no dynamic configs.
       const bool is_withheld = described.code() == ErrorCode::INVALID_REQUEST && configured &&
                                !with_configs.contains(group);
       if (!described && !is_withheld) return described;

@@ -49,7 +49,7 @@ class ConsumerGroup {
   // NONE if the member has this epoch, else UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH, or for a classic member ILLEGAL_GENERATION.
   ErrorCode check_epoch(const std::string& member_id, int32_t epoch) const;
   // True if the member had the partition in this epoch and has not given it up since (KIP-1251).
-  // After compaction, a load knows only the epochs from the member's oldest remaining record on.
+  // After a failover it can be false for an epoch whose assignment record was compacted away.
   bool has_owned_since(const std::string& member_id, const TopicPartition& partition,
                        int32_t epoch) const;
   const AssignedPartitions& target(const std::string& member_id) const;

@@ -12,7 +12,7 @@ namespace {
 struct Reading {
   ShareOffsets offsets;
   std::vector<size_t> with_state;  // positions in `offsets`
-  // One for each entry of `offsets`. Each call of the store fills its own.
+  // summaries[i] belongs to offsets[i]. Concurrent callbacks write different elements.
   std::vector<ShareState> summaries;
   Function<void(ShareOffsets)> done;
 };
