@@ -19,7 +19,7 @@ Status check_assignor_is_replaceable(const Group& group, const GroupMember& memb
   if (classic_assignment_has_user_data(member.assignment))
     return Error{ErrorCode::GROUP_ID_NOT_FOUND,
                  "Group " + group.id + " cannot switch to the consumer protocol while it has " +
-                     "members, because its custom assignor " + assignor + " sends user data."};
+                     "members, because its custom assignor " + assignor + " sends user data. Use group.protocol=classic, or another group.id."};
   if (member.assignment.empty() && !group.is(GroupState::STABLE))
     return Error{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS,
                  "Group " + group.id + " has a custom assignor and is rebalancing."};

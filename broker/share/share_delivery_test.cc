@@ -335,6 +335,32 @@ TEST_F(ShareDeliveryTest, RecordsThatReplaceATruncatedTailAreDelivered) {
   EXPECT_EQ(fetch(a_), "10-19/1");
 }
 
+TEST_F(ShareDeliveryTest, RecordsThatReplaceATruncatedTailAreDeliveredAfterASecondElection) {
+  append(5);
+  append(10);
+  move_leadership_away_and_back();
+  // The leader of epoch 1 had other records from offset 5 on.
+  state() = {1, LeaderEpoch(1), Offset(8), 0, {}, "0\n2\n0 0\n1 5\n"};
+  EXPECT_EQ(fetch(a_), "5-14/1");
+  EXPECT_EQ(state().epoch_history, "0\n2\n0 0\n2 15\n");
+}
+
+TEST_F(ShareDeliveryTest, AnEpochWithoutRecordsCausesNoRedelivery) {
+  append(5);
+  append(10);
+  move_leadership_away_and_back();
+  state() = {1, LeaderEpoch(1), Offset(8), 0, {}, "0\n2\n0 0\n1 15\n"};
+  EXPECT_EQ(fetch(a_), "8-14/1");
+}
+
+TEST_F(ShareDeliveryTest, AResetToTheCurrentOffsetDoesNotHideATruncation) {
+  append(10);
+  move_leadership_away_and_back();
+  append(10);
+  state() = {2, LeaderEpoch(2), Offset(15), 0, {}, "0\n1\n0 0\n"};
+  EXPECT_EQ(fetch(a_), "10-19/1");
+}
+
 TEST_F(ShareDeliveryTest, ATruncationIsRememberedIfTheLoadFails) {
   append(10);
   move_leadership_away_and_back();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/replica/current_leaders.h"
+#include "broker/share/epoch_history.h"
 #include "broker/share/offered_batches.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -87,6 +88,8 @@ Status SharePartition::refresh() {
   // Locks survive a new epoch of the same leader, but not another leader in between.
   if (replica != replica_ || offsets->leader_epoch > offsets_.leader_epoch.next())
     unload({ErrorCode::NOT_LEADER_OR_FOLLOWER, {}});
+  if (replica != replica_ || offsets->leader_epoch != offsets_.leader_epoch)
+    epoch_history_ = epoch_history_of(replica->epochs());
   replica_ = std::move(replica);
   offsets_ = *offsets;
   config_ = ports_.configs.of(key_.group);
@@ -127,6 +130,7 @@ void SharePartition::on_loaded(Result<LoadedShareState> loaded) {
   }
   state_status_ = {};
   state_epoch_ = loaded->state.state_epoch;
+  history_stored_in_ = {};
   skipped_at_start_ = loaded->skipped_at_start;
   core_.emplace(loaded->state, rules_of(*config_, topic_));
   wants_write_ = !core_->is_at_rest();  // the write hands on the dead letters
@@ -301,6 +305,8 @@ void SharePartition::write() {
   ShareState change = core_->take_change();
   change.state_epoch = state_epoch_;
   change.leader_epoch = offsets_.leader_epoch;
+  if (std::exchange(history_stored_in_, change.leader_epoch) != change.leader_epoch)
+    change.epoch_history = epoch_history_;
   // A record gets its dead letter only after it is durably given up. Otherwise a later leader
   // could still deliver it.
   std::vector<DeadLetters::Range> letters;
@@ -324,6 +330,7 @@ void SharePartition::on_written(const Status& status, std::vector<DeadLetters::R
                    "for now: {}",
                    escape_controls(key_.group), replica_->name().str(), status.error().message);
     if (guard_on("Q15")) core_->repeat_changes();
+    history_stored_in_ = {};
     for (Stored& done : std::exchange(awaiting_next_write_, {}))
       awaiting.push_back(std::move(done));
     retry_later();

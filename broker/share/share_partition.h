@@ -116,6 +116,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   uint64_t generation_ = 0;  // rises when the state is dropped
   std::optional<DeliveryCore> core_;
   int32_t state_epoch_ = 0;
+  std::string epoch_history_;
+  LeaderEpoch history_stored_in_;  // Only the first write of a leader epoch carries the history.
   DeliveryCounts earlier_counts_;
   int64_t skipped_at_start_ = 0;
   int64_t exhausted_at_last_tick_ = 0;

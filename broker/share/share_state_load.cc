@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/fetch/fetch_reader.h"
+#include "broker/share/epoch_history.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/base/untrusted_text.h"
@@ -30,8 +31,8 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     };
   }
 
-  // The previous leader's epoch is the only evidence of a truncation, and a read with our own epoch
-  // replaces it. The state is therefore first read with that epoch, in case the load fails later.
+  // After a reset, the stored leader epoch can be the only evidence of a truncation, and a read
+  // with our own epoch replaces it. The first read therefore uses the stored one.
   void on_summary(Result<ShareState> summary) {
     previous_leader_epoch_ = summary->leader_epoch;
     if (previous_leader_epoch_.value < 0 || previous_leader_epoch_ >= load_.leader_epoch)
@@ -69,8 +70,11 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
   // An unclean election or a power loss has truncated the log, so other records get the offsets
   // that the state counts as finished. Only a new state epoch can lower the start offset.
   bool rewind_if_truncated(const Partition::OffsetView& offsets) {
-    if (!guard_on("Q12") || previous_leader_epoch_.value < 0) return false;
-    const Offset intact_end = end_of_previous_leader(offsets);
+    if (!guard_on("Q12")) return false;
+    if (previous_leader_epoch_.value < 0 && state_.epoch_history.empty()) return false;
+    const Offset intact_end = std::min(
+        end_of_previous_leader(offsets),
+        end_of_shared_history(state_.epoch_history, load_.replica->epochs(), offsets.log_end));
     const Offset state_end =
         state_.batches.empty() ? state_.start_offset : state_.batches.back().last.next();
     if (state_end <= intact_end) return false;
@@ -80,9 +84,9 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
               0,
               {}};
     log_warn(
-        "The log of {} has lost its records from offset {} on, which the share group {} had "
-        "consumed. The group continues at offset {}",
-        load_.replica->name().str(), intact_end.value, escape_controls(load_.key.group),
+        "The share group {} is ahead of offset {} of {}, because the log was truncated or the "
+        "group was reset beyond its end. The group continues at offset {}",
+        escape_controls(load_.key.group), intact_end.value, load_.replica->name().str(),
         state_.start_offset.value);
     previous_leader_epoch_ = {};
     ports_.store.initialize(load_.key, state_.state_epoch, state_.start_offset,
@@ -115,6 +119,7 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
 
   void store_start(Offset start) {
     state_ = {state_.state_epoch, load_.leader_epoch, start, 0, {}};
+    state_.epoch_history = epoch_history_of(load_.replica->epochs());
     if (!guard_on("Q13")) return finish();
     ports_.store.write(load_.key, state_, then(&StateLoader::on_start_stored));
   }

@@ -47,6 +47,9 @@ struct ShareState {
   int32_t delivery_complete_count = -1;
   // Sorted and disjoint. An offset that is in no batch is available and was never delivered.
   std::vector<StateBatch> batches;
+  // The newest leader epochs of the log that the offsets refer to, as LeaderEpochs::encode() writes
+  // them. A later leader compares them with its own. An empty value in a change keeps the old one.
+  std::string epoch_history{};
 
   bool operator==(const ShareState&) const = default;
 };

@@ -14,6 +14,7 @@ namespace {
 
 // Even a quiet partition gets new snapshots this often, in case its topic has a finite retention.
 constexpr int64_t kSnapshotAgeMaxMs = int64_t{24} * 3600 * 1000;
+constexpr size_t kEpochHistoryBytesMax = 4096;
 
 int32_t next_epoch(int32_t epoch) { return epoch == INT32_MAX ? 0 : epoch + 1; }
 
@@ -61,6 +62,8 @@ Status validate(const ShareStateOperation& operation) {
   const bool needs_epoch = operation.kind == Kind::read || operation.kind == Kind::write;
   if (needs_epoch && state.leader_epoch.value < 0)
     return invalid_request("The leader epoch must not be negative.");
+  if (state.epoch_history.size() > share_state_core::kEpochHistoryBytesMax)
+    return invalid_request("The leader epoch history is longer than 4096 bytes.");
   return validate(state.batches);
 }
 
@@ -94,6 +97,10 @@ ShareStateCore::Decision ShareStateCore::initialize(const ShareStateOperation& o
                                       old.state_epoch);
     if (epoch == old.state_epoch && guard_on("Q1 b")) return std::optional<ShareStateRecord>();
     record.snapshot_epoch = share_state_core::next_epoch(found->second.snapshot_epoch);
+    // An offset that was derived from the old one may lie above a truncation that no leader has
+    // noticed yet. Only a reset to a higher offset is meant to skip records.
+    if (start.value > 0 && start <= old.start_offset)
+      record.state.epoch_history = old.epoch_history;
   } else if (keys_.size() >= settings_.keys_max) {
     return Error{ErrorCode::POLICY_VIOLATION,
                  "A partition of __share_group_state holds at most " +

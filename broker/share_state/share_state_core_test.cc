@@ -48,6 +48,17 @@ TEST_F(ShareStateCoreTest, LimitsTheKeysAndTheBatchesOfAKey) {
   EXPECT_EQ(write(4, {accepted(9, 9)}), ErrorCode::NONE);
 }
 
+TEST_F(ShareStateCoreTest, OnlyAResetToAHigherOffsetDropsTheEpochHistory) {
+  const auto history = [&] { return core_.result_of({Kind::read, kKey, {}}).epoch_history; };
+  run(Kind::initialize, {});
+  run(Kind::write, {0, LeaderEpoch(0), Offset(5), 0, {}, "history"});
+  write(8, {});
+  run(Kind::initialize, {1, {}, Offset(8), 0, {}});
+  EXPECT_EQ(history(), "history");
+  run(Kind::initialize, {2, {}, Offset(9), 0, {}});
+  EXPECT_EQ(history(), "");
+}
+
 TEST_F(ShareStateCoreTest, ASnapshotFollowsASeriesOfUpdates) {
   run(Kind::initialize, {});
   write(0, {accepted(1, 1)});

@@ -74,6 +74,7 @@ void merge_change(ShareState& state, const ShareState& change) {
     state.start_offset = change.start_offset;
     state.delivery_complete_count = change.delivery_complete_count;
   }
+  if (!change.epoch_history.empty()) state.epoch_history = change.epoch_history;
   state.leader_epoch = std::max(state.leader_epoch, change.leader_epoch);
   state.batches = merge_batches(state.batches, change.batches, state.start_offset);
 }

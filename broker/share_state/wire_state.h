@@ -22,6 +22,7 @@ ShareState state_from_wire(const Message& message) {
   if constexpr (requires { message.start_offset; }) state.start_offset = message.start_offset;
   if constexpr (requires { message.delivery_complete_count; })
     state.delivery_complete_count = message.delivery_complete_count;
+  if constexpr (requires { message.epoch_history; }) state.epoch_history = message.epoch_history;
   if constexpr (requires { message.state_batches; }) {
     state.batches.reserve(message.state_batches.size());
     for (const auto& each : message.state_batches)
@@ -32,7 +33,7 @@ ShareState state_from_wire(const Message& message) {
   return state;
 }
 
-// Returns the memory that the message's batches borrow. It must outlive the message.
+// Returns the memory that the message's batches borrow. It and `state` must outlive the message.
 template <class Message>
 [[nodiscard]] auto state_to_wire(const ShareState& state, Message& message) {
   if constexpr (requires { message.state_epoch; }) message.state_epoch = state.state_epoch;
@@ -40,6 +41,7 @@ template <class Message>
   if constexpr (requires { message.start_offset; }) message.start_offset = state.start_offset;
   if constexpr (requires { message.delivery_complete_count; })
     message.delivery_complete_count = state.delivery_complete_count;
+  if constexpr (requires { message.epoch_history; }) message.epoch_history = state.epoch_history;
   if constexpr (requires { message.state_batches; }) {
     std::vector<ElementOf<decltype(message.state_batches)>> batches;
     batches.reserve(state.batches.size());

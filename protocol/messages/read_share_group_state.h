@@ -55,6 +55,7 @@ struct ReadShareGroupStateResponse {
       int32_t state_epoch = 0;
       Offset start_offset{0};
       Array<StateBatch> state_batches;
+      std::string_view epoch_history{};  // Quokka's extension: ShareState::epoch_history
     };
     Uuid topic_id;
     Array<PartitionResult> partitions;
@@ -76,6 +77,7 @@ inline void fields(Codec& c, ReadShareGroupStateResponse::ReadStateResult::Parti
   c.field(m.state_epoch, "state_epoch");
   c.field(m.start_offset, "start_offset");
   c.field(m.state_batches, "state_batches");
+  c.tag(m.epoch_history, 31, "epoch_history", always());
 }
 inline void fields(Codec& c, ReadShareGroupStateResponse::ReadStateResult& m) {
   c.field(m.topic_id, "topic_id");

@@ -27,6 +27,7 @@ struct WriteShareGroupStateRequest {
       Offset start_offset{0};
       int32_t delivery_complete_count = -1;
       Array<StateBatch> state_batches;
+      std::string_view epoch_history{};  // Quokka's extension: ShareState::epoch_history
     };
     Uuid topic_id;
     Array<PartitionData> partitions;
@@ -49,6 +50,7 @@ inline void fields(Codec& c, WriteShareGroupStateRequest::WriteStateData::Partit
   c.field(m.start_offset, "start_offset");
   c.field(m.delivery_complete_count, "delivery_complete_count", since(1).or_dropped());
   c.field(m.state_batches, "state_batches");
+  c.tag(m.epoch_history, 31, "epoch_history", always());
 }
 inline void fields(Codec& c, WriteShareGroupStateRequest::WriteStateData& m) {
   c.field(m.topic_id, "topic_id");

@@ -41,6 +41,7 @@ struct ShareSnapshotValue {
   int64_t create_timestamp = 0;
   int64_t write_timestamp = 0;
   Array<StateBatch> state_batches;
+  std::string_view epoch_history{};  // Quokka's extension: ShareState::epoch_history
 };
 
 inline void fields(Codec& c, ShareSnapshotValue::StateBatch& m) {
@@ -58,6 +59,7 @@ inline void fields(Codec& c, ShareSnapshotValue& m) {
   c.field(m.create_timestamp, "create_timestamp");
   c.field(m.write_timestamp, "write_timestamp");
   c.field(m.state_batches, "state_batches");
+  c.tag(m.epoch_history, 31, "epoch_history", always());
 }
 
 struct ShareUpdateKey {
@@ -89,6 +91,7 @@ struct ShareUpdateValue {
   Offset start_offset{0};
   int32_t delivery_complete_count = -1;
   Array<StateBatch> state_batches;
+  std::string_view epoch_history{};  // Quokka's extension: ShareState::epoch_history
 };
 
 inline void fields(Codec& c, ShareUpdateValue::StateBatch& m) {
@@ -103,6 +106,7 @@ inline void fields(Codec& c, ShareUpdateValue& m) {
   c.field(m.start_offset, "start_offset");
   c.tag(m.delivery_complete_count, 0, "delivery_complete_count", always());
   c.field(m.state_batches, "state_batches");
+  c.tag(m.epoch_history, 31, "epoch_history", always());
 }
 
 }  // namespace quokka
