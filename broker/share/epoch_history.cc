@@ -26,8 +26,10 @@ Offset end_of_shared_history(std::string_view history, const LeaderEpochs& epoch
     if (ours.epoch == entries[i].epoch) return std::min(end, ours.end_offset);
     end = std::min(end, entries[i].start);
   }
-  // If older epochs were cut from the history, the logs may differ anywhere.
-  return entries.size() < kHistoryEpochsMax ? end : Offset(0);
+  // Without a common epoch, the logs may differ anywhere. The exception is a former leader that had
+  // deleted all its records and appended none.
+  if (entries.empty()) return log_end;
+  return epochs.end_of(entries[0].epoch, log_end).end_offset == entries[0].start ? end : Offset(0);
 }
 
 }  // namespace quokka

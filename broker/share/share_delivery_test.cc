@@ -345,6 +345,21 @@ TEST_F(ShareDeliveryTest, RecordsThatReplaceATruncatedTailAreDeliveredAfterASeco
   EXPECT_EQ(state().epoch_history, "0\n2\n0 0\n2 15\n");
 }
 
+TEST_F(ShareDeliveryTest, AcknowledgementsBelowATruncationStayValid) {
+  append(10);
+  move_leadership_away_and_back();
+  const StateBatch accepted{Offset(1), Offset(12), DeliveryState::acknowledged, 1};
+  state() = {1, LeaderEpoch(1), Offset(0), 12, {accepted}, "0\n2\n0 0\n1 10\n"};
+  EXPECT_EQ(fetch(a_), "0-0/1");
+}
+
+TEST_F(ShareDeliveryTest, ALogWithoutACommonEpochIsDeliveredFromItsStart) {
+  append(10);
+  move_leadership_away_and_back();
+  state() = {1, LeaderEpoch(1), Offset(8), 0, {}, "0\n1\n1 5\n"};
+  EXPECT_EQ(fetch(a_), "0-9/1");
+}
+
 TEST_F(ShareDeliveryTest, AnEpochWithoutRecordsCausesNoRedelivery) {
   append(5);
   append(10);

@@ -56,7 +56,10 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     const Result<Partition::OffsetView> offsets = load_.replica->offsets(LeaderEpoch(), true);
     if (!offsets) return done_(offsets.error());
     if (state_.start_offset.value < 0) return choose_start(*offsets);
-    if (!rewind_if_truncated(*offsets)) finish();
+    if (rewind_if_truncated(*offsets)) return;
+    if (intact_batches_.empty() || state_.state_epoch != rewound_epoch_) return finish();
+    state_.batches = std::move(intact_batches_);
+    ports_.store.write(load_.key, state_, then(&StateLoader::on_stored));
   }
 
   // Up to this offset, the log has the same records as that of the leader that used the state last.
@@ -78,14 +81,18 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     const Offset state_end =
         state_.batches.empty() ? state_.start_offset : state_.batches.back().last.next();
     if (state_end <= intact_end) return false;
-    state_ = {state_.state_epoch + 1,
-              load_.leader_epoch,
-              std::min(state_.start_offset, intact_end),
-              0,
-              {}};
+    // Acknowledgements below that offset stay valid. A new replica also lacks an epoch if
+    // compaction has removed all its records, and that must not cause a redelivery.
+    for (StateBatch batch : state_.batches) {
+      batch.last = std::min(batch.last, Offset(intact_end.value - 1));
+      if (batch.first <= batch.last) intact_batches_.push_back(batch);
+    }
+    rewound_epoch_ = state_.state_epoch + 1;
+    state_ = {rewound_epoch_, load_.leader_epoch, std::min(state_.start_offset, intact_end), 0, {}};
     log_warn(
-        "The share group {} is ahead of offset {} of {}, because the log was truncated or the "
-        "group was reset beyond its end. The group continues at offset {}",
+        "The state of the share group {} does not match the log from offset {} of {} on. The log "
+        "was truncated or compacted, or the group was reset beyond its end. The group continues at "
+        "offset {}",
         escape_controls(load_.key.group), intact_end.value, load_.replica->name().str(),
         state_.start_offset.value);
     previous_leader_epoch_ = {};
@@ -121,9 +128,9 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     state_ = {state_.state_epoch, load_.leader_epoch, start, 0, {}};
     state_.epoch_history = epoch_history_of(load_.replica->epochs());
     if (!guard_on("Q13")) return finish();
-    ports_.store.write(load_.key, state_, then(&StateLoader::on_start_stored));
+    ports_.store.write(load_.key, state_, then(&StateLoader::on_stored));
   }
-  void on_start_stored(Status) { finish(); }
+  void on_stored(Status) { finish(); }
   void finish() { done_(LoadedShareState{std::move(state_), skipped_}); }
 
   Loop& loop_;
@@ -132,6 +139,8 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
   ShareStateLoaded done_;
   LeaderEpoch previous_leader_epoch_;
   ShareState state_;
+  std::vector<StateBatch> intact_batches_;  // to be stored again in `rewound_epoch_`
+  int32_t rewound_epoch_ = -1;
   int64_t skipped_ = 0;
 };
 

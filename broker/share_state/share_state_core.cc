@@ -99,8 +99,10 @@ ShareStateCore::Decision ShareStateCore::initialize(const ShareStateOperation& o
     record.snapshot_epoch = share_state_core::next_epoch(found->second.snapshot_epoch);
     // An offset that was derived from the old one may lie above a truncation that no leader has
     // noticed yet. Only a reset to a higher offset is meant to skip records.
-    if (start.value > 0 && start <= old.start_offset)
+    if (start.value > 0 && start <= old.start_offset) {
       record.state.epoch_history = old.epoch_history;
+      record.state.leader_epoch = old.leader_epoch;
+    }
   } else if (keys_.size() >= settings_.keys_max) {
     return Error{ErrorCode::POLICY_VIOLATION,
                  "A partition of __share_group_state holds at most " +

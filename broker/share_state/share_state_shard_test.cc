@@ -145,8 +145,11 @@ class NaiveStore {
     if (operation.kind == Kind::summarize) return state;
     if (operation.kind == Kind::initialize) {
       if (given.state_epoch < state.state_epoch) return Error{ErrorCode::FENCED_STATE_EPOCH, ""};
+      const bool keeps_epoch =
+          given.start_offset.value > 0 && given.start_offset <= state.start_offset;
+      const LeaderEpoch epoch = keeps_epoch ? state.leader_epoch : LeaderEpoch(-1);
       if (!exists || given.state_epoch > state.state_epoch)
-        key = {{given.state_epoch, LeaderEpoch(-1), given.start_offset, 0, {}}, {}};
+        key = {{given.state_epoch, epoch, given.start_offset, 0, {}}, {}};
       return ShareState();
     }
     if (given.leader_epoch < state.leader_epoch) return Error{ErrorCode::FENCED_LEADER_EPOCH, ""};

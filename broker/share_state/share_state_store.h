@@ -20,9 +20,8 @@ class ShareStateStore {
   using Read = Function<void(Result<ShareState>)>;
 
   // Replaces the state with an empty one. FENCED_STATE_EPOCH if the stored epoch is higher. If it
-  // is the same, nothing changes, so that a retry cannot undo deliveries. The leader epoch becomes
-  // -1, which tells the next leader that the start offset does not come from an earlier one's log.
-  // The epoch history is kept unless the start offset rises.
+  // is the same, nothing changes, so that a retry cannot undo deliveries. The leader epoch and the
+  // epoch history are kept if `start` is positive and not above the stored start offset.
   virtual void initialize(SharePartitionKey key, int32_t state_epoch, Offset start, Done done) = 0;
   // Also fences leaders with a lower epoch, which get FENCED_LEADER_EPOCH from then on.
   // GROUP_ID_NOT_FOUND if the key was never initialized or was deleted.

@@ -39,15 +39,25 @@ Error not_a_share_group(const std::string& group) {
 
 // A leader can tell that the log was truncated below the start offset only if the state has the
 // leader epoch of that offset. InitializeShareGroupState has no such field, but a read stores one.
+void store_epoch_if_missing(ShareStateStore& store, const SharePartitionKey& key, LeaderEpoch epoch,
+                            ShareStateStore::Done done) {
+  store.summarize(
+      key, [&store, key, epoch, done = std::move(done)](const Result<ShareState>& summary) mutable {
+        if (!summary) return done(summary.error());
+        if (summary->leader_epoch.value >= 0) return done(Status());
+        store.read(key, epoch, [report = std::move(done)](const Result<ShareState>& read) mutable {
+          // After FENCED_LEADER_EPOCH, a newer leader has stored its own epoch.
+          report(read || read.code() == ErrorCode::FENCED_LEADER_EPOCH ? Status() : read.error());
+        });
+      });
+}
+
 void initialize(ShareStateStore& store, const SharePartitionKey& key, int32_t state_epoch,
                 const ShareStateJob::Step& step, ShareStateStore::Done done) {
   auto store_epoch = [&store, key, epoch = step.leader_epoch,
                       done = std::move(done)](const Status& initialized) mutable {
     if (!initialized || epoch.value < 0) return done(initialized);
-    store.read(key, epoch, [report = std::move(done)](const Result<ShareState>& read) mutable {
-      // After FENCED_LEADER_EPOCH, a newer leader has stored its own epoch.
-      report(read || read.code() == ErrorCode::FENCED_LEADER_EPOCH ? Status() : read.error());
-    });
+    store_epoch_if_missing(store, key, epoch, std::move(done));
   };
   store.initialize(key, state_epoch, *step.start, std::move(store_epoch));
 }

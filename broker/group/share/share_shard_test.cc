@@ -190,6 +190,9 @@ TEST_F(ShareGroupShardTest, AResetStoresTheLeaderEpochThatRevealsALaterTruncatio
   ASSERT_EQ(alter(0, 100), ErrorCode::NONE);
   EXPECT_EQ(state(0).start_offset, Offset(100));
   EXPECT_EQ(state(0).leader_epoch, LeaderEpoch(4));
+  topics_.set_leader_epoch(LeaderEpoch(6));
+  ASSERT_EQ(alter(0, 100), ErrorCode::NONE);
+  EXPECT_EQ(state(0).leader_epoch, LeaderEpoch(4)) << "the offset still refers to the older log";
 }
 
 TEST_F(ShareGroupShardTest, DescribesAPartitionThatWasAddedWhileTheGroupWasEmpty) {

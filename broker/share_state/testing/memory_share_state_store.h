@@ -22,8 +22,11 @@ class MemoryShareStateStore final : public ShareStateStore {
       const auto found = states.find(key);
       if (found != states.end() && found->second.state_epoch > state_epoch)
         return Error{ErrorCode::FENCED_STATE_EPOCH, "the state epoch is too low"};
-      if (found == states.end() || found->second.state_epoch < state_epoch)
-        states[key] = {state_epoch, LeaderEpoch(), start, start.value < 0 ? -1 : 0, {}};
+      if (found != states.end() && found->second.state_epoch == state_epoch) return {};
+      const ShareState kept =
+          start.value > 0 && start <= states[key].start_offset ? states[key] : ShareState();
+      states[key] = {state_epoch, kept.leader_epoch, start, start.value < 0 ? -1 : 0,
+                     {},          kept.epoch_history};
       return {};
     });
   }
