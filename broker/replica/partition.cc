@@ -423,11 +423,6 @@ Result<EpochEnd> Partition::end_of_epoch(LeaderEpoch current_leader_epoch, Leade
   return log_->log->reader().end_of_epoch(asked);
 }
 
-LeaderEpochs Partition::epochs() const {
-  StateLock lock(*log_->mutex);
-  return log_->log->epochs();
-}
-
 Result<Offset> Partition::delete_records(Offset before) {
   Afterwards after;
   Offset target;

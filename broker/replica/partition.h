@@ -199,7 +199,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   Result<SegmentTimes> segment_times(bool leader_only) const EXCLUDES(*log_->mutex);
   Result<EpochEnd> end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const EXCLUDES(*log_->mutex);
-  LeaderEpochs epochs() const EXCLUDES(*log_->mutex);
   // DeleteRecords: raises the log start; offset -1 is the high watermark. Returns the offset that low_watermark() must reach.
   Result<Offset> delete_records(Offset before) EXCLUDES(*log_->mutex);
   // While the result is below `target`, `waiter` is parked. It is woken once, when the target is

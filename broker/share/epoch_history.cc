@@ -9,6 +9,11 @@ constexpr size_t kHistoryEpochsMax = 32;
 
 }  // namespace
 
+LeaderEpochs epochs_of(const PartitionLog& log) {
+  StateLock lock(*log.mutex);
+  return log.log->epochs();
+}
+
 std::string epoch_history_of(LeaderEpochs epochs) {
   const size_t count = epochs.entries().size();
   if (count > kHistoryEpochsMax)

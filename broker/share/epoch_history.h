@@ -6,8 +6,12 @@
 #include <string_view>
 
 #include "broker/epochs/leader_epochs.h"
+#include "broker/log/partition_log.h"
 
 namespace quokka {
+
+// Any thread. Returns a copy of the leader epochs of the log.
+LeaderEpochs epochs_of(const PartitionLog& log);
 
 // Returns the value of ShareState::epoch_history for a log with these epochs.
 std::string epoch_history_of(LeaderEpochs epochs);

@@ -89,7 +89,7 @@ Status SharePartition::refresh() {
   if (replica != replica_ || offsets->leader_epoch > offsets_.leader_epoch.next())
     unload({ErrorCode::NOT_LEADER_OR_FOLLOWER, {}});
   if (replica != replica_ || offsets->leader_epoch != offsets_.leader_epoch)
-    epoch_history_ = epoch_history_of(replica->epochs());
+    epoch_history_ = epoch_history_of(epochs_of(*replica->log()));
   replica_ = std::move(replica);
   offsets_ = *offsets;
   config_ = ports_.configs.of(key_.group);

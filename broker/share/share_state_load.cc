@@ -75,9 +75,10 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
   bool rewind_if_truncated(const Partition::OffsetView& offsets) {
     if (!guard_on("Q12")) return false;
     if (previous_leader_epoch_.value < 0 && state_.epoch_history.empty()) return false;
-    const Offset intact_end = std::min(
-        end_of_previous_leader(offsets),
-        end_of_shared_history(state_.epoch_history, load_.replica->epochs(), offsets.log_end));
+    const Offset intact_end =
+        std::min(end_of_previous_leader(offsets),
+                 end_of_shared_history(state_.epoch_history, epochs_of(*load_.replica->log()),
+                                       offsets.log_end));
     const Offset state_end =
         state_.batches.empty() ? state_.start_offset : state_.batches.back().last.next();
     if (state_end <= intact_end) return false;
@@ -126,7 +127,7 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
 
   void store_start(Offset start) {
     state_ = {state_.state_epoch, load_.leader_epoch, start, 0, {}};
-    state_.epoch_history = epoch_history_of(load_.replica->epochs());
+    state_.epoch_history = epoch_history_of(epochs_of(*load_.replica->log()));
     if (!guard_on("Q13")) return finish();
     ports_.store.write(load_.key, state_, then(&StateLoader::on_stored));
   }
