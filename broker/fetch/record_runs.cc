@@ -1,8 +1,7 @@
 #include "broker/fetch/record_runs.h"
 
 #include "broker/log/log_read.h"
-#include "protocol/records/legacy.h"
-#include "protocol/records/record_batch.h"
+#include "protocol/records/visit_records.h"
 
 namespace quokka {
 namespace record_runs {
@@ -13,32 +12,18 @@ constexpr size_t kDecodedBytesMax = 4 << 20;
 // Returns nullopt at any sign of damage, because a caller skips the offsets outside the runs.
 std::optional<std::vector<RecordRun>> runs_of(const BatchView& batch, DecompressionScratch& scratch,
                                               std::vector<uint8_t>& plain) {
-  if (!batch.crc_is_valid()) return std::nullopt;
   std::vector<RecordRun> runs;
   Offset lowest = batch.is_v2() ? batch.base_offset() : Offset(0);
-  const auto add = [&](Offset offset) {
-    if (offset < lowest || offset > batch.last_offset()) return false;
-    if (runs.empty() || offset > lowest) runs.push_back({offset, offset});
-    runs.back().last = offset;
-    lowest = offset.next();
+  bool is_in_order = true;
+  const auto add = [&](const auto& record) {
+    is_in_order = record.offset >= lowest && record.offset <= batch.last_offset();
+    if (!is_in_order) return false;
+    if (runs.empty() || record.offset > lowest) runs.push_back({record.offset, record.offset});
+    runs.back().last = record.offset;
+    lowest = record.offset.next();
     return true;
   };
-  const DecompressionLimits limits;
-  if (!batch.is_v2()) {
-    LegacyCursor messages(batch, limits, scratch, plain);
-    for (LegacyMessage each; messages.next(each);)
-      if (!add(each.offset)) return std::nullopt;
-    if (messages.error()) return std::nullopt;
-    return runs;
-  }
-  if (batch.records_count() == 0) return runs;
-  if (batch.is_compressed() &&
-      !decompress(batch.codec(), batch.payload(), batch.magic(), limits, scratch, plain))
-    return std::nullopt;
-  RecordCursor records(batch, batch.is_compressed() ? Bytes(plain) : batch.payload());
-  for (RecordView each; records.next(each);)
-    if (!add(each.offset)) return std::nullopt;
-  if (!records.ok()) return std::nullopt;
+  if (!visit_records(batch, {}, scratch, plain, add) || !is_in_order) return std::nullopt;
   return runs;
 }
 

@@ -61,7 +61,7 @@ TEST(RecordRuns, AreFoundInCompressedMessageSets) {
   EXPECT_GT(message_sets, 0);
 }
 
-TEST(RecordRuns, TheListEndsWhenEnoughHasBeenDecompressed) {
+TEST(RecordRuns, BatchesBeyondTheDecodingLimitAreLeftOut) {
   EXPECT_EQ(batches_in(compacted(CompressionCodec::ZSTD, 1 << 20), 10).size(), 2u);
 }
 

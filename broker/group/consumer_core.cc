@@ -107,8 +107,8 @@ Result<ConsumerCore::Sender> ConsumerCore::sender_of(const ConsumerGroup& group,
     if (guard_on("KIP-848 p") && !joins)
       return refused(ErrorCode::FENCED_INSTANCE_ID,
                      "Static member " + sender.id + " was fenced: instance id " + *beat.instance_id + " is owned by member " + *same_instance + ".");
-    // The previous member has to leave first, or its session has to expire. A classic static member
-    // sends nothing when it closes, so it is fenced instead.
+    // The previous member has to leave first, or its session has to expire. A static member of the
+    // classic protocol sends no LeaveGroup when it closes, so the new member replaces it at once.
     sender.member = group.member(*same_instance);
     if (guard_on("KIP-848 o") && !sender.member->is_classic() &&
         sender.member->assignment.epoch != kStaticLeaveEpoch)

@@ -10,8 +10,8 @@ namespace quokka {
 
 namespace {
 
-// The coordinator's assignments have no user data, without which an application such as Kafka
-// Streams fails. The standard assignors do not need it, although librdkafka's sticky one sends some.
+// Kafka Streams and similar applications need the user data that their assignor puts into each
+// assignment, and the broker's assignors write none. The standard assignors work without it.
 Status check_assignor_is_replaceable(const Group& group, const GroupMember& member,
                                      const std::string& assignor) {
   for (const char* standard : {"range", "roundrobin", "sticky", "cooperative-sticky"})

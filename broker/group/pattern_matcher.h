@@ -29,7 +29,8 @@ struct TopicViewer {
 // Keeps one PatternMatch for each expression and viewer in use, shared by all groups of the broker,
 // and updates them every second. Each topic name is matched once for each expression. Compiling and
 // matching run on one thread of the pool at a time, so that no expression can stall an event loop,
-// and the expressions take turns. GroupCoordinator owns it, and any thread may call it.
+// and the expressions are served round-robin in short steps.
+// GroupCoordinator owns the matcher, and any thread may call it.
 class PatternMatcher {
  public:
   struct Limits {

@@ -353,19 +353,21 @@ TEST_F(ShareDeliveryTest, AcknowledgementsBelowATruncationStayValid) {
   EXPECT_EQ(fetch(a_), "0-0/1");
 }
 
-TEST_F(ShareDeliveryTest, ALogWithoutACommonEpochIsDeliveredFromItsStart) {
+TEST_F(ShareDeliveryTest, AFetchWithoutRecordsStoresTheEpochHistoryAfterAReset) {
   append(10);
-  move_leadership_away_and_back();
-  state() = {1, LeaderEpoch(1), Offset(8), 0, {}, "0\n1\n1 5\n"};
-  EXPECT_EQ(fetch(a_), "0-9/1");
+  state() = {2, LeaderEpoch(0), Offset(10), 0, {}};
+  EXPECT_EQ(fetch(a_), "waiting");
+  EXPECT_EQ(state().epoch_history, "0\n1\n0 0\n");
 }
 
-TEST_F(ShareDeliveryTest, AnEpochWithoutRecordsCausesNoRedelivery) {
-  append(5);
+TEST_F(ShareDeliveryTest, TheEpochHistoryIsSentAgainAfterAFailedWrite) {
+  EXPECT_EQ(fetch(a_), "waiting");
+  store_.failure = ErrorCode::REQUEST_TIMED_OUT;
   append(10);
-  move_leadership_away_and_back();
-  state() = {1, LeaderEpoch(1), Offset(8), 0, {}, "0\n2\n0 0\n1 15\n"};
-  EXPECT_EQ(fetch(a_), "8-14/1");
+  ASSERT_EQ(state().epoch_history, "");
+  store_.failure = ErrorCode::NONE;
+  pass(1000);
+  EXPECT_EQ(state().epoch_history, "0\n1\n0 0\n");
 }
 
 TEST_F(ShareDeliveryTest, AResetToTheCurrentOffsetDoesNotHideATruncation) {

@@ -133,7 +133,7 @@ void SharePartition::on_loaded(Result<LoadedShareState> loaded) {
   history_stored_in_ = {};
   skipped_at_start_ = loaded->skipped_at_start;
   core_.emplace(loaded->state, rules_of(*config_, topic_));
-  // The write hands on the dead letters, and gives the offset of a reset its epoch history.
+  // A write resumes pending dead letters. It also stores the epoch history if a reset dropped it.
   wants_write_ = !core_->is_at_rest() ||
                  (loaded->state.epoch_history.empty() && loaded->state.start_offset.value > 0);
   work();

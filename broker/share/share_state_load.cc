@@ -82,8 +82,8 @@ class StateLoader : public std::enable_shared_from_this<StateLoader> {
     const Offset state_end =
         state_.batches.empty() ? state_.start_offset : state_.batches.back().last.next();
     if (state_end <= intact_end) return false;
-    // Acknowledgements below that offset stay valid. A new replica also lacks an epoch if
-    // compaction has removed all its records, and that must not cause a redelivery.
+    // Acknowledgements below `intact_end` stay valid. This also matters without a truncation: the
+    // epochs of a new replica differ if compaction has removed all records of one epoch.
     for (StateBatch batch : state_.batches) {
       batch.last = std::min(batch.last, Offset(intact_end.value - 1));
       if (batch.first <= batch.last) intact_batches_.push_back(batch);

@@ -97,8 +97,8 @@ ShareStateCore::Decision ShareStateCore::initialize(const ShareStateOperation& o
                                       old.state_epoch);
     if (epoch == old.state_epoch && guard_on("Q1 b")) return std::optional<ShareStateRecord>();
     record.snapshot_epoch = share_state_core::next_epoch(found->second.snapshot_epoch);
-    // An offset that was derived from the old one may lie above a truncation that no leader has
-    // noticed yet. Only a reset to a higher offset is meant to skip records.
+    // The next leader needs these to detect a truncation that preceded a reset such as
+    // --to-current. Only a reset to a higher offset is meant to skip records.
     if (start.value > 0 && start <= old.start_offset) {
       record.state.epoch_history = old.epoch_history;
       record.state.leader_epoch = old.leader_epoch;

@@ -92,6 +92,16 @@ TEST(ShareStateOperations, InvalidOnesAreRejected) {
     EXPECT_FALSE(validate({Kind::write, kKey, {0, LeaderEpoch(0), Offset(0), 0, {bad}}}));
   EXPECT_FALSE(validate({Kind::write, {std::string(40'000, 'g'), kKey.topic_id, {}}, good}));
   EXPECT_FALSE(validate({Kind::read, kKey, ShareState()}));
+  EXPECT_FALSE(
+      validate({Kind::write, kKey, {0, LeaderEpoch(0), Offset(0), 0, {}, std::string(4097, '0')}}));
+}
+
+TEST(ShareStateRecords, KeepTheEpochHistory) {
+  for (const auto kind : {ShareStateRecord::Kind::snapshot, ShareStateRecord::Kind::update}) {
+    const JournalEntry entry =
+        encode_share_state_record({kind, kKey, {0, {}, {}, 0, {}, "epochs"}});
+    EXPECT_EQ(decode_share_state_record(entry.key, *entry.value)->state.epoch_history, "epochs");
+  }
 }
 
 TEST(ShareStateRecords, HaveKafkasKeyTypesAndRejectTruncatedBytes) {

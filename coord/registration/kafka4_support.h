@@ -14,7 +14,8 @@
 
 namespace quokka {
 
-// Has a child for each broker id that last ran while all registered brokers had the features.
+// The children of this znode are broker ids. A broker is listed if, when it last ran, all
+// registered brokers supported the features of Kafka 4.
 inline constexpr std::string_view kKafka4Brokers = "/cluster/quokka_kafka4_brokers";
 
 // Watches the registrations of the brokers. A broker that is down but holds replicas counts too,

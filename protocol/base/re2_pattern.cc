@@ -11,7 +11,7 @@ namespace quokka {
 namespace re2_pattern {
 namespace {
 
-Error invalid(std::string_view expression, const std::string& reason) {
+Error invalid_expression(std::string_view expression, const std::string& reason) {
   constexpr size_t kQuotedBytesMax = 200;
   const std::string quoted = escape_controls(expression.substr(0, kQuotedBytesMax)) +
                              (expression.size() > kQuotedBytesMax ? "..." : "");
@@ -70,14 +70,15 @@ std::string with_re2_group_names(std::string_view rest) {
 
 Status Re2Pattern::check_length(std::string_view expression) {
   if (expression.size() <= kExpressionBytesMax) return {};
-  return re2_pattern::invalid(expression, "is longer than " + std::to_string(kExpressionBytesMax) +
-                                              " bytes. Use a shorter one.");
+  return re2_pattern::invalid_expression(
+      expression,
+      "is longer than " + std::to_string(kExpressionBytesMax) + " bytes. Use a shorter one.");
 }
 
 Result<Re2Pattern> Re2Pattern::compile(std::string_view expression) {
   if (const Status fits = check_length(expression); !fits) return fits.error();
   const auto rejected = [&](const std::string& reason) {
-    return re2_pattern::invalid(expression, reason);
+    return re2_pattern::invalid_expression(expression, reason);
   };
   if (re2_pattern::count_unicode_classes(expression) > kUnicodeClassesMax)
     return rejected("has more than " + std::to_string(kUnicodeClassesMax) +

@@ -15,7 +15,8 @@ std::vector<TopicPartition> names_of(const OffsetsByPartition& offsets) {
   return names;
 }
 
-// ListOffsets would retry a mistyped partition until its timeout. All are of one topic.
+// Without this check, ListOffsets would retry a mistyped partition until its timeout.
+// All partitions in `named` must belong to the same topic.
 Status check_partitions_exist(BlockingClient& client, const std::vector<TopicPartition>& named) {
   if (named.empty()) return {};
   const auto existing = partitions_of_topic(client, named.front().topic);

@@ -49,7 +49,8 @@ class ConsumerGroup {
   // NONE if the member has this epoch, else UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH, or for a classic member ILLEGAL_GENERATION.
   ErrorCode check_epoch(const std::string& member_id, int32_t epoch) const;
   // True if the member had the partition in this epoch and has not given it up since (KIP-1251).
-  // After a failover it can be false for an epoch whose assignment record was compacted away.
+  // A new coordinator knows only the assignments that compaction has left in __consumer_offsets,
+  // so it returns false for older epochs.
   bool has_owned_since(const std::string& member_id, const TopicPartition& partition,
                        int32_t epoch) const;
   const AssignedPartitions& target(const std::string& member_id) const;
@@ -93,7 +94,7 @@ class ConsumerGroup {
   void apply_one(const MemberTargetRecord& record);
   void apply_one(const MemberAssignmentRecord& record);
   void apply_one(const PatternTopicsRecord& record);
-  // Returns the entries that it has removed.
+  // Ends the member's ownership of the partitions, and returns their former entries of `owners_`.
   Owners release(const std::string& member_id, const AssignedPartitions& partitions);
   // Partitions that are in `earlier` keep their epoch.
   void take(const Owner& taker, const AssignedPartitions& partitions, const Owners& earlier);

@@ -37,8 +37,9 @@ Error not_a_share_group(const std::string& group) {
           "Group " + shown_group_id(group) + " is not a share group."};
 }
 
-// A leader can tell that the log was truncated below the start offset only if the state has the
-// leader epoch of that offset. InitializeShareGroupState has no such field, but a read stores one.
+// Stores the partition's leader epoch after a reset, so that a later leader can detect a
+// truncation. InitializeShareGroupState has no field for it, but ReadShareGroupState stores the
+// reader's epoch.
 void store_epoch_if_missing(ShareStateStore& store, const SharePartitionKey& key, LeaderEpoch epoch,
                             ShareStateStore::Done done) {
   store.summarize(

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "protocol/records/batch_builder.h"
-#include "protocol/records/legacy.h"
+#include "protocol/records/visit_records.h"
 
 namespace quokka {
 namespace dead_letter_batch {
@@ -53,20 +53,11 @@ class Collector {
  private:
   // Returns false if the records cannot be read.
   bool add_records(const BatchView& batch) {
-    if (!batch.crc_is_valid()) return false;
     std::vector<uint8_t> plain;
-    if (!batch.is_v2()) {
-      LegacyCursor messages(batch, kDecompression, scratch_, plain);
-      for (LegacyMessage each; !is_full_ && messages.next(each);)
-        add(each.offset, each.key, each.value);
-      return !messages.error();
-    }
-    if (batch.is_compressed() &&
-        !decompress(batch.codec(), batch.payload(), batch.magic(), kDecompression, scratch_, plain))
-      return false;
-    RecordCursor records(batch, batch.is_compressed() ? Bytes(plain) : batch.payload());
-    for (RecordView each; !is_full_ && records.next(each);) add(each.offset, each.key, each.value);
-    return records.ok();
+    return visit_records(batch, kDecompression, scratch_, plain, [this](const auto& record) {
+      add(record.offset, record.key, record.value);
+      return !is_full_;
+    });
   }
 
   void add_offsets(Offset first, Offset last) {
