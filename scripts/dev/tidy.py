@@ -19,6 +19,7 @@ INCLUDES = {
     "protocol/records/stored": ["protocol/base", "protocol/wire", "protocol/messages"],
     "protocol/security": ["protocol/base"],
     "protocol/client": ["protocol/*"],
+    "protocol/objects": ["protocol/base", "protocol/security", "protocol/client"],
     "coord": ["protocol/*", "coord/*"],
     "coord/znodes": ["protocol/base", "protocol/records", "coord/view"],
     "coord/view": ["protocol/base", "protocol/records", "coord/znodes"],
