@@ -8,8 +8,9 @@ namespace {
 
 constexpr std::string_view kKeyCharacters =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-constexpr std::string_view kSecretKeyParts[] = {
-    "password", "secret", "jaas.config", "keystore.key", "master.key", "hmac", "user.info"};
+constexpr std::string_view kSecretKeyParts[] = {"password",     "secret",       "jaas.config",
+                                                "keystore.key", "master.key",   "hmac",
+                                                "user.info",    "session.token"};
 
 // Returns the position after the `=` of the first secret key in the argument, or the argument's
 // size if there is none.

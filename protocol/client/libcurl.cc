@@ -38,6 +38,13 @@ Result<Libcurl> load_libcurl() {
   find("curl_easy_setopt", curl.easy_setopt);
   find("curl_easy_strerror", curl.easy_strerror);
   find("curl_free", curl.free);
+  find("curl_multi_add_handle", curl.multi_add_handle);
+  find("curl_multi_cleanup", curl.multi_cleanup);
+  find("curl_multi_info_read", curl.multi_info_read);
+  find("curl_multi_init", curl.multi_init);
+  find("curl_multi_perform", curl.multi_perform);
+  find("curl_multi_poll", curl.multi_poll);
+  find("curl_multi_remove_handle", curl.multi_remove_handle);
   find("curl_slist_append", curl.slist_append);
   find("curl_slist_free_all", curl.slist_free_all);
   find("curl_url", curl.url);

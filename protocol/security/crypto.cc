@@ -35,6 +35,13 @@ std::vector<uint8_t> digest_of(Digest digest, Bytes text) {
   return result;
 }
 
+std::optional<std::vector<uint8_t>> md5_checksum(Bytes text) {
+  std::vector<uint8_t> result(16);
+  if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_md5(), nullptr) != 1)
+    return std::nullopt;
+  return result;
+}
+
 std::vector<uint8_t> hmac_of(Digest digest, Bytes key, Bytes text) {
   std::vector<uint8_t> result = room_for(digest);
   // OpenSSL would take a null key to mean "reuse the previous key".

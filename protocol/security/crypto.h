@@ -15,6 +15,8 @@ namespace quokka {
 enum class Digest : uint8_t { sha256, sha512 };
 
 std::vector<uint8_t> digest_of(Digest digest, Bytes text);
+// For checksums that a protocol demands. Returns nullopt if OpenSSL lacks MD5, as in FIPS mode.
+std::optional<std::vector<uint8_t>> md5_checksum(Bytes text);
 std::vector<uint8_t> hmac_of(Digest digest, Bytes key, Bytes text);
 // PBKDF2 with HMAC. The key has the length of the digest.
 std::vector<uint8_t> derive_key(Digest digest, std::string_view password, Bytes salt,

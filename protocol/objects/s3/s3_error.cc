@@ -1,0 +1,85 @@
+#include "protocol/objects/s3/s3_error.h"
+
+#include <algorithm>
+
+namespace quokka {
+namespace {
+
+constexpr size_t kQuotedBytesMax = 300;
+
+// BadDigest means that the body was damaged on its way.
+constexpr std::string_view kTransientCodes[] = {"BadDigest",
+                                                "ConditionalRequestConflict",
+                                                "IDPCommunicationError",
+                                                "IncompleteBody",
+                                                "InternalError",
+                                                "OperationAborted",
+                                                "RequestTimeout",
+                                                "ServiceUnavailable",
+                                                "SlowDown",
+                                                "Throttling"};
+
+constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
+    {"AccessDenied", "check the permissions of the access key or role"},
+    {"AuthorizationHeaderMalformed", "check quokka.remote.storage.region"},
+    {"ExpiredToken", "renew the session token"},
+    {"IllegalLocationConstraintException", "check quokka.remote.storage.region"},
+    {"InvalidAccessKeyId", "check the access key id"},
+    {"InvalidToken", "check the session token"},
+    {"NoSuchBucket", "create the bucket, or check quokka.remote.storage.url"},
+    {"NotImplemented",
+     "the store must support conditional writes and quokka.remote.storage.checksum"},
+    {"PermanentRedirect", "check quokka.remote.storage.region"},
+    {"RequestTimeTooSkewed", "set the clock of this machine"},
+    {"SignatureDoesNotMatch", "check the secret access key"}};
+
+std::string remedy_for(const PooledResponse& response, const XmlElement& error) {
+  const std::string code = error["Code"].text;
+  std::string region = error["Region"].text;
+  if (response.status / 100 == 3 && region.empty()) region = response.header("x-amz-bucket-region");
+  if (!region.empty() && (response.status == 301 || code == "AuthorizationHeaderMalformed"))
+    return "set quokka.remote.storage.region=" + region.substr(0, kQuotedBytesMax);
+  for (const auto& [known, remedy] : kRemedies) {
+    if (known == code) return std::string(remedy);
+  }
+  return code.empty() && !is_transient_s3_error(response.status, code) ? "check the endpoint" : "";
+}
+
+std::string without_secrets(std::string text, std::initializer_list<std::string_view> secrets) {
+  constexpr std::string_view hidden = "[hidden]";
+  for (const std::string_view secret : secrets) {
+    if (secret.empty()) continue;
+    for (size_t at = text.find(secret); at != std::string::npos;
+         at = text.find(secret, at + hidden.size()))
+      text.replace(at, secret.size(), hidden);
+  }
+  return text;
+}
+
+}  // namespace
+
+bool is_transient_s3_error(int status, std::string_view code) {
+  return status == 408 || status == 429 || (status >= 500 && status != 501) ||
+         std::ranges::count(kTransientCodes, code) > 0;
+}
+
+Error s3_error_of(const PooledResponse& response, const XmlElement& error,
+                  std::initializer_list<std::string_view> secrets) {
+  const std::string code = error["Code"].text;
+  std::string message = "status " + std::to_string(response.status);
+  if (!code.empty()) message += " " + code;
+  if (const std::string text = error["Message"].text; !text.empty()) message += " (" + text + ")";
+  message = without_secrets(std::move(message), secrets).substr(0, kQuotedBytesMax);
+  const std::string remedy = remedy_for(response, error);
+  if (!remedy.empty()) message += "; " + remedy;
+  // An upload that another broker has aborted succeeds when it is started again.
+  const bool may_pass = is_transient_s3_error(response.status, code) || code == "NoSuchUpload" ||
+                        code == "InvalidPart" || (response.is_success() && remedy.empty());
+  return {may_pass ? ErrorCode::NETWORK_EXCEPTION : ErrorCode::INVALID_CONFIG, message};
+}
+
+Error malformed_response(std::string_view defect) {
+  return {ErrorCode::NETWORK_EXCEPTION, "the response " + std::string(defect)};
+}
+
+}  // namespace quokka
