@@ -86,7 +86,7 @@ const JsonValue::Object kNoFields;
 
 }  // namespace
 
-JsonReader::JsonReader(std::string_view path, std::string_view text) : path_(path) {
+JsonReader::JsonReader(std::string_view path, std::string_view text, const char* kind) : kind_(kind), path_(path) {
   root_.value = JsonValue::Object{};
   if (text.size() > kJsonBytesMax) {
     fail("", "larger than " + std::to_string(kJsonBytesMax) + " bytes");
@@ -105,7 +105,7 @@ JsonReader::JsonReader(std::string_view path, std::string_view text) : path_(pat
 
 void JsonReader::fail(std::string_view field, std::string_view what) {
   if (error_) return;
-  std::string message = "znode " + path_;
+  std::string message = std::string(kind_) + " " + path_;
   if (!field.empty()) message += ", field '" + std::string(field) + "'";
   error_ = Error{ErrorCode::UNKNOWN_SERVER_ERROR, message + ": " + std::string(what)};
 }

@@ -1,4 +1,4 @@
-// JSON as znodes hold it: a value tree with checked access, and a writer that keeps Kafka's order of keys. For this folder only.
+// JSON as znodes hold it: a value tree with checked access, and a writer that keeps Kafka's order of keys. coord/remote uses them too.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +28,8 @@ struct JsonValue {
 // Reads one document. The first thing that is wrong sticks; after it every access returns a default. Keys that nobody asks for are ignored.
 class JsonReader {
  public:
-  // `path`: the znode, for the error's text. The document must be an object.
-  JsonReader(std::string_view path, std::string_view text);
+  // `kind` and `path` name the document in errors. The document must be an object.
+  JsonReader(std::string_view path, std::string_view text, const char* kind = "znode");
 
   const JsonValue& root() const { return root_; }
   bool ok() const { return !error_; }
@@ -49,6 +49,7 @@ class JsonReader {
   std::vector<int32_t> int32s(const JsonValue& array, std::string_view field);
 
  private:
+  const char* kind_;
   std::string path_;
   JsonValue root_;
   std::optional<Error> error_;

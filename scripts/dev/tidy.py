@@ -53,9 +53,10 @@ INCLUDES = {
 
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
     "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
+    "broker/remote": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/fetch"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
     "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers", "broker/share", "broker/share_state"],
-    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
+    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/remote", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
     "tools/cli": ["protocol/*", "coord/*"],
     "tools/client": ["protocol/*", "tools/cli"],
@@ -66,7 +67,7 @@ INCLUDES = {
 }
 
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/share/(core/|share_status\.|dead_letter_writer\.)|broker/share_state/(share_state|state_batches|\w*core)\.|broker/group/share/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
+PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/remote/manifest\.|broker/remote/(manifest_rules|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/share/(core/|share_status\.|dead_letter_writer\.)|broker/share_state/(share_state|state_batches|\w*core)\.|broker/group/share/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
 PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
 PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)

@@ -1,0 +1,104 @@
+// The description of a partition's remote log. docs/remote-format.md specifies its stored form.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "protocol/base/ids.h"
+#include "protocol/base/result.h"
+
+namespace quokka {
+
+// The name of an immutable object in a partition's folder, without its suffix. The offsets let
+// retention delete objects without reading them. The leader epoch and the nonce keep two uploads
+// of the same offsets apart.
+struct RemoteName {
+  Offset base, end;
+  LeaderEpoch leader_epoch;  // of the broker that wrote the object
+  uint64_t nonce = 0;
+
+  auto operator<=>(const RemoteName&) const = default;
+};
+
+// The CRC-32C of each object of a segment.
+struct SegmentChecksums {
+  uint32_t log = 0, index = 0, time_index = 0, txn_index = 0;
+
+  bool operator==(const SegmentChecksums&) const = default;
+};
+
+struct RemoteSegment {
+  RemoteName name;  // The offsets in the indexes are relative to name.base.
+  // It is below name.end if an unclean leader election truncated the log inside the segment. The
+  // batches from here on are then not part of the log.
+  Offset end;
+  int64_t bytes = 0;           // of the .log object
+  int64_t max_timestamp = -1;  // -1 if no batch has a timestamp
+  int64_t modified_ms = 0;     // Retention uses it if there is no timestamp.
+  // The transaction index lists every aborted transaction that overlaps the segment, even if its
+  // marker is in a later one. The object is absent if there are none.
+  int32_t aborted_transactions = 0;
+  SegmentChecksums checksums;
+
+  bool operator==(const RemoteSegment&) const = default;
+};
+
+using RemoteSegments = std::vector<RemoteSegment>;
+
+// Summarizes a page, which is an object that lists older segments. `segments` and `bytes` count
+// only the segments that end above the log start offset.
+struct RemotePage {
+  RemoteName name;
+  int64_t segments = 0;
+  int64_t bytes = 0;
+  int64_t max_timestamp = -1;
+
+  bool operator==(const RemotePage&) const = default;
+};
+
+struct RemoteEpoch {
+  LeaderEpoch epoch;
+  Offset start;
+
+  bool operator==(const RemoteEpoch&) const = default;
+};
+
+// The copy of a manifest from before an unclean leader election. Its objects stay until retention
+// passes them.
+struct SupersededManifest {
+  RemoteName name;
+  Offset start;  // Its objects below this offset may be deleted already.
+
+  bool operator==(const SupersededManifest&) const = default;
+};
+
+// The segments of `pages` and then `segments` ascend and do not overlap. The first one may begin
+// below `start`, and the last one ends at `end`. Without segments, `start` equals `end`.
+struct Manifest {
+  int64_t sequence = 0;      // It rises with every write.
+  LeaderEpoch leader_epoch;  // of the last writer; leaders of lower epochs must not write
+  Offset start{0}, end{0};
+  std::vector<RemoteEpoch> epochs;  // of the records in [start, end)
+  std::vector<RemotePage> pages;
+  RemoteSegments segments;
+  std::vector<SupersededManifest> superseded;
+
+  bool empty() const { return pages.empty() && segments.empty(); }
+  int64_t bytes() const;
+  int64_t segment_count() const;
+  bool operator==(const Manifest&) const = default;
+};
+
+using ManifestPtr = std::shared_ptr<const Manifest>;
+// Returns all segments that a page lists, including those below the log start offset.
+using PageReader = std::function<Result<std::shared_ptr<const RemoteSegments>>(const RemoteName&)>;
+
+// Visits the segments that end above both `from` and the log start offset, oldest first, until
+// `visit` returns false. It reads only the pages that it needs.
+Status visit_segments(const Manifest& manifest, Offset from, const PageReader& pages,
+                      const std::function<bool(const RemoteSegment&)>& visit);
+
+}  // namespace quokka

@@ -1,0 +1,71 @@
+// The state of tiered storage on one broker, for request handlers, metrics and diagnosis.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "protocol/base/ids.h"
+#include "protocol/base/result.h"
+#include "protocol/base/time.h"
+
+namespace quokka {
+
+struct StoreStatus {
+  std::string url;  // empty if remote.log.storage.system.enable is false
+  // The last check of the store failed. The message has the cause, and the code is INVALID_CONFIG
+  // if an operator must act.
+  std::optional<Error> error;
+  Duration failing_for;
+};
+
+struct PartitionTiering {
+  TopicPartition partition;
+  std::string log_directory;
+  bool is_leader = false;
+  bool is_paused = false;  // by remote.log.copy.disable or quokka.remote.recall
+  // The replica was elected with an empty log, and serves no requests until it has read the
+  // manifest.
+  bool awaits_manifest = false;
+  Offset log_start;
+  Offset local_start;  // never below log_start; equal if the replica has all records locally
+  int64_t local_bytes = 0;
+
+  // These are from the manifest that this broker read or wrote last, and -1 before that. A follower
+  // reads it only when it needs it.
+  Offset remote_end;  // also -1 if the store has no records
+  int64_t remote_bytes = -1;
+  int64_t remote_segments = -1;
+
+  // The closed segments that are not known to be uploaded. They are 0 on a follower.
+  int64_t lag_bytes = 0;
+  int64_t lag_segments = 0;
+  Duration lag_time;                   // since this broker first saw the oldest of them waiting
+  bool waits_for_transaction = false;  // the oldest one reaches above the last stable offset
+
+  std::optional<Error> error;       // of the last upload, deletion or recall, until one succeeds
+  std::optional<Error> read_error;  // of a download for a client within the last minute
+};
+
+// TieringSubsystem provides it. Any thread may call it, and it does no I/O.
+class TieringStatus {
+ public:
+  virtual ~TieringStatus() = default;
+
+  virtual StoreStatus store() const = 0;
+  // Returns nullopt unless this broker has a replica whose topic has remote.storage.enable or
+  // remote.log.delete.on.disable.
+  virtual std::optional<PartitionTiering> find(const TopicPartition& partition) const = 0;
+  virtual std::vector<PartitionTiering> partitions() const = 0;
+};
+
+class NoTiering final : public TieringStatus {
+ public:
+  StoreStatus store() const override { return {}; }
+  std::optional<PartitionTiering> find(const TopicPartition& /*partition*/) const override {
+    return std::nullopt;
+  }
+  std::vector<PartitionTiering> partitions() const override { return {}; }
+};
+
+}  // namespace quokka
