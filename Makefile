@@ -89,7 +89,7 @@ LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOA
 # line tables, which saves about a third of their compile time.
 COLD_OPTIMIZATION := -O1 -g0 -fno-inline-functions-called-once
 HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
-  replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
+  remote replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
   tools/client coord/balance/planner
 HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc fetch_memory.cc produce.cc)
 

@@ -26,6 +26,7 @@
 #include "broker/net/listening_sockets.h"
 #include "broker/net/server.h"
 #include "broker/node/node.h"
+#include "broker/remote_threads.h"
 #include "broker/security/current_security.h"
 #include "broker/start_summary.h"
 #include "broker/subsystem/node_context.h"
@@ -154,6 +155,7 @@ struct Broker::Parts final : public CallSource {
   ThreadPool pool;
   ThreadPool read_threads;
   ColdReadPool cold_reads{read_threads};
+  const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
   ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
   EventLoop coordination{"zookeeper"};
@@ -241,6 +243,7 @@ NodePorts Broker::Parts::node_ports() {
     control_plane_streams = std::make_unique<TcpStreams>(coordination.io_context(), coordination, NameLookups::shared(), -1, peers.tls);
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
+  if (remote && *remote) made.remote.emplace((*remote)->ports());
   return made;
 }
 
@@ -254,6 +257,7 @@ Streams& Broker::Parts::with_login(Streams& plain, Loop& loop, const PeerSecurit
 
 void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::string)> failed) {
   if (!control_plane) return on_started(control_plane.error());
+  if (!remote) return on_started(remote.error());
   if (Status serving = start_health(); !serving) return on_started(std::move(serving));
   started = true;
   look_at_certificates();  // Sets a timer. Once the loop runs, only its own thread may do that.
@@ -438,6 +442,7 @@ void Broker::Parts::stop() {
   coordination.stop();
   pool.stop();
   read_threads.stop();
+  if (*remote) (*remote)->stop();
   if (page_threads) page_threads->stop();
   if (admin) admin->stop();
   if (health) health->stop();

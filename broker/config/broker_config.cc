@@ -18,6 +18,7 @@
 #include "broker/config/protocol_version.h"
 #include "protocol/base/config_providers.h"
 #include "protocol/base/secret_text.h"
+#include "protocol/objects/open_store.h"
 
 namespace quokka {
 namespace {
@@ -300,6 +301,8 @@ ConfigDraft draft_broker_config(ConfigSources given, std::set<std::string> rejec
   for (std::string_view topic : between_commas(effective.at("quokka.balance.exclude.topics"))) config.quokka_balance_exclude_topics.emplace_back(topic);
   for (std::string_view host : between_commas(effective.at("quokka.admin.allowed.hosts"))) config.quokka_admin_allowed_hosts.emplace_back(host);
   config.quokka_admin_port_given = sources.fixed.contains("quokka.admin.port");
+  for (const auto& [name, value] : effective)
+    if (name.starts_with(kStoreKeyPrefix) && sources.fixed.contains(name)) config.remote_store[name] = value;
 
   set_where_given(config, sources);
   leave_buffers_to_kernel(config);

@@ -230,6 +230,29 @@ struct BrokerConfig {
   int32_t quokka_balance_moves_per_broker = 0;
   int64_t quokka_balance_throttle_bytes_per_second = 0;
 
+  // Tiered storage
+  bool remote_log_storage_system_enable = false;
+  int32_t remote_fetch_max_wait_ms = 0;
+  int32_t remote_log_manager_copier_thread_pool_size = 0;
+  int64_t remote_log_manager_copy_max_bytes_per_second = 0;
+  int32_t remote_log_manager_expiration_thread_pool_size = 0;
+  int64_t remote_log_manager_fetch_max_bytes_per_second = 0;
+  int64_t remote_log_manager_task_interval_ms = 0;
+  int64_t remote_log_manager_task_retry_backoff_max_ms = 0;
+  int64_t remote_log_manager_task_retry_backoff_ms = 0;
+  double remote_log_manager_task_retry_jitter = 0;
+  int32_t remote_log_manager_thread_pool_size = 0;
+  int32_t remote_log_reader_max_pending_tasks = 0;
+  int32_t remote_log_reader_threads = 0;
+  int32_t remote_log_manager_copy_quota_window_num = 0;
+  int32_t remote_log_manager_copy_quota_window_size_seconds = 0;
+  int32_t remote_log_manager_fetch_quota_window_num = 0;
+  int32_t remote_log_manager_fetch_quota_window_size_seconds = 0;
+  int64_t quokka_remote_cache_disk_bytes = 0;
+  int64_t quokka_remote_cache_memory_bytes = 0;
+  int64_t quokka_remote_segment_ms = 0;
+  std::map<std::string, std::string> remote_store;  // StoreConfigs (protocol/objects/open_store.h)
+
   // Transactions
   int32_t transaction_state_log_load_buffer_size = 0;
   int32_t transaction_max_timeout_ms = 0;

@@ -65,6 +65,12 @@ void TopicConfigs::set_unreadable(const std::string& topic) {
   set(topic, cautious_topic_settings());
 }
 
+Properties TopicConfigs::overrides_of(const std::string& topic) const {
+  MutexLock lock(mutex_);
+  const auto found = overrides_.find(topic);
+  return found == overrides_.end() ? Properties() : found->second;
+}
+
 LogConfigPtr TopicConfigs::settings_of(const std::string& topic) const {
   std::vector<std::string> ignored;
   LogConfigPtr settings;

@@ -31,6 +31,7 @@ class TopicConfigs {
   // waits for every replica.
   void set_unreadable(const std::string& topic);
   LogConfigPtr settings_of(const std::string& topic) const;
+  Properties overrides_of(const std::string& topic) const;
   // Do leader.replication.throttled.replicas, or those of followers, name this replica?
   bool is_throttled(ReplicaSide side, const std::string& topic, PartitionIndex partition, BrokerId broker) const;
   // Names the broker key, or else a topic, whose message.format.version is below 0.11. Empty if there is none.

@@ -60,10 +60,6 @@ Status check_together(const Properties& settings) {
   if (min_lag > max_lag)
     return invalid_config("conflict topic config setting min.compaction.lag.ms (" + std::to_string(min_lag) + ") > max.compaction.lag.ms (" +
                           std::to_string(max_lag) + ")");
-  if (settings.at("remote.log.delete.on.disable") == "true" || settings.at("remote.log.copy.disable") == "true")
-    return invalid_config("It is invalid to set `remote.log.delete.on.disable` or `remote.log.copy.disable` under Zookeeper's mode.");
-  if (settings.at("remote.storage.enable") == "true")
-    return invalid_config("Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.");
   return {};
 }
 
@@ -124,6 +120,11 @@ Properties cautious_topic_settings() {
   return {{"cleanup.policy", "delete"},
           {"retention.ms", "-1"},
           {"retention.bytes", "-1"},
+          // A log that counts as untiered gives up the offsets below its first local segment.
+          {"remote.storage.enable", "true"},
+          {"remote.log.copy.disable", "true"},
+          {"local.retention.ms", "-1"},
+          {"local.retention.bytes", "-1"},
           {"unclean.leader.election.enable", "false"},
           {"min.insync.replicas", std::to_string(INT32_MAX)}};
 }
@@ -145,6 +146,7 @@ LogConfig topic_log_config(const Properties& overrides, const ConfigSources& bro
   config.cleanup_delete = policy.find("delete") != std::string::npos;
   config.cleanup_compact = policy.find("compact") != std::string::npos;
   config.unclean_leader_election = settings.at("unclean.leader.election.enable") == "true";
+  if (broker.effective("remote.log.storage.system.enable") != "true") config.remote_storage_enable = false;
   bool append_time = settings.at("message.timestamp.type") == "LogAppendTime";
   config.timestamp_type = append_time ? TimestampType::LOG_APPEND_TIME : TimestampType::CREATE_TIME;
   config.compression = codec_of(settings.at("compression.type"));

@@ -60,6 +60,7 @@ class FetchOperation final : public PendingFetch,
   int64_t read_partition(size_t index, FetchPass& pass, ColdReadBatch* finished);
   int64_t apply_limit(const Partition::Read& request, SourceRecords& records) const;
   bool start_cold_reads();
+  void extend_deadline(MonoTime now);
   void end_cold_reads();
   bool park();
   void wake_at(MonoTime when);
@@ -80,6 +81,7 @@ class FetchOperation final : public PendingFetch,
   std::vector<FetchedPartition> partitions_;                // in the order of context_.wishes
   const size_t first_partitions_ = context_.wishes.size();  // the others were idle at first
   bool is_first_pass_ = true;
+  bool may_extend_deadline_ = true;
   // Between passes it is set exactly while the fetch waits for the pool.
   std::shared_ptr<ColdReadBatch> cold_;
   // Partitions drop a waiter that only they refer to.
@@ -98,6 +100,7 @@ void FetchOperation::start(std::shared_ptr<FetchRequester> requester) {
 
 void FetchOperation::expire() {
   query_.deadline = loop_.now();
+  may_extend_deadline_ = false;
   on_woken();
 }
 
@@ -162,7 +165,7 @@ FetchOperation::Readiness FetchOperation::read_all(MonoTime now, ColdReadBatch* 
   FetchPass pass{now, query_.bytes_max, query_.guarantees_progress && query_.bytes_max > 0,
                  std::exchange(is_first_pass_, false)};
   int64_t bytes = 0;
-  bool is_due = false;
+  bool is_due = false, is_loading = false;
   bool can_wait = context_.quiet != nullptr;
   for (size_t i = 0; i < partitions_.size(); ++i) {
     FetchedPartition& partition = partitions_[i];
@@ -178,11 +181,23 @@ FetchOperation::Readiness FetchOperation::read_all(MonoTime now, ColdReadBatch* 
     bytes += read_partition(i, pass, finished);
     is_due = is_due || read.error != ErrorCode::NONE || read.diverging || read.preferred_replica ||
              read.records.has_more;
+    is_loading = is_loading || read.records.awaited;
   }
   if (is_due || !can_wait) return Readiness::due;
+  if (is_loading && bytes == 0) {
+    extend_deadline(now);
+    return Readiness::waiting;
+  }
   if (bytes < query_.bytes_min) return Readiness::waiting;
   const bool has_few = bytes > 0 && bytes < std::min(kGatheredBytesMax, query_.bytes_max / 2);
   return has_few && now < query_.gather_until ? Readiness::gathering : Readiness::due;
+}
+
+// A client that does not want to wait for new records must still get the old ones.
+void FetchOperation::extend_deadline(MonoTime now) {
+  if (!std::exchange(may_extend_deadline_, false)) return;
+  for (const FetchedPartition& partition : partitions_)
+    query_.deadline = std::max(query_.deadline, now + partition.read.records.await_min);
 }
 
 // Returns the bytes that count towards bytes_min. The partition is checked in every pass, even if a
@@ -278,6 +293,8 @@ bool FetchOperation::park() {
     if (partition.replica && !partition.replica->park(round_, query_.isolation, partition.read.end,
                                                       context_.wishes[i].current_leader_epoch))
       return false;
+    const std::shared_ptr<AwaitedRecords>& awaited = partition.read.records.awaited;
+    if (awaited && !awaited->park(round_)) return false;
   }
   return !context_.quiet || context_.quiet->wait(round_);
 }

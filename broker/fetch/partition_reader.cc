@@ -77,6 +77,10 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   result.diverging = snapshot->diverging;
   result.end = snapshot->end;
   if (result.diverging) return std::nullopt;
+  if (query.is_from_replica() && wish.fetch_offset < snapshot->local_log_start) {
+    result.error = ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE;
+    return std::nullopt;
+  }
   // A throttled replica outside the ISR gets nothing while the rate is above the limit (KIP-73).
   if (query.is_from_replica() && leader_throttle_.has_limit()) {
     const Partition::Standing follower = partition.standing(query.replica);

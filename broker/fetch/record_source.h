@@ -35,6 +35,14 @@ struct BatchBoundary {
   bool operator==(const BatchBoundary&) const = default;
 };
 
+// Records that a source is loading in the background. Any thread may call it.
+class AwaitedRecords {
+ public:
+  virtual ~AwaitedRecords() = default;
+  // Wakes `waiter` when the loading ends. Returns false if it has ended already.
+  virtual bool park(const FetchWaiterPtr& waiter) = 0;
+};
+
 // Consecutive batches of one partition, either in a file or in memory. They begin at a batch
 // boundary, possibly below the fetch offset. A byte limit may cut the last batch.
 struct SourceRecords {
@@ -51,6 +59,10 @@ struct SourceRecords {
   std::vector<AbortedTransaction> aborted;
   // More records follow in another file or object, so waiting for new ones would not add any here.
   bool has_more = false;
+  // If it is set, there are no records yet. A fetch that has no others waits for them, until its
+  // deadline or for `await_min`, whichever is longer.
+  std::shared_ptr<AwaitedRecords> awaited;
+  Duration await_min;
 
   int64_t bytes() const { return buffer ? buffer_bytes : slice.length; }
   void truncate(int64_t bytes) {

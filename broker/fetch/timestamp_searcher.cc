@@ -69,6 +69,11 @@ class TimestampBatch {
 
 void TimestampSearcher::search(Loop& loop, std::vector<TimestampQuery> queries,
                                Function<void(TimestampMatches)> done) {
+  if (remote_) {
+    done = [this, &loop, queries, then = std::move(done)](TimestampMatches local) mutable {
+      remote_(loop, queries, std::move(local), std::move(then));
+    };
+  }
   const auto batch = std::make_shared<TimestampBatch>(loop, std::move(queries), std::move(done));
   const bool is_accepted = cold_reads_.try_run([this, batch, &loop] {
     batch->run(running_);

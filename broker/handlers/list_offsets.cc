@@ -1,11 +1,12 @@
-// ListOffsets (key 2), versions 0-10: offsets at the ends of a partition or at a time.
+// ListOffsets (key 2), versions 0-11: offsets at the ends of a partition or at a time.
 //
 // Version 0 answers the base offsets of segments; 1 one offset with its timestamp; 2 isolation level; 4 leader epochs; 5 OFFSET_NOT_AVAILABLE; 7 the
-// largest timestamp (-3); 8 the start of the local log (-4); 9 the end of tiered storage (-5), which does not exist here: -1.
-// The timeout of version 10 applies only to tiered storage, as in Kafka, so it has no effect.
+// largest timestamp (-3); 8 the start of the local log (-4); 9 the last uploaded offset (-5); 11 the first one that is not uploaded (-6).
+// The timeout of version 10 applies only to tiered storage, as in Kafka.
 // TimestampSearcher (broker/fetch) searches timestamps on the cold read pool, with a timeout.
 // A replica id counts only from the brokers' listener.
 #include <algorithm>
+#include <list>
 #include <set>
 #include <utility>
 #include <vector>
@@ -13,9 +14,11 @@
 #include "broker/fetch/fetch_reader.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/producer/producer_snapshot.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/places.h"
+#include "coord/remote/tiering_status.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
 #include "protocol/messages/list_offsets.h"
@@ -29,6 +32,7 @@ struct Parts {
   ReplicaTable& replicas;
   ViewHolder& view;
   TimestampSearcher& timestamps;
+  const TieringStatus& tiering;
   const Access access;
 };
 
@@ -36,7 +40,7 @@ using TopicAnswer = ListOffsetsResponse::ListOffsetsTopicResponse;
 using PartitionAnswer = TopicAnswer::ListOffsetsPartitionResponse;
 using PartitionWish = ListOffsetsRequest::ListOffsetsTopic::ListOffsetsPartition;
 
-constexpr int64_t kLatest = -1, kEarliest = -2, kLargestTimestamp = -3, kEarliestLocal = -4, kLatestTiered = -5;
+constexpr int64_t kLatest = -1, kEarliest = -2, kLargestTimestamp = -3, kEarliestLocal = -4, kLatestTiered = -5, kEarliestPendingUpload = -6;
 
 // The version that brought a special timestamp; nullopt for a number that is none.
 std::optional<int16_t> version_of(int64_t timestamp) {
@@ -46,6 +50,7 @@ std::optional<int16_t> version_of(int64_t timestamp) {
     case kLargestTimestamp: return 7;
     case kEarliestLocal: return 8;
     case kLatestTiered: return 9;
+    case kEarliestPendingUpload: return 11;
     default: return std::nullopt;
   }
 }
@@ -70,7 +75,9 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   bool is_leader_only() const { return replica_id_.value != -2; }
   ErrorCode unavailable() const { return version_ >= 5 ? ErrorCode::OFFSET_NOT_AVAILABLE : ErrorCode::LEADER_NOT_AVAILABLE; }
   PartitionAnswer look_up(std::string_view topic, const PartitionWish& wish);
-  void answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) const;
+  void answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer);
+  Offset tier_offset(const Partition& partition, int64_t timestamp, const Partition::OffsetView& view) const;
+  void answer_remote_prefix(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer);
   void plan_time(const PartitionPtr& partition, const PartitionWish& wish, PartitionAnswer& answer);
   void answer_time(const Result<TimestampMatch>& match, PartitionAnswer& answer) const;
   void answer_segments(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer);
@@ -87,13 +94,42 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   std::vector<TimestampQuery> queries_;
   std::vector<std::pair<size_t, size_t>> queried_;  // the place in partitions_ of each query
   std::vector<std::unique_ptr<std::vector<int64_t>>> old_style_;  // what the answer of version 0 borrows
+  std::list<std::string> prefix_files_;  // the response borrows them
 };
 
-void OffsetSearch::answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) const {
+// Returns -1 if the partition is not tiered, or if the end of its uploads is not known yet.
+Offset OffsetSearch::tier_offset(const Partition& partition, int64_t timestamp, const Partition::OffsetView& view) const {
+  if (timestamp == kEarliestLocal) return view.local_start;
+  if (!partition.config()->remote_storage_enable) return {};
+  const std::optional<PartitionTiering> tiering = parts_.tiering.find(partition.name());
+  const Offset end = tiering ? tiering->remote_end : Offset();
+  if (timestamp == kLatestTiered) return end.value > 0 ? Offset(end.value - 1) : Offset();
+  return end.value < 0 && view.local_start > view.log_start ? Offset() : std::max(end, view.log_start);
+}
+
+void OffsetSearch::answer_remote_prefix(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) {
+  // The producer state is for brokers. It can have megabytes, so a request gets that of one partition.
+  if (replica_id_.value < 0 || !prefix_files_.empty() || !parts_.access.allows_special(Operation::cluster_action, ResourceType::cluster, kClusterResource)) {
+    answer.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+    return;
+  }
+  const PartitionLog& log = *partition.log();
+  const RemotePrefix prefix = [&log] {
+    StateLock lock(*log.mutex);
+    return remote_prefix_of(*log.log);
+  }();
+  answer.error_code = partition.offsets(wish.current_leader_epoch, true).code();
+  answer.offset = prefix.end;
+  answer.log_start_offset = prefix.log_start.value;
+  answer.leader_epochs = bytes_of(prefix_files_.emplace_back(prefix.epochs.encode()));
+  answer.producer_snapshot = bytes_of(prefix_files_.emplace_back(encode_producer_snapshot(prefix.producers)));
+}
+
+void OffsetSearch::answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) {
   const Result<Partition::OffsetView> view = partition.offsets(wish.current_leader_epoch, is_leader_only());
   if (!view) {
     answer.error_code = view.code();
-  } else if (wish.timestamp == kEarliest || wish.timestamp == kEarliestLocal) {
+  } else if (wish.timestamp == kEarliest) {
     answer.offset = view->log_start;
     answer.leader_epoch = view->start_epoch;
   } else if (wish.timestamp == kLatest && is_client() && view->high_watermark_lags) {
@@ -101,13 +137,20 @@ void OffsetSearch::answer_offset(const Partition& partition, const PartitionWish
   } else if (wish.timestamp == kLatest) {
     answer.offset = view->end(isolation_);
     answer.leader_epoch = view->leader_epoch;
+  } else if (wish.timestamp == kEarliestLocal && decoded_.request.include_remote_prefix) {
+    answer_remote_prefix(partition, wish, answer);
+  } else {
+    answer.offset = tier_offset(partition, wish.timestamp, *view);
+    const PartitionLog& log = *partition.log();
+    StateLock lock(*log.mutex);
+    if (answer.offset.value >= 0) answer.leader_epoch = log.log->epochs().epoch_at(answer.offset);
   }
 }
 
 // Adds a query. The retriable error stands unless the search finishes in time.
 void OffsetSearch::plan_time(const PartitionPtr& partition, const PartitionWish& wish,
                              PartitionAnswer& answer) {
-  TimestampQuery query{partition, wish.current_leader_epoch, is_leader_only(), std::nullopt};
+  TimestampQuery query{partition, wish.current_leader_epoch, is_leader_only(), std::nullopt, Duration::millis(decoded_.request.timeout_ms)};
   if (wish.timestamp != kLargestTimestamp) query.timestamp = wish.timestamp;
   const ErrorCode error =
       partition->plan_timestamp_search(wish.current_leader_epoch, is_leader_only(), query.timestamp)
@@ -231,8 +274,8 @@ void OffsetSearch::respond(const TimestampMatches& matches) {
 }
 
 void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas,
-            ViewHolder& view, FetchReader& reader, const Access& access) {
-  const Parts parts{replicas, view, reader.timestamps(), access};
+            ViewHolder& view, FetchReader& reader, const TieringStatus& tiering, const Access& access) {
+  const Parts parts{replicas, view, reader.timestamps(), tiering, access};
   std::make_shared<OffsetSearch>(parts, std::move(call), std::move(decoded))->run();
 }
 

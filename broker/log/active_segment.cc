@@ -103,8 +103,7 @@ Status ActiveSegment::release_reserved() { return reserved_to_ > bytes_ ? file_-
 Segment::Seal ActiveSegment::seal(Offset next_base, WallTime now) const { return {bytes_, next_base, largest_timestamp_, now.ms}; }
 
 Result<SegmentIndexes> ActiveSegment::rebuild(const std::shared_ptr<File>& file, Offset base_offset, int64_t bytes, int32_t index_interval_bytes) {
-  ActiveSegment builder;
-  builder.base_offset_ = base_offset;
+  ActiveSegment builder(base_offset);
   BatchScanner scanner(file, 0, bytes);
   Offset last(base_offset.value - 1);
   while (auto batch = scanner.next()) {

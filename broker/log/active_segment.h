@@ -29,6 +29,8 @@ class ActiveSegment {
   };
 
   ActiveSegment() = default;
+  // For building indexes with on_written(), without a file.
+  explicit ActiveSegment(Offset base) : base_offset_(base), next_offset_(base) {}
 
   // Begins with this segment, whose file is open and has `bytes`. If it is new, `next_offset` is its base offset.
   void reset(SegmentPtr segment, std::shared_ptr<File> file, int64_t bytes, Offset next_offset, SegmentIndexes indexes);

@@ -9,6 +9,7 @@ std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which) {
     case Checkpoint::high_watermark:
       return log.high_watermark();
     case Checkpoint::log_start:
+      if (log.config()->remote_storage_enable) return log.log_start();
       // No entry is needed if the base offset of the first segment implies the log start offset.
       return log.log_start() > log.local().segments()->front()->base_offset()
                  ? std::optional(log.log_start())

@@ -22,6 +22,7 @@ Log::~Log() = default;
 
 void Log::set_config(LogConfigPtr config) {
   config_ = std::move(config);
+  if (!config_->remote_storage_enable) offsets_.on_deleted_below(local_.start_offset());
   producers_.set_limits({config_->producers_max, config_->producer_id_expiration_ms});
 }
 

@@ -139,6 +139,7 @@ class Log {
 
  private:
   friend class LogLoader;
+  friend class LogTiering;
 
   Log(Disk& disk, Opening opening);
   Status refuse_append() const;

@@ -36,6 +36,14 @@ struct LogConfig {
   int64_t retention_ms = 604'800'000;              // retention.ms; -1 unlimited
   int64_t retention_bytes = -1;                    // retention.bytes; -1 unlimited
 
+  // Tiered storage
+  bool remote_storage_enable = false;              // remote.storage.enable, on a broker that has tiered storage
+  bool remote_log_copy_disable = false;            // remote.log.copy.disable
+  bool remote_log_delete_on_disable = false;       // remote.log.delete.on.disable
+  bool quokka_remote_recall = false;               // quokka.remote.recall
+  int64_t local_retention_ms = -2;                 // local.retention.ms; -1 unlimited, -2 as retention.ms
+  int64_t local_retention_bytes = -2;              // local.retention.bytes; -1 unlimited, -2 as retention.bytes
+
   // Compaction
   int64_t delete_retention_ms = 86'400'000;        // delete.retention.ms
   int64_t min_compaction_lag_ms = 0;               // min.compaction.lag.ms

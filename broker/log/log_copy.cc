@@ -39,7 +39,9 @@ void LogCopy::follow_truncation(Log& original) {
     cut_ = std::min(*end, cut_.value_or(*end));
   if (!std::exchange(is_compared_, true))
     cut_ = std::min(shared_end(copy, original), cut_.value_or(copy.log_end()));
-  if (copy.log_end() < original.log_start()) cut_ = Offset(-1);
+  const Offset start = local_log_start(original);
+  const bool lacks_recalled = local_log_start(copy) > std::max(start, copy.log_start());
+  if (copy.log_end() < start || lacks_recalled) cut_ = Offset(-1);
   if (cut_ && *cut_ >= copy.log_end()) cut_.reset();
 }
 
@@ -55,6 +57,7 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
                    "the log of " + original_->partition.str() + " is closed"};
     follow_truncation(log);
     original = look_at(log);
+    if (cut_ && log.log_start() < local_log_start(log)) original.remote = remote_prefix_of(log);
     if (!cut_) {
       auto planned = log.reader().plan_read({.offset = copy.log_end(),
                                              .end = log.log_end(),
@@ -76,9 +79,14 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
 
 Status LogCopy::truncate(const Original& original, WallTime now) {
   Log& copy = future_->log();
-  const Status status = *cut_ <= copy.log_start()
-                            ? copy.truncation().truncate_fully_and_start_at(original.log_start, now)
-                            : copy.truncation().truncate_to(*cut_, now);
+  Status status;
+  if (*cut_ > local_log_start(copy)) {
+    status = copy.truncation().truncate_to(*cut_, now);
+  } else if (original.remote) {
+    status = LogTiering(copy).restart_after(*original.remote, now);
+  } else {
+    status = copy.truncation().truncate_fully_and_start_at(original.log_start, now);
+  }
   if (status) cut_.reset();
   return status;
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/log/future_log.h"
+#include "broker/log/log_tiering.h"
 #include "broker/log/partition_log.h"
 
 namespace quokka {
@@ -47,6 +48,7 @@ class LogCopy {
     LogConfigPtr config;
     Offset log_start, log_end, high_watermark;
     std::optional<Offset> first_dirty;
+    std::optional<RemotePrefix> remote{};  // set for a truncation, if records are only remote
   };
 
   static Original look_at(const Log& original);

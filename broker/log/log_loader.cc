@@ -219,7 +219,8 @@ Status LogLoader::find_segments() {
   if (!listed) return listed.error();
   for (const DirectoryEntry& entry : **listed)
     if (const auto base = parse_segment_file_name(entry.name, ".log")) found_.push_back({*base, entry.size, entry.modified_ms});
-  if (!found_.empty()) log_->offsets_.load_log_start(std::max(log_->log_start(), found_.front().base));
+  const bool is_tiered = guard_on("T4") && log_->config()->remote_storage_enable;
+  if (!found_.empty() && !is_tiered) log_->offsets_.load_log_start(std::max(log_->log_start(), found_.front().base));
   return {};
 }
 
@@ -639,7 +640,7 @@ Status LogLoader::finish() {
   // The log start never passes the high watermark: a checkpoint that says so is damaged, and no reason to drop a log.
   if (guard_on("H60 c") && log.log_end() < log.log_start() && opening_.high_watermark < log.log_start()) {
     note("ignoring log start offset " + std::to_string(log.log_start().value) + ", which is above the log end offset and the high watermark");
-    log.offsets_.load_log_start(found_.front().base);
+    log.offsets_.load_log_start(log.config()->remote_storage_enable ? Offset(0) : found_.front().base);
     stored_epochs_.reset();
     if (auto status = begin_epochs(found_.size()); !status) return status;
     finish_epochs();

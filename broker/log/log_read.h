@@ -80,6 +80,9 @@ struct TimestampedOffset {
   bool operator==(const TimestampedOffset&) const = default;
 };
 
+// The first record of the batch at or above `log_start` with a timestamp at or above `timestamp`.
+Result<std::optional<TimestampedOffset>> find_record(const BatchView& batch, int64_t timestamp, Offset log_start);
+
 // A search by record timestamp over one snapshot of the log: for the first record at or above the log start whose timestamp is at or above the one
 // asked for, or for the (first) record with the largest timestamp.
 class TimestampPlan {

@@ -10,7 +10,9 @@ namespace quokka {
 
 Status LogTruncation::truncate_to(Offset offset, WallTime now) {
   if (auto status = files_.refuse_if_fenced(); !status) return status;
-  if (offset < local_.start_offset()) return truncate_fully_and_start_at(offset, now);
+  // A tiered log keeps its log start offset, and the leader then describes the remote records.
+  if (offset < local_.start_offset())
+    return truncate_fully_and_start_at(std::min(offset, offsets_.log_start()), now);
   if (offset < local_.end_offset()) {
     if (auto status = compaction_.settle_replacement(); !status) return status;
     if (auto status = open_segment_of(offset); !status) return files_.refuse(status.error());

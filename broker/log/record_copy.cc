@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/log/log_names.h"
+#include "broker/log/log_tiering.h"
 #include "protocol/records/record_batch.h"
 
 namespace quokka {
@@ -39,7 +40,7 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
   Offset end;
   {
     MutexLock lock(*log->mutex);
-    from = std::max(from, log->log->log_start());
+    from = std::max(from, local_log_start(*log->log));
     end = log->log->log_end();
   }
   if (const Status made = disk.make_directories(path); !made) return made.error();

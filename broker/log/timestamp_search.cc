@@ -7,9 +7,6 @@
 
 namespace quokka {
 
-namespace {
-
-// The first record of the batch at or above `log_start` with a timestamp at or above `timestamp`.
 Result<std::optional<TimestampedOffset>> find_record(const BatchView& batch, int64_t timestamp, Offset log_start) {
   if (!batch.is_v2()) {
     if (batch.last_offset() < log_start) return std::optional<TimestampedOffset>();
@@ -31,8 +28,6 @@ Result<std::optional<TimestampedOffset>> find_record(const BatchView& batch, int
   if (!cursor.ok()) return Error{ErrorCode::CORRUPT_MESSAGE, "the batch at offset " + std::to_string(batch.base_offset().value) + ": " + std::string(cursor.error())};
   return std::optional<TimestampedOffset>();
 }
-
-}  // namespace
 
 Result<std::optional<TimestampedOffset>> TimestampPlan::run() const {
   auto found = timestamp_ ? at_or_after() : largest();

@@ -18,6 +18,7 @@
 #include "broker/node/share_subsystem.h"
 #include "broker/node/storage_subsystem.h"
 #include "broker/node/subsystem_list.h"
+#include "broker/remote/tiering_subsystem.h"
 
 namespace quokka {
 namespace {
@@ -62,6 +63,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<ShareStateSubsystem>();
   subsystems_->add<CoordinatorSubsystem>();
   subsystems_->add<RequestSubsystem>();
+  subsystems_->add<TieringSubsystem>();
   subsystems_->add<ShareSubsystem>();
   insight_ = &subsystems_->add<DiagnosisSubsystem>(storage_.cleaner()).insight();
 }

@@ -8,13 +8,13 @@
 
 #include "broker/peers/disk_wait.h"
 #include "broker/peers/fetch_retry.h"
+#include "broker/peers/leader_offsets.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/quota/byte_rate.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/fetch.h"
-#include "protocol/messages/list_offsets.h"
 
 namespace quokka {
 
@@ -167,6 +167,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   template <class Truncation>
   void truncate(const TopicPartition& name, Followed& followed, Truncation truncation);
   void ask_bounds(const TopicPartition& name, uint64_t turn, LeaderEpoch epoch);
+  void skip_remote_records(const TopicPartition& name, uint64_t turn, LeaderEpoch epoch);
   void give_up_cutting(Followed& followed);
   Followed* still_followed(const TopicPartition& name, uint64_t turn);  // null: it is another's turn by now
   void ask_offset(const TopicPartition& name, LeaderEpoch epoch, int64_t timestamp, Function<void(Result<Offset>)> done);
@@ -453,6 +454,9 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     case ErrorCode::OFFSET_OUT_OF_RANGE:
       followed.truncating = true;
       return guard_on("H21 e") ? ask_bounds(name, followed.turn, sent_under) : rest(followed);
+    case ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE:
+      followed.truncating = true;
+      return skip_remote_records(name, followed.turn, sent_under);
     default: {
       report_refusal(data.error_code, source_, ApiKey::FETCH, settings_.link.user);
       const FetchRetry::Decision decision = followed.retry.on_refused(data.error_code, loop_.now(), settings_.backoff);
@@ -639,28 +643,22 @@ ReplicaFetchers::Fetcher::Followed* ReplicaFetchers::Fetcher::still_followed(con
 }
 
 void ReplicaFetchers::Fetcher::ask_offset(const TopicPartition& name, LeaderEpoch epoch, int64_t timestamp, Function<void(Result<Offset>)> done) {
-  ClientConnection* connection = link_.to(source_);
-  if (connection == nullptr) return done(Error{ErrorCode::BROKER_NOT_AVAILABLE, "the leader is not known to live"});
-  ListOffsetsRequest request;
-  request.replica_id = settings_.self;
-  std::vector<ListOffsetsRequest::ListOffsetsTopic::ListOffsetsPartition> partitions(1);
-  partitions[0].partition_index = name.partition;
-  partitions[0].current_leader_epoch = epoch;
-  partitions[0].timestamp = timestamp;
-  std::vector<ListOffsetsRequest::ListOffsetsTopic> topics(1);
-  topics[0].name = name.topic;
-  topics[0].partitions = partitions;
-  request.topics = topics;
-  send<ListOffsetsResponse>(*connection, request, settings_.versions.list_offsets,
-                                [done = std::move(done)](Result<Answer<ListOffsetsResponse>> answer) mutable {
-                                  if (!answer) return done(answer.error());
-                                  const auto& found = answer->message.topics;
-                                  if (found.empty() || found[0].partitions.empty())
-                                    return done(Error{ErrorCode::UNKNOWN_SERVER_ERROR, "the answer lacks the partition"});
-                                  const auto& data = found[0].partitions[0];
-                                  if (data.error_code != ErrorCode::NONE) return done(Error{data.error_code, "the leader refused"});
-                                  done(data.offset);
-                                });
+  request_leader_offset({link_.to(source_), settings_.self, name, epoch}, settings_.versions.list_offsets, timestamp, std::move(done));
+}
+
+void ReplicaFetchers::Fetcher::skip_remote_records(const TopicPartition& name, uint64_t turn, LeaderEpoch epoch) {
+  request_remote_prefix({link_.to(source_), settings_.self, name, epoch}, [weak = weak_from_this(), name, turn](Result<RemotePrefix> remote) {
+    const auto self = weak.lock();
+    Followed* followed = self ? self->still_followed(name, turn) : nullptr;
+    if (followed == nullptr) return;
+    if (!remote) {
+      log_warn_every(Duration::seconds(10), "Failed to get the local log start offset of {} from its leader: {}. Retrying", name, remote.error().message);
+      return self->give_up_cutting(*followed);
+    }
+    self->truncate(name, *followed, [prefix = *std::move(remote)](PartitionFollower& partition, LeaderEpoch sent_under) {
+      return partition.restart_after(sent_under, prefix);
+    });
+  });
 }
 
 ReplicaFetchers::ReplicaFetchers(Settings settings, Ports ports)

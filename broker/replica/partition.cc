@@ -7,6 +7,7 @@
 #include "broker/replica/isr_change.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
+#include "protocol/base/topic_name.h"
 #include "protocol/records/record_batch.h"
 
 namespace quokka {
@@ -64,31 +65,47 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     Log& log = *log_->log;
     if (guard_on("H38 a") && log.files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     newly = !leading_;
-    if (guard_on("H5 a")) log.assign_epoch(role.leader_epoch);
-    const MonoTime now = surroundings_.clock.now();
-    const Leader::Start start{surroundings_.self,
-                              {role.leader_epoch, role.partition_epoch, role.isr, role.recovering},
-                              role.replicas,
-                              log.log_end(),
-                              log.high_watermark(),
-                              log.local().recovery_point()};
     following_.reset();
-    Leader leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now);
-    if (leading_) leader.remember_brokers(*leading_);
-    leading_.emplace(std::move(leader));
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
     controller_epoch_ = role.controller_epoch;
-    reassigning_ = role.reassigning;
-    adding_ = role.adding;
-    // Acknowledgements that are parked stay: leadership was never lost, so their records are where they were.
-    collect(leading_->on_appended(log.log_end(), now), after);
-    parked_.release_consumers(after.released);  // their epoch has passed
-    parked_.release_followers(after.released);
-    want_flush(after);
+    deferred_role_ = must_defer(role) ? std::make_unique<PartitionRole>(role) : nullptr;
+    if (deferred_role_)
+      parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
+    else
+      start_leading(role, after);
   }
   perform(std::move(after));
   return newly;
+}
+
+// An empty log is known to be complete if the partition is new, if this replica has led it, or if it has matched a leader's log.
+bool Partition::must_defer(const PartitionRole& role) const {
+  const Log& log = *log_->log;
+  return log.config()->remote_storage_enable && !is_internal_topic(name_.topic) && role.leader_epoch.value > 0 && !leading_ &&
+         log.log_start() == log.log_end() && log.epochs().entries().empty() && !follower_.has_caught_up();
+}
+
+void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
+  Log& log = *log_->log;
+  if (guard_on("H5 a")) log.assign_epoch(role.leader_epoch);
+  const MonoTime now = surroundings_.clock.now();
+  const Leader::Start start{surroundings_.self,
+                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering},
+                            role.replicas,
+                            log.log_end(),
+                            log.high_watermark(),
+                            log.local().recovery_point()};
+  Leader leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now);
+  if (leading_) leader.remember_brokers(*leading_);
+  leading_.emplace(std::move(leader));
+  reassigning_ = role.reassigning;
+  adding_ = role.adding;
+  // Acknowledgements that are parked stay: leadership was never lost, so their records are where they were.
+  collect(leading_->on_appended(log.log_end(), now), after);
+  parked_.release_consumers(after.released);  // their epoch has passed
+  parked_.release_followers(after.released);
+  want_flush(after);
 }
 
 Result<bool> Partition::make_follower(const PartitionRole& role) {
@@ -99,6 +116,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     if (guard_on("H38 b") && log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
     leading_.reset();
+    deferred_role_.reset();
     // Without a leader there is nothing to compare with, and the controller may ask for the epochs yet.
     const bool forgot_epochs = role.leader.value >= 0 && log_->log->follow_epoch(role.leader_epoch);
     following_.emplace(role.leader_epoch, forgot_epochs);
@@ -131,6 +149,7 @@ void Partition::stop(ErrorCode for_waiters) {
     StateLock lock(*log_->mutex);
     leading_.reset();
     following_.reset();
+    deferred_role_.reset();
     leader_id_ = BrokerId();
     parked_.release_all(for_waiters, after.released);
   }
@@ -389,6 +408,7 @@ Result<Partition::OffsetView> Partition::view_offsets(LeaderEpoch current_leader
   if (const ErrorCode error = check_readable(current_leader_epoch, leader_only); error != ErrorCode::NONE) return Error{error, name_.str()};
   OffsetView view{log.log_start(), log.high_watermark(), log.last_stable_offset(), log.log_end(), leader_epoch_, {}};
   view.start_epoch = log.epochs().epoch_at(log.log_start());
+  view.local_start = local_log_start(log);
   view.high_watermark_lags = leading_ && view.high_watermark < leading_->epoch_start();
   return view;
 }
@@ -414,6 +434,7 @@ Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const
   SegmentTimes times{*view, {}, now_ms};
   for (const SegmentPtr& segment : *log_->log->local().segments())
     times.segments.emplace_back(segment->base_offset(), segment->sealed() ? segment->seal()->modified_ms : log_->log->local().active().modified().ms);
+  times.segments.front().first = std::min(times.segments.front().first, view->log_start);
   return times;
 }
 
@@ -434,13 +455,19 @@ Result<Offset> Partition::delete_records(Offset before) {
       return Error{ErrorCode::POLICY_VIOLATION, "the cleanup.policy of " + name_.topic + " has no delete: its records cannot be deleted"};
     target = before.value == -1 ? log.high_watermark() : before;
     if (target.value < 0) return Error{ErrorCode::OFFSET_OUT_OF_RANGE, "the offset " + std::to_string(before.value) + " is negative"};
-    if (const Status status = log.retention().raise_log_start(target); !status) return status.error();
-    collect(leading_->on_log_start(log.log_start()), after);
-    parked_.release_followers(after.released);  // they are to delete the records too
-    parked_.release_consumers(after.released);  // their idle partitions report the new log start offset
+    if (const Status status = raise_log_start(target, after); !status) return status.error();
   }
   perform(std::move(after));
   return target;
+}
+
+Status Partition::raise_log_start(Offset offset, Afterwards& after) {
+  Log& log = *log_->log;
+  if (const Status status = log.retention().raise_log_start(offset); !status) return status;
+  collect(leading_->on_log_start(log.log_start()), after);
+  parked_.release_followers(after.released);  // they are to delete the records too
+  parked_.release_consumers(after.released);  // their idle partitions report the new log start offset
+  return {};
 }
 
 Result<Offset> Partition::low_watermark(Offset target, const FetchWaiterPtr& waiter) {

@@ -180,6 +180,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     LeaderEpoch start_epoch;  // of the record at log_start; -1 unknown
     // A new leader does not know yet what is committed: its high watermark is behind its epoch's start.
     bool high_watermark_lags = false;
+    Offset local_start{};  // above log_start if records are only in remote storage
     Offset end(Isolation isolation) const;
   };
   // Errors as in read().
@@ -234,6 +235,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   State state() const EXCLUDES(*log_->mutex);
 
  private:
+  friend class PartitionTier;
+
   // What is to be done after unlocking.
   struct Afterwards {
     std::optional<IsrProposal> proposal;
@@ -245,6 +248,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void attach() EXCLUDES(*log_->mutex);
   Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
   Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
+  bool must_defer(const PartitionRole& role) const REQUIRES(*log_->mutex);
+  void start_leading(const PartitionRole& role, Afterwards& after) REQUIRES(*log_->mutex);
+  Status raise_log_start(Offset offset, Afterwards& after) REQUIRES(*log_->mutex);
   Leader::Settings leader_settings(const LogConfig& config) const;
   // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS if `for_all`.
   Status check_appendable(bool for_all) const REQUIRES(*log_->mutex);
@@ -273,6 +279,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ControllerEpoch controller_epoch_ GUARDED_BY(*log_->mutex);
   std::optional<Leader> leading_ GUARDED_BY(*log_->mutex);     // at most one of the two
   std::optional<Follower> following_ GUARDED_BY(*log_->mutex);
+  std::unique_ptr<PartitionRole> deferred_role_ GUARDED_BY(*log_->mutex);  // see TierFacts::Role::deferred_leader
   BrokerEpoch role_registration_ GUARDED_BY(*log_->mutex);  // in which the controller gave or confirmed the role last; -1 if it did not say
   bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
   bool reassigning_ GUARDED_BY(*log_->mutex) = false;

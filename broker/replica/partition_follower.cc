@@ -31,7 +31,7 @@ Status check_batches(const TopicPartition& name, Bytes batches) {
 // The offset from which the truncation would remove committed records. That happens only after an
 // unclean leader election, or when ZooKeeper has lost data.
 std::optional<Offset> committed_records_cut(const Follower::Effects& effects, const Log& log) {
-  if (log.high_watermark() == log.log_start()) return std::nullopt;
+  if (log.high_watermark() <= local_log_start(log)) return std::nullopt;
   if (effects.truncate_fully_and_start_at)
     return *effects.truncate_fully_and_start_at < log.log_end() ? std::optional(log.log_start())
                                                                 : std::nullopt;
@@ -103,7 +103,7 @@ Result<Offset> PartitionFollower::batch_base(Offset offset) const {
 Result<Follower::AroundTheEnd> PartitionFollower::look_around_the_end(Offset leaders_base) const {
   const auto [log_start, log_end] = [&] {
     MutexLock lock(*log_->mutex);
-    return std::pair(log_->log->log_start(), log_->log->log_end());
+    return std::pair(local_log_start(*log_->log), log_->log->log_end());
   }();
   if (log_start == log_end) return Follower::AroundTheEnd{leaders_base, log_end, true};
   const auto own = batch_base(std::max(leaders_base, log_start));
@@ -196,6 +196,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
                                          ReleasedRequests& released) {
   Log& log = *log_->log;
   following_->on_leaders_high_watermark(leader_high_watermark);
+  has_caught_up_ = log.log_end() >= leader_high_watermark;
   const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
   if (high_watermark > log.high_watermark()) {
     log.set_high_watermark(high_watermark);
@@ -234,6 +235,7 @@ Status PartitionFollower::truncate(LeaderEpoch sent_under, Truncation decide) {
     Log& log = *log_->log;
     const Follower::Effects effects = decide(*following_, log);
     following_->on_truncated();
+    has_caught_up_ = false;
     const WallTime now = clock_.wall_now();
     Status status;
     if (effects.truncate_fully_and_start_at) {
@@ -260,6 +262,24 @@ Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset l
     return follower.on_out_of_range(leader_start, leader_end,
                                     {log.log_start(), log.log_end(), log.high_watermark(), {}});
   });
+}
+
+Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) {
+  {
+    MutexLock lock(*log_->mutex);
+    if (Status status = check_epoch(sent_under); !status) return status;
+    Log& log = *log_->log;
+    if (remote.end <= log.log_end()) return {};  // the leader has recalled the records meanwhile
+    if (!log.config()->remote_storage_enable)
+      return invalid_config("the leader uses tiered storage, but it is not enabled on this broker");
+    following_->on_truncated();
+    has_caught_up_ = false;
+    if (Status status = LogTiering(log).restart_after(remote, clock_.wall_now()); !status)
+      return status;
+  }
+  log_info("Replicating {} from offset {}: the records from offset {} on are in remote storage",
+           name_, remote.end, remote.log_start);
+  return directories_.upkeep().finish_truncation(log_);
 }
 
 Status PartitionFollower::truncate_without_epochs(LeaderEpoch sent_under) {

@@ -5,9 +5,11 @@
 // fetcher calls it, on its event loop unless a method names the pool. It sends no requests.
 #pragma once
 
+#include <atomic>
 #include <optional>
 
 #include "broker/log/log_directories.h"
+#include "broker/log/log_tiering.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/parked_requests.h"
 #include "protocol/base/loop.h"
@@ -43,6 +45,8 @@ class PartitionFollower {
   // True if fetch_from waits for a flush. `done` is then called when the wait ends, on any thread.
   bool await_sync(AckCallback done) EXCLUDES(*log_->mutex);
   Offset log_end() const EXCLUDES(*log_->mutex);
+  // True if the log reached the high watermark in the last response of any leader.
+  bool has_caught_up() const { return has_caught_up_; }
   // Unless `batches` is empty, it may block and must run as disk work (Loop::run_disk_work).
   // Other errors: CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR.
   Status append_fetched(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
@@ -62,6 +66,8 @@ class PartitionFollower {
   Status truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) EXCLUDES(*log_->mutex);
   Status truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start, Offset leader_end)
       EXCLUDES(*log_->mutex);
+  // Discards the local records, which end before those that the leader has locally.
+  Status restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) EXCLUDES(*log_->mutex);
 
  private:
   Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
@@ -86,6 +92,7 @@ class PartitionFollower {
   const PartitionLogPtr& log_;
   LogDirectories& directories_;
   Loop& clock_;
+  std::atomic<bool> has_caught_up_{false};
 
   std::optional<Follower>& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);

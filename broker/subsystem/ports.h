@@ -20,6 +20,7 @@
 namespace quokka {
 
 class ColdReadPool;
+class ObjectStore;
 struct BrokerConfig;
 struct ConfigSnapshot;
 struct ConfigSources;
@@ -63,6 +64,16 @@ struct LoopWithStreams {
   Streams& streams;
 };
 
+// The object store of tiered storage, and the threads that wait for it. They do nothing else, so an
+// outage of the store cannot delay other work.
+struct RemotePorts {
+  ObjectStore& store;
+  Pool& transfers;  // uploads and recalls of whole segments
+  Pool& upkeep;     // manifests, retention and checks of the store
+  Pool& reads;      // downloads for clients
+  int transfers_max = 1;  // the number of threads of `transfers`
+};
+
 struct NodePorts {
   std::vector<LoopWithStreams> loops;  // of connections and fetchers; at least one
   LoopWithStreams coordination;        // of the ZooKeeper session and the controller
@@ -75,6 +86,8 @@ struct NodePorts {
   CallSource& calls;
   // On the coordination loop, with the TLS and SASL configs of the control plane listener. nullptr: those of `coordination` serve.
   Streams* control_plane = nullptr;
+  // Set exactly if remote.log.storage.system.enable is true.
+  std::optional<RemotePorts> remote = std::nullopt;
 };
 
 }  // namespace quokka

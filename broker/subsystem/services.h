@@ -40,6 +40,7 @@ class ShareCoordinator;
 class ShareDelivery;
 class ShareStateStore;
 class ShareStatusSource;
+class TieringStatus;
 class TopicConfigs;
 class TopicCreator;
 class Traffic;
@@ -116,6 +117,8 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // coordinators
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,
+                                     // tiered storage
+                                     const TieringStatus,
                                      // requests
                                      FetchReader, TopicCreator, Traffic, ScratchPool,
                                      // share groups

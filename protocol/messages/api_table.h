@@ -14,7 +14,7 @@ namespace quokka {
 #define QUOKKA_APIS(X) \
   X(PRODUCE, Produce, 0, 0, 11, 9) \
   X(FETCH, Fetch, 1, 0, 17, 12) \
-  X(LIST_OFFSETS, ListOffsets, 2, 0, 10, 6) \
+  X(LIST_OFFSETS, ListOffsets, 2, 0, 11, 6) \
   X(METADATA, Metadata, 3, 0, 13, 9) \
   X(LEADER_AND_ISR, LeaderAndIsr, 4, 0, 7, 4) \
   X(STOP_REPLICA, StopReplica, 5, 0, 4, 2) \

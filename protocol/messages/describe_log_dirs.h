@@ -4,6 +4,7 @@
 //
 // Not in Kafka: tagged field 31 of the request asks for the broker's figures since a time. They are in tagged fields 30 and 31 of the answer.
 // The balancer sets tagged field 29 to get the rates of the partitions that the broker leads.
+// Tagged field 28 asks for the state of tiered partitions.
 //
 // Version 5 reports whether a directory is cordoned (KIP-1066).
 #pragma once
@@ -23,6 +24,7 @@ struct DescribeLogDirsRequest {
   };
   std::optional<Array<DescribableLogDirTopic>> topics = Array<DescribableLogDirTopic>();
   bool include_rates = false;
+  bool include_tiering = false;
   int64_t history_after_ms = -1;  // 0 or above: the broker tells what it did since then, and nothing of its directories
 };
 
@@ -32,6 +34,7 @@ inline void fields(Codec& c, DescribeLogDirsRequest::DescribableLogDirTopic& m) 
 }
 inline void fields(Codec& c, DescribeLogDirsRequest& m) {
   c.field(m.topics, "topics", always(), always());
+  c.tag(m.include_tiering, 28, "include_tiering", since(2).or_dropped());
   c.tag(m.include_rates, 29, "include_rates", since(2).or_dropped());
   c.tag(m.history_after_ms, 31, "history_after_ms", since(2).or_dropped());
 }
@@ -48,6 +51,11 @@ struct DescribeLogDirsResponse {
         int64_t offset_lag = 0;
         bool is_future_key = false;
         int64_t bytes_in = 0, bytes_out = 0;  // per second
+        // These are -1 unless the partition is tiered. Only the leader reports the last two.
+        int64_t remote_only_offsets = -1;  // between the log start offset and the local one
+        int64_t remote_size = -1;
+        int64_t upload_lag_bytes = -1;
+        std::string_view tiering_error{};
       };
       std::string_view name;
       Array<DescribeLogDirsPartition> partitions;
@@ -77,6 +85,10 @@ inline void fields(Codec& c, DescribeLogDirsResponse::DescribeLogDirsResult::Des
   c.field(m.partition_size, "partition_size");
   c.field(m.offset_lag, "offset_lag");
   c.field(m.is_future_key, "is_future_key");
+  c.tag(m.remote_only_offsets, 26, "remote_only_offsets", since(2).or_dropped());
+  c.tag(m.remote_size, 27, "remote_size", since(2).or_dropped());
+  c.tag(m.upload_lag_bytes, 28, "upload_lag_bytes", since(2).or_dropped());
+  c.tag(m.tiering_error, 29, "tiering_error", since(2).or_dropped());
   c.tag(m.bytes_in, 30, "bytes_in", since(2).or_dropped());
   c.tag(m.bytes_out, 31, "bytes_out", since(2).or_dropped());
 }

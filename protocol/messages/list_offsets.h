@@ -1,9 +1,13 @@
-// ListOffsets (key 2), versions 0-10, flexible from 6.
+// ListOffsets (key 2), versions 0-11, flexible from 6.
 //
 // 0: a list of offsets, by segment. 1: one offset with its timestamp. 2: isolation level. 4: leader epochs. 7: -3, the offset of the largest timestamp
 // (KIP-734). 8: -4, earliest local; 9: -5, last tiered offset (KIP-405).
 //
 // Version 10 adds a timeout for lookups in remote storage (KIP-1075).
+// Version 11 adds -6, the first offset that is not uploaded yet (KIP-1023).
+//
+// Not in Kafka: a follower sets tagged field 31 with -4 to get the state of the log below the local
+// log start offset, in tagged fields 29 to 31 of the response.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -14,7 +18,7 @@ namespace quokka {
 struct ListOffsetsRequest {
   static constexpr const char* kName = "ListOffsetsRequest";
   static constexpr ApiKey kApiKey = ApiKey::LIST_OFFSETS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 6;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 11, kFlexibleFrom = 6;
   struct ListOffsetsTopic {
     struct ListOffsetsPartition {
       PartitionIndex partition_index;
@@ -29,6 +33,7 @@ struct ListOffsetsRequest {
   int8_t isolation_level = 0;
   Array<ListOffsetsTopic> topics;
   int32_t timeout_ms = 0;
+  bool include_remote_prefix = false;
 };
 
 inline void fields(Codec& c, ListOffsetsRequest::ListOffsetsTopic::ListOffsetsPartition& m) {
@@ -46,12 +51,13 @@ inline void fields(Codec& c, ListOffsetsRequest& m) {
   c.field(m.isolation_level, "isolation_level", since(2));
   c.field(m.topics, "topics");
   c.field(m.timeout_ms, "timeout_ms", since(10).or_dropped());
+  c.tag(m.include_remote_prefix, 31, "include_remote_prefix", since(6).or_dropped());
 }
 
 struct ListOffsetsResponse {
   static constexpr const char* kName = "ListOffsetsResponse";
   static constexpr ApiKey kApiKey = ApiKey::LIST_OFFSETS;
-  static constexpr int16_t kVersionMin = 0, kVersionMax = 10, kFlexibleFrom = 6;
+  static constexpr int16_t kVersionMin = 0, kVersionMax = 11, kFlexibleFrom = 6;
   struct ListOffsetsTopicResponse {
     struct ListOffsetsPartitionResponse {
       PartitionIndex partition_index;
@@ -60,6 +66,9 @@ struct ListOffsetsResponse {
       int64_t timestamp = -1;
       Offset offset;
       LeaderEpoch leader_epoch;
+      int64_t log_start_offset = -1;
+      Bytes leader_epochs;      // a leader-epoch-checkpoint file
+      Bytes producer_snapshot;  // a .snapshot file
     };
     std::string_view name;
     Array<ListOffsetsPartitionResponse> partitions;
@@ -75,6 +84,9 @@ inline void fields(Codec& c, ListOffsetsResponse::ListOffsetsTopicResponse::List
   c.field(m.timestamp, "timestamp", since(1));
   c.field(m.offset, "offset", since(1));
   c.field(m.leader_epoch, "leader_epoch", since(4));
+  c.tag(m.log_start_offset, 29, "log_start_offset", since(6).or_dropped());
+  c.tag(m.leader_epochs, 30, "leader_epochs", since(6).or_dropped());
+  c.tag(m.producer_snapshot, 31, "producer_snapshot", since(6).or_dropped());
 }
 inline void fields(Codec& c, ListOffsetsResponse::ListOffsetsTopicResponse& m) {
   c.field(m.name, "name");

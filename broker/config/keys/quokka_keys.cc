@@ -85,6 +85,22 @@ constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.protocol.version.highest", text, nullptr, read_only, any_value, not_needed,
      "The broker sets this key itself if inter.broker.protocol.version has been lowered. It tells "
      "`quokka preflight` the highest version that the cluster has run with."},
+    {"quokka.remote.cache.disk.bytes", int64, "0", read_only, at_least(0),
+     at_start(FIELD(BrokerConfig, quokka_remote_cache_disk_bytes)),
+     "Size of the disk cache for records from remote storage, in the first log directory. It saves "
+     "downloads if consumers read the same old records at different times. 0 disables it."},
+    {"quokka.remote.cache.memory.bytes", int64, "268435456", read_only, at_least(33554432),
+     at_start(FIELD(BrokerConfig, quokka_remote_cache_memory_bytes)),
+     "Memory for records and indexes from remote storage, including read-ahead and downloads in "
+     "progress."},
+    {"quokka.remote.segment.ms", int64, "3600000", read_only, at_least(1),
+     at_start(FIELD(BrokerConfig, quokka_remote_segment_ms)),
+     "How long records of a tiered topic may stay only on local disks. After this time, or after "
+     "the topic's segment.ms if that is shorter, the leader rolls and uploads the active segment."},
+    {"quokka.remote.storage.url", text, nullptr, read_only, not_empty,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "The object store for tiered storage: s3://bucket/prefix, or file:///directory for a "
+     "directory that all brokers share."},
     {"quokka.requests.in.flight.max", int32, "256", read_only, at_least(1), at_start(FIELD(BrokerConfig, quokka_requests_in_flight_max)),
      "Maximum number of in-flight requests per connection. At the limit, the broker stops "
      "reading from that connection."},

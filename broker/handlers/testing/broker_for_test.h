@@ -43,6 +43,7 @@
 #include "coord/causes/problem.h"
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner/testing/runner_harness.h"
+#include "coord/remote/tiering_status.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/create_topics.h"
 
@@ -157,7 +158,7 @@ struct BrokerForTest {
     services->provide(*shares, *share_states, *share_delivery, static_cast<ShareStatusSource&>(*share_delivery));
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
-    services->provide(balancer, partition_rates);
+    services->provide(balancer, partition_rates, tiering);
   }
 
   ShareGroupPorts share_group_ports() {
@@ -247,6 +248,7 @@ struct BrokerForTest {
   OneProblem explainer;
   PausedBalancer balancer;
   PartitionRates partition_rates{traffic};
+  NoTiering tiering;
   std::unique_ptr<Services> services;
 };
 

@@ -1,0 +1,86 @@
+#include "broker/log/log_tiering.h"
+
+#include <algorithm>
+
+#include "broker/log/log.h"
+#include "broker/log/log_names.h"
+#include "broker/producer/producer_snapshot.h"
+
+namespace quokka {
+
+Offset local_log_start(const Log& log) {
+  return std::max(log.log_start(), log.local().start_offset());
+}
+
+// The state of a producer that has local batches follows from those batches.
+RemotePrefix remote_prefix_of(const Log& log) {
+  RemotePrefix prefix{log.log_start(), local_log_start(log), log.epochs(),
+                      log.producers().entries()};
+  prefix.epochs.truncate_from_end(prefix.end);
+  std::erase_if(prefix.producers,
+                [&](const ProducerEntry& entry) { return entry.last_offset >= prefix.end; });
+  return prefix;
+}
+
+Status LogTiering::restart_after(const RemotePrefix& prefix, WallTime now) {
+  Status status = log_.truncation_.truncate_fully_and_start_at(prefix.end, now);
+  // Even a log that has failed is checkpointed, and a log start offset that is too high would
+  // delete the remote records.
+  log_.offsets_.load_log_start(std::min(prefix.log_start, log_.log_start()));
+  if (!status) return status;
+  log_.epochs_.load(prefix.epochs, false);
+  log_.producers_.load(prefix.producers, now);
+  log_.local_.changes().add_snapshot(
+      {segment_file_name(prefix.end, ".snapshot"), encode_producer_snapshot(prefix.producers)});
+  return {};
+}
+
+Result<RemovedSegments> LogTiering::remove_uploaded(const SegmentPtr& oldest) {
+  if (const Status status = log_.files_.refuse_if_fenced(); !status) return status.error();
+  if (log_.local_.list().front() != oldest || log_.compaction_.replacing())
+    return RemovedSegments();
+  oldest->lazy_file()->retire();
+  const std::string path = oldest->path(".log");
+  if (const Status status = log_.files_.disk().rename(path, path + ".deleted"); !status)
+    return log_.files_.fail(status.error());
+  oldest->mark_removed();
+  log_.local_.replace(0, 1, nullptr);
+  return RemovedSegments{{path + ".deleted"}, 1, oldest->seal()->bytes};
+}
+
+Status LogTiering::finish_removal(const Segment& removed, Status synced, RemovedSegments& files) {
+  if (log_.files_.fenced()) return {};
+  Status status = std::move(synced);
+  // After a truncation, the names may belong to a new segment.
+  if (status && log_.local_.start_offset() > removed.base_offset())
+    status = log_.local_.rename_deleted(removed, files);
+  return status ? status : log_.files_.fail(status.error());
+}
+
+Status LogTiering::prepend(Offset base, const Segment::Seal& seal) {
+  LogFiles& files = log_.files_;
+  if (Status status = files.refuse_if_fenced(); !status) return status;
+  QUOKKA_CHECK_EQ(log_.local_.start_offset(), seal.next_offset);
+  auto segment = std::make_shared<Segment>(files.disk(), files.place(), base);
+  segment->set_sealed(seal, nullptr);
+  const auto install = [&](std::initializer_list<std::string_view> suffixes) -> Status {
+    for (const std::string_view suffix : suffixes) {
+      const std::string path = segment->path(suffix);
+      const auto renamed = files.disk().rename_if_present(path + std::string(kDownloading), path);
+      if (!renamed) return renamed.error();
+      if (!*renamed && suffix != ".txnindex")
+        return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the download of " + path + " is missing"};
+    }
+    return files.disk().sync_directory(files.directory());
+  };
+  // The segment must never exist without its transaction index.
+  const Status installed = files.while_blocking([&] {
+    const Status indexes = install({".index", ".timeindex", ".txnindex"});
+    return indexes ? install({".log"}) : indexes;
+  });
+  if (!installed) return files.fail(installed.error());
+  log_.local_.replace(0, 0, std::move(segment));
+  return {};
+}
+
+}  // namespace quokka

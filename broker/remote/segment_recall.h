@@ -1,0 +1,14 @@
+// Copies remote records back to the local disk, for the topic config quokka.remote.recall.
+#pragma once
+
+#include "broker/remote/tier_context.h"
+#include "broker/replica/partition_tier.h"
+
+namespace quokka {
+
+// Downloads the records just below the replica's first local segment, and makes them its new first
+// segment. It fails instead of leaving less than 5 % of the disk free. It blocks.
+Status recall_segment(TierContext& context, const Partition& partition, const TierFacts& facts,
+                      const Manifest& manifest);
+
+}  // namespace quokka

@@ -1,0 +1,162 @@
+#include "broker/remote/segment_upload.h"
+
+#include <algorithm>
+
+#include "broker/remote/segment_indexer.h"
+#include "coord/remote/layout.h"
+#include "protocol/base/crc32c.h"
+#include "protocol/base/guard.h"
+#include "protocol/base/log.h"
+
+namespace quokka {
+namespace {
+
+struct UploadSource {
+  RemoteSegment entry;
+  FileSlice batches;
+  SegmentIndexes indexes;
+};
+
+// Adds the aborted transactions that overlap the upload. Their markers may be in later segments.
+Status collect_aborted(const Partition& partition, bool has_open_transaction,
+                       UploadSource& source) {
+  std::shared_ptr<const SegmentList> segments;
+  std::vector<AbortedEntry> in_active;
+  {
+    const PartitionLog& log = *partition.log();
+    const StateLock lock(*log.mutex);
+    segments = log.log->local().segments();
+    if (has_open_transaction) in_active = log.log->local().active().indexes().aborted;
+  }
+  const RemoteName& name = source.entry.name;
+  if (segments->front()->base_offset() > name.base)
+    return Error{ErrorCode::FENCED_LEADER_EPOCH, "retention has deleted the segment"};
+  std::vector<AbortedEntry>& found = source.indexes.aborted;
+  // Returns true if no later transaction can begin below the end of the upload.
+  const auto add = [&](const std::vector<AbortedEntry>& entries) {
+    for (const AbortedEntry& entry : entries) {
+      const Offset lowest = found.empty() ? name.base : found.back().last_offset.next();
+      if (entry.last_offset >= lowest && entry.first_offset < name.end) found.push_back(entry);
+    }
+    return !entries.empty() && entries.back().last_stable_offset >= name.end;
+  };
+  for (size_t i = segment_holding(*segments, name.base); i + 1 < segments->size(); ++i) {
+    const Segment& segment = *(*segments)[i];
+    const auto indexes = segment.indexes();
+    if (!indexes) return indexes.error();
+    if (add((*indexes)->aborted)) return {};
+    if (segment.seal()->next_offset >= name.end && (!has_open_transaction || !guard_on("T15")))
+      return {};
+  }
+  add(in_active);
+  return {};
+}
+
+Result<UploadSource> prepare_upload(const Partition& partition, const Segment& segment,
+                                    const Manifest& manifest) {
+  UploadSource source;
+  RemoteName& name = source.entry.name;
+  name.base = manifest.end;
+  if (segment.base_offset() > manifest.end) {
+    log_error(
+        "Offsets {} to {} of {} are in neither tier, as after an unclean leader election. "
+        "Consumers will skip them",
+        manifest.end, segment.base_offset().value - 1, partition.name());
+    source.entry.end = name.end = segment.base_offset();
+    return source;
+  }
+  const Segment::Seal& seal = *segment.seal();
+  source.entry.end = name.end = seal.next_offset;
+  const auto file = segment.file();
+  if (!file) return file.error();
+  const Result<int64_t> hint = segment.position_before(name.base);
+  if (!hint) return hint.error();
+  const auto first = find_batch(**file, *hint, seal.bytes, name.base);
+  if (!first) return first.error();
+  // DeleteRecords can leave the log start offset inside a batch.
+  if (*first && manifest.empty()) name.base = std::min(name.base, (*first)->base_offset);
+  const int64_t from = *first ? (*first)->position : seal.bytes;
+
+  Result<IndexedBatches> indexed = index_batches(*file, from, seal.bytes, name.base, name.end);
+  if (!indexed) return indexed.error();
+  if (from + indexed->bytes != seal.bytes)
+    return Error{ErrorCode::CORRUPT_MESSAGE, (*file)->path() + " has offsets beyond its end"};
+  source.batches = {*file, from, indexed->bytes};
+  source.indexes = std::move(indexed->indexes);
+  if (const Status status = collect_aborted(partition, indexed->has_open_transaction, source);
+      !status)
+    return status.error();
+  source.entry.bytes = indexed->bytes;
+  source.entry.max_timestamp = indexed->max_timestamp;
+  source.entry.modified_ms = std::max<int64_t>(0, seal.modified_ms);
+  source.entry.aborted_transactions = static_cast<int32_t>(source.indexes.aborted.size());
+  return source;
+}
+
+// Sets the checksums of `source.entry`.
+Status put_objects(ObjectStore& store, Partition& partition, UploadSource& source) {
+  const std::string folder =
+      remote_layout::partition_folder(partition.name(), partition.topic_id());
+  const RemoteName& name = source.entry.name;
+  SegmentChecksums& sums = source.entry.checksums;
+  const PartitionTier tier(partition);
+  std::vector<std::string> keys;
+  const auto put = [&](std::string_view suffix, const ObjectBody& body) {
+    return store.put(keys.emplace_back(remote_layout::object_key(folder, name, suffix)), body);
+  };
+  const auto put_index = [&](std::string_view suffix, const std::string& content, uint32_t& crc) {
+    crc = crc32c(bytes_of(content));
+    return put(suffix, body_of(bytes_of(content)));
+  };
+  const auto read_log = [&](int64_t position, MutableBytes into) {
+    Status status = tier.check_leading(name.leader_epoch);
+    if (!status || into.empty()) return status;
+    status = read_slice({source.batches.file, source.batches.position + position,
+                         static_cast<int64_t>(into.size())},
+                        into);
+    sums.log = crc32c_extend(sums.log, into);
+    return status;
+  };
+
+  const SegmentIndexes& indexes = source.indexes;
+  Status status = put(remote_layout::kLog, {source.entry.bytes, read_log});
+  if (status) status = put_index(remote_layout::kIndex, indexes.offsets.encode(), sums.index);
+  if (status)
+    status = put_index(remote_layout::kTimeIndex, indexes.times.encode(), sums.time_index);
+  if (status && !indexes.aborted.empty())
+    status = put_index(remote_layout::kTxnIndex, encode_txn_index(indexes.aborted), sums.txn_index);
+  if (status) status = tier.check_leading(name.leader_epoch);
+  // The new leader may have looked for abandoned uploads already.
+  if (status.code() == ErrorCode::FENCED_LEADER_EPOCH) (void)store.remove(keys);
+  return status;
+}
+
+}  // namespace
+
+size_t segment_holding(const SegmentList& segments, Offset offset) {
+  const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
+  return above == segments.begin() ? 0 : static_cast<size_t>(above - segments.begin()) - 1;
+}
+
+bool is_uploadable(const TierFacts& facts, Offset from) {
+  const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, from)];
+  if (segment.base_offset() > from) return true;  // an empty segment bridges the lost offsets
+  return segment.sealed() &&
+         segment.seal()->next_offset <= std::min(facts.last_stable_offset, facts.recovery_point);
+}
+
+Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
+                                     const TierFacts& facts, const Manifest& manifest) {
+  const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, manifest.end)];
+  Result<UploadSource> source = prepare_upload(partition, segment, manifest);
+  if (source.code() == ErrorCode::CORRUPT_MESSAGE)
+    return Error{source.code(), source.error().message + ". Make another replica the leader"};
+  if (!source) return source.error();
+  source->entry.name.leader_epoch = facts.leader_epoch;
+  source->entry.name.nonce = context.random.next();
+  if (const Status status = put_objects(context.store, partition, *source); !status)
+    return status.error();
+  return source->entry;
+}
+
+}  // namespace quokka

@@ -1,0 +1,85 @@
+#include "broker/remote/store_identity.h"
+
+#include <fmt/core.h>
+
+#include "coord/remote/layout.h"
+#include "coord/remote/stored_documents.h"
+
+namespace quokka {
+
+void StoreIdentity::expect(const StoreMarker& marker) {
+  const MutexLock lock(mutex_);
+  expected_ = marker;
+}
+
+Result<std::optional<StoreMarker>> StoreIdentity::read_marker() {
+  const auto object = store_.get(remote_layout::kMarkerKey, kRemoteDocumentBytesMax);
+  if (!object) return object.error();
+  if (!*object) return std::optional<StoreMarker>();
+  const Result<StoreMarker> marker =
+      parse_store_marker(object_url(store_, remote_layout::kMarkerKey), (*object)->content);
+  if (!marker) return invalid_config(marker.error().message);
+  if (marker->cluster_id == cluster_id_) return std::optional(*marker);
+  return invalid_config(fmt::format(
+      "{} belongs to the cluster {}, but this is the cluster {}. Give each cluster its own "
+      "quokka.remote.storage.url. If the other cluster no longer exists, run `quokka remote "
+      "restore --take-over`",
+      store_.url(), marker->cluster_id, cluster_id_));
+}
+
+Status StoreIdentity::check() {
+  const std::optional<StoreMarker> expected = [this] {
+    const MutexLock lock(mutex_);
+    return expected_;
+  }();
+  if (!expected)
+    return Error{ErrorCode::NETWORK_EXCEPTION, "the identity of the store is not known yet"};
+  const auto marker = read_marker();
+  if (!marker) return marker.error();
+  if (*marker == expected) return check_conditional_writes(*expected);
+  return invalid_config(fmt::format(
+      "{} is not this cluster's store: its identity marker {} {}. Check "
+      "quokka.remote.storage.url, and that a shared directory is mounted on every broker. To start "
+      "again with an empty store, delete the znode {}",
+      store_.url(), remote_layout::kMarkerKey, *marker ? "has another store id" : "is missing",
+      remote_layout::kStoreZnode));
+}
+
+// A store that ignores the conditions would let a former leader overwrite a manifest. Here it only
+// overwrites the marker with the same content.
+Status StoreIdentity::check_conditional_writes(const StoreMarker& marker) {
+  if (has_conditional_writes_) return {};
+  const std::string content = encode_store_marker(marker);
+  for (const char* wrong_version : {"", "\"00000000000000000000000000000000\""}) {
+    const auto written = store_.put_if(remote_layout::kMarkerKey, bytes_of(content), wrong_version);
+    if (!written) return written.error();
+    if (*written) {
+      return invalid_config(store_.url() +
+                            " ignores If-Match or If-None-Match. Tiered storage needs a store "
+                            "that supports conditional writes");
+    }
+  }
+  has_conditional_writes_ = true;
+  return {};
+}
+
+Result<StoreMarker> StoreIdentity::establish(Random& random) {
+  auto marker = read_marker();
+  if (marker && !*marker) {
+    const uint64_t high = random.next();
+    const std::string content =
+        encode_store_marker({Uuid::from_random(high, random.next()), cluster_id_});
+    if (const auto written = store_.put_if(remote_layout::kMarkerKey, bytes_of(content), "");
+        !written)
+      return written.error();
+    marker = read_marker();
+  }
+  if (!marker) return marker.error();
+  if (!*marker)
+    return Error{ErrorCode::NETWORK_EXCEPTION, "another broker is writing the identity marker"};
+  // The cluster must not bind itself to a store that it cannot use.
+  if (const Status usable = check_conditional_writes(**marker); !usable) return usable.error();
+  return **marker;
+}
+
+}  // namespace quokka

@@ -1,0 +1,41 @@
+// Proves that the object store is the one that belongs to this cluster.
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <string>
+
+#include "coord/remote/documents.h"
+#include "protocol/base/loop.h"
+#include "protocol/base/mutex.h"
+#include "protocol/objects/object_store.h"
+
+namespace quokka {
+
+// Compares the store's identity marker with the copy in ZooKeeper. A missing mount, a wrong bucket
+// and a prefix that another cluster has taken over all fail the comparison. TieringSubsystem owns
+// it. Any thread may call it; all methods but expect() block.
+class StoreIdentity {
+ public:
+  StoreIdentity(ObjectStore& store, std::string cluster_id)
+      : store_(store), cluster_id_(std::move(cluster_id)) {}
+
+  // Sets the copy from ZooKeeper.
+  void expect(const StoreMarker& marker);
+  // Must succeed before each upload and each deletion in either tier. It always reads the marker.
+  Status check();
+  // For a cluster that has no copy yet. Returns the marker, which it creates if there is none.
+  Result<StoreMarker> establish(Random& random);
+
+ private:
+  Result<std::optional<StoreMarker>> read_marker();
+  Status check_conditional_writes(const StoreMarker& marker);
+
+  ObjectStore& store_;
+  const std::string cluster_id_;
+  std::atomic<bool> has_conditional_writes_{false};
+  Mutex mutex_;
+  std::optional<StoreMarker> expected_ GUARDED_BY(mutex_);
+};
+
+}  // namespace quokka

@@ -1,0 +1,67 @@
+// The parts of a broker that the background work of tiered storage uses.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "broker/log/log_directories.h"
+#include "broker/metrics/registry.h"
+#include "broker/remote/store_identity.h"
+
+namespace quokka {
+
+// False while a topic is paused. It then uploads nothing and keeps all local segments.
+inline bool is_copying(const LogConfig& config) {
+  return config.remote_storage_enable && !config.remote_log_copy_disable &&
+         !config.quokka_remote_recall;
+}
+
+struct TierSettings {
+  Duration interval = Duration::seconds(30);  // remote.log.manager.task.interval.ms
+  Duration backoff = Duration::millis(500), backoff_max = Duration::seconds(30);
+  double jitter = 0.2;
+  int64_t segment_ms = 3'600'000;  // quokka.remote.segment.ms
+
+  // The delay after `failures` failures in a row. It is never longer than the interval.
+  Duration delay_after(int failures, Random& random) const {
+    const Duration limit = std::min(backoff_max, interval);
+    Duration delay = backoff;
+    for (int i = 1; i < failures && delay < limit; ++i) delay = delay + delay;
+    const double share = 1 - jitter * static_cast<double>(random.next() % 1000) / 1000;
+    return {static_cast<int64_t>(static_cast<double>(std::min(delay, limit).us) * share)};
+  }
+};
+
+// Kafka's meters for one kind of work on the store: "Copy", "Fetch" or "Delete".
+struct TierMeters {
+  static constexpr const char* kFamily = "kafka_server_BrokerTopicMetrics";
+
+  TierMeters(Registry& metrics, const std::string& kind)
+      : requests(metrics.meter(kFamily, "Remote" + kind + "RequestsPerSec")),
+        errors(metrics.meter(kFamily, "Remote" + kind + "ErrorsPerSec")),
+        bytes(metrics.meter(kFamily, "Remote" + kind + "BytesPerSec")) {}
+
+  void count(bool is_ok, int64_t size) const {
+    requests.mark(1);
+    (is_ok ? bytes : errors).mark(is_ok ? static_cast<uint64_t>(size) : 1);
+  }
+
+  Meter &requests, &errors, &bytes;
+};
+
+// TieringSubsystem owns it. Any thread may use it.
+struct TierContext {
+  TierSettings settings;
+  ObjectStore& store;
+  StoreIdentity& identity;
+  LogDirectories& directories;
+  Loop& loop;  // the coordination loop
+  Random& random;
+  TierMeters copies, fetches, deletions;
+  // Returns nullopt while the topic's partitions or configs are not known.
+  std::function<std::optional<RemoteTopic>(const TopicId&)> describe_topic;
+};
+
+}  // namespace quokka

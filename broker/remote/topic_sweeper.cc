@@ -1,0 +1,95 @@
+#include "broker/remote/topic_sweeper.h"
+
+#include "broker/remote/object_remover.h"
+#include "coord/remote/layout.h"
+#include "protocol/base/log.h"
+#include "protocol/base/topic_name.h"
+
+namespace quokka {
+namespace {
+
+std::string deletion_znode(const TopicId& id) {
+  return fmt::format("{}/{}", remote_layout::kDeletedTopicsZnode, id.str());
+}
+
+// It goes level by level, so that no document outlives the objects that it describes.
+Status remove_topic_folder(TierContext& context, const std::string& root) {
+  constexpr int kLevels = 3;  // the topic, its partitions and their segments
+  Status status = context.identity.check();
+  if (status) status = context.store.abort_uploads(root, [](const std::string&) { return true; });
+  std::vector<std::string> folders{root};
+  for (int level = 0; level < kLevels && status; ++level) {
+    ObjectRemover remover(context);
+    for (const std::string& folder : std::exchange(folders, {})) {
+      status = context.store.list({folder}, [&](const ListedObject& object) {
+        if (object.is_folder()) folders.push_back(object.key);
+        return object.is_folder() || remover.add(object);
+      });
+      if (!status) return status;
+    }
+    status = remover.finish();
+  }
+  return status;
+}
+
+}  // namespace
+
+void TopicSweeper::poll() {
+  if (is_busy_ || context_.loop.now() < due_) return;
+  is_busy_ = true;
+  const auto on_listed = [this](ZkOutcome, const std::vector<std::string>& children,
+                                const ZnodeStat&) {
+    const std::map<TopicId, int> swept = std::exchange(intervals_since_sweep_, {});
+    const ClusterViewPtr view = view_.get();
+    for (const std::string& child : children) {
+      const std::optional<TopicId> id = TopicId::parse(child);
+      if (!id || view->topic(*id) != nullptr) continue;
+      const auto found = swept.find(*id);
+      if (found != swept.end()) intervals_since_sweep_[*id] = found->second + 1;
+      if (found == swept.end() || found->second >= kIntervalsBetweenSweeps) queue_.push_back(*id);
+    }
+    sweep_next();
+  };
+  zookeeper_.get_children(std::string(remote_layout::kDeletedTopicsZnode), Watch::no, on_listed);
+}
+
+void TopicSweeper::sweep_next() {
+  if (queue_.empty() || is_stopped_) {
+    is_busy_ = false;
+    due_ = context_.loop.now() + context_.settings.interval;
+    return;
+  }
+  const TopicId id = queue_.front();
+  queue_.pop_front();
+  zookeeper_.get(deletion_znode(id), Watch::no,
+                 [this, id](ZkOutcome outcome, const ZnodeData& topic, const ZnodeStat&) {
+                   if (outcome != ZkOutcome::ok || !topic || !is_valid_topic_name(*topic))
+                     return sweep_next();
+                   sweep(id, *topic);
+                 });
+}
+
+void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {
+  pool_.run([this, id, topic] {
+    const Status status = remove_topic_folder(context_, remote_layout::topic_folder(topic, id));
+    context_.loop.post([this, id, topic, status] { on_swept(id, topic, status); });
+  });
+}
+
+void TopicSweeper::on_swept(const TopicId& id, const std::string& topic, const Status& status) {
+  if (is_stopped_) return;
+  if (!status) {
+    log_warn_every(
+        Duration::seconds(10),
+        "Failed to delete the remote segments of the deleted topic {}, and will retry: {}", topic,
+        status.error().message);
+  } else if (intervals_since_sweep_.try_emplace(id, 0).second) {
+    log_info("Remote storage has no more objects of the deleted topic {} with the id {}", topic,
+             id.str());
+  } else {
+    zookeeper_.remove(deletion_znode(id), kAnyVersion, [](ZkOutcome) {});
+  }
+  sweep_next();
+}
+
+}  // namespace quokka

@@ -1,0 +1,43 @@
+// Deletes the objects of deleted topics.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "broker/remote/tier_context.h"
+#include "coord/session/zookeeper_session.h"
+#include "coord/view/cluster_view.h"
+
+namespace quokka {
+
+// Works through the deletions that the controller has recorded in ZooKeeper, so no replica of the
+// topic needs to be alive. A topic that is merely unknown is never touched, because ZooKeeper may
+// have lost data. Each folder is emptied twice, since a former leader may still finish an upload.
+// TieringSubsystem owns it, and polls it on the coordination loop of the controller's broker.
+class TopicSweeper {
+ public:
+  TopicSweeper(TierContext& context, ZookeeperSession& zookeeper, Pool& pool, ViewHolder& view)
+      : context_(context), zookeeper_(zookeeper), pool_(pool), view_(view) {}
+
+  void poll();
+  void stop() { is_stopped_ = true; }
+
+ private:
+  static constexpr int kIntervalsBetweenSweeps = 10;
+
+  void sweep_next();
+  void sweep(const TopicId& id, const std::string& topic);
+  void on_swept(const TopicId& id, const std::string& topic, const Status& status);
+
+  TierContext& context_;
+  ZookeeperSession& zookeeper_;
+  Pool& pool_;
+  ViewHolder& view_;
+  bool is_busy_ = false, is_stopped_ = false;
+  MonoTime due_;
+  std::deque<TopicId> queue_;
+  std::map<TopicId, int> intervals_since_sweep_;
+};
+
+}  // namespace quokka
