@@ -5,7 +5,8 @@
 #
 #   --all         runs the integration tests against the release build and the unit tests under
 #                 AddressSanitizer and UBSan. Adds the linters, the simulation, the fuzzers, the
-#                 packages, and a short run of a mixed cluster with Apache Kafka.
+#                 packages, and a short run of a mixed cluster with Apache Kafka. It also installs
+#                 SeaweedFS for the S3 tests, if there is a micromamba, mamba or conda.
 #   --with-asan   is another name for --all.
 #   --no-install  installs no packages.
 #
@@ -33,7 +34,10 @@ if [ "$install" = 1 ]; then
   # shellcheck disable=SC2086
   install_packages $packages
   unpack_prometheus
-  if [ "$all" = 1 ]; then install_python_tools; fi
+  if [ "$all" = 1 ]; then
+    install_python_tools
+    install_seaweedfs
+  fi
 fi
 
 export WERROR=1 FUZZ_SECONDS=${FUZZ_SECONDS:-20}

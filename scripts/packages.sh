@@ -85,6 +85,22 @@ unpack_prometheus() {
   rm -rf "$work"
 }
 
+# Installs the S3 server of integration-tests/tiering/ and the benchmarks. Debian does not have it.
+install_seaweedfs() {
+  local target=$PWD/build/seaweedfs version=4.18 installer output
+  if compgen -G "$target/conda-meta/seaweedfs-$version-*.json" > /dev/null; then return; fi
+  if ! installer=$(command -v micromamba || command -v mamba || command -v conda); then
+    echo "$PROGRAM: the S3 tests are skipped: SeaweedFS needs micromamba, mamba or conda" >&2
+    return
+  fi
+  rm -rf "$target"
+  if ! output=$(timeout 10m "$installer" create -q -y -p "$target" --override-channels \
+    -c conda-forge "seaweedfs==$version" 2>&1); then
+    rm -rf "$target"
+    echo "$PROGRAM: the S3 tests are skipped: $(tail -n 3 <<< "$output")" >&2
+  fi
+}
+
 missing_packages() {
   local package
   for package in "$@"; do
