@@ -7,10 +7,12 @@
 //
 // An extension of Quokka: a request with tagged field 31 gets the figures that the dashboard shows of this broker, and no directories.
 // With tagged field 29, each partition that the broker leads also has its rates, for the balancer.
+// With tagged field 28, each tiered partition also has its remote state. The size is always local.
 #include <deque>
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -21,6 +23,7 @@
 #include "broker/metrics/traffic.h"
 #include "broker/replica/partition_rates.h"
 #include "broker/replica/replica_table.h"
+#include "coord/remote/tiering_status.h"
 #include "protocol/base/loop.h"
 #include "protocol/messages/describe_log_dirs.h"
 
@@ -34,6 +37,7 @@ struct Parts {
   LogDirectories& log_directories;
   Pool& pool;
   const PartitionRates* rates;  // nullptr unless the request asks for them
+  const TieringStatus* tiering;  // nullptr unless the request asks for it
 };
 
 using Directory = LogDirectories::DirectoryView;
@@ -80,6 +84,25 @@ class Listing {
     return current == ends_.end() ? -1 : current->second - replica.log_end;
   }
 
+  void add_tiering(const TopicPartition& name, Topic::DescribeLogDirsPartition& described) {
+    const std::optional<PartitionTiering> tiering = parts_.tiering->find(name);
+    const PartitionPtr partition = parts_.replicas.find(name.topic, name.partition);
+    if (!tiering || !partition) return;
+    // After tiering was disabled, the leader reports until it has deleted the remote records.
+    const bool is_purging = tiering->is_leader && tiering->remote_bytes != 0;
+    if (!partition->config()->remote_storage_enable && !is_purging) return;
+    // A leader without its manifest has an empty log, and must not look as if it had all records.
+    if (!tiering->awaits_manifest)
+      described.remote_only_offsets = tiering->local_start - tiering->log_start;
+    if (tiering->is_leader) {
+      described.remote_size = tiering->remote_bytes;
+      described.upload_lag_bytes = tiering->lag_bytes;
+    }
+    std::optional<Error> error = parts_.tiering->store().error;
+    if (!error) error = tiering->error;
+    if (error) described.tiering_error = *errors_.insert(error->message).first;
+  }
+
   void add(const Directory& directory) {
     DirectoryResult& result = results_.emplace_back();
     result.log_dir = directory.path;
@@ -96,6 +119,8 @@ class Listing {
       const PartitionRates::Rate rate = found == rates_.end() ? PartitionRates::Rate() : found->second;
       replicas[replica.partition.topic].push_back(
           {replica.partition.partition, replica.bytes, lag(replica), replica.future, rate.bytes_in, rate.bytes_out});
+      if (parts_.tiering != nullptr && !replica.future)
+        add_tiering(replica.partition, replicas[replica.partition.topic].back());
     }
     std::vector<Topic>& topics = topics_.emplace_back();
     for (const auto& [name, partitions] : replicas) topics.push_back({name, partitions});
@@ -106,6 +131,7 @@ class Listing {
   const Wanted& wanted_;
   const std::map<TopicPartition, Offset> ends_;
   PartitionRates::Rates rates_;
+  std::set<std::string> errors_;
   std::deque<std::map<std::string_view, Replicas>> replicas_;
   std::deque<std::vector<Topic>> topics_;
   std::vector<DirectoryResult> results_;
@@ -124,14 +150,16 @@ void tell_history(CallPtr call, WallTime after, Traffic& traffic) {
 }
 
 void handle(CallPtr call, Decoded<DescribeLogDirsRequest> decoded, ReplicaTable& replicas, LogDirectories& log_directories, Pool& pool,
-            const Access& access, Traffic& traffic, PartitionRates& rates) {
+            const Access& access, Traffic& traffic, PartitionRates& rates,
+            const TieringStatus& tiering) {
   const bool asks_for_rates = decoded.request.include_rates;
   const bool asks_for_history = decoded.request.history_after_ms >= 0;
   // Other brokers ask too, and ClusterAction is the only operation that all of them are known to have.
   if (!((asks_for_history || asks_for_rates) && access.has_shortcut()) && !access.allows_cluster())
     return refuse<DescribeLogDirsResponse>(std::move(call), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   if (asks_for_history) return tell_history(std::move(call), {decoded.request.history_after_ms}, traffic);
-  const Parts parts{replicas, log_directories, pool, asks_for_rates ? &rates : nullptr};
+  const Parts parts{replicas, log_directories, pool, asks_for_rates ? &rates : nullptr,
+                    decoded.request.include_tiering ? &tiering : nullptr};
   // Looks at volumes and at every log: not on the connection's loop.
   parts.pool.run([parts, wanted = wanted_of(decoded.request), answered = std::move(call)]() mutable {
     const std::vector<Directory> directories = parts.log_directories.describe();

@@ -29,18 +29,16 @@ ToolUsage usage() {
         "Instead of --topic and --partitions: topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3. The "
         "upper bound of a range is exclusive."},
        {"time", Argument::TEXT,
-        "latest (default), earliest, max-timestamp, earliest-local, latest-tiered, or a timestamp "
-        "in ms."},
+        "latest (default), earliest, max-timestamp, earliest-local, latest-tiered, "
+        "earliest-pending-upload, or a timestamp in ms."},
        {"exclude-internal-topics", Argument::NONE, "Exclude internal topics."},
        {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."}}};
 }
 
 std::optional<int64_t> timestamp_of(const std::string& text) {
-  constexpr std::pair<std::string_view, int64_t> kNames[] = {{"latest", -1},
-                                                             {"earliest", -2},
-                                                             {"max-timestamp", -3},
-                                                             {"earliest-local", -4},
-                                                             {"latest-tiered", -5}};
+  constexpr std::pair<std::string_view, int64_t> kNames[] = {
+      {"latest", -1},         {"earliest", -2},      {"max-timestamp", -3},
+      {"earliest-local", -4}, {"latest-tiered", -5}, {"earliest-pending-upload", -6}};
   for (const auto& [name, timestamp] : kNames)
     if (text == name) return timestamp;
   return number_in(text);
@@ -52,7 +50,8 @@ std::optional<std::string> mistake_in(const Options& options) {
   if (const std::string time = options.text_or("time", "latest"); !timestamp_of(time))
     return "Malformed time argument " + time +
            ". Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or "
-           "earliest-local / -5 or latest-tiered, or a specified long "
+           "earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified "
+           "long "
            "format timestamp";
   const std::string partitions = options.text_or("partitions", "");
   for (const std::string_view each : between_commas(partitions))

@@ -51,12 +51,17 @@ boost::json::object describe(const DescribeLogDirsResponse::DescribeLogDirsResul
   boost::json::array partitions;
   for (const auto& topic : directory.topics) {
     if (!topics.empty() && !topics.contains(topic.name)) continue;
-    for (const auto& partition : topic.partitions)
+    for (const auto& partition : topic.partitions) {
       partitions.push_back({{"partition", std::string(topic.name) + "-" +
                                               std::to_string(partition.partition_index.value)},
                             {"size", partition.partition_size},
                             {"offsetLag", partition.offset_lag},
                             {"isFuture", partition.is_future_key}});
+      // Only the leader of a tiered partition reports these. Kafka's tool does not have them.
+      boost::json::object& added = partitions.back().as_object();
+      if (partition.remote_size >= 0) added["remoteSize"] = partition.remote_size;
+      if (partition.upload_lag_bytes >= 0) added["uploadLagBytes"] = partition.upload_lag_bytes;
+    }
   }
   boost::json::object described{{"partitions", std::move(partitions)},
                                 {"error", error_of(directory.error_code)},
@@ -97,6 +102,7 @@ Status run(const Options& options, BlockingClient& client) {
   for (const int32_t id : wanted) {
     DescribeLogDirsRequest request;
     request.topics = std::nullopt;
+    request.include_tiering = true;
     const auto answer = client.persist([&]() -> Result<Answer<DescribeLogDirsResponse>> {
       const Result<BlockingConnection*> broker = client.broker(BrokerId(id));
       if (!broker) return broker.error();
