@@ -89,6 +89,15 @@ void check_network(const BrokerConfig& config, const Properties& effective, Erro
                      " to prevent failed authentication responses from timing out");
 }
 
+// DescribeConfigs shows these URLs even while tiering is off, when no store has checked them.
+void check_store_urls(const BrokerConfig& config, Errors& errors) {
+  for (const auto& [key, value] : config.remote_store) {
+    const bool is_url = key.ends_with(".url") || key.ends_with(".endpoint");
+    if (is_url && !value.starts_with("file:///") && value.find('@') != std::string::npos)
+      errors.push_back(key + " must not contain a user name or password");
+  }
+}
+
 void check_mode(const Properties& effective, Errors& errors) {
   std::string protocols = "," + effective.at("group.coordinator.rebalance.protocols") + ",";
   if (protocols.find(",classic,") == std::string::npos)
@@ -145,6 +154,7 @@ std::vector<std::string> check_together(const BrokerConfig& config, const Proper
   check_balancer(config, errors);
   check_internal_topics(config, errors);
   check_network(config, effective, errors);
+  check_store_urls(config, errors);
   return errors;
 }
 

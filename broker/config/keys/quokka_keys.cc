@@ -9,6 +9,8 @@ using enum ConfigType;
 using enum UpdateMode;
 
 constexpr std::string_view kBalanceModes[] = {"manual", "auto"};
+constexpr std::string_view kStoreChecksums[] = {"crc32c", "md5"};
+constexpr std::string_view kStoreCredentials[] = {"default", "container", "instance"};
 
 constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.admin.allowed.hosts", list, "", read_only, any_value, at_start(COMPUTED(BrokerConfig, quokka_admin_allowed_hosts)),
@@ -97,6 +99,50 @@ constexpr ConfigKey kQuokkaRows[] = {
      at_start(FIELD(BrokerConfig, quokka_remote_segment_ms)),
      "How long records of a tiered topic may stay only on local disks. After this time, or after "
      "the topic's segment.ms if that is shorter, the leader rolls and uploads the active segment."},
+    {"quokka.remote.storage.access.key.id", password, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Access key id for S3. If it is not set, the credentials come from the AWS variables and "
+     "files."},
+    {"quokka.remote.storage.ca.location", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "PEM file with the CAs that are trusted for S3 and STS, instead of those of the system."},
+    {"quokka.remote.storage.checksum", text, "crc32c", read_only, one_of(kStoreChecksums),
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Checksum of uploads to S3. md5 costs more CPU, and suits stores that reject or ignore "
+     "CRC32C."},
+    {"quokka.remote.storage.credentials", text, "default", read_only, one_of(kStoreCredentials),
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "With container or instance, the broker uses that IAM role for S3. With default, it never "
+     "contacts a metadata service."},
+    {"quokka.remote.storage.credentials.endpoint", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "URL of the service that provides the container's or the instance's role."},
+    {"quokka.remote.storage.endpoint", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "URL of an S3-compatible store, such as https://host:9000. It is not needed for Amazon S3."},
+    {"quokka.remote.storage.path.style", boolean, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Whether the bucket is in the path of requests instead of the host name. If the key is not "
+     "set, this applies with an endpoint, or with a dot in the bucket's name."},
+    {"quokka.remote.storage.profile", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Profile in the shared AWS files. It takes precedence over credentials in AWS variables."},
+    {"quokka.remote.storage.region", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Region of the bucket. If it is not set, it comes from the AWS variables and files, or is "
+     "us-east-1."},
+    {"quokka.remote.storage.secret.access.key", password, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Secret access key that belongs to quokka.remote.storage.access.key.id."},
+    {"quokka.remote.storage.session.token", password, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Session token that belongs to a temporary quokka.remote.storage.access.key.id."},
+    {"quokka.remote.storage.sts.endpoint", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "URL of the STS that exchanges a web identity token. It is not needed for Amazon's STS."},
+    {"quokka.remote.storage.timeout.ms", int32, "10000", read_only, at_least(1),
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "How long a request to S3 may make no progress. Connecting may take a third of this time."},
     {"quokka.remote.storage.url", text, nullptr, read_only, not_empty,
      at_start(COMPUTED(BrokerConfig, remote_store)),
      "The object store for tiered storage: s3://bucket/prefix, or file:///directory for a "
