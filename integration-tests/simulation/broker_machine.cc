@@ -11,7 +11,8 @@ constexpr size_t kColdReadsMax = 3;  // so few that a hang fills the pool
 
 // One life of the broker's process. Loops stop first, so that no task outlives what it refers to.
 struct BrokerMachine::Life {
-  Life(BrokerMachine& owner, Machine& machine, Network& network) : coordination(machine), pool(machine), read_threads(machine) {
+  Life(BrokerMachine& owner, Machine& machine, Network& network) : coordination(machine), pool(machine), read_threads(machine),
+        store_threads{SimulatedPool(machine), SimulatedPool(machine), SimulatedPool(machine)} {
     for (size_t i = 0; i < kLoops; ++i) loops.push_back(std::make_unique<SimulatedLoop>(machine));
     std::vector<LoopWithStreams> with_streams;
     std::vector<Loop*> plain;
@@ -23,6 +24,8 @@ struct BrokerMachine::Life {
     streams.push_back(network.streams(machine.host, coordination));
     server = std::make_unique<BrokerServer>(network, machine.host, plain, owner.around_.on_response);
     zookeeper_loop = std::make_unique<DistantLoop>(machine.agenda, coordination);
+    std::optional<RemotePorts> remote;
+    if (owner.around_.store != nullptr) remote.emplace(RemotePorts{*owner.around_.store, store_threads[0], store_threads[1], store_threads[2], 2});
     node = std::make_unique<Node>(owner.config_, NodePorts{std::move(with_streams),
                                                            {coordination, *streams.back()},
                                                            pool,
@@ -30,13 +33,16 @@ struct BrokerMachine::Life {
                                                            owner.disk_,
                                                            machine.agenda.draw,
                                                            [this, &owner](const std::string&, const SessionFile&) { return open_session(owner); },
-                                                           *server});
+                                                           *server,
+                                                           nullptr,
+                                                           remote});
   }
   ~Life() {
     for (const auto& loop : loops) loop->stop();
     coordination.stop();
     pool.stop();
     read_threads.stop();
+    for (SimulatedPool& threads : store_threads) threads.stop();
   }
 
   // A start finds the session of the process before it and ends it, unless it cannot read its file.
@@ -53,6 +59,7 @@ struct BrokerMachine::Life {
   std::vector<std::unique_ptr<SimulatedLoop>> loops;
   SimulatedLoop coordination;
   SimulatedPool pool, read_threads;
+  std::array<SimulatedPool, 3> store_threads;
   ColdReadPool cold_reads{read_threads, kColdReadsMax};
   std::unique_ptr<DistantLoop> zookeeper_loop;
   std::vector<std::unique_ptr<Streams>> streams;
@@ -192,6 +199,10 @@ void BrokerMachine::hang_reads(Duration span) {
   alive_->read_threads.hang_until(cold_until_);
   disk_.set_cold(true);
   around_.agenda.at(cold_until_, [this] { disk_.set_cold(around_.agenda.now() < cold_until_); });
+}
+
+void BrokerMachine::delay_store_requests(Duration span) {
+  if (alive_) around_.agenda.draw.one_of(alive_->store_threads).hang_until(around_.agenda.now() + span);
 }
 
 uint64_t BrokerMachine::hung_reads() const { return alive_ ? alive_->read_threads.delayed() : 0; }

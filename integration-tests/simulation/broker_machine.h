@@ -29,6 +29,7 @@ class BrokerMachine {
     // After a life that left less on its disk than it had written.
     std::function<void(int broker)> on_data_lost;
     BrokerServer::OnResponse on_response;
+    ObjectStore* store = nullptr;  // set if tiered storage is enabled
   };
 
   BrokerMachine(Surroundings surroundings, int id, Properties properties);
@@ -59,6 +60,8 @@ class BrokerMachine {
   // For so long the page cache is empty and cold reads hang. The first few time out, and the pool
   // rejects the others. No effect while down.
   void hang_reads(Duration span);
+  // For so long, one of the pools of tiered storage waits for the store. No effect while down.
+  void delay_store_requests(Duration span);
   // The number of cold reads that have hung since the last start.
   uint64_t hung_reads() const;
   // A sync failed that way, and the process goes on.

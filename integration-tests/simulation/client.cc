@@ -404,6 +404,8 @@ void Reader::on_records(int partition, Bytes records) {
   BatchCursor cursor(records);
   while (const auto batch = cursor.next()) {
     if (batch->next_offset() <= positions_[partition]) continue;
+    if (batch->base_offset() > positions_[partition])
+      history_.violated(fmt::format("{}: a consumer skips from offset {} to {}", name_of(partition).str(), positions_[partition].value, batch->base_offset().value));
     history_.on_committed_batch(name_of(partition), batch->bytes(), host());
     positions_[partition] = batch->next_offset();
   }

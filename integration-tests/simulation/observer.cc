@@ -139,7 +139,7 @@ void Observer::look_at_replica(BrokerMachine& broker, const PartitionPtr& partit
   }
   replica.partition = partition;
   changed_.insert(name);
-  if (state.high_watermark < state.log_start || state.log_end < state.high_watermark)
+  if (state.log_start != Offset(0) || state.high_watermark < state.log_start || state.log_end < state.high_watermark)
     history_.violated(fmt::format("ValidHighWatermark: {} of {} has log [{}, {}) and high watermark {}", name.str(), broker.host(), state.log_start.value,
                                   state.log_end.value, state.high_watermark.value));
   if (state.is_leader) {
@@ -174,6 +174,8 @@ void Observer::verify(BrokerMachine& broker, const TopicPartition& name, Replica
     std::optional<Result<ReadPlan>> plan;
     {
       MutexLock lock(*held->mutex);
+      // Readers compare the remote records.
+      replica.verified = std::max(replica.verified, std::min(end, held->log->local().start_offset()));
       plan = held->log->reader().plan_read({.offset = replica.verified, .end = end, .bytes_max = 1 << 20, .min_one_message = true, .aborted_transactions = false});
     }
     Result<LogRead> read = !*plan ? Result<LogRead>(plan->error()) : (*plan)->run();

@@ -47,6 +47,12 @@ TEST_F(SimulationTest, TheBalancerMovesReplicasAndComesToRest) {
   EXPECT_GT(moves, 0u);
 }
 
+TEST_F(SimulationTest, TieredTopicsAreReadFromTheStore) {
+  const RunReport report = run_seed({3, Duration::seconds(20), false, Fault::kill});
+  EXPECT_FALSE(report.violation) << report.violation.value_or("");
+  EXPECT_GT(report.remote_downloads, 3u);
+}
+
 TEST_F(SimulationTest, AQueueKeepsItsPromises) {
   const RunReport report = run_seed({8, Duration::seconds(20), false, Fault::kill});
   EXPECT_FALSE(report.violation) << report.violation.value_or("");

@@ -311,10 +311,11 @@ Transactions::Transactions(Agenda& agenda, Network& network, int brokers, Histor
   reader_ = std::make_unique<CommittedReader>(agenda, network, shape_, 39, transactions_, history);
 }
 
-void Transactions::start() {
-  topic_maker_.start({{"min.insync.replicas", "2"}}, [this] {
+void Transactions::start(std::map<std::string, std::string> topic_configs, Duration reader_delay) {
+  topic_configs["min.insync.replicas"] = "2";
+  topic_maker_.start(std::move(topic_configs), [this, reader_delay] {
     for (auto& each : writers_) each->start();
-    reader_->start();
+    topic_maker_.loop().call_after(reader_delay, [this] { reader_->start(); });
   });
 }
 

@@ -119,7 +119,7 @@ class Transactions {
   Transactions(Agenda& agenda, Network& network, int brokers, History& history);
 
   const std::string& topic() const { return shape_.topic; }
-  void start();
+  void start(std::map<std::string, std::string> topic_configs, Duration reader_delay);
   void finish();
   bool is_done() const;
   CommittedReader& reader() { return *reader_; }

@@ -105,6 +105,8 @@ World::World(RunSettings settings)
   }
   if (chosen_.empty()) chosen_ = {Fault::kill};
   pace_ = agenda_.draw.span(Duration::seconds(1), Duration::seconds(8));
+  if (settings_.seed % 3 == 0)
+    store_.emplace(agenda_, [this](Duration span) { broker(any_broker()).delay_store_requests(span); }, [this](const std::string& what) { trace(what); });
   for (int id = 1; id <= shape_.brokers; ++id) add_broker(id);
 }
 
@@ -128,6 +130,7 @@ void World::choose_workloads() {
 
 void World::add_broker(int id) {
   Properties properties = properties_of(id, has_two_disks_, settings_.seed % 5 != 0);
+  if (store_) properties.merge(SimulatedStore::broker_configs());
   if (queue_) {
     for (const auto& [key, value] : queue_->broker_properties()) properties[key] = value;
     // The group's internal topics must survive a power loss if its records do.
@@ -139,7 +142,7 @@ void World::add_broker(int id) {
   brokers_.push_back(std::make_unique<BrokerMachine>(
       BrokerMachine::Surroundings{agenda_, network_, zookeeper_, [this](const std::string& what) { trace(what); },
                                   [this](int broker, bool drops) { return !is_delicate() && (!drops || may_lose_data(broker)); },
-                                  [this](int broker) { observer_.on_data_lost(broker); }, on_response},
+                                  [this](int broker) { observer_.on_data_lost(broker); }, on_response, store_ ? &store_->objects() : nullptr},
       id, std::move(properties)));
 }
 
@@ -174,6 +177,7 @@ void World::begin() {
   // A power failure is most dangerous between a roll and the next flush.
   const auto loses_power = [](Fault fault) { return fault == Fault::power_loss || fault == Fault::power_loss_all; };
   if (std::any_of(chosen_.begin(), chosen_.end(), loses_power)) configs["segment.ms"] = "1500";
+  if (store_) configs.merge(SimulatedStore::topic_configs());
   topic_maker_->start(configs, [this] {
     int id = 1;
     // A queue takes the place of some of the other load.
@@ -187,15 +191,21 @@ void World::begin() {
       producers_.push_back(std::make_unique<Producer>(agenda_, network_, shape_, id, settings, history_));
       producers_.back()->start();
     }
-    for (int i = 0; i < (queue_ ? 0 : 2); ++i, ++id) {
-      readers_.push_back(std::make_unique<Reader>(agenda_, network_, shape_, id, history_));
-      readers_.back()->start();
-    }
-    if (transactions_) transactions_->start();
+    for (int i = 0; i < (queue_ ? 0 : 2); ++i, ++id) add_reader(id);
+    // Readers that start late get their records from the store.
+    const Duration delay = store_ ? agenda_.draw.span({}, settings_.disturbed) : Duration();
+    if (store_) agenda_.after(delay, [this] { add_reader(80); });
+    if (transactions_) transactions_->start(store_ ? SimulatedStore::topic_configs() : Properties(), delay);
     if (group_) group_->start();
     if (queue_) queue_->start();
     if (has_two_disks_) move_later();
   });
+}
+
+Reader& World::add_reader(int id) {
+  Reader& reader = *readers_.emplace_back(std::make_unique<Reader>(agenda_, network_, shape_, id, history_));
+  reader.start();
+  return reader;
 }
 
 void World::move_later() {
@@ -433,6 +443,7 @@ void World::heal() {
   disturbing_ = false;
   trace("all faults are healed");
   network_.mend_all();
+  if (store_) store_->heal();
   for (auto& each : brokers_) {
     each->heal_disk();
     each->lose_zookeeper_writes(0, false);
@@ -520,6 +531,24 @@ void World::check_queue() {
   history_.violated(fmt::format("queue, first of {}: {}{}", violations.size(), violations[0].text, is_stuck ? queue_->last_errors() : ""));
 }
 
+// The uploads catch up, and a new reader then gets every committed batch.
+void World::check_remote_records() {
+  const auto await_all = [this](const char* what, const std::function<bool(const TopicPartition&)>& holds) {
+    for (int index = 0; index < shape_.partitions; ++index) {
+      const TopicPartition partition{shape_.topic, PartitionIndex(index)};
+      if (!run_until(agenda_.now() + kSettle, [&] { return holds(partition); })) history_.violated("liveness: " + partition.str() + what);
+    }
+  };
+  await_all(" keeps more than its local retention", [this](const TopicPartition& partition) {
+    const PartitionPtr leader = leader_of(partition);
+    return leader && leader->state().bytes <= leader->config()->local_retention_bytes + leader->config()->segment_bytes;
+  });
+  const Reader& reader = add_reader(81);
+  await_all(" cannot be read from its start", [&](const TopicPartition& partition) {
+    return reader.position(partition.partition.value) == history_.committed_end(partition);
+  });
+}
+
 RunReport World::run() {
   begin();
   // Healthy first, so that there is something to lose.
@@ -527,12 +556,14 @@ RunReport World::run() {
   if (queue_ && !queue_->has_started()) history_.violated("liveness: a healthy cluster does not apply group configs");
   if (!history_.violation() && history_.acknowledged() <= 10) history_.violated("liveness: a healthy cluster acknowledges nothing");
   disturbing_ = true;
+  if (store_) store_->disturb();
   disturb_later();
   const MonoTime began = agenda_.now();
   run_until(began + settings_.disturbed);
   if (!history_.violation()) {
     heal();
     check_end();
+    if (store_ && !history_.violation()) check_remote_records();
   }
   RunReport report;
   report.seed = settings_.seed;
@@ -560,6 +591,7 @@ RunReport World::run() {
   }
   if (queue_) report.queue = queue_->checker().counts();
   report.faults = faults_;
+  if (store_) report.remote_downloads = store_->downloads();
   report.balancer_moves = observer_.balancer().moves();
   if (report.violation) trace("VIOLATED " + *report.violation);
   return report;
@@ -592,10 +624,7 @@ FailoverReport World::fail_over_while_reads_hang() {
   };
   if (!await("second segment", has_rolled)) return report;
   for (auto& each : brokers_) each->hang_reads(limit);
-  for (int id = 50; id < 55; ++id) {
-    readers_.push_back(std::make_unique<Reader>(agenda_, network_, shape_, id, history_));
-    readers_.back()->start();
-  }
+  for (int id = 50; id < 55; ++id) add_reader(id);
   BrokerMachine& old_leader = broker(leader_of(partition)->state().leader.value);
   run_until(agenda_.now() + Duration::seconds(3));
   report.hung_reads_before = old_leader.hung_reads();

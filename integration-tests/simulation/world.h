@@ -14,6 +14,7 @@
 #include "integration-tests/simulation/groups.h"
 #include "integration-tests/simulation/observer.h"
 #include "integration-tests/simulation/queues.h"
+#include "integration-tests/simulation/simulated_store.h"
 #include "integration-tests/simulation/transactions.h"
 #include "protocol/base/testing/log_capture.h"
 
@@ -65,6 +66,7 @@ struct RunReport {
   uint64_t resent = 0;
   uint64_t ids_given_up = 0;              // producers that could not know what became of a batch
   uint64_t balancer_moves = 0;
+  uint64_t remote_downloads = 0;
   int64_t leader_epochs = 0;              // elections
   uint64_t transactions_committed = 0, transactions_aborted = 0, transactions_unknown = 0;
   uint64_t group_generations = 0, group_commits = 0;
@@ -115,6 +117,8 @@ class World {
   void check_balancer_rests();
   void check_transactions(MonoTime deadline);
   void check_queue();
+  void check_remote_records();
+  Reader& add_reader(int id);
   BrokerMachine& broker(int id) { return *brokers_[static_cast<size_t>(id - 1)]; }
   int any_broker();
   std::string any_host();
@@ -134,6 +138,7 @@ class World {
   FakeZookeeper zookeeper_;
   History history_;
   ClusterShape shape_;
+  std::optional<SimulatedStore> store_;  // in the runs with tiered topics
   std::vector<std::unique_ptr<BrokerMachine>> brokers_;
   Observer observer_;
   std::unique_ptr<TopicMaker> topic_maker_;
