@@ -94,6 +94,7 @@ class Listing {
     // A leader without its manifest has an empty log, and must not look as if it had all records.
     if (!tiering->awaits_manifest)
       described.remote_only_offsets = tiering->local_start - tiering->log_start;
+    described.is_recalling = tiering->is_recalling;
     if (tiering->is_leader) {
       described.remote_size = tiering->remote_bytes;
       described.upload_lag_bytes = tiering->lag_bytes;

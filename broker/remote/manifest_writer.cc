@@ -148,8 +148,9 @@ Status ManifestWriter::reconcile(const TierFacts& facts, Manifest& next) {
   if (Status status = keep_common(next); !status) return status;
   bool is_changed = next.end < manifest_->end;
   for (const SupersededManifest& entry : manifest_->superseded) {
-    if (reach(next) >= facts.local_start) break;
+    if (std::min(entry.name.end, facts.log_end) <= reach(next)) continue;
     Result<Manifest> old = read_superseded_manifest(context_.store, folder_, entry.name);
+    if (old.code() == kMissingObject) continue;  // an operator has deleted it
     if (!old) return old.error();
     if (Status status = manifest_rules::set_start(*old, entry.start, pages()); !status)
       return status;

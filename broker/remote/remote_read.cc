@@ -60,7 +60,7 @@ class ChunkWalk {
       if (loaded.code() == kMissingObject) {
         // Retention may have deleted the object. The next read then finds that in the manifest.
         const Result<ManifestPtr> now = partition->refresh_manifest();
-        if (now && manifest && (*now)->start != manifest->start) return Loaded();
+        if (now && manifest && (*now)->sequence > manifest->sequence) return Loaded();
       }
       if (!loaded) partition->on_read_failed(loaded.error());
       return loaded;

@@ -21,6 +21,8 @@ bool TierScheduler::is_obsolete(const Slot& slot) const {
 }
 
 void TierScheduler::poll() {
+  // Transfers come first, because a partition would lose its turn during its upkeep.
+  start_transfers();
   for (const PartitionPtr& partition : replicas_.all()) {
     if (!has_tier_work(*partition) || slot_of(partition->name())) continue;
     auto slot = std::make_shared<Slot>(std::make_shared<TieredPartition>(context_, partition));
@@ -41,7 +43,6 @@ void TierScheduler::poll() {
       start_upkeep(slot);
     }
   }
-  start_transfers();
 }
 
 void TierScheduler::start_upkeep(const SlotPtr& slot) {

@@ -218,6 +218,7 @@ PartitionTiering TieredPartition::status() const {
   status.awaits_manifest = facts.role == TierFacts::Role::deferred_leader;
   status.is_leader = facts.role == TierFacts::Role::leader || status.awaits_manifest;
   status.is_paused = !is_copying(*facts.config);
+  status.is_recalling = facts.config->quokka_remote_recall;
   status.log_start = facts.log_start;
   status.local_start = facts.local_start;
   status.local_bytes = facts.local_bytes;

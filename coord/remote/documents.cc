@@ -102,8 +102,8 @@ RemoteSegments read_segments(JsonReader& in, const JsonValue& root) {
         {crc("log_crc"), crc("index_crc"), crc("timeindex_crc"), crc("txnindex_crc")}};
     if (segment.end <= segment.name.base || segment.end > segment.name.end)
       in.fail("end_offset", "lies outside its segment");
-    if (!segments.empty() && segment.name.base < segments.back().end)
-      in.fail("segments", "has entries that overlap");
+    if (!segments.empty() && segment.name.base != segments.back().end)
+      in.fail("segments", "has a gap or an overlap");
     if (!in.ok()) break;
     segments.push_back(segment);
   }
@@ -112,9 +112,10 @@ RemoteSegments read_segments(JsonReader& in, const JsonValue& root) {
 
 // Replicas delete local segments below `end`, so it must be exactly what the entries cover.
 void check_manifest(JsonReader& in, const Manifest& manifest) {
-  Offset end(0);
+  Offset end;
   const auto follow = [&](Offset base, Offset next) {
-    if (base < end) in.fail("pages", "has entries that overlap");
+    if (end.value < 0 ? base > manifest.start : base != end)
+      in.fail("segments", "has a gap or an overlap");
     if (next <= manifest.start) in.fail("start_offset", "lies above an entry");
     end = next;
   };

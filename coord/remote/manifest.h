@@ -75,8 +75,8 @@ struct SupersededManifest {
   bool operator==(const SupersededManifest&) const = default;
 };
 
-// The segments of `pages` and then `segments` ascend and do not overlap. The first one may begin
-// below `start`, and the last one ends at `end`. Without segments, `start` equals `end`.
+// The segments of `pages` and then `segments` follow each other without a gap. The first one may
+// begin below `start`, and the last one ends at `end`. Without segments, `start` equals `end`.
 struct Manifest {
   int64_t sequence = 0;      // It rises with every write.
   LeaderEpoch leader_epoch;  // of the last writer; leaders of lower epochs must not write

@@ -24,6 +24,7 @@ struct PartitionTiering {
   std::string log_directory;
   bool is_leader = false;
   bool is_paused = false;  // by remote.log.copy.disable or quokka.remote.recall
+  bool is_recalling = false;
   // The replica was elected with an empty log, and serves no requests until it has read the
   // manifest.
   bool awaits_manifest = false;

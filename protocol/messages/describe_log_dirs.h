@@ -56,6 +56,7 @@ struct DescribeLogDirsResponse {
         int64_t remote_size = -1;
         int64_t upload_lag_bytes = -1;
         std::string_view tiering_error{};
+        bool is_recalling = false;  // the replica has applied quokka.remote.recall
       };
       std::string_view name;
       Array<DescribeLogDirsPartition> partitions;
@@ -85,6 +86,7 @@ inline void fields(Codec& c, DescribeLogDirsResponse::DescribeLogDirsResult::Des
   c.field(m.partition_size, "partition_size");
   c.field(m.offset_lag, "offset_lag");
   c.field(m.is_future_key, "is_future_key");
+  c.tag(m.is_recalling, 25, "is_recalling", since(2).or_dropped());
   c.tag(m.remote_only_offsets, 26, "remote_only_offsets", since(2).or_dropped());
   c.tag(m.remote_size, 27, "remote_size", since(2).or_dropped());
   c.tag(m.upload_lag_bytes, 28, "upload_lag_bytes", since(2).or_dropped());
