@@ -32,6 +32,13 @@ void expect_error(Properties more, std::string_view text) {
   EXPECT_EQ(error.find('\n'), std::string::npos) << "one line: " << error;
 }
 
+TEST(BrokerConfigTest, RejectsPasswordsInTheUrlsOfTheObjectStore) {
+  for (const std::string key : {"quokka.remote.storage.url", "quokka.remote.storage.endpoint"})
+    EXPECT_EQ(error_of({{key, "s3://id:secret@b"}}),
+              key + " must not contain a user name or password");
+  EXPECT_EQ(error_of({{"quokka.remote.storage.url", "file:///mnt/@archive"}}), "");
+}
+
 TEST(BrokerConfigTest, DefaultsAreKafkas) {
   BrokerConfig config = config_of(sources());
   EXPECT_EQ(config.broker_id, BrokerId(1));
