@@ -5,6 +5,8 @@ runner        starts clusters, warms them up and measures them by turns
 report        writes results.md, results.json and results.svg
 results       the measured figures and their ratios
 workloads     the table of all workloads
+tiering       measurements of tiered storage
+stores        SeaweedFS and a directory as object stores
 scenarios     measurements that restart or kill brokers
 loads         measurements on a cluster that stays up
 cluster       the brokers of one system

@@ -37,7 +37,7 @@ KRAFT_PARTITIONS_PER_REQUEST = 5000
 class Topic:
     partitions: int
     replicas: int = 1
-    config: str = ""  # key=value
+    config: str = ""  # key=value, several separated by blanks
     megabytes: int = 0  # the topic is filled with this much
 
     @property
@@ -220,7 +220,7 @@ class Cluster:
         """Returns the time.time() at which all partitions had responsive leaders."""
         step = KRAFT_PARTITIONS_PER_REQUEST if self.controller else topic.partitions
         words = ["--create", "--replication-factor", str(topic.replicas)]
-        words += ["--config", topic.config] if topic.config else []
+        words += [word for config in topic.config.split() for word in ("--config", config)]
         for partitions in [*range(step, topic.partitions, step), topic.partitions]:
             self._change_topic(topic, *words, "--partitions", str(partitions))
             led_at = self.wait_for_leaders(topic, partitions)

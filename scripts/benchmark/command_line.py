@@ -23,6 +23,7 @@ from .loads import librdkafka_application
 from .report import write_results
 from .runner import Runner, say
 from .servers import TREE, BenchError, Zookeeper, output_of
+from .stores import WEED
 from .systems import (
     APPLICATION,
     BASELINE,
@@ -87,6 +88,14 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+def missing_program(workload: Workload) -> str:
+    if workload.load is librdkafka_application and not APPLICATION.exists():
+        return "the librdkafka workloads need their client: build it with 'make bench-programs'"
+    if workload.store == "s3" and not WEED.exists():
+        return "the S3 workloads need SeaweedFS: 'scripts/check.sh --all' installs it"
+    return ""
+
+
 def chosen_workloads(options: argparse.Namespace, remarks: dict[str, str]) -> list[Workload]:
     for program in (PROGRAMS / "quokka-broker", TOOLS):
         if not program.exists():
@@ -97,15 +106,11 @@ def chosen_workloads(options: argparse.Namespace, remarks: dict[str, str]) -> li
         for each in all_workloads(options.partitions)
         if each.name in names or not options.workloads
     ]
-    possible = [
-        each for each in chosen if APPLICATION.exists() or each.load is not librdkafka_application
-    ]
-    if len(possible) < len(chosen):
-        problem = "the librdkafka workloads need their client: build it with 'make bench-programs'"
+    if problems := "; ".join(sorted({missing_program(each) for each in chosen} - {""})):
         if options.workloads:
-            raise BenchError(problem)
-        remarks["skipped"] = problem
-    return possible
+            raise BenchError(problems)
+        remarks["skipped"] = problems
+    return [each for each in chosen if not missing_program(each)]
 
 
 def chosen_systems(options: argparse.Namespace, remarks: dict[str, str]) -> list[System]:

@@ -69,6 +69,8 @@ class Runner:
             self._clusters.popitem()[1].close()
 
     def _systems_of(self, row: Row) -> list[System]:
+        if row.workload.store:
+            return [system for system in self.systems if system.name == QUOKKA]
         needs_them = row.workload.uses_share_groups
         return [system for system in self.systems if system.has_share_groups or not needs_them]
 

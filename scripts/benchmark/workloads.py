@@ -1,8 +1,9 @@
 """The table of all workloads, in the order in which they run."""
 
 from dataclasses import dataclass, replace
+from functools import partial
 
-from . import scenarios
+from . import scenarios, tiering
 from .cluster import Topic
 from .loads import Load, beside_a_disk_reader, generated, librdkafka_application
 
@@ -10,7 +11,7 @@ FILL_MEGABYTES = 537  # 512 MiB, which exceeds the CPU caches
 DISK_READER_MEGABYTES = 2000
 
 # The sections of the report, in its order.
-SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS = (
+SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TIERING = (
     "librdkafka applications",
     "Throughput",
     "Replication and latency",
@@ -18,6 +19,7 @@ SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS = (
     "Queues",
     "Scaling",
     "Startup, many partitions, recovery and failover",
+    "Tiered storage",
 )
 
 
@@ -46,6 +48,7 @@ class Workload:
     quokka_configs: str = ""  # lines of server.properties, for the measured build only
     uses_share_groups: bool = False  # Kafka has them since release 4
     single_round_seconds: int = 0  # if set, there is only one round, of at least this length
+    store: str = ""  # s3 or file, if it needs an object store; then only Quokka is measured
 
 
 RECORDS = Figure("records_per_second", "million records/s", 2, True, 1e-6)
@@ -92,6 +95,29 @@ def _queue(consumers: int) -> Workload:
     topic = Topic(1, megabytes=FILL_MEGABYTES)
     workload = Workload(name, title, QUEUES, figures, generated(name), topic=topic)
     return replace(workload, uses_share_groups=True)
+
+
+def _tiering(scheme: str, store: str) -> list[Workload]:
+    writing = (
+        Figure("plain", "MB/s without uploads", 0, True),
+        Figure("tiered", "MB/s with uploads", 0, True),
+        Figure("share", "% of the throughput kept", 0, True, 100),
+        Figure("uploaded", "MB/s uploaded meanwhile", 0, True),
+    )
+    reading = (
+        Figure("plain", "MB/s of a plain download", 0, True),
+        Figure("tiered", "MB/s of the consumer", 0, True),
+        Figure("share", "% of the plain download", 0, True, 100),
+        PER_GIGABYTE,
+    )
+    rows = (
+        (f"tiered-produce-{scheme}", f"writes with uploads to {store}", writing, tiering.uploads),
+        (f"tiered-read-{scheme}", f"reads from offset 0 in {store}", reading, tiering.cold_read),
+    )
+    return [
+        Workload(name, title, TIERING, figures, scenario=partial(measure, scheme), store=scheme)
+        for name, title, figures, measure in rows
+    ]
 
 
 def all_workloads(partitions: int) -> list[Workload]:
@@ -226,4 +252,6 @@ def all_workloads(partitions: int) -> list[Workload]:
             scenario=scenarios.fail_over,
             brokers=2,
         ),
+        *_tiering("s3", "SeaweedFS"),
+        *_tiering("file", "a directory"),
     ]

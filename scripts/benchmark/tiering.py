@@ -1,0 +1,105 @@
+"""Scenarios of tiered storage. Each compares two measurements of the same run."""
+
+import contextlib
+import itertools
+import os
+import signal
+import statistics
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+from .cluster import Cluster, Topic
+from .rules import Figures
+from .servers import BenchError, known_brokers, output_of, wait_until
+from .stores import Store, new_store
+from .systems import TOOLS
+
+PARTITIONS = 2
+SEGMENTS = f"segment.bytes={64 << 20}"
+TIERED = f"{SEGMENTS} remote.storage.enable=true"
+TASK_INTERVAL_MS = 100
+PRODUCED_MEGABYTES_MAX = 6000
+COLD_MEGABYTES = 1000
+
+
+@contextlib.contextmanager
+def _restarted_with_store(cluster: Cluster, scheme: str) -> Iterator[Store]:
+    broker = cluster.brokers[0]
+    broker.end(signal.SIGTERM)
+    with new_store(scheme, cluster.home / "store") as store:
+        with broker.log.with_name("server.properties").open("a") as properties:
+            properties.write("remote.log.storage.system.enable=true\n")
+            properties.write(f"remote.log.manager.task.interval.ms={TASK_INTERVAL_MS}\n")
+            for key, value in store.configs().items():
+                properties.write(f"quokka.remote.storage.{key}={value}\n")
+        broker.start()
+        try:
+            broker.wait_until_ready(lambda port: known_brokers(port) == 1)
+            yield store
+        finally:
+            broker.end(signal.SIGKILL)
+
+
+def _offsets(cluster: Cluster, topic: Topic, which: str) -> list[int]:
+    tool = [str(TOOLS), "kafka-get-offsets", "--bootstrap-server", cluster.bootstrap()]
+    lines = output_of([*tool, "--topic", topic.name, "--time", which]).split()
+    return [int(line.rsplit(":", 1)[1]) for line in lines]
+
+
+def _produce(cluster: Cluster, config: str, seconds: int) -> Figures:
+    """Fills a new topic and deletes it. Adds the share that was uploaded when the load ended."""
+    topic = Topic(PARTITIONS, config=config)
+    cluster.create_topic(topic)
+    os.sync()
+    size = {"connections": PARTITIONS, "megabytes": PRODUCED_MEGABYTES_MAX}
+    figures = cluster.measure("produce-1kib", topic=topic.name, seconds=seconds, **size)
+    uploaded = sum(last + 1 for last in _offsets(cluster, topic, "latest-tiered"))
+    figures["uploaded_share"] = uploaded / sum(_offsets(cluster, topic, "latest"))
+    cluster.delete_topic(topic)
+    return figures
+
+
+def uploads(scheme: str, cluster: Cluster, _partitions: int, seconds: int) -> Figures:
+    with _restarted_with_store(cluster, scheme):
+        _produce(cluster, SEGMENTS, seconds)  # The first use of memory and disk blocks is slower.
+        before, tiered, after = (
+            _produce(cluster, config, seconds) for config in (SEGMENTS, TIERED, SEGMENTS)
+        )
+    plain = statistics.mean(each["megabytes_per_second"] for each in (before, after))
+    speed = tiered["megabytes_per_second"]
+    return {
+        "plain": plain,
+        "tiered": speed,
+        "share": speed / plain,
+        "uploaded": speed * tiered["uploaded_share"],
+    }
+
+
+def _download_speed(store: Store, topic: Topic) -> float:
+    """Returns MB/s. Like the consumer, it reads the partitions in parallel and each in order."""
+    keys = [key for key in store.keys_below(f"topics/{topic.name}/") if key.endswith(".log")]
+    if not keys:
+        raise BenchError(f"the store has no segments of {topic.name}")
+    partitions = [list(group) for _, group in itertools.groupby(keys, os.path.dirname)]
+    began = time.monotonic()
+    with ThreadPoolExecutor(PARTITIONS) as threads:
+        total = sum(threads.map(lambda group: sum(map(store.download, group)), partitions))
+    return total / 1e6 / (time.monotonic() - began)
+
+
+def cold_read(scheme: str, cluster: Cluster, _partitions: int, _seconds: int) -> Figures:
+    topic = Topic(PARTITIONS, config=f"{TIERED} local.retention.ms=10000", megabytes=COLD_MEGABYTES)
+    with _restarted_with_store(cluster, scheme) as store:
+        cluster.create_topic(topic)
+        ends = _offsets(cluster, topic, "latest")
+        what = "the deletion of all local records"
+        wait_until(lambda: _offsets(cluster, topic, "earliest-local") == ends, what, 0.5)
+        os.sync()
+        _download_speed(store, topic)  # This warms the store's caches for both readers.
+        before = _download_speed(store, topic)
+        source = {"topic": topic.name, "log_dirs": cluster.log_directories()}
+        figures = cluster.measure("cold-read", connections=PARTITIONS, seconds=600, **source)
+        plain = statistics.mean((before, _download_speed(store, topic)))
+    speed = figures["megabytes_per_second"]
+    return figures | {"plain": plain, "tiered": speed, "share": speed / plain}
