@@ -628,6 +628,19 @@ TEST_F(AccessTest, TopicsAreHiddenFromWhoMayNotDescribeThem) {
   EXPECT_EQ(ask<MetadataResponse>(handle_metadata, request)->response.topics.size(), 1u);
 }
 
+TEST_F(AccessTest, RestoringATopicNeedsCreateOnTheCluster) {
+  CreateTopicsRequest::CreatableTopic::CreatableTopicConfig config{"quokka.remote.restore", "bad"};
+  CreateTopicsRequest::CreatableTopic topic{"payments", 1, 1, {}, {&config, 1}};
+  const auto restore = [&] {
+    const CreateTopicsRequest request{{&topic, 1}};
+    return ask<CreateTopicsResponse>(handle_create_topics, request)->response.topics[0].error_code;
+  };
+  allow(Operation::create, ResourceType::topic, "payments");
+  EXPECT_EQ(restore(), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  allow(Operation::create, ResourceType::cluster, kClusterResource);
+  EXPECT_EQ(restore(), ErrorCode::INVALID_REQUEST);
+}
+
 TEST_F(AccessTest, WhoCreatesATopicLearnsItsSettingsWithTheRightToDescribeThem) {
   const auto create = [&](std::string_view topic) {
     std::vector<CreateTopicsRequest::CreatableTopic> topics(1);

@@ -6,9 +6,13 @@
 // 7 the topic's id. Since version 6 what exceeds controller_mutation_rate is THROTTLING_QUOTA_EXCEEDED.
 //
 // Deviation: replicas on unknown brokers, or none, are INVALID_REPLICA_ASSIGNMENT at once; Kafka creates the topic and times out.
+//
+// An extension of Quokka: the pseudo-config of coord/topics/restored_topic.h restores a topic from
+// remote storage. It needs Create on the cluster, because it makes old records readable.
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -97,6 +101,7 @@ class Creation {
     ErrorCode error = ErrorCode::NONE;
     std::optional<std::string> message;
     TopicId id;
+    std::optional<RestoredTopic> restored;
   };
 
   struct Turn {
@@ -124,7 +129,12 @@ class Creation {
         fail(i, {ErrorCode::INVALID_PARTITIONS, "The topics before this one have more than " + std::to_string(kPartitionsOfRequestMax) +
                                                     " partitions together: create them in several requests."});
       } else {
-        Result<TopicPlan> planned = plan_topic(wanted_of(topic), *view, *parts_.settings, parts_.topic_creator.placer());
+        WantedTopic wanted = wanted_of(topic);
+        if (const Status taken = take_restore_config(wanted, may_create_all, items_[i]); !taken) {
+          fail(i, taken.error());
+          continue;
+        }
+        Result<TopicPlan> planned = plan_topic(std::move(wanted), *view, *parts_.settings, parts_.topic_creator.placer());
         if (planned && !parts_.kafka4.offered.load())
           if (Status known = check_no_kafka4_topic_keys(planned->configs, {}, parts_.kafka4.gate); !known)
             planned = known.error();
@@ -137,6 +147,21 @@ class Creation {
         }
       }
     }
+  }
+
+  Status take_restore_config(WantedTopic& wanted, bool may_create_all, Item& item) {
+    const auto config = wanted.configs.extract(kRestoreConfig);
+    if (config.empty()) return {};
+    if (!may_create_all) {
+      return Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                   "Restoring a topic needs Create on the cluster."};
+    }
+    const Result<RestoredTopic> restored = parse_restored_topic(config.mapped());
+    if (!restored) return restored.error();
+    if (!restored_ids_.insert(restored->id).second)
+      return invalid_request("Found multiple entries for this topic id.");
+    item.restored = *restored;
+    return {};
   }
 
   void fail(size_t i, Error error) {
@@ -161,15 +186,19 @@ class Creation {
       if (written) self->parts_.coordination.post(std::move(written));
       return;
     }
-    self->parts_.topic_creator.create(*self->items_[i].plan, check_only, self->parts_.requester,
-                                      [self, turn = std::move(turn), w = std::move(written)](Result<TopicId> id) mutable {
-                                        if (id)
-                                          self->items_[turn.item].id = *id;
-                                        else
-                                          self->fail(turn.item, id.error());
-                                        await_leaders(self, std::move(turn));
-                                        if (w) w();
-                                      });
+    auto done = [self, turn = std::move(turn), w = std::move(written)](Result<TopicId> id) mutable {
+      if (id)
+        self->items_[turn.item].id = *id;
+      else
+        self->fail(turn.item, id.error());
+      await_leaders(self, std::move(turn));
+      if (w) w();
+    };
+    const Item& item = self->items_[i];
+    TopicCreator& creator = self->parts_.topic_creator;
+    const Requester& requester = self->parts_.requester;
+    if (!item.restored) return creator.create(*item.plan, check_only, requester, std::move(done));
+    creator.restore(*item.plan, *item.restored, check_only, requester, std::move(done));
   }
 
   static void await_leaders(const std::shared_ptr<Creation>& self, Turn turn) {
@@ -239,6 +268,7 @@ class Creation {
   CallPtr call_;
   const Decoded<CreateTopicsRequest> decoded_;
   std::vector<Item> items_;
+  std::set<TopicId> restored_ids_;
 };
 
 void answer_not_controller(CallPtr call, const CreateTopicsRequest& request) {

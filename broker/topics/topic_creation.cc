@@ -7,6 +7,7 @@
 #include "coord/balance/balancer.h"
 #include "coord/topics/topic_writer.h"
 #include "protocol/base/log.h"
+#include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
@@ -46,24 +47,48 @@ bool TopicCreator::is_premature(std::string_view name) const { return name == kS
 
 void TopicCreator::create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done) {
   if (is_premature(plan.name)) return done(Error{ErrorCode::POLICY_VIOLATION, why_not_offered("share groups", ports_.kafka4_gate)});
-  if (!check_only) return write(std::move(plan), "created", requester, std::move(done));
-  check_new_topic(ports_.session, new_topic_of(std::move(plan), TopicId()), [d = std::move(done)](Status status) mutable {
+  if (check_only) return check(new_topic_of(std::move(plan), TopicId()), std::move(done));
+  write(new_topic_of(std::move(plan), draw_topic_id(ports_.random)), "created", requester,
+        std::move(done));
+}
+
+void TopicCreator::restore(TopicPlan plan, const RestoredTopic& restored, bool check_only,
+                           const Requester& requester, Function<void(Result<TopicId>)> done) {
+  const auto reject = [&](const std::string& reason) {
+    ports_.coordination.post(
+        [reason, d = std::move(done)]() mutable { d(invalid_request(reason)); });
+  };
+  const auto tiered = plan.configs.find("remote.storage.enable");
+  if (tiered == plan.configs.end() || !boolean_in(tiered->second).value_or(false))
+    return reject("A restored topic needs remote.storage.enable=true.");
+  if (is_internal_topic(plan.name)) return reject("An internal topic cannot be restored.");
+  if (ports_.view.get()->topic(restored.id) != nullptr)
+    return reject("The topic id " + restored.id.str() + " is in use.");
+  NewTopic topic = new_topic_of(std::move(plan), restored.id);
+  topic.restored = restored;
+  if (check_only) return check(topic, std::move(done));
+  write(std::move(topic), "restored from remote storage", requester, std::move(done));
+}
+
+void TopicCreator::check(const NewTopic& topic, Function<void(Result<TopicId>)> done) {
+  check_new_topic(ports_.session, topic, [d = std::move(done)](Status status) mutable {
     if (status) d(TopicId());
     else d(status.error());
   });
 }
 
-void TopicCreator::write(TopicPlan plan, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done) {
-  const TopicId id = draw_topic_id(ports_.random);
-  std::string change = fmt::format("Topic {} {}: partition count {}, replication factor {}, topic id {}", plan.name, event, plan.partitions(),
-                                   plan.replication_factor(), id.str());
-  if (!plan.configs.empty()) change += ", " + config_differences(znodes::ConfigType::topics, {}, plan.configs);
+void TopicCreator::write(NewTopic topic, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done) {
+  const TopicId id = topic.id;
+  const size_t replicas = topic.assignment.empty() ? 0 : topic.assignment.begin()->second.size();
+  std::string change = fmt::format("Topic {} {}: partition count {}, replication factor {}, topic id {}",
+                                   topic.name, event, topic.assignment.size(), replicas, id.str());
+  if (!topic.config.empty()) change += ", " + config_differences(znodes::ConfigType::topics, {}, topic.config);
   auto finished = [id, change = std::move(change), requester, d = std::move(done)](Status status) mutable {
     if (!status) return d(status.error());
     audit_request(change, requester);
     d(id);
   };
-  create_topic(ports_.session, new_topic_of(std::move(plan), id), std::move(finished));
+  create_topic(ports_.session, std::move(topic), std::move(finished));
 }
 
 void TopicCreator::create_reserved(std::string_view name, const Requester& requester, Function<void(Result<TopicId>)> done) {
@@ -95,7 +120,8 @@ void TopicCreator::create_reserved(std::string_view name, const Requester& reque
     return finished(plan.error());
   }
   placer_.expect(plan->name, plan->assignment);
-  write(*std::move(plan), "created automatically", requester, std::move(finished));
+  write(new_topic_of(*std::move(plan), draw_topic_id(ports_.random)), "created automatically",
+        requester, std::move(finished));
 }
 
 void TopicCreator::create_for_coordinator(std::string_view name, Requester requester) {

@@ -8,6 +8,7 @@
 #include "broker/topics/names_in_flight.h"
 #include "broker/topics/topic_plans.h"
 #include "coord/audit/change_audit.h"
+#include "coord/topics/restored_topic.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/result.h"
@@ -18,6 +19,7 @@ class Balancer;
 class Kafka4Gate;
 class ViewHolder;
 class ZookeeperSession;
+struct NewTopic;
 
 // Creates topics in ZooKeeper, for clients and for this broker.
 class TopicCreator {
@@ -37,6 +39,9 @@ class TopicCreator {
   // On the loop of coordination, where `done` runs too. Gives the new topic's id; with `check_only` nothing is written and the id is zero. Errors:
   // TOPIC_ALREADY_EXISTS (also one that is being deleted), INVALID_TOPIC_EXCEPTION (collides), and what ZooKeeper is unable to do.
   void create(TopicPlan plan, bool check_only, const Requester& requester, Function<void(Result<TopicId>)> done);
+  // Like create(), but the topic gets its former id, and its leaders continue its remote logs.
+  void restore(TopicPlan plan, const RestoredTopic& restored, bool check_only,
+               const Requester& requester, Function<void(Result<TopicId>)> done);
 
   // It may be used only on the coordination loop.
   ReplicaPlacer& placer() { return placer_; }
@@ -51,8 +56,9 @@ class TopicCreator {
  private:
   // Apache Kafka 3.9 could lead a partition of __share_group_state, but cannot coordinate it.
   bool is_premature(std::string_view name) const;
+  void check(const NewTopic& topic, Function<void(Result<TopicId>)> done);
   // `event` is the word for the audit log.
-  void write(TopicPlan plan, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done);
+  void write(NewTopic topic, std::string_view event, const Requester& requester, Function<void(Result<TopicId>)> done);
 
   const Ports ports_;
   NamesInFlight automatic_;  // that are being created because somebody asked for them

@@ -86,8 +86,12 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
                                                    Effects& effects) const {
   const Replicas& replicas = partition.assignment.replicas;
   const Replicas online = picture_.online(tp, partition);
-  if (!partition.state)
-    return picture_.is_deleting(tp.topic) ? std::nullopt : elect_new(replicas, online);
+  if (!partition.state) {
+    if (picture_.is_deleting(tp.topic)) return std::nullopt;
+    std::optional<LeaderAndIsr> first = elect_new(replicas, online);
+    if (first) first->leader_epoch = picture_.topic(tp.topic)->first_leader_epoch;
+    return first;
+  }
   const LeaderAndIsr& state = *partition.state;
 
   if (picture_.is_deleting(tp.topic)) {
@@ -210,7 +214,7 @@ void ControllerCore::announce() {
 void ControllerCore::remove_finished(Effects& effects) {
   removing_ = deletions_.finished();
   for (const std::string& topic : removing_) {
-    TopicRemoval removal{topic, {}};
+    TopicRemoval removal{topic, {}, picture_.topic(topic)->id};
     for (const auto& [index, partition] : picture_.topic(topic)->partitions)
       removal.partitions.push_back(index);
     effects.topic_removals.push_back(std::move(removal));

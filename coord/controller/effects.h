@@ -51,10 +51,12 @@ struct ReassignmentRemoval {
 };
 
 // Removes all znodes of a topic whose replicas have been deleted, in the documented order. Its
-// entry in /admin/delete_topics is removed last.
+// entry in /admin/delete_topics is removed last. In a cluster with remote storage, the deletion is
+// recorded first, so that the topic's objects are deleted too.
 struct TopicRemoval {
   std::string topic;
   std::vector<PartitionIndex> partitions;
+  TopicId id = {};
 };
 
 // ---- Requests to brokers. Each broker receives its requests in this order.

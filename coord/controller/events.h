@@ -45,6 +45,8 @@ struct TopicAssignment {
   // Ids that the core may choose from if the znode has none.
   TopicId known_id = {};  // the id that this broker had for this topic name, or zero
   TopicId new_id = {};    // a random, unused id
+
+  LeaderEpoch first_leader_epoch{0};  // see znodes::Topic
 };
 
 // This broker has won the controller election and has read the cluster state. Every core receives

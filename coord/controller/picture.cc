@@ -90,6 +90,7 @@ void Picture::put_topic(const TopicAssignment& topic) {
   TopicPicture made;
   made.id = topic.id;
   made.created = topic.created;
+  made.first_leader_epoch = topic.first_leader_epoch;
   for (const auto& [index, assignment] : topic.partitions)
     made.partitions[index].assignment = assignment;
   topics_.emplace(topic.name, std::move(made));

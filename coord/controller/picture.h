@@ -24,6 +24,7 @@ struct TopicPicture {
   TopicId id;
   int64_t created = -1;  // the zxid that created its znode
   std::map<PartitionIndex, PartitionPicture> partitions;
+  LeaderEpoch first_leader_epoch{0};
 };
 
 class Picture {

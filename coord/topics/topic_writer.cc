@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "coord/remote/documents.h"
+#include "coord/remote/layout.h"
 #include "coord/session/ensure_path.h"
 #include "coord/topics/placement.h"
 #include "coord/znodes/config.h"
@@ -51,7 +53,7 @@ class Creation : public std::enable_shared_from_this<Creation> {
       if (outcome == ZkOutcome::ok) return self->done_(already_exists(self->topic_.name, "already exists."));
       if (outcome != ZkOutcome::no_node) return self->done_(zookeeper_error("read", znodes::topic_path(self->topic_.name), outcome));
       if (has_collision_characters(self->topic_.name)) return self->check_collisions();
-      self->write();
+      self->check_store();
     });
   }
 
@@ -66,8 +68,41 @@ class Creation : public std::enable_shared_from_this<Creation> {
       if (!colliding.empty()) {
         return self->done_(Error{ErrorCode::INVALID_TOPIC_EXCEPTION, "Topic '" + self->topic_.name + "' collides with existing topics: " + colliding});
       }
-      self->write();
+      self->check_store();
     });
+  }
+
+  // With another store, the leaders would find no manifests, and would start empty logs.
+  void check_store() {
+    if (!topic_.restored) return write();
+    const auto on_read = [self = shared_from_this()](ZkOutcome outcome, const ZnodeData& data,
+                                                     const ZnodeStat&) {
+      if (outcome == ZkOutcome::no_node)
+        return self->done_(Error{kClusterHasNoStore, "The cluster has no remote storage yet."});
+      if (outcome != ZkOutcome::ok)
+        return self->done_(zookeeper_error("read", remote_layout::kStoreZnode, outcome));
+      const auto marker = parse_store_marker(remote_layout::kStoreZnode, data.value_or(""));
+      if (!marker) return self->done_(marker.error());
+      const Uuid& wanted = self->topic_.restored->store_id;
+      if (marker->store_id == wanted) return self->check_deletion_record();
+      self->done_(Error{kClusterHasOtherStore, "The cluster uses the store with the id " +
+                                                   marker->store_id.str() + " instead of " +
+                                                   wanted.str() + "."});
+    };
+    session_.get(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
+  }
+
+  // The record is written before a topic's znode is removed, so it is read after that znode.
+  void check_deletion_record() {
+    const auto path = std::string(remote_layout::kDeletedTopicsZnode) + "/" + topic_.id.str();
+    const auto on_read = [self = shared_from_this(), path](ZkOutcome outcome, const ZnodeStat&) {
+      if (outcome == ZkOutcome::no_node) return self->write();
+      if (outcome != ZkOutcome::ok) return self->done_(zookeeper_error("read", path, outcome));
+      self->done_(invalid_request("The topic with the id " + self->topic_.id.str() +
+                                  " was deleted, and the cluster is still deleting its objects. "
+                                  "A copy in another store can be restored in a few minutes."));
+    };
+    session_.exists(path, Watch::no, on_read);
   }
 
   // The settings and the topic are written together: if somebody else has created the topic meanwhile, its settings stay.
@@ -91,6 +126,7 @@ class Creation : public std::enable_shared_from_this<Creation> {
     znodes::Topic znode;
     znode.id = topic_.id;
     znode.partitions = topic_.assignment;
+    if (topic_.restored) znode.first_leader_epoch = topic_.restored->first_leader_epoch;
     return znodes::encode(znode);
   }
 

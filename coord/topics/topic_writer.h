@@ -5,10 +5,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "coord/session/zookeeper_session.h"
+#include "coord/topics/restored_topic.h"
 #include "coord/znodes/config.h"
 #include "coord/znodes/topic.h"
 #include "protocol/base/result.h"
@@ -20,10 +22,12 @@ struct NewTopic {
   TopicId id;                   // zero: none (inter.broker.protocol.version below 2.8)
   znodes::ConfigMap config;     // overrides, already validated
   znodes::ReplicaLists assignment;
+  std::optional<RestoredTopic> restored = {};  // If it is set, `id` is its id.
 };
 
 // Whether the topic can be created: INVALID_TOPIC_EXCEPTION (name, or a collision of '.' and '_' with another topic), TOPIC_ALREADY_EXISTS,
-// INVALID_REPLICA_ASSIGNMENT.
+// INVALID_REPLICA_ASSIGNMENT. A restored topic also needs its store, and must have no deletion
+// record: kClusterHasNoStore, kClusterHasOtherStore, INVALID_REQUEST.
 void check_new_topic(ZookeeperSession& session, const NewTopic& topic, Function<void(Status)> done);
 
 // Checks, then writes /config/topics/<topic> and then /brokers/topics/<topic>: whoever sees the topic finds its configuration.

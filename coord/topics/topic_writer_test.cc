@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "coord/remote/documents.h"
+#include "coord/remote/layout.h"
 #include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/controller.h"
 #include "protocol/base/testing/manual_loop.h"
@@ -65,6 +67,38 @@ TEST_F(TopicWriter, TheTopicAndItsConfigurationAreWrittenTogether) {
   EXPECT_EQ(server.writes()[2].op.data,
             R"({"partitions":{"0":[1,2],"1":[1,2]},"topic_id":"AAAAAAAAAAEAAAAAAAAAAg","adding_replicas":{},"removing_replicas":{},"version":3})");
   EXPECT_TRUE(server.children("/config/changes").empty());
+}
+
+TEST_F(TopicWriter, ARestoredTopicNeedsItsStoreAndNoDeletionRecord) {
+  NewTopic wanted = topic("t");
+  wanted.restored = RestoredTopic{Uuid{7, 7}, wanted.id, LeaderEpoch(40)};
+  EXPECT_EQ(create(wanted).code(), kClusterHasNoStore);
+  const std::string store(remote_layout::kStoreZnode);
+  server.put(store, encode_store_marker({Uuid{8, 8}, "cluster"}));
+  EXPECT_EQ(create(wanted).code(), kClusterHasOtherStore);
+  server.put(store, encode_store_marker({Uuid{7, 7}, "cluster"}));
+  const auto record = std::string(remote_layout::kDeletedTopicsZnode) + "/" + wanted.id.str();
+  server.put(record, "t");
+  EXPECT_EQ(check(wanted).code(), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(create(wanted).code(), ErrorCode::INVALID_REQUEST);
+  server.erase(record);
+
+  ASSERT_TRUE(create(wanted).ok());
+  ASSERT_TRUE(add("t", lists(2, 1)).ok());
+  const auto stored = znodes::parse_topic("t", *server.data("/brokers/topics/t"));
+  EXPECT_EQ(stored->id, wanted.id);
+  EXPECT_EQ(stored->first_leader_epoch, LeaderEpoch(40));
+}
+
+TEST(RestoreConfig, OnlyWellFormedValuesAreAccepted) {
+  const RestoredTopic good{Uuid{1, 2}, Uuid{3, 4}, LeaderEpoch(5)};
+  EXPECT_EQ(*parse_restored_topic(encode_restored_topic(good)), good);
+  for (const char* value : {"", ":", "::", "a:b:1", "true"})
+    EXPECT_FALSE(parse_restored_topic(value).ok()) << value;
+  for (const RestoredTopic& bad : {RestoredTopic{good.store_id, Uuid(), LeaderEpoch(5)},
+                                   RestoredTopic{good.store_id, good.id, LeaderEpoch(0)},
+                                   RestoredTopic{good.store_id, good.id, LeaderEpoch(INT32_MAX)}})
+    EXPECT_FALSE(parse_restored_topic(encode_restored_topic(bad)).ok());
 }
 
 TEST_F(TopicWriter, ACheckWritesNothing) {

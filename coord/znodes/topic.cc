@@ -49,6 +49,8 @@ std::string encode(const Topic& topic) {
   if (!topic.id.is_zero()) json.field("topic_id", topic.id.str());
   write_lists(json, "adding_replicas", topic.adding);
   write_lists(json, "removing_replicas", topic.removing);
+  if (topic.first_leader_epoch.value > 0)
+    json.field("quokka_first_leader_epoch", topic.first_leader_epoch.value);
   return json.field("version", 3).close().take();
 }
 
@@ -58,6 +60,8 @@ Result<Topic> parse_topic(std::string_view name, std::string_view text) {
   topic.partitions = read_lists(reader, "partitions");
   topic.adding = read_lists(reader, "adding_replicas");
   topic.removing = read_lists(reader, "removing_replicas");
+  topic.first_leader_epoch.value = static_cast<int32_t>(
+      reader.integer(reader.root(), "quokka_first_leader_epoch", 0, INT32_MAX, 0));
   const std::string id = reader.string(reader.root(), "topic_id", "");
   if (!id.empty()) {
     const std::optional<Uuid> parsed = Uuid::parse(id);

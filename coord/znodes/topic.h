@@ -21,6 +21,9 @@ struct Topic {
   ReplicaLists partitions;  // all replicas of every partition, the first is the preferred leader
   ReplicaLists adding;      // only partitions under reassignment
   ReplicaLists removing;
+  // The leader epoch of a partition's first election. It is stored only for a topic that was
+  // restored from remote storage, whose epochs must continue above those of its former cluster.
+  LeaderEpoch first_leader_epoch{0};
 
   bool operator==(const Topic&) const = default;
 };

@@ -34,6 +34,7 @@ std::optional<TopicAssignment> assignment_of(const std::string& name, const Znod
     return std::nullopt;
   }
   TopicAssignment topic{name, parsed->id, {}, stat.czxid, stat.children > 0};
+  topic.first_leader_epoch = parsed->first_leader_epoch;
   for (auto& [index, replicas] : parsed->partitions) topic.partitions[index].replicas = without_repeats(replicas);
   for (auto& [index, replicas] : parsed->adding)
     if (auto found = topic.partitions.find(index); found != topic.partitions.end()) found->second.adding = std::move(replicas);

@@ -1,6 +1,7 @@
 #include "coord/controller/runner/fenced_writes.h"
 
 #include "coord/controller/runner/state_znode.h"
+#include "coord/remote/layout.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -73,7 +74,8 @@ void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, con
   self->write_topics(effects.assignment_writes, effects.topic_repairs);
   self->reassignment_removals_ = effects.reassignment_removals;
   if (!self->reassignment_removals_.empty()) self->edit_reassignments();
-  for (const TopicRemoval& removal : effects.topic_removals) self->remove_topic(removal.topic);
+  for (const TopicRemoval& removal : effects.topic_removals)
+    self->begin_removal(removal.topic, removal.id);
   std::vector<std::string> paths;
   for (const std::string& topic : effects.deletion_request_removals) paths.push_back(znodes::delete_topic_path(topic));
   if (effects.remove_preferred_election) paths.emplace_back(znodes::kPreferredReplicaElection);
@@ -221,6 +223,37 @@ void FencedWrites::look_for_topic(size_t index) {
 }
 
 // ---- Removals
+
+// The topic's config does not decide, because a topic that was tiered earlier has objects too.
+void FencedWrites::begin_removal(const std::string& topic, const TopicId& id) {
+  if (id.is_zero()) return remove_topic(topic);
+  ++under_way_;
+  const auto on_read = [self = shared_from_this(), topic, id](ZkOutcome outcome, const ZnodeStat&) {
+    if (self->ended_) return;
+    if (outcome == ZkOutcome::ok) return self->record_deletion(topic, id);
+    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
+    if (outcome != ZkOutcome::no_node) return self->end(WritesEnd::failed);
+    self->remove_topic(topic);
+    self->finish_one();
+  };
+  session_.exists(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
+}
+
+void FencedWrites::record_deletion(const std::string& topic, const TopicId& id) {
+  const std::string parent(remote_layout::kDeletedTopicsZnode);
+  const auto on_written = [this, topic, id, parent](ZkOutcome outcome) {
+    if (outcome == ZkOutcome::ok || outcome == ZkOutcome::node_exists) {
+      remove_topic(topic);
+      return finish_one();
+    }
+    // The parent is missing, or the response was lost.
+    fenced({ZkOp::create(parent, std::nullopt)}, [this, topic, id](ZkOutcome) {
+      begin_removal(topic, id);
+      finish_one();
+    });
+  };
+  fenced({ZkOp::create(parent + "/" + id.str(), topic)}, on_written);
+}
 
 void FencedWrites::remove_topic(const std::string& topic) {
   ++under_way_;

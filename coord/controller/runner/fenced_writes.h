@@ -51,6 +51,9 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void edit_reassignments();
   void edit(const std::string& path, Function<std::optional<ZkOp>(const std::string& data, int32_t version)> change);
 
+  // In a cluster with remote storage, these record the deletion before they remove the topic.
+  void begin_removal(const std::string& topic, const TopicId& id);
+  void record_deletion(const std::string& topic, const TopicId& id);
   void remove_topic(const std::string& topic);
   // In order; missing ones are skipped. `retry` runs when something was created below them meanwhile.
   void remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from, Task retry);
