@@ -14,6 +14,7 @@
   TOOL("explain", explain)                                                   \
   TOOL("maintenance", maintenance)                                           \
   TOOL("preflight", preflight)                                               \
+  TOOL("remote", remote_storage)                                             \
   TOOL("replication-factor", replication_factor)                             \
   TOOL("kafka-acls", kafka_acls)                                             \
   TOOL("kafka-configs", kafka_configs)                                       \

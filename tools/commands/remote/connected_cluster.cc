@@ -1,0 +1,255 @@
+#include "tools/commands/remote/connected_cluster.h"
+
+#include <algorithm>
+#include <set>
+
+#include "protocol/base/text_parts.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/describe_configs.h"
+#include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/list_partition_reassignments.h"
+#include "protocol/objects/open_store.h"
+#include "tools/cli/client_tool.h"
+#include "tools/client/listed_offsets.h"
+
+namespace quokka {
+namespace {
+
+constexpr int8_t kTopicResource = 2, kBrokerResource = 4;
+constexpr int8_t kTopicConfigSource = 1;
+constexpr int8_t kSetConfig = 0, kDeleteConfig = 1;
+
+Error incomplete_response() {
+  return {ErrorCode::UNKNOWN_SERVER_ERROR, "The broker's response lacks the requested resource"};
+}
+
+class ConnectedCluster final : public TieredCluster {
+ public:
+  explicit ConnectedCluster(BlockingClient& client) : client_(client) {}
+
+  Result<std::string> cluster_id() override {
+    const auto answer = metadata({});
+    if (!answer) return answer.error();
+    if (!answer->message.cluster_id) return incomplete_response();
+    return std::string(*answer->message.cluster_id);
+  }
+
+  Result<std::string> store_url() override {
+    Result<Properties> configs = client_.persist([&]() -> Result<Properties> {
+      const auto answer = metadata({});
+      if (!answer) return answer.error();
+      if (answer->message.brokers.empty())
+        return Error{ErrorCode::NOT_CONTROLLER, "The cluster has no controller at the moment"};
+      const BrokerId id = answer->message.brokers[0].node_id;
+      return describe(client_.broker(id), kBrokerResource, std::to_string(id.value));
+    });
+    if (!configs) return configs.error();
+    if (boolean_in((*configs)["remote.log.storage.system.enable"]) != true) {
+      return invalid_config(
+          "The cluster has no tiered storage. Start its brokers with "
+          "remote.log.storage.system.enable=true and a quokka.remote.storage.url");
+    }
+    return (*configs)[kStoreUrlKey];
+  }
+
+  Result<std::optional<TopicId>> topic_id(const std::string& topic) override {
+    const auto answer = topic_metadata(topic);
+    if (answer.code() == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) return std::optional<TopicId>();
+    if (!answer) return answer.error();
+    return std::optional(answer->message.topics[0].topic_id);
+  }
+
+  Status create_topic(const TopicDefinition& topic, bool validate_only) override {
+    std::vector<CreateTopicsRequest::CreatableTopic::CreatableTopicConfig> configs;
+    for (const auto& [key, value] : topic.configs) configs.push_back({key, value});
+    CreateTopicsRequest::CreatableTopic wanted{
+        topic.name, topic.partitions, topic.replication_factor, {}, configs};
+    const CreateTopicsRequest request{
+        {&wanted, 1}, client_.settings().request_timeout_ms() / 2, validate_only};
+    const auto answer =
+        client_.call_controller<CreateTopicsResponse>(request, [](const CreateTopicsResponse& all) {
+          return !all.topics.empty() && all.topics[0].error_code == ErrorCode::NOT_CONTROLLER;
+        });
+    if (!answer) return answer.error();
+    if (answer->message.topics.empty()) return incomplete_response();
+    const auto& result = answer->message.topics[0];
+    return outcome_of(result.error_code, result.error_message, "Topic " + topic.name);
+  }
+
+  Result<std::vector<ServedOffsets>> offsets(const std::string& topic,
+                                             int32_t partitions) override {
+    const auto answer = topic_metadata(topic);
+    if (!answer) return answer.error();
+    std::map<BrokerId, std::vector<TopicPartition>> led;
+    for (const auto& each : answer->message.topics[0].partitions)
+      if (each.leader_id.value >= 0) led[each.leader_id].push_back({topic, each.partition_index});
+    ListedOffsets starts, ends;
+    for (auto& [leader, names] : led) {
+      std::ranges::sort(names);
+      for (const int64_t timestamp : {kEarliestTimestamp, kLatestTimestamp}) {
+        const Result<BlockingConnection*> connection = client_.broker(leader);
+        if (!connection) return connection.error();
+        auto listed = listed_offsets(**connection, names, timestamp, false, timeout());
+        if (!listed) return listed.error();
+        (timestamp == kEarliestTimestamp ? starts : ends).merge(*listed);
+      }
+    }
+    std::vector<ServedOffsets> served;
+    for (int32_t index = 0; index < partitions; ++index) {
+      const TopicPartition partition{topic, PartitionIndex(index)};
+      if (!starts.contains(partition) || !ends.contains(partition))
+        return Error{ErrorCode::LEADER_NOT_AVAILABLE, partition.str() + " has no leader"};
+      const Result<Offset>& start = starts.at(partition);
+      const Result<Offset>& end = ends.at(partition);
+      if (!start || !end) return (start ? end : start).error();
+      served.push_back({*start, *end});
+    }
+    return served;
+  }
+
+  Result<Properties> topic_overrides(const std::string& topic) override {
+    return describe(client_.any_broker(), kTopicResource, topic);
+  }
+
+  Status alter_topic(const std::string& topic, const ConfigEdits& edits) override {
+    using Resource = IncrementalAlterConfigsRequest::AlterConfigsResource;
+    std::vector<Resource::AlterableConfig> configs;
+    for (const auto& [key, value] : edits)
+      configs.push_back({key, value ? kSetConfig : kDeleteConfig, value});
+    Resource resource{kTopicResource, topic, configs};
+    const auto answer = call<IncrementalAlterConfigsResponse>(
+        client_.any_broker(), IncrementalAlterConfigsRequest{{&resource, 1}});
+    if (!answer) return answer.error();
+    if (answer->message.responses.empty()) return incomplete_response();
+    const auto& result = answer->message.responses[0];
+    return outcome_of(result.error_code, result.error_message, "Topic " + topic);
+  }
+
+  Result<ReplicaSurvey> survey(const std::string& topic) override {
+    const auto answer = topic_metadata(topic);
+    if (!answer) return answer.error();
+    ReplicaSurvey replicas;
+    std::vector<PartitionIndex> partitions;
+    std::set<BrokerId> brokers;
+    for (const auto& each : answer->message.topics[0].partitions) {
+      partitions.push_back(each.partition_index);
+      for (const BrokerId id : each.replica_nodes) {
+        brokers.insert(id);
+        replicas.push_back({each.partition_index, id, each.leader_epoch, id == each.leader_id,
+                            std::count(each.isr_nodes.begin(), each.isr_nodes.end(), id) > 0});
+      }
+    }
+    std::ranges::stable_sort(replicas, {}, &TieredReplica::partition);
+    for (const BrokerId id : brokers) {
+      if (const Status added = add_log_dirs(id, {topic, partitions}, replicas); !added)
+        return added.error();
+    }
+    if (const Status added = add_reassignments({topic, partitions}, replicas); !added)
+      return added.error();
+    return replicas;
+  }
+
+  MonoTime now() const override { return client_.now(); }
+  WallTime wall_now() const override { return client_.wall_now(); }
+  void pause(Duration duration) override { client_.pause(duration); }
+
+ private:
+  Duration timeout() const { return client_.settings().request_timeout; }
+
+  template <class Response, class Request>
+  Result<Answer<Response>> call(const Result<BlockingConnection*>& connection,
+                                const Request& request) {
+    if (!connection) return connection.error();
+    return (*connection)->template call<Response>(request, timeout());
+  }
+
+  Result<Answer<MetadataResponse>> metadata(const std::vector<std::string>& topics) {
+    return client_.persist([&] { return client_.metadata(topics, false); });
+  }
+
+  Result<Answer<MetadataResponse>> topic_metadata(const std::string& topic) {
+    auto answer = metadata({topic});
+    if (!answer) return answer;
+    if (answer->message.topics.empty()) return incomplete_response();
+    const Status status = outcome_of(answer->message.topics[0].error_code, {}, "Topic " + topic);
+    if (!status) return status.error();
+    return answer;
+  }
+
+  // Of a topic, it returns only the overrides.
+  Result<Properties> describe(const Result<BlockingConnection*>& connection, int8_t type,
+                              const std::string& name) {
+    DescribeConfigsRequest::DescribeConfigsResource resource{type, name, std::nullopt};
+    const auto answer =
+        call<DescribeConfigsResponse>(connection, DescribeConfigsRequest{{&resource, 1}});
+    if (!answer) return answer.error();
+    if (answer->message.results.empty()) return incomplete_response();
+    const auto& result = answer->message.results[0];
+    const bool is_topic = type == kTopicResource;
+    const Status status =
+        outcome_of(result.error_code, result.error_message,
+                   (is_topic ? "The configs of topic " : "The configs of broker ") + name);
+    if (!status) return status.error();
+    Properties configs;
+    for (const auto& config : result.configs)
+      if (config.value && (!is_topic || config.config_source == kTopicConfigSource))
+        configs.emplace(config.name, *config.value);
+    return configs;
+  }
+
+  static std::span<TieredReplica> replicas_of(ReplicaSurvey& all, PartitionIndex partition) {
+    return {std::ranges::lower_bound(all, partition, {}, &TieredReplica::partition),
+            std::ranges::upper_bound(all, partition, {}, &TieredReplica::partition)};
+  }
+
+  // The replicas of a broker that does not respond stay unreported.
+  Status add_log_dirs(BrokerId broker, DescribeLogDirsRequest::DescribableLogDirTopic wanted,
+                      ReplicaSurvey& replicas) {
+    DescribeLogDirsRequest request;
+    request.topics.emplace(&wanted, 1);
+    request.include_tiering = true;
+    const auto answer = call<DescribeLogDirsResponse>(client_.broker(broker), request);
+    if (!answer) return {};
+    const auto add = [&](const auto& log) {
+      for (TieredReplica& replica : replicas_of(replicas, log.partition_index)) {
+        replica.is_moving |= log.is_future_key;
+        if (replica.broker != broker || log.is_future_key) continue;
+        replica.is_reported = true;
+        replica.is_recalling = log.is_recalling;
+        replica.remote_only_offsets = log.remote_only_offsets;
+        replica.remote_size = log.remote_size;
+        replica.error = log.tiering_error;
+      }
+    };
+    for (const auto& directory : answer->message.results)
+      for (const auto& topic : directory.topics)
+        for (const auto& log : topic.partitions) add(log);
+    return outcome_of(answer->message.error_code, {}, "DescribeLogDirs failed");
+  }
+
+  Status add_reassignments(
+      ListPartitionReassignmentsRequest::ListPartitionReassignmentsTopics wanted,
+      ReplicaSurvey& replicas) {
+    ListPartitionReassignmentsRequest request;
+    request.topics.emplace(&wanted, 1);
+    const auto answer = call<ListPartitionReassignmentsResponse>(client_.controller(), request);
+    if (!answer) return answer.error();
+    for (const auto& topic : answer->message.topics)
+      for (const auto& moving : topic.partitions)
+        for (TieredReplica& replica : replicas_of(replicas, moving.partition_index))
+          replica.is_moving = true;
+    return outcome_of(answer->message.error_code, answer->message.error_message,
+                      "ListPartitionReassignments failed");
+  }
+
+  BlockingClient& client_;
+};
+
+}  // namespace
+
+std::unique_ptr<TieredCluster> connected_cluster(BlockingClient& client) {
+  return std::make_unique<ConnectedCluster>(client);
+}
+
+}  // namespace quokka

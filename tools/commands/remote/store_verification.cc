@@ -1,0 +1,250 @@
+#include "tools/commands/remote/store_verification.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+
+#include "coord/remote/layout.h"
+#include "protocol/base/untrusted_text.h"
+#include "tools/commands/balance/report_text.h"
+#include "tools/commands/remote/segment_stream.h"
+
+namespace quokka {
+namespace {
+
+constexpr size_t kProblemsShownMax = 20;  // of one partition
+
+bool is_damage(ErrorCode code) {
+  return code == kMissingObject || code == ErrorCode::CORRUPT_MESSAGE;
+}
+
+struct PartitionVerdict {
+  std::string summary;
+  std::vector<std::string> problems = {};
+};
+
+// One pass over the objects of one partition.
+class PartitionCheck {
+ public:
+  PartitionCheck(ObjectStore& store, std::string folder, VerifyDepth depth)
+      : store_(store), folder_(std::move(folder)), depth_(depth) {}
+
+  Result<PartitionVerdict> run() {
+    // The listing comes second, so that it has all objects that the manifest can list.
+    const Result<StoredManifest> before = read_required_manifest(store_, folder_);
+    if (!before) return before.error();
+    Result<ObjectSizes> sizes = list_segment_objects(store_, folder_);
+    if (!sizes) return sizes.error();
+    sizes_ = *std::move(sizes);
+    check_manifest(before->manifest);
+    for (const SupersededManifest& entry : before->manifest.superseded) check_superseded(entry);
+    if (!failure_) return failure_.error();
+
+    const Result<StoredManifest> after = read_manifest(store_, folder_);
+    if (!after) return after.error();
+    for (const RemoteSegment& segment : after->manifest.segments) referenced_.insert(segment.name);
+    for (const RemotePage& page : after->manifest.pages) referenced_.insert(page.name);
+    PartitionVerdict verdict{summary(before->manifest)};
+    for (const Finding& finding : findings_)
+      if (still_applies(finding, after->manifest)) verdict.problems.push_back(finding.text);
+    return verdict;
+  }
+
+ private:
+  struct Finding {
+    RemoteName object;
+    std::optional<RemoteName> superseded;  // the manifest that lists it, if not the current one
+    std::string text;
+  };
+
+  static bool still_applies(const Finding& finding, const Manifest& now) {
+    const RemoteName& object = finding.object;
+    if (finding.superseded) {
+      return std::ranges::any_of(now.superseded, [&](const SupersededManifest& entry) {
+        return entry.name == *finding.superseded && object.end > entry.start;
+      });
+    }
+    if (object.end <= now.start) return false;
+    return (!now.pages.empty() && object.base < now.pages.back().name.end) ||
+           std::ranges::count(now.segments, object, &RemoteSegment::name) > 0;
+  }
+
+  void note(const RemoteName& object, const std::string& text) {
+    findings_.push_back({object, superseded_, superseded_ ? text + " (superseded)" : text});
+  }
+  void note_error(const RemoteName& object, const Error& error) {
+    if (is_damage(error.code))
+      note(object, error.message);
+    else
+      failure_ = error;
+  }
+
+  void check_superseded(const SupersededManifest& entry) {
+    if (!failure_) return;
+    superseded_ = entry.name;
+    referenced_.insert(entry.name);
+    Result<Manifest> old = read_superseded_manifest(store_, folder_, entry.name);
+    if (!old) return note_error(entry.name, old.error());
+    old->start = std::max(old->start, entry.start);
+    check_manifest(*old);
+  }
+
+  void check_manifest(const Manifest& manifest) {
+    next_ = manifest.start;
+    for (const RemotePage& page : manifest.pages)
+      if (failure_ && page.name.end > manifest.start) check_page(page, manifest.start);
+    for (const RemoteSegment& segment : manifest.segments)
+      if (segment.end > manifest.start) check_segment(segment);
+  }
+
+  void check_page(const RemotePage& page, Offset start) {
+    referenced_.insert(page.name);
+    const auto segments = read_manifest_page(store_, folder_, page.name);
+    if (!segments) {
+      next_ = page.name.end;
+      return note_error(page.name, segments.error());
+    }
+    RemotePage actual{page.name};
+    for (const RemoteSegment& segment : **segments) {
+      if (segment.end <= start) continue;
+      check_segment(segment);
+      ++actual.segments;
+      actual.bytes += segment.bytes;
+      actual.max_timestamp = std::max(actual.max_timestamp, segment.max_timestamp);
+    }
+    // The summaries of a superseded manifest do not follow its start offset.
+    if (actual == page || superseded_) return;
+    const std::string key = remote_layout::object_key(folder_, page.name, remote_layout::kPage);
+    note(page.name, object_url(store_, key) + " does not match its summary in the manifest");
+  }
+
+  void check_segment(const RemoteSegment& segment) {
+    const RemoteName& name = segment.name;
+    if (name.base > next_) {
+      note(name,
+           fmt::format("no segment has the offsets {} to {}", next_.value, name.base.value - 1));
+    }
+    next_ = segment.end;
+    if (!failure_ || !referenced_.insert(name).second) return;
+    const size_t findings_before = findings_.size();
+    check_listed(name, remote_layout::kLog, segment.bytes);
+    for (const std::string_view suffix : index_suffixes(segment))
+      check_listed(name, suffix, std::nullopt);
+    if (depth_ == VerifyDepth::listing || findings_.size() > findings_before) return;
+    if (const Status content = check_segment_content(store_, folder_, segment); !content)
+      note_error(name, content.error());
+  }
+
+  void check_listed(const RemoteName& name, std::string_view suffix, std::optional<int64_t> bytes) {
+    const std::string key = remote_layout::object_key(folder_, name, suffix);
+    const auto found = sizes_.find(key);
+    if (found == sizes_.end()) return note_error(name, missing_object(store_, key));
+    if (!bytes || found->second == *bytes) return;
+    note(name, fmt::format("{} has {} bytes instead of {}", object_url(store_, key), found->second,
+                           *bytes));
+  }
+
+  std::string summary(const Manifest& manifest) const {
+    int64_t objects = 0, bytes = 0;
+    for (const auto& [key, size] : sizes_) {
+      const std::optional<RemoteName> name = remote_layout::parse_name(key);
+      if (name && referenced_.contains(*name)) continue;
+      ++objects;
+      bytes += size;
+    }
+    std::string text = fmt::format(
+        "{} with {} bytes", counted_noun(manifest.segment_count(), "segment"), manifest.bytes());
+    if (objects > 0)
+      text +=
+          fmt::format("; {} with {} bytes", counted_noun(objects, "unreferenced object"), bytes);
+    return text;
+  }
+
+  ObjectStore& store_;
+  const std::string folder_;
+  const VerifyDepth depth_;
+  ObjectSizes sizes_;
+  std::set<RemoteName> referenced_;
+  std::vector<Finding> findings_;
+  Status failure_;  // of the store, as opposed to its content
+
+  std::optional<RemoteName> superseded_;  // the manifest that is being checked
+  Offset next_;                           // the offset that its next segment must have
+};
+
+// A deletion removes topic.json first, then the manifests, and then the segments.
+Result<PartitionVerdict> verify_partition(ObjectStore& store, const CatalogTopic& topic,
+                                          int32_t index, VerifyDepth depth) {
+  Result<PartitionVerdict> verdict = PartitionCheck(store, topic.folder(index), depth).run();
+  if (!is_damage(verdict.code())) return verdict;
+  const auto document =
+      store.get(remote_layout::topic_key(topic.name, topic.id), kRemoteDocumentBytesMax);
+  if (!document) return document.error();
+  if (verdict.code() == kMissingObject && !*document)
+    return PartitionVerdict{"only unreferenced objects, as during a deletion or a copy"};
+  return PartitionVerdict{"the manifest cannot be read", {verdict.error().message}};
+}
+
+// The leader of partition 0 writes topic.json before its first upload. The manifest is read before
+// and after the document, which excludes a topic that was created or deleted in between.
+Result<bool> has_lost_document(ObjectStore& store, const CatalogTopic& topic) {
+  if (topic.document.code() != kMissingObject) return !topic.document.ok();
+  const auto has_uploads = [&]() -> Result<bool> {
+    const Result<StoredManifest> stored = read_manifest(store, topic.folder(0));
+    if (!stored && !is_damage(stored.code())) return stored.error();
+    return !stored || !stored->manifest.empty();
+  };
+  if (Result<bool> before = has_uploads(); !before || !*before) return before;
+  const auto document =
+      store.get(remote_layout::topic_key(topic.name, topic.id), kRemoteDocumentBytesMax);
+  if (!document) return document.error();
+  if (*document) return false;
+  return has_uploads();
+}
+
+Result<int64_t> verify_topic(ObjectStore& store, const CatalogTopic& topic, VerifyDepth depth,
+                             std::ostream& out) {
+  if (topic.document.code() == ErrorCode::UNSUPPORTED_VERSION) return topic.document.error();
+  out << "Topic " << topic.name << ", id " << topic.id << std::endl;
+  int64_t count = 0;
+  for (int32_t index = 0; index < topic.partitions; ++index) {
+    const Result<PartitionVerdict> verdict = verify_partition(store, topic, index, depth);
+    if (!verdict) return verdict.error();
+    const std::vector<std::string>& problems = verdict->problems;
+    out << "  " << topic.partition(index) << ": " << verdict->summary << std::endl;
+    for (size_t i = 0; i < std::min(problems.size(), kProblemsShownMax); ++i)
+      out << "    PROBLEM: " << escape_controls(problems[i]) << "\n";
+    if (problems.size() > kProblemsShownMax)
+      out << "    and " << problems.size() - kProblemsShownMax << " more\n";
+    count += std::ssize(problems);
+  }
+  const Result<bool> is_lost = has_lost_document(store, topic);
+  if (!is_lost) return is_lost.error();
+  if (!topic.document) {
+    out << (*is_lost ? "  PROBLEM: " : "  The topic cannot be restored at present: ")
+        << escape_controls(topic.document.error().message) << "\n";
+  }
+  return count + (*is_lost ? 1 : 0);
+}
+
+}  // namespace
+
+Result<int64_t> verify_store(ObjectStore& store, const TopicSelection& selection, VerifyDepth depth,
+                             std::ostream& out) {
+  if (const auto marker = read_store_marker(store); !marker) return marker.error();
+  const auto topics = read_catalog(store, selection);
+  if (!topics) return topics.error();
+  int64_t problems = 0;
+  for (const CatalogTopic& topic : *topics) {
+    const Result<int64_t> found = verify_topic(store, topic, depth, out);
+    if (!found) return found.error();
+    problems += *found;
+  }
+  out << "Found " << counted_noun(problems, "problem") << " in "
+      << counted_noun(std::ssize(*topics), "topic") << "."
+      << (depth == VerifyDepth::listing ? " To check the content too, add --deep.\n" : "\n");
+  return problems;
+}
+
+}  // namespace quokka
