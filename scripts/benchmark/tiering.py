@@ -53,7 +53,8 @@ def _produce(cluster: Cluster, config: str, seconds: int) -> Figures:
     cluster.create_topic(topic)
     os.sync()
     size = {"connections": PARTITIONS, "megabytes": PRODUCED_MEGABYTES_MAX}
-    figures = cluster.measure("produce-1kib", topic=topic.name, seconds=seconds, **size)
+    # SeaweedFS would compress the repetitive records of produce-1kib to almost nothing.
+    figures = cluster.measure("produce-100b", topic=topic.name, seconds=seconds, **size)
     uploaded = sum(last + 1 for last in _offsets(cluster, topic, "latest-tiered"))
     figures["uploaded_share"] = uploaded / sum(_offsets(cluster, topic, "latest"))
     cluster.delete_topic(topic)
