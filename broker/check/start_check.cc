@@ -7,6 +7,7 @@
 
 #include "broker/check/directory_check.h"
 #include "broker/check/record_viewer_check.h"
+#include "broker/check/store_check.h"
 #include "broker/config/broker_keys.h"
 #include "broker/config/listener_keys.h"
 #include "broker/security/jaas_logins.h"
@@ -153,6 +154,8 @@ StartCheck check_start(const CommandLine& command_line) {
   const bool has_jaas_file = report(complete_sources(checked.draft().sources));
   check_listener_security(checked, has_jaas_file);
   for (ConfigProblem& problem : record_viewer_problems(checked.draft()))
+    checked.add(std::move(problem));
+  for (ConfigProblem& problem : remote_store_problems(checked.draft(), command_line.check))
     checked.add(std::move(problem));
   check_connect_string(checked);
   check_zookeeper_security(check, has_jaas_file);

@@ -6,6 +6,8 @@
 #include "broker/check/check_report.h"
 #include "protocol/base/testing/config_files.h"
 
+#include <filesystem>
+
 namespace quokka {
 namespace {
 
@@ -73,6 +75,23 @@ TEST_F(StartCheckTest, RecordsNeedTheirOwnPasswordIfTheBrokerHasSecurity) {
         << security;
   EXPECT_THAT(errors(on + password + "quokka.admin.password=hunter2\n"),
               ElementsAre(AllOf(HasSubstr("must differ"), testing::Not(HasSubstr("hunter2")))));
+}
+
+TEST_F(StartCheckTest, TieredStorageNeedsAStoreThatItOnlyReads) {
+  const std::string on = "remote.log.storage.system.enable=true\n";
+  const std::string url = "quokka.remote.storage.url=file://@/store\n";
+  EXPECT_THAT(errors(on), ElementsAre(HasSubstr("needs quokka.remote.storage.url")));
+  EXPECT_THAT(errors(on + "remote.log.storage.manager.class.name=a.B\n"),
+              ElementsAre(HasSubstr("Java plugins")));
+  EXPECT_THAT(errors(on + url), ElementsAre(HasSubstr("@/store")));
+  EXPECT_THAT(errors(on + url, true), IsEmpty()) << "a broker starts while its store is down";
+  EXPECT_THAT(check_report(check(url), "p"), HasSubstr("no effect without remote.log.storage"));
+
+  const std::filesystem::path marker = files_.write("store/store.json", "damaged");
+  EXPECT_THAT(errors(on + url), ElementsAre(HasSubstr("store.json")));
+  std::filesystem::remove(marker);
+  EXPECT_THAT(errors(on + url), IsEmpty());
+  EXPECT_TRUE(std::filesystem::is_empty(marker.parent_path()));
 }
 
 TEST_F(StartCheckTest, TheRecordsPasswordMayComeFromAProvider) {

@@ -191,7 +191,6 @@ TEST(BrokerConfigTest, WhatWouldWeakenSecurityOrDurabilityRefusesTheStartByName)
   const Properties refused = {
       {"zookeeper.ssl.crl.enable", "true"},
       {"zookeeper.ssl.ocsp.enable", "true"},
-      {"remote.log.storage.system.enable", "true"},
       {"zookeeper.metadata.migration.enable", "true"},
       {"process.roles", "broker"},
       {"create.topic.policy.class.name", "P"},

@@ -21,7 +21,7 @@ std::string check(const char* key, std::string_view value) {
 
 TEST(ConfigKeyTest, TablesAreCompleteSortedAndTheirDefaultsValid) {
   EXPECT_EQ(broker_keys().size(), 365u);
-  EXPECT_EQ(topic_keys().size(), 37u);
+  EXPECT_EQ(topic_keys().size(), 38u);
   auto sorted = [](std::span<const ConfigKey> keys) {
     return std::is_sorted(keys.begin(), keys.end(), [](const ConfigKey& a, const ConfigKey& b) { return std::string_view(a.name) < b.name; });
   };

@@ -59,6 +59,19 @@ void check_balancer(const BrokerConfig& config, Errors& errors) {
       errors.push_back("quokka.balance.exclude.topics has an entry that is no regular expression, " + topic + ": " + pattern.error().message);
 }
 
+void check_tiered_storage(const BrokerConfig& config, const Properties& effective, Errors& errors) {
+  if (!config.remote_log_storage_system_enable) return;
+  if (effective.contains("remote.log.storage.manager.class.name"))
+    errors.push_back(key_and_value(effective, "remote.log.storage.manager.class.name") +
+                     " is not possible with remote.log.storage.system.enable=true: Java plugins "
+                     "cannot be loaded, so the segments that the plugin has uploaded could not be "
+                     "read. If no topic has used it, remove the key.");
+  else if (!effective.contains("quokka.remote.storage.url"))
+    errors.push_back(
+        "remote.log.storage.system.enable=true needs quokka.remote.storage.url, such as "
+        "s3://bucket/prefix or file:///mnt/archive");
+}
+
 void check_replication(const BrokerConfig& config, Errors& errors) {
   const std::string selector = config.replica_selector_class.value_or("");
   if (!selector.empty() && selector != "org.apache.kafka.common.replica.LeaderSelector" &&
@@ -152,6 +165,7 @@ std::vector<std::string> check_together(const BrokerConfig& config, const Proper
   check_logs(config, effective, errors);
   check_replication(config, errors);
   check_balancer(config, errors);
+  check_tiered_storage(config, effective, errors);
   check_internal_topics(config, errors);
   check_network(config, effective, errors);
   check_store_urls(config, errors);

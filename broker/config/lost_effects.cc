@@ -17,9 +17,9 @@ constexpr std::string_view kNoReporters =
     "Java classes cannot be loaded, so the reporters and the tools that rely on them, such as JMX "
     "clients, Cruise Control or Control Center, get no metrics. Scrape /metrics on "
     "quokka.admin.port instead";
-constexpr std::string_view kNoTieredStorage =
-    "there is no tiered storage, so all segments stay on the local disks. Size them for "
-    "log.retention.ms and log.retention.bytes";
+constexpr std::string_view kNoTieringPlugins =
+    "tiered storage is built in and uses no plugins. Configure it with "
+    "remote.log.storage.system.enable and quokka.remote.storage.url";
 constexpr std::string_view kNoHttpApis =
     "Confluent's embedded HTTP server and REST API are not served. Run a separate REST Proxy";
 constexpr std::string_view kNoRbac =
@@ -57,11 +57,10 @@ constexpr LostEffect kLostEffects[] = {
     {"sasl.oauthbearer.jwks.endpoint.retry.",
      "the broker repeats a failed JWKS request every 10 seconds. "
      "sasl.oauthbearer.jwks.endpoint.refresh.ms sets the regular interval"},
-    {"remote.", kNoTieredStorage},
-    {"log.local.retention.", kNoTieredStorage},
-    {"rsm.config.", kNoTieredStorage},
-    {"rlmm.config.", kNoTieredStorage},
-    {"confluent.tier.", kNoTieredStorage},
+    {"remote.", kNoTieringPlugins},
+    {"rsm.config.", kNoTieringPlugins},
+    {"rlmm.config.", kNoTieringPlugins},
+    {"confluent.tier.", kNoTieringPlugins},
     {"log4j.", "log4j is not used. Set the variables QUOKKA_LOG_LEVEL and LOG_DIR"},
     {"confluent.balancer.",
      "partitions are not balanced automatically. Move them with kafka-reassign-partitions.sh"},
@@ -109,7 +108,8 @@ std::string_view confluent_protection(std::string_view name, std::string_view va
   if (name == "broker.interceptor.class" && !value.ends_with(".DefaultBrokerInterceptor"))
     return "Java classes cannot be loaded, so requests would not be intercepted";
   if (name == "confluent.tier.enable" || name == "confluent.tier.feature")
-    return "there is no tiered storage, so the segments that were moved there could not be read";
+    return "Quokka's tiered storage has its own format, so the segments that Confluent Server has "
+           "uploaded could not be read";
   return {};
 }
 

@@ -15,7 +15,7 @@ TEST(LostEffectsTest, AWarningSaysWhatIsLostAndWhatToUse) {
       {"kafka.metrics.reporters", "/metrics"},
       {"confluent.metrics.reporter.bootstrap.servers", "Control Center"},
       {"queued.max.requests", "quokka.requests.in.flight.max"},
-      {"log.local.retention.ms", "no tiered storage"},
+      {"rsm.config.chunk.size", "quokka.remote.storage.url"},
       {"listener.name.a.oauthbearer.sasl.login.refresh.window.factor", "80%"},
       {"listener.name.a.num.network.threads", "cannot be set for one listener"},
       {"confluent.balancer.enable", "kafka-reassign-partitions.sh"},

@@ -50,7 +50,9 @@ std::string reason_to_ignore(const Level& level, const std::string& name, const 
 // The znode may have held stricter settings than those that would count without it. So nothing is deleted, and acks=all waits for every replica.
 Properties cautious_settings() {
   Properties settings;
-  for (const auto& [topic_key, value] : cautious_topic_settings()) settings[find_topic_key(topic_key)->counterpart] = value;
+  for (const auto& [topic_key, value] : cautious_topic_settings())
+    if (const char* key = find_topic_key(topic_key)->counterpart; *key != '\0')
+      settings[key] = value;
   return settings;
 }
 

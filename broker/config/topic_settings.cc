@@ -3,6 +3,7 @@
 #include "broker/config/broker_keys.h"
 #include "broker/config/kafka4_features.h"
 #include "broker/config/protocol_version.h"
+#include "broker/config/tiering_rules.h"
 #include "broker/config/topic_keys.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/nearest_name.h"
@@ -63,9 +64,15 @@ Status check_together(const Properties& settings) {
   return {};
 }
 
-Error unknown_topic_key(const std::string& name) {
+// A broker without tiered storage knows only Kafka's keys.
+bool is_known_topic_key(std::string_view name, const ConfigSources& broker) {
+  return find_topic_key(name) != nullptr && (name != kRecallKey || has_tiering(broker));
+}
+
+Error unknown_topic_key(const std::string& name, const ConfigSources& broker) {
   NearestName nearest(name);
-  for (const ConfigKey& key : topic_keys()) nearest.look_at(key.name);
+  for (const ConfigKey& key : topic_keys())
+    if (is_known_topic_key(key.name, broker)) nearest.look_at(key.name);
   const std::string meant(nearest.found());
   return invalid_config("Unknown topic config name: " + name + (meant.empty() ? "" : "; did you mean " + meant + "?"));
 }
@@ -74,12 +81,14 @@ Error unknown_topic_key(const std::string& name) {
 
 Status check_topic_overrides(const Properties& overrides, const ConfigSources& broker) {
   for (const auto& [name, value] : overrides)
-    if (!find_topic_key(name)) return unknown_topic_key(name);
+    if (!is_known_topic_key(name, broker)) return unknown_topic_key(name, broker);
   for (const auto& [name, value] : overrides) {
     Status status = check_value(*find_topic_key(name), value);
     if (!status) return status;
   }
-  return check_together(effective_topic_settings(overrides, broker));
+  const Properties settings = effective_topic_settings(overrides, broker);
+  if (Status status = check_together(settings); !status) return status;
+  return check_tiering_settings(settings, broker);
 }
 
 Status check_no_kafka4_topic_keys(const Properties& overrides, const Properties& before,
@@ -93,7 +102,10 @@ Status check_new_topic_keys(const Properties& overrides, const Properties& befor
   const std::string version = protocol_version_of(broker);
   if (version == kNewestProtocolVersion) return {};
   const std::string at_version = " at inter.broker.protocol.version=" + version + ".";
+  // A tiered topic cannot go back to Kafka anyway, and it needs these keys to leave tiering.
+  const bool uses_tiering = has_tiering(broker) && (is_tiered(overrides) || is_tiered(before));
   for (const auto& [name, value] : overrides) {
+    if (uses_tiering && (name.starts_with("remote.") || name.starts_with("local."))) continue;
     const auto old = before.find(name);
     const std::string_view release = release_of_topic_config(name);
     if (old == before.end() && !release.empty() && !is_protocol_version_at_least(version, *full_protocol_version(release)))
@@ -146,7 +158,9 @@ LogConfig topic_log_config(const Properties& overrides, const ConfigSources& bro
   config.cleanup_delete = policy.find("delete") != std::string::npos;
   config.cleanup_compact = policy.find("compact") != std::string::npos;
   config.unclean_leader_election = settings.at("unclean.leader.election.enable") == "true";
-  if (broker.effective("remote.log.storage.system.enable") != "true") config.remote_storage_enable = false;
+  if (!has_tiering(broker)) config.remote_storage_enable = false;
+  // A reloaded server.properties can change the default without passing the checks of a request.
+  if (config.remote_storage_enable) config.cleanup_compact = false;
   bool append_time = settings.at("message.timestamp.type") == "LogAppendTime";
   config.timestamp_type = append_time ? TimestampType::LOG_APPEND_TIME : TimestampType::CREATE_TIME;
   config.compression = codec_of(settings.at("compression.type"));

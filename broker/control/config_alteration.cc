@@ -9,10 +9,12 @@
 #include "broker/config/loggers.h"
 #include "broker/config/stored_settings.h"
 #include "broker/config/topic_settings.h"
+#include "broker/control/tiered_topics.h"
 #include "broker/request/places.h"
 #include "broker/security/stored_passwords.h"
 #include "coord/configs/config_writer.h"
 #include "coord/configs/group_entities.h"
+#include "coord/registration/tiering_gate.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
@@ -118,18 +120,21 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
   if (parts_.view.get()->topic(wanted.name) == nullptr)
     return done(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
                       "The topic '" + wanted.name + "' does not exist."});
-  const auto edit = [wanted, settings = parts_.configuration.get(), &kafka4 = parts_.kafka4](
+  const auto edit = [wanted, settings = parts_.configuration.get(), &kafka4 = parts_.kafka4,
+                     &tiering = parts_.tiering](
                         const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
     Result<Properties> overrides = changed(SettingsOf::topic, wanted, now);
     if (!overrides) return overrides.error();
     if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid)
       return valid.error();
-    const Status known =
-        check_new_topic_keys(*overrides, now ? *now : Properties(), settings->sources);
+    const Properties before = now ? *now : Properties();
+    const Status known = check_new_topic_keys(*overrides, before, settings->sources);
     if (!known) return known.error();
+    Status tiers = check_tiering_change(wanted.name, *overrides, before, settings->sources);
+    if (tiers && is_tiered(*overrides) && !is_tiered(before)) tiers = tiering.check();
+    if (!tiers) return tiers.error();
     if (kafka4.offered.load()) return overrides;
-    const Status offered =
-        check_no_kafka4_topic_keys(*overrides, now ? *now : Properties(), kafka4.gate);
+    const Status offered = check_no_kafka4_topic_keys(*overrides, before, kafka4.gate);
     if (!offered) return offered.error();
     return overrides;
   };
@@ -186,11 +191,28 @@ void ConfigAlterer::alter_group(const ConfigAlteration& wanted, bool check_only,
 
 void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_only,
                                   Function<void(Status)> done) const {
+  const bool may_change_cleanup =
+      wanted.replaces || std::ranges::any_of(wanted.changes, [](const SettingChange& change) {
+        return change.key == "log.cleanup.policy";
+      });
+  if (!may_change_cleanup || !has_tiering(parts_.configuration.get()->sources))
+    return write_brokers(wanted, {}, check_only, std::move(done));
+  // A broker is only sure to have the configs of the topics that it hosts, so it reads them all.
+  auto write = [self = *this, wanted, check_only,
+                done = std::move(done)](const Result<ConfigStore::Configs>& topics) mutable {
+    if (!topics) return done(topics.error());
+    self.write_brokers(wanted, tiered_topics_in(*topics), check_only, std::move(done));
+  };
+  parts_.store.load(znodes::ConfigType::topics, std::move(write));
+}
+
+void ConfigAlterer::write_brokers(const ConfigAlteration& wanted, const TieredTopics& tiered,
+                                  bool check_only, Function<void(Status)> done) const {
   const SettingsOf whose = wanted.name.empty() ? SettingsOf::all_brokers : SettingsOf::broker;
   if (whose == SettingsOf::broker)
     if (Status known = check_is_this_broker(wanted.name); !known) return done(std::move(known));
   const auto leads_to = std::make_shared<std::optional<ConfigSnapshot>>();
-  const auto edit = [wanted, whose, leads_to, self = parts_.identity.id,
+  const auto edit = [wanted, tiered, whose, leads_to, self = parts_.identity.id,
                      settings = parts_.configuration.get()](
                         const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
     const StoredPasswords passwords(settings->config);
@@ -205,6 +227,8 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
     Result<ConfigSnapshot> valid =
         check_broker_settings(whose, opened.settings, *all, settings->sources);
     if (!valid) return valid.error();
+    if (const Status cleanup = check_inherited_cleanup(tiered, valid->sources); !cleanup)
+      return cleanup.error();
     *leads_to = *std::move(valid);
     Result<Properties> sealed = passwords.seal(*std::move(all), opened, stored);
     if (!sealed)

@@ -12,6 +12,7 @@
 
 #include "broker/config/configuration.h"
 #include "broker/config/setting_changes.h"
+#include "broker/config/tiering_rules.h"
 #include "broker/request/gathering.h"
 #include "broker/request/reply.h"
 #include "broker/security/audited_changes.h"
@@ -51,6 +52,8 @@ class ConfigAlterer {
     Loop& coordination;
     ZookeeperSession& session;
     const Kafka4Features& kafka4;
+    const TieringGate& tiering;
+    ConfigStore& store;
   };
   ConfigAlterer(const Parts& parts, Requester requester)
       : parts_(parts), requester_(std::move(requester)) {}
@@ -71,6 +74,9 @@ class ConfigAlterer {
   void alter_group(const ConfigAlteration& wanted, bool check_only,
                    Function<void(Status)> done) const;
   void alter_brokers(const ConfigAlteration& wanted, bool check_only,
+                     Function<void(Status)> done) const;
+  // `tiered` is empty unless the alteration may change log.cleanup.policy.
+  void write_brokers(const ConfigAlteration& wanted, const TieredTopics& tiered, bool check_only,
                      Function<void(Status)> done) const;
   Status alter_loggers(const ConfigAlteration& wanted, bool check_only) const;
   void change_logger(const SettingChange& change) const;

@@ -19,7 +19,8 @@ namespace {
 
 void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configuration& configuration,
             const BrokerIdentity& identity, ViewHolder& view, Loop& coordination,
-            ZookeeperSession& session, const Kafka4Features& kafka4, const Access& access) {
+            ZookeeperSession& session, const Kafka4Features& kafka4, const TieringGate& tiering,
+            ConfigStore& store, const Access& access) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
     ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
@@ -32,7 +33,7 @@ void handle(CallPtr call, Decoded<AlterConfigsRequest> decoded, const Configurat
   }
   alter_configs_and_reply<AlterConfigsResponse>(
       std::move(call), std::move(decoded), std::move(wanted), access,
-      {configuration, identity, view, coordination, session, kafka4});
+      {configuration, identity, view, coordination, session, kafka4, tiering, store});
 }
 
 }  // namespace

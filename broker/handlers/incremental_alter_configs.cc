@@ -20,7 +20,7 @@ namespace {
 void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded,
             const Configuration& configuration, const BrokerIdentity& identity, ViewHolder& view,
             Loop& coordination, ZookeeperSession& session, const Kafka4Features& kafka4,
-            const Access& access) {
+            const TieringGate& tiering, ConfigStore& store, const Access& access) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {
     ConfigAlteration& alteration = wanted.emplace_back(ConfigAlteration{
@@ -35,7 +35,7 @@ void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded,
   }
   alter_configs_and_reply<IncrementalAlterConfigsResponse>(
       std::move(call), std::move(decoded), std::move(wanted), access,
-      {configuration, identity, view, coordination, session, kafka4});
+      {configuration, identity, view, coordination, session, kafka4, tiering, store});
 }
 
 }  // namespace

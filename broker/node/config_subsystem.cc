@@ -6,6 +6,7 @@
 #include "broker/config/group_overrides.h"
 #include "broker/config/kafka2_keys.h"
 #include "broker/config/protocol_version.h"
+#include "broker/control/tiered_topics.h"
 #include "broker/node/deleted_topics.h"
 #include "broker/node/listener_subsystem.h"
 #include "broker/security/audited_changes.h"
@@ -51,6 +52,7 @@ void ConfigSubsystem::load(StepDone done) {
 void ConfigSubsystem::load_topic_configs(StepDone done) {
   auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
     if (!found) return done(found.error());
+    const TieredTopics tiered = tiered_topics_in(*found);
     for (auto& [path, overrides] : *found) {
       const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
       if (!entity) continue;
@@ -60,7 +62,12 @@ void ConfigSubsystem::load_topic_configs(StepDone done) {
         context_.topic_configs().set_unreadable(entity->entity);
       }
     }
-    load_group_configs(std::move(done));
+    check_can_serve(tiered, context_.configuration().get()->sources,
+                    context_.services().get<ZookeeperSession>(),
+                    [this, done = std::move(done)](Status status) mutable {
+                      if (!status) return done(std::move(status));
+                      load_group_configs(std::move(done));
+                    });
   };
   store_->load(znodes::ConfigType::topics, std::move(apply));
 }

@@ -34,7 +34,8 @@ std::string connection_timeout_text(const std::string& servers) {
 
 CoordinationSubsystem::CoordinationSubsystem(NodeContext& context, Subsystem& all)
     : context_(context), all_(all) {
-  context.services().provide(identity_, finalized_features_, consumer_protocol_, kafka4_features_);
+  context.services().provide(identity_, finalized_features_, consumer_protocol_, kafka4_features_,
+                             tiering_gate_);
 }
 
 void CoordinationSubsystem::join(const LogDirectories::Identity& on_disk, StepDone done) {
@@ -168,6 +169,7 @@ znodes::Broker CoordinationSubsystem::registration_of(
       may_store_consumer_groups(context_.config().inter_broker_protocol_version);
   znode.has_kafka4_features =
       context_.config().inter_broker_protocol_version == kNewestProtocolVersion;
+  znode.has_tiering = context_.config().remote_log_storage_system_enable;
   return znode;
 }
 
@@ -198,6 +200,7 @@ void CoordinationSubsystem::register_broker(StepDone done) {
   kafka4_support_ = std::make_unique<Kafka4Support>(
       *session_, context_.view(),
       [this](std::string obstacle) { kafka4_gate_.set_obstacle(std::move(obstacle)); });
+  kafka4_support_->set_observer(std::bind_front(&TieringGate::on_registrations, &tiering_gate_));
   kafka4_support_->start();
   registration_->start([done = std::move(done)](Result<BrokerEpoch> epoch) mutable {
     done(epoch ? Status() : Status(epoch.error()));

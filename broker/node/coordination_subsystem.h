@@ -14,6 +14,7 @@
 #include "coord/registration/broker_registration.h"
 #include "coord/registration/kafka4_support.h"
 #include "coord/registration/registered_brokers.h"
+#include "coord/registration/tiering_gate.h"
 
 namespace quokka {
 
@@ -68,6 +69,8 @@ class CoordinationSubsystem final : public Subsystem {
   const ConsumerProtocol consumer_protocol_{consumer_protocol_offered_};
   Kafka4Gate kafka4_gate_;
   const Kafka4Features kafka4_features_{kafka4_gate_.offered(), &kafka4_gate_};
+  TieringGate tiering_gate_{
+      [this] { return context_.services().get<const TieringStatus>().store(); }};
 
   std::unique_ptr<ZookeeperSession> root_session_;  // exists only while the chroot is created
   std::unique_ptr<ZookeeperSession> session_;

@@ -34,6 +34,7 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
                       context.services().get<const Kafka4Features>().offered,
                       context.services().get<const Kafka4Features>().gate}) {
   fetch_reader_.add_source(std::make_unique<SegmentSource>());
+  topic_creator_.placer().set_tiering_gate(context.services().get<const TieringGate>());
   context.services().provide(traffic_, fetch_reader_, scratches_, topic_creator_);
   update_metrics();
 }

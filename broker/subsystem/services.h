@@ -40,6 +40,7 @@ class ShareCoordinator;
 class ShareDelivery;
 class ShareStateStore;
 class ShareStatusSource;
+class TieringGate;
 class TieringStatus;
 class TopicConfigs;
 class TopicCreator;
@@ -118,7 +119,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,
                                      // tiered storage
-                                     const TieringStatus,
+                                     const TieringStatus, const TieringGate,
                                      // requests
                                      FetchReader, TopicCreator, Traffic, ScratchPool,
                                      // share groups

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "coord/registration/tiering_gate.h"
 #include "coord/view/cluster_view.h"
 #include "coord/znodes/topic.h"
 #include "protocol/base/loop.h"
@@ -44,6 +45,13 @@ class ReplicaPlacer {
   // Counts partitions that are about to be created, also those with an explicit assignment.
   void expect(const std::string& topic, const znodes::ReplicaLists& partitions);
 
+  // The gate must outlive the placer.
+  void set_tiering_gate(const TieringGate& gate) { tiering_gate_ = &gate; }
+  // Fails unless every broker can hold the replicas of a tiered topic.
+  Status check_tiering() const {
+    return tiering_gate_ != nullptr ? tiering_gate_->check() : Status();
+  }
+
  private:
   struct Load {
     int64_t replicas = 0, leaders = 0;
@@ -65,6 +73,7 @@ class ReplicaPlacer {
   std::map<TopicPartition, Pending> pending_;  // by the first new partition
   std::optional<MonoTime> counted_at_;
   MonoTime pruned_at_;
+  const TieringGate* tiering_gate_ = nullptr;
 };
 
 }  // namespace quokka

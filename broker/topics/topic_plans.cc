@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/config/tiering_rules.h"
 #include "broker/config/topic_settings.h"
 #include "coord/topics/placement.h"
 #include "protocol/base/guard.h"
@@ -124,6 +125,11 @@ Result<TopicPlan> plan_topic(WantedTopic wanted, const ClusterView& view, const 
   if (Status status = check_given_assignment(wanted, view); !status) return status.error();
   if (Status status = check_topic_overrides(wanted.configs, settings.sources); !status) return status.error();
   if (Status status = check_new_topic_keys(wanted.configs, {}, settings.sources); !status) return status.error();
+  if (is_tiered(wanted.configs)) {
+    Status status = check_tiering_change(wanted.name, wanted.configs, {}, settings.sources);
+    if (status) status = placer.check_tiering();
+    if (!status) return status.error();
+  }
   return TopicPlan{std::move(wanted.name), *std::move(assignment), std::move(wanted.configs)};
 }
 

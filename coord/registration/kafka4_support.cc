@@ -27,6 +27,7 @@ std::string obstacle_in_registration(const std::string& id, const std::string& j
 
 struct Kafka4Support::Round {
   std::map<std::string, std::string> registered;
+  std::map<std::string, std::string> json;
   std::set<std::string> recorded;
   size_t reads_pending = 0;
 };
@@ -85,14 +86,17 @@ void Kafka4Support::read_registration(const std::shared_ptr<Round>& round, const
                                                          const ZnodeStat&) {
     const std::shared_ptr<Round> current = weak.lock();
     if (current == nullptr || !is_usable(current, outcome)) return;
-    if (outcome == ZkOutcome::ok)
-      current->registered[id] = obstacle_in_registration(id, data.value_or(""));
+    if (outcome == ZkOutcome::ok) {
+      current->json[id] = data.value_or("");
+      current->registered[id] = obstacle_in_registration(id, current->json[id]);
+    }
     if (--current->reads_pending == 0) finish(*current);
   };
   session_.get(znodes::child_path(znodes::kBrokerIds, id), Watch::no, std::move(on_read));
 }
 
 void Kafka4Support::finish(const Round& round) {
+  if (observer_) observer_(round.json);
   supporting_ = round.recorded;
   // In a mixed cluster, the records of all running brokers are removed. Otherwise the last broker
   // of a rollback would keep its record, because no Quokka broker sees it return as Kafka.

@@ -26,6 +26,8 @@ class Kafka4Support final : public ZookeeperListener {
  public:
   // Receives each change: a clause that names a broker without the features, or an empty string.
   using Report = Function<void(std::string obstacle)>;
+  // Receives the JSON of all registrations by broker id, each time that they have been read.
+  using Observer = Function<void(const std::map<std::string, std::string>&)>;
 
   // The session and the view outlive it.
   Kafka4Support(ZookeeperSession& session, const ViewHolder& view, Report report);
@@ -33,6 +35,7 @@ class Kafka4Support final : public ZookeeperListener {
   Kafka4Support(const Kafka4Support&) = delete;
   Kafka4Support& operator=(const Kafka4Support&) = delete;
 
+  void set_observer(Observer observer) { observer_ = std::move(observer); }
   void start() { read_all(); }
   // Follows the replicas in the view, and retries a failed read. Call it regularly.
   void tick();
@@ -53,6 +56,7 @@ class Kafka4Support final : public ZookeeperListener {
   ZookeeperSession& session_;
   const ViewHolder& view_;
   Report report_;
+  Observer observer_;
   std::shared_ptr<Round> round_;  // the latest round of reads; callbacks hold weak pointers
   bool needs_retry_ = false;
 

@@ -31,6 +31,7 @@ struct Broker {
   bool has_consumer_protocol = false;  // of groups (KIP-848). A key of ours, the last one, which Kafka passes over
   bool is_quokka = false;              // another key of ours; earlier releases do not write it
   bool has_kafka4_features = false;    // also ours: share groups, group configs, regular expressions
+  bool has_tiering = false;            // also ours: remote.log.storage.system.enable is true
 
   bool operator==(const Broker&) const = default;
 };

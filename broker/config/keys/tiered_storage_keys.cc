@@ -60,7 +60,7 @@ constexpr ConfigKey kTieredStorageRows[] = {
      "Jitter of the backoff of tiered storage tasks.", "", when_set},
     {"remote.log.manager.thread.pool.size", int32, "10", read_only, at_least(1),
      at_start(FIELD(BrokerConfig, remote_log_manager_thread_pool_size)),
-     "Threads of tiered storage."},
+     "Size of the copier pool and the expiration pool if their own keys are -1."},
     {"remote.log.metadata.custom.metadata.max.bytes", int32, "128", read_only, at_least(0), no_effect,
      "Maximum size of the custom metadata of a remote segment."},
     {"remote.log.metadata.manager.class.name", text, "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
@@ -77,13 +77,16 @@ constexpr ConfigKey kTieredStorageRows[] = {
     {"remote.log.reader.threads", int32, "10", read_only, at_least(1),
      at_start(FIELD(BrokerConfig, remote_log_reader_threads)),
      "Threads that read from remote storage."},
-    {"remote.log.storage.manager.class.name", text, nullptr, read_only, not_empty, no_effect, "Class that stores remote segments."},
+    {"remote.log.storage.manager.class.name", text, nullptr, read_only, not_empty, no_effect,
+     "Class of Kafka's storage plugin. Together with remote.log.storage.system.enable=true it "
+     "fails startup, because Quokka cannot read the objects of a plugin."},
     {"remote.log.storage.manager.class.path", text, nullptr, read_only, any_value, no_effect, "Class path of remote.log.storage.manager.class.name."},
     {"remote.log.storage.manager.impl.prefix", text, "rsm.config.", read_only, not_empty, no_effect,
      "Prefix of the keys that are passed to remote.log.storage.manager.class.name."},
     {"remote.log.storage.system.enable", boolean, "false", read_only, any_value,
      at_start(FIELD(BrokerConfig, remote_log_storage_system_enable)),
-     "Whether tiered storage is used."},
+     "Whether topics may use tiered storage. It needs quokka.remote.storage.url, and must stay "
+     "true while a tiered topic exists."},
 };
 
 }  // namespace

@@ -89,16 +89,18 @@ constexpr ConfigKey kTopicRows[] = {
     {"quokka.remote.recall", boolean, "false", cluster_wide, any_value,
      at_once(FIELD(LogConfig, quokka_remote_recall)),
      "Whether uploads pause and every replica downloads the records that are only in remote "
-     "storage. `quokka remote recall` sets it."},
+     "storage. `quokka remote recall` sets it.", "", ShownMode::when_set},
     {"remote.log.copy.disable", boolean, "false", cluster_wide, any_value,
      at_once(FIELD(LogConfig, remote_log_copy_disable)),
-     "Whether tiered storage stops copying segments to remote storage."},
+     "Whether uploads pause. Remote records stay readable, and local retention deletes nothing."},
     {"remote.log.delete.on.disable", boolean, "false", cluster_wide, any_value,
      at_once(FIELD(LogConfig, remote_log_delete_on_disable)),
-     "Whether remote segments are deleted when tiered storage is disabled."},
+     "Whether remote segments are deleted when tiered storage is disabled. It must be true to "
+     "set remote.storage.enable=false."},
     {"remote.storage.enable", boolean, "false", cluster_wide, any_value,
      at_once(FIELD(LogConfig, remote_storage_enable)),
-     "Whether the topic uses tiered storage."},
+     "Whether the topic uses tiered storage. All brokers need remote.log.storage.system.enable. "
+     "Compacted and internal topics cannot use it."},
     {"retention.bytes", int64, "-1", cluster_wide, any_value, at_once(FIELD(LogConfig, retention_bytes)),
      "Partition size above which the oldest segments are deleted. -1 means no limit.",
      "log.retention.bytes"},

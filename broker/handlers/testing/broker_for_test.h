@@ -43,6 +43,7 @@
 #include "coord/causes/problem.h"
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner/testing/runner_harness.h"
+#include "coord/registration/tiering_gate.h"
 #include "coord/remote/tiering_status.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/create_topics.h"
@@ -158,7 +159,9 @@ struct BrokerForTest {
     services->provide(*shares, *share_states, *share_delivery, static_cast<ShareStatusSource&>(*share_delivery));
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
-    services->provide(balancer, partition_rates, tiering);
+    services->provide(balancer, partition_rates, tiering, tiering_gate);
+    tiering_gate.on_registrations({});
+    topic_creator->placer().set_tiering_gate(tiering_gate);
   }
 
   ShareGroupPorts share_group_ports() {
@@ -249,6 +252,7 @@ struct BrokerForTest {
   PausedBalancer balancer;
   PartitionRates partition_rates{traffic};
   NoTiering tiering;
+  TieringGate tiering_gate{[this] { return services->get<const TieringStatus>().store(); }};
   std::unique_ptr<Services> services;
 };
 
