@@ -49,7 +49,7 @@ ToolUsage usage() {
        {"cluster-metadata-decoder", Argument::NONE,
         "Rejected: a cluster with ZooKeeper has no metadata log."},
        {"remote-log-metadata-decoder", Argument::NONE,
-        "Rejected: tiered storage is not supported."}}};
+        "Rejected: Quokka's tiered storage has no metadata topic."}}};
 }
 
 enum class Decoder {

@@ -205,6 +205,23 @@ TEST_F(PreflightTest, FindsPluginsAndMissingFeaturesOfEveryBroker) {
                           "warning no-effect: broker 1", "warning no-effect: broker 3"));
 }
 
+TEST_F(PreflightTest, TieredStorageBlocksTheWayBackUntilItsKeysAreGone) {
+  run_all(BrokerKind::quokka, {3, 9}, {3, 9});
+  broker(1).static_configs = {{"remote.log.storage.system.enable", "true"}};
+  topic().own_configs = {{"remote.storage.enable", "true"}};
+  EXPECT_THAT(findings(), IsEmpty());
+  go_back({3, 9}, KafkaRelease{3, 9});
+  EXPECT_THAT(findings(),
+              ElementsAre("error tiered-storage: broker 1", "error tiered-storage: topic orders"));
+  broker(1).static_configs.clear();
+  for (const char* key : {"quokka.remote.recall", "remote.log.delete.on.disable"}) {
+    topic().own_configs = {{key, "true"}};
+    EXPECT_THAT(findings(), ElementsAre("error tiered-storage: topic orders"));
+  }
+  topic().own_configs = {{"remote.storage.enable", "false"}, {"local.retention.ms", "1"}};
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
 TEST_F(PreflightTest, OldRecordFormatsMatterOnlyWhereKafkaObeysThem) {
   topic().message_format = {0, 10};
   EXPECT_THAT(findings(), IsEmpty());

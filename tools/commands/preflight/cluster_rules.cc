@@ -129,17 +129,40 @@ void check_topic_for_kafka(const std::string& subject, const TopicFacts& topic, 
   }
 }
 
+void check_tiering(const std::string& name, const TopicFacts& topic, const Intent& intent,
+                   const Route& route, Problems& problems) {
+  const auto is_on = [&](const char* key) {
+    const auto found = topic.own_configs.find(key);
+    return found != topic.own_configs.end() && boolean_in(found->second) == true;
+  };
+  const auto add = [&](const std::string& cause, const std::string& advice) {
+    problems.push_back(error("tiered-storage", "topic " + name, cause, advice));
+  };
+  if (!intent.is_back) {
+    if (route.way != Way::none && is_on("remote.storage.enable"))
+      add("The topic uses Kafka's tiered storage, whose objects Quokka cannot read.",
+          "Copy its records to an untiered topic, and delete it.");
+    return;
+  }
+  if (is_on("remote.storage.enable"))
+    return add("The topic uses Quokka's tiered storage, whose objects Kafka cannot read.",
+               "Bring its records back with `quokka remote recall --topic " + name + "`.");
+  std::vector<std::string> keys;
+  if (topic.own_configs.contains("quokka.remote.recall")) keys.emplace_back("quokka.remote.recall");
+  for (const char* key : {"remote.log.copy.disable", "remote.log.delete.on.disable"})
+    if (is_on(key)) keys.emplace_back(key);
+  if (keys.empty()) return;
+  add("The topic still has " + list_text(keys) + ", which Kafka rejects in ZooKeeper mode.",
+      "Run kafka-configs.sh --alter --topic " + name + " --delete-config " + joined(keys, ","));
+}
+
 void check_topics(const ClusterFacts& cluster, const Intent& intent, const Route& route,
                   Problems& problems) {
   for (const auto& [name, topic] : cluster.topics) {
     const std::string subject = "topic " + name;
     check_record_format(subject, topic, intent, route, problems);
     if (route.target) check_topic_for_kafka(subject, topic, *route.target, problems);
-    const auto remote = topic.own_configs.find("remote.storage.enable");
-    if (!intent.is_back && remote != topic.own_configs.end() && boolean_in(remote->second) == true)
-      problems.push_back(error("tiered-storage", subject,
-                               "The topic uses tiered storage, which Quokka cannot read.",
-                               "Disable tiered storage for the topic, or delete the topic."));
+    check_tiering(name, topic, intent, route, problems);
   }
 }
 

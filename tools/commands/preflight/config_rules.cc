@@ -59,7 +59,8 @@ struct MissingFeature {
 constexpr const char* kNoRevocationCheck =
     "Quokka does not check whether the certificates of ZooKeeper have been revoked.";
 constexpr const char* kNoTieredStorage =
-    "Quokka has no tiered storage, and cannot read the segments that Kafka has moved there.";
+    "Quokka's tiered storage loads no plugins, and cannot read the segments that Kafka has "
+    "uploaded.";
 constexpr const char* kDisableTieredStorage =
     "Disable tiered storage for all topics and then for the brokers.";
 constexpr MissingFeature kMissingFeatures[] = {
@@ -171,6 +172,11 @@ void check_removed_config(const std::string& name, std::string_view value, Kafka
     problems.push_back(error("config", subject,
                              name + " lists consumer, which Kafka supports only in KRaft mode.",
                              "Remove the key."));
+  if (name == "remote.log.storage.system.enable" && boolean_in(value) == true)
+    problems.push_back(error("tiered-storage", subject,
+                             name + " is true, but Kafka cannot use Quokka's object store.",
+                             "Run `quokka remote recall` for all tiered topics. Then remove the "
+                             "key and restart the broker."));
   // Kafka 3.9 validates these keys with narrower ranges than Kafka 4.
   const std::optional<int32_t> number = number_in<int32_t>(value);
   if (number && target >= KafkaRelease{3, 9} &&
