@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# USAGE: cluster-start.sh [--dir DIR] [--brokers N | --add-broker] [--zookeepers N] [--broker-port P] [--zookeeper-port P]
+# USAGE: cluster-start.sh [--dir DIR] [--brokers N | --add-broker] [--zookeepers N] [--broker-port P] [--zookeeper-port P] [--tiered]
 #
 # Starts a local cluster in the background, on loopback only, and waits until it is ready. For an
 # existing cluster, it starts the servers that are not running. cluster-stop.sh stops the cluster.
@@ -12,6 +12,8 @@
 #   --zookeepers N      Number of ZooKeeper servers (default: 3). It cannot be changed later.
 #   --broker-port P     Port of the first broker (default: 9092). Its HTTP port is P + 552.
 #   --zookeeper-port P  Client port of the first ZooKeeper server (default: 2181).
+#   --tiered            Enable tiered storage, with DIR/remote as the object store. The brokers must
+#                       not be running without it. Later starts and added brokers keep it.
 #
 # The first start writes the config files, and later starts keep your edits. Server logs go to
 # LOG_DIR (default: DIR/logs). The dashboard shows records, unless a broker's file turns that off,
@@ -23,11 +25,16 @@ here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 # shellcheck source=scripts/cluster.sh
 . "$here/cluster.sh"
 
-directory="" brokers="" zookeepers="" broker_port="" zookeeper_port=2181 adds_broker=""
+directory="" brokers="" zookeepers="" broker_port="" zookeeper_port=2181 adds_broker="" tiered=""
 while [ $# -gt 0 ]; do
   print_help_if_asked "$1"
   if [ "$1" = --add-broker ]; then
     adds_broker=yes
+    shift
+    continue
+  fi
+  if [ "$1" = --tiered ]; then
+    tiered=yes
     shift
     continue
   fi
@@ -90,6 +97,13 @@ if [ "$zookeepers_there" -gt 0 ] && [ "$zookeepers" -ne "$zookeepers_there" ]; t
 fi
 # The brokers that run when this script ends.
 mapfile -t broker_ids < <(if [ -n "$adds_broker" ]; then printf '%s\n' "${running_ids[@]}" "$brokers" | sort -n; else seq "$((10#$brokers))"; fi)
+has_tiering() { [ -e "$1" ] && [ "$(property "$1" remote.log.storage.system.enable)" = true ]; }
+for server in "$directory"/broker-*; do
+  if [ -n "$tiered" ] && running_pid "$server" > /dev/null &&
+    ! has_tiering "$server/server.properties"; then
+    fail "--tiered: $(basename "$server") runs without tiered storage. Stop the cluster first"
+  fi
+done
 program quokka-broker > /dev/null
 zookeeper_class_path > /dev/null
 java_program > /dev/null
@@ -202,6 +216,23 @@ should_show_records() {  # properties file
     "$here/kafka-server-start.sh" --check "$1" --override quokka.admin.records.enable=true > /dev/null 2>&1
 }
 
+# All brokers need the same store, so a further broker takes the configs of broker 1.
+enable_tiering() {  # properties file
+  local first=$directory/broker-1/server.properties settings=()
+  if has_tiering "$1"; then return; fi
+  if has_tiering "$first"; then
+    mapfile -t settings < <(grep -E '^(quokka\.)?remote\.[a-z0-9.]+ *=' "$first")
+  elif [ -n "$tiered" ]; then
+    mkdir -p "$directory/remote"
+    settings=(remote.log.storage.system.enable=true remote.log.manager.task.interval.ms=1000
+      "quokka.remote.storage.url=file://$directory/remote")
+  else
+    return 0
+  fi
+  write_properties "$1" "$1.tiered" "${settings[@]}"
+  mv "$1.tiered" "$1"
+}
+
 start_broker() {  # id
   local server=$directory/broker-$1 copies=$((brokers < 3 ? brokers : 3)) connect="" overrides=() inherited=() i key value
   mkdir -p "$server"
@@ -218,6 +249,9 @@ start_broker() {  # id
       "default.replication.factor=$copies" "offsets.topic.replication.factor=$copies" "transaction.state.log.replication.factor=$copies" \
       "min.insync.replicas=$((copies > 2 ? 2 : 1))" "transaction.state.log.min.isr=$((copies > 1 ? 2 : 1))" "quokka.admin.port=$((broker_port + 552 + $1 - 1))" \
       "${inherited[@]}"
+    enable_tiering "$server/server.properties"
+  elif [ -n "$tiered" ]; then
+    enable_tiering "$server/server.properties"
   fi
   running_pid "$server" > /dev/null && return
   if LOG_DIR=$logs/broker-$1 should_show_records "$server/server.properties"; then overrides=(--override quokka.admin.records.enable=true); fi
@@ -261,6 +295,9 @@ echo "Bootstrap servers: $bootstrap"
 echo "Web page:          http://127.0.0.1:$(property "$directory/broker-${broker_ids[0]}/server.properties" quokka.admin.port)"
 echo "ZooKeeper:         $(property "$directory/broker-1/server.properties" zookeeper.connect)"
 echo "Data and settings: $directory"
+if has_tiering "$directory/broker-1/server.properties"; then
+  echo "Remote storage:    $(property "$directory/broker-1/server.properties" quokka.remote.storage.url)"
+fi
 echo "Logs:              $logs"
 echo "Stop it with:      $stop_command"
 if [ -n "$adds_broker" ]; then
