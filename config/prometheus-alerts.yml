@@ -127,6 +127,40 @@ groups:
           summary: >-
             Dead letters of the share group {{ $labels.group }} that cannot be written:
             {{ $value }}. `quokka explain` shows the cause
+      # Only Quokka has the metrics of these four alerts about tiered storage.
+      - alert: KafkaRemoteBacklogFillsDisk
+        expr: kafka_log_remote_remotelogmanager_secondsuntildiskfull < 6 * 3600
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Uploads are behind, and {{ $labels.logDirectory }} of {{ $labels.instance }} will be
+            full in {{ $value | humanizeDuration }}
+      - alert: KafkaRemoteStoreUnavailable
+        expr: kafka_log_remote_remotelogmanager_storeavailable == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot use remote storage. `quokka explain` shows the cause
+      - alert: KafkaRemoteUploadsBehind
+        expr: >-
+          max by (job, topic) (kafka_server_brokertopicmetrics_remotecopylagseconds{topic!=""})
+          > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The uploads of {{ $labels.topic }} are {{ $value | humanizeDuration }} behind
+      - alert: KafkaRemotePartitionsFail
+        expr: >-
+          kafka_log_remote_remotelogmanager_failingpartitions > 0
+          and kafka_log_remote_remotelogmanager_storeavailable == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Partitions on {{ $labels.instance }} whose tiered storage fails: {{ $value }}
       - alert: KafkaUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m

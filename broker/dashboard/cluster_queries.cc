@@ -11,7 +11,7 @@ namespace quokka {
 namespace {
 
 constexpr int16_t kPageListOffsetsVersion = 4, kPageFetchVersion = 10;
-constexpr int16_t kPageLogDirsVersion = 1, kLogDirsVersionWithVolumes = 4;
+constexpr int16_t kPageLogDirsVersion = 2, kLogDirsVersionWithVolumes = 4;
 
 Error no_response_from(BrokerId broker, const Error& cause) {
   return {cause.code,
@@ -99,6 +99,7 @@ void ClusterQueries::describe_replicas(BrokerId broker, const std::string& topic
   DescribeLogDirsRequest::DescribableLogDirTopic named{topic, partitions};
   DescribeLogDirsRequest request;
   request.topics = Array<DescribeLogDirsRequest::DescribableLogDirTopic>(&named, 1);
+  request.include_tiering = true;
   send_log_dirs(broker, request, kPageLogDirsVersion, gathering, std::move(take));
 }
 
@@ -137,6 +138,8 @@ void ClusterQueries::fetch(BrokerId leader, const TopicPartition& partition, Off
   FetchRequest request;
   request.max_bytes = bytes_max;
   request.isolation_level = 1;
+  // With min_bytes 0, the leader waits only for a download from remote storage.
+  request.max_wait_ms = static_cast<int32_t>(kTimeout.to_millis());
   request.topics = Array<FetchRequest::FetchTopic>(&topic, 1);
   send<FetchResponse>(
       *connection, request, kPageFetchVersion, kFetchTimeout,

@@ -104,8 +104,10 @@ void RecordSelection::on_fetched(Bytes batches, std::vector<AbortedTransaction> 
   }
   if (is_done_) return;
   if (position_ == fetched_from)
-    return stop("The leader returned no readable batch at offset " +
-                std::to_string(position_.value) + ".");
+    return stop(
+        "The leader returned no readable batch at offset " + std::to_string(position_.value) + "." +
+        (batches.empty() ? " If the topic is tiered, remote storage may be slow or unavailable."
+                         : ""));
   fetched_bytes_ += batches.size();
   if (position_ >= range_.end)
     finish_range();

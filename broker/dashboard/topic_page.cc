@@ -67,7 +67,7 @@ class TopicPage : public std::enable_shared_from_this<TopicPage> {
 
  private:
   struct LeaderFacts {
-    std::optional<int64_t> log_start, log_end, bytes;
+    std::optional<int64_t> log_start, log_end, bytes, remote_bytes;
   };
 
   void ask_leader(BrokerId leader, const std::vector<PartitionIndex>& partitions,
@@ -126,8 +126,10 @@ void TopicPage::take_sizes(const DescribeLogDirsResponse& response) {
   for (const auto& directory : response.results)
     for (const auto& topic : directory.topics)
       for (const auto& each : topic.partitions)
-        if (topic.name == topic_.name && !each.is_future_key)
+        if (topic.name == topic_.name && !each.is_future_key) {
           facts_[each.partition_index].bytes = each.partition_size;
+          if (each.remote_size >= 0) facts_[each.partition_index].remote_bytes = each.remote_size;
+        }
 }
 
 void TopicPage::ask_zookeeper(Gathering& gathering) {
@@ -194,6 +196,7 @@ void TopicPage::add_partitions(json::object& page) {
                      {"log_start", json::value_from(facts.log_start)},
                      {"log_end", json::value_from(facts.log_end)},
                      {"bytes", json::value_from(facts.bytes)}};
+    if (facts.remote_bytes) row["remote_bytes"] = *facts.remote_bytes;
     if (state != PartitionState::offline) row["leader"] = each.leader.value;
     if (assignment)
       row["is_reassigning"] =
@@ -211,12 +214,15 @@ void TopicPage::add_partitions(json::object& page) {
 
 // The totals cover the partitions that are known, so they are lower bounds on an incomplete page.
 void TopicPage::add_totals(json::object& page) {
-  std::optional<int64_t> records, bytes;
+  std::optional<int64_t> records, bytes, remote_bytes;
+  bool lacks_remote_size = false;
   for (const PartitionView& each : topic_.partitions) {
     const LeaderFacts& facts = facts_[each.index];
     if (facts.log_start && facts.log_end)
       records = records.value_or(0) + std::max<int64_t>(*facts.log_end - *facts.log_start, 0);
     if (facts.bytes) bytes = bytes.value_or(0) + *facts.bytes;
+    if (facts.remote_bytes) remote_bytes = remote_bytes.value_or(0) + *facts.remote_bytes;
+    lacks_remote_size = lacks_remote_size || !facts.remote_bytes;
     if (!(facts.log_start && facts.log_end && facts.bytes) && incomplete_reason_.empty())
       incomplete_reason_ = "Broker " + std::to_string(each.leader.value) +
                            " did not report the offsets or the size of partition " +
@@ -224,6 +230,9 @@ void TopicPage::add_totals(json::object& page) {
   }
   page["records"] = json::value_from(records);
   page["bytes"] = json::value_from(bytes);
+  if (!remote_bytes) return;
+  page["remote_bytes"] = *remote_bytes;
+  if (lacks_remote_size) note_gap("The remote size of some partitions is not known yet.");
 }
 
 AdminAnswer TopicPage::format() {

@@ -85,7 +85,9 @@ function partitionRow(each) {
       separated(replicas.map(replica)),
       orUnknown(each.log_start, count),
       orUnknown(each.log_end, count),
-      orUnknown(each.bytes, bytes),
+      'remote_bytes' in each
+        ? `${bytes(each.bytes)} local, ${bytes(each.remote_bytes)} remote`
+        : orUnknown(each.bytes, bytes),
     ],
   };
 }
@@ -111,11 +113,13 @@ function showFacts() {
   // Configs that could not be read make the page incomplete, but not the totals.
   const lacksPartitions =
     isIncomplete && (described.configs !== null || partitions.some((each) => each.bytes === null));
+  const isTiered = 'remote_bytes' in described;
   const facts = [
     [counted(total, 'partition'), ': ', isCut ? 'at least ' : '', topicState(counts)],
     ['min.insync.replicas: ', orUnknown(described.min_insync_replicas, count)],
     ['records: ', atLeast(described.records, count, lacksPartitions)],
-    ['size: ', atLeast(described.bytes, bytes, lacksPartitions)],
+    [isTiered ? 'local size: ' : 'size: ', atLeast(described.bytes, bytes, lacksPartitions)],
+    isTiered && ['remote size: ', atLeast(described.remote_bytes, bytes, lacksPartitions)],
     {text: 'Explain', link: withQuery('explain', {topic})},
   ];
   show(at('topic-facts'), separated(facts, ' · '));

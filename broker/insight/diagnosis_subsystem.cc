@@ -1,9 +1,12 @@
 #include "broker/insight/diagnosis_subsystem.h"
 
+#include "broker/insight/tiering_metrics.h"
+
 namespace quokka {
 namespace {
 
-OwnCauses::Ports local_fact_sources(NodeContext& context, const LogCleaner* cleaner) {
+OwnCauses::Ports local_fact_sources(NodeContext& context, const LogCleaner* cleaner,
+                                    const TieringMonitor& tiering) {
   const Services& services = context.services();
   return {context.loop(),
           context.pool(),
@@ -17,21 +20,25 @@ OwnCauses::Ports local_fact_sources(NodeContext& context, const LogCleaner* clea
           cleaner,
           services.get<ClientQuotas>(),
           services.get<Refusals>(),
+          tiering,
           Duration::millis(context.config().log_retention_check_interval_ms)};
 }
 
 }  // namespace
 
 DiagnosisSubsystem::DiagnosisSubsystem(NodeContext& context, const LogCleaner* cleaner)
-    : insight_(context.self(), context.link_settings("insight", Insight::kPatience),
+    : tiering_(context),
+      insight_(context.self(), context.link_settings("insight", Insight::kPatience),
                {context.loop(), context.streams(), context.view(),
                 context.services().get<ZookeeperSession>(), context.topic_configs(),
                 context.services().get<Traffic>()},
-               local_fact_sources(context, cleaner),
+               local_fact_sources(context, cleaner, tiering_),
                {context.configuration(), *context.services().get<const Kafka4Features>().gate}) {
   context.services().provide(insight_);
   context.metrics().collect([this](MetricSink& sink) { insight_.lags().collect(sink); });
   context.metrics().collect([this](MetricSink& sink) { insight_.shares().collect(sink); });
+  context.metrics().collect(
+      [this](MetricSink& sink) { write_tiering_metrics(tiering_.facts(), sink); });
 }
 
 }  // namespace quokka

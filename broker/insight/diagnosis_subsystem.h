@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/insight/insight.h"
+#include "broker/insight/tiering_monitor.h"
 #include "broker/subsystem/node_context.h"
 
 namespace quokka {
@@ -16,9 +17,13 @@ class DiagnosisSubsystem final : public Subsystem {
   // May be called on any thread.
   Insight& insight() { return insight_; }
 
-  void tick() override { insight_.tick(); }
+  void tick() override {
+    insight_.tick();
+    tiering_.tick();
+  }
 
  private:
+  TieringMonitor tiering_;
   Insight insight_;
 };
 

@@ -16,6 +16,9 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
     const Log& stored = *log->log;
     if (stored.log_start() == stored.log_end()) return std::nullopt;
     const LogConfig& config = *stored.config();
+    // The oldest records are in remote storage, so no local segment decides when they expire.
+    if (config.remote_storage_enable && stored.log_start() < stored.local().start_offset())
+      return std::nullopt;
     facts = {log->partition,         config.cleanup_delete, config.retention_ms,
              config.retention_bytes, check_interval,        stored.local().size_bytes()};
     segments = stored.local().segments();

@@ -9,6 +9,7 @@
 #include "broker/group/view_topics.h"
 #include "broker/insight/group_facts.h"
 #include "broker/insight/log_facts.h"
+#include "broker/insight/tiering_monitor.h"
 #include "broker/insight/transaction_names.h"
 #include "broker/insight/unread_records.h"
 #include "broker/log/log_directories.h"
@@ -113,6 +114,7 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
 
 OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) const {
   OfPartitions found;
+  found.problems = quokka::explain(ports_.tiering.facts(), question, ports_.loop.wall_now());
   if (!question.topic) {
     const Descriptors files = descriptors();
     if (auto risk = risk_of_descriptors(self_, files.open.value_or(0), files.allowed.value_or(0)))

@@ -28,6 +28,7 @@ class LogDirectories;
 class Partition;
 class Refusals;
 class ReplicaTable;
+class TieringMonitor;
 class ZookeeperSession;
 
 class OwnCauses {
@@ -47,6 +48,7 @@ class OwnCauses {
     const LogCleaner* cleaner;  // nullptr if log.cleaner.enable is false
     ClientQuotas& quotas;
     const Refusals& refusals;
+    const TieringMonitor& tiering;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
   OwnCauses(BrokerId self, const Ports& ports, const UnreadRecords::Ports& lookups,

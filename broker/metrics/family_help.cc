@@ -29,11 +29,16 @@ constexpr FamilyHelp kHelp[] = {
     {"kafka_log_LogCleanerManager", "Logs that wait for compaction, and those that cannot be compacted"},
     {"kafka_log_LogFlushStats", "Flushes of logs to disk, and their times in ms"},
     {"kafka_log_LogManager", "Log directories that failed"},
+    {"kafka_log_remote_RemoteLogManager",
+     "Tiered storage: 1 if the store is available, partitions that fail, bytes in the read cache, "
+     "and seconds until a log directory is full while uploads are behind"},
     {"kafka_network_Acceptor", "Nanoseconds for which a listener has paused because of a connection limit"},
     {"kafka_network_RequestChannel", "Requests and responses under way"},
     {"kafka_network_RequestMetrics", "Requests by API, their times in ms, their sizes in bytes and the error codes in their responses"},
     {"kafka_network_SocketServer", "Memory held by requests in bytes, and the idle share of the network threads"},
-    {"kafka_server_BrokerTopicMetrics", "Records, bytes and requests, of all topics and by topic"},
+    {"kafka_server_BrokerTopicMetrics",
+     "Records, bytes and requests, of all topics and by topic. Names that begin with Remote cover "
+     "the uploads, downloads, deletions, size and upload lag of tiered storage"},
     {"kafka_server_ColdReadPool", "Reads that miss the page cache and run on threads of their own"},
     {"kafka_server_ControllerMutation",
      "Partitions that a client with a quota may yet create or delete at once, and for how long it is throttled yet, in ms"},

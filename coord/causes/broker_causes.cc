@@ -64,7 +64,8 @@ std::optional<Problem> explain(const LogDirectoryFacts& facts) {
                  directory + " has " + std::to_string(facts.usable_bytes >> 20) + " MiB left of " +
                      std::to_string(facts.total_bytes >> 20) + " MiB.",
                  "Lower retention.ms or retention.bytes of large topics, move partitions to other "
-                 "brokers, or enlarge the disk."};
+                 "brokers, or enlarge the disk. For tiered topics, lower local.retention.ms or "
+                 "local.retention.bytes instead, which loses no records."};
 }
 
 Problem explain_silence(BrokerId broker, Duration timeout, const Error& error) {

@@ -23,7 +23,7 @@ INCLUDES = {
     "coord": ["protocol/*", "coord/*"],
     "coord/znodes": ["protocol/base", "protocol/records", "coord/view"],
     "coord/view": ["protocol/base", "protocol/records", "coord/znodes"],
-    "coord/causes": ["protocol/base", "protocol/wire", "protocol/messages", "coord/znodes", "coord/view"],
+    "coord/causes": ["protocol/base", "protocol/wire", "protocol/messages", "coord/znodes", "coord/view", "coord/remote"],
     "coord/session": ["protocol/base", "protocol/client", "protocol/security", "coord/znodes"],
     "broker/disk": ["protocol/*"],
     "broker/request": ["protocol/*", "broker/disk"],
@@ -67,7 +67,7 @@ INCLUDES = {
 }
 
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/remote/manifest\.|broker/remote/(manifest_rules|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/share/(core/|share_status\.|dead_letter_writer\.)|broker/share_state/(share_state|state_batches|\w*core)\.|broker/group/share/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
+PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/remote/(manifest|tiering_status)\.|broker/remote/(manifest_rules|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/share/(core/|share_status\.|dead_letter_writer\.)|broker/share_state/(share_state|state_batches|\w*core)\.|broker/group/share/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
 PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
 PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)

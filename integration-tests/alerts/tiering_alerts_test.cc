@@ -1,0 +1,78 @@
+// Runs the alerts of tiered storage in promtool, because real outages would take too long to reach
+// their thresholds. tiering/store_outage_test.cc checks that a broker serves these series.
+#include <fmt/core.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+
+#include "integration-tests/alerts/prometheus.h"
+#include "protocol/base/testing/config_files.h"
+
+namespace quokka::tiering_alerts_test {
+namespace {
+
+class TieringAlertsTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (Prometheus::programs_directory().empty()) GTEST_SKIP() << "Prometheus is missing";
+  }
+
+  // The series has the value `quiet` for ten minutes, and then the value `firing`.
+  void add(const std::string& series, int quiet, int firing) {
+    input_ += fmt::format("{{series: '{}', values: '{}+0x10 {}+0x10'}},", series, quiet, firing);
+  }
+  // The name of the test begins with that of the alert.
+  void expect_alert(const std::string& labels, const std::string& summary) const {
+    const std::string test = testing::UnitTest::GetInstance()->current_test_info()->name();
+    constexpr std::string_view kRuleTest = R"(
+rule_files: ['{0}']
+tests:
+  - interval: 1m
+    input_series: [{1}]
+    alert_rule_test:
+      - {{eval_time: 11m, alertname: {2}}}
+      - eval_time: 20m
+        alertname: {2}
+        exp_alerts: [{{exp_labels: {{{3}}}, exp_annotations: {{summary: '{4}'}}}}]
+)";
+    const ConfigFiles files;
+    const std::string rules = std::filesystem::absolute("config/prometheus-alerts.yml");
+    const std::string path = files.write(
+        "test.yml",
+        fmt::format(kRuleTest, rules, input_, test.substr(0, test.find("When")), labels, summary));
+    Child promtool;
+    promtool.start({Prometheus::programs_directory() + "/promtool", "test", "rules", path},
+                   path + ".log");
+    EXPECT_EQ(promtool.wait(90'000), 0) << promtool.last_lines();
+  }
+
+  std::string input_;
+};
+
+TEST_F(TieringAlertsTest, KafkaRemoteStoreUnavailableWhenItsChecksFail) {
+  add(R"(kafka_log_remote_remotelogmanager_storeavailable{instance="b"})", 1, 0);
+  expect_alert("severity: warning, instance: b",
+               "b cannot use remote storage. `quokka explain` shows the cause");
+}
+
+TEST_F(TieringAlertsTest, KafkaRemoteUploadsBehindWhenASegmentWaitsLong) {
+  add(R"(kafka_server_brokertopicmetrics_remotecopylagseconds{topic="t"})", 600, 1200);
+  add("kafka_server_brokertopicmetrics_remotecopylagseconds", 600, 1200);
+  expect_alert("severity: warning, topic: t", "The uploads of t are 20m 0s behind");
+}
+
+TEST_F(TieringAlertsTest, KafkaRemoteBacklogFillsDiskWhenHoursAreLeft) {
+  add(R"(kafka_log_remote_remotelogmanager_secondsuntildiskfull{instance="b",logDirectory="/d"})",
+      86'400, 7200);
+  expect_alert("severity: critical, instance: b, logDirectory: /d",
+               "Uploads are behind, and /d of b will be full in 2h 0m 0s");
+}
+
+TEST_F(TieringAlertsTest, KafkaRemotePartitionsFailWhenTheStoreIsNotTheCause) {
+  add(R"(kafka_log_remote_remotelogmanager_failingpartitions{instance="b"})", 2, 2);
+  add(R"(kafka_log_remote_remotelogmanager_storeavailable{instance="b"})", 0, 1);
+  expect_alert("severity: warning, instance: b", "Partitions on b whose tiered storage fails: 2");
+}
+
+}  // namespace
+}  // namespace quokka::tiering_alerts_test
