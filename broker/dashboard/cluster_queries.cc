@@ -11,7 +11,8 @@ namespace quokka {
 namespace {
 
 constexpr int16_t kPageListOffsetsVersion = 4, kPageFetchVersion = 10;
-constexpr int16_t kPageLogDirsVersion = 2, kLogDirsVersionWithVolumes = 4;
+constexpr int16_t kPageLogDirsVersion = 1, kLogDirsVersionWithTags = 2,
+                  kLogDirsVersionWithVolumes = 4;
 
 Error no_response_from(BrokerId broker, const Error& cause) {
   return {cause.code,
@@ -100,7 +101,7 @@ void ClusterQueries::describe_replicas(BrokerId broker, const std::string& topic
   DescribeLogDirsRequest request;
   request.topics = Array<DescribeLogDirsRequest::DescribableLogDirTopic>(&named, 1);
   request.include_tiering = true;
-  send_log_dirs(broker, request, kPageLogDirsVersion, gathering, std::move(take));
+  send_log_dirs(broker, request, kLogDirsVersionWithTags, gathering, std::move(take));
 }
 
 void ClusterQueries::describe_log_dirs(BrokerId broker, const std::shared_ptr<Gathering>& gathering,
