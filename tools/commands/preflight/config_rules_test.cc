@@ -24,7 +24,9 @@ TEST(PreflightConfigRules, AgreeWithTheDeclarationsOfTheBroker) {
       EXPECT_TRUE(blocks_take_over(key.name, "com.example.Plugin"));
     }
     if (key.type == ConfigType::boolean) {
-      EXPECT_EQ(blocks_take_over(key.name, "true"), is_refused);
+      // Quokka accepts this key, but on a Kafka broker it implies a plugin.
+      const bool needs_plugin = std::string_view(key.name) == "remote.log.storage.system.enable";
+      EXPECT_EQ(blocks_take_over(key.name, "true"), is_refused || needs_plugin);
     }
     if (key.default_value != nullptr) {
       EXPECT_FALSE(blocks_take_over(key.name, key.default_value));
