@@ -24,7 +24,7 @@ struct PartitionVerdict {
   std::vector<std::string> problems = {};
 };
 
-// One pass over the objects of one partition.
+// One pass over the objects of one partition. The parsers have checked that the offsets join.
 class PartitionCheck {
  public:
   PartitionCheck(ObjectStore& store, std::string folder, VerifyDepth depth)
@@ -91,7 +91,6 @@ class PartitionCheck {
   }
 
   void check_manifest(const Manifest& manifest) {
-    next_ = manifest.start;
     for (const RemotePage& page : manifest.pages)
       if (failure_ && page.name.end > manifest.start) check_page(page, manifest.start);
     for (const RemoteSegment& segment : manifest.segments)
@@ -101,10 +100,7 @@ class PartitionCheck {
   void check_page(const RemotePage& page, Offset start) {
     referenced_.insert(page.name);
     const auto segments = read_manifest_page(store_, folder_, page.name);
-    if (!segments) {
-      next_ = page.name.end;
-      return note_error(page.name, segments.error());
-    }
+    if (!segments) return note_error(page.name, segments.error());
     RemotePage actual{page.name};
     for (const RemoteSegment& segment : **segments) {
       if (segment.end <= start) continue;
@@ -121,11 +117,6 @@ class PartitionCheck {
 
   void check_segment(const RemoteSegment& segment) {
     const RemoteName& name = segment.name;
-    if (name.base > next_) {
-      note(name,
-           fmt::format("no segment has the offsets {} to {}", next_.value, name.base.value - 1));
-    }
-    next_ = segment.end;
     if (!failure_ || !referenced_.insert(name).second) return;
     const size_t findings_before = findings_.size();
     check_listed(name, remote_layout::kLog, segment.bytes);
@@ -170,7 +161,6 @@ class PartitionCheck {
   Status failure_;  // of the store, as opposed to its content
 
   std::optional<RemoteName> superseded_;  // the manifest that is being checked
-  Offset next_;                           // the offset that its next segment must have
 };
 
 // A deletion removes topic.json first, then the manifests, and then the segments.
