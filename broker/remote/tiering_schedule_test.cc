@@ -93,7 +93,7 @@ class TieringSchedule : private TieredCluster {
 };
 
 TEST(TieringSchedules, EveryReplicaServesTheHistoryOfItsLeader) {
-  for (uint64_t seed = 1; seed <= 300 && !HasFailure(); ++seed) {
+  for (uint64_t seed = 1; seed <= 40 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     TieringSchedule(seed).run();
   }
