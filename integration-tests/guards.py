@@ -294,6 +294,15 @@ UNIT = [
     ("Q15", "broker/share", "ShareDeliveryTest.AFailedWriteIsRepeated*"),
     ("Q16", "broker/share", "ShareDeliveryTest.AnAcknowledgementIsConfirmedOnly*"),
     ("Q17", "broker/share", "ShareDeliveryTest.AFormerLeaderDeliversNothing"),
+    # Tiered storage
+    ("T1", "broker/remote", "TieringTest.T1A*"),
+    ("T3", "broker/remote", "TieringTest.T3*"),
+    ("T4", "broker/remote", "TieringTest.T4*"),
+    ("T12", "broker/remote", "TieringTest.T12*"),
+    ("T15", "broker/remote", "RemoteReadTest.T15*"),
+    ("T22", "broker/remote", "TieringTest.T22*"),
+    ("T23", "broker/remote", "TieringTest.T23*"),
+    ("T24", "broker/remote", "TieringTest.T24*"),
 ]
 
 # Those that the simulation finds, or did not find in 400 seeds. Several guards of one entry are off at once.
