@@ -23,15 +23,22 @@ RemotePrefix remote_prefix_of(const Log& log) {
 }
 
 Status LogTiering::restart_after(const RemotePrefix& prefix, WallTime now) {
-  Status status = log_.truncation_.truncate_fully_and_start_at(prefix.end, now);
+  const auto write = [this](const std::string& name, const std::string& content) {
+    return log_.files_.disk().replace_file(log_.files_.path_of(name), bytes_of(content));
+  };
+  // No batch can restore this state after a crash.
+  Status status = log_.truncation_.truncate_fully_and_start_at(prefix.end, now, [&] {
+    if (Status epochs = write("leader-epoch-checkpoint", prefix.epochs.encode()); !epochs)
+      return epochs;
+    return write(segment_file_name(prefix.end, ".snapshot"),
+                 encode_producer_snapshot(prefix.producers));
+  });
   // Even a log that has failed is checkpointed, and a log start offset that is too high would
   // delete the remote records.
   log_.offsets_.load_log_start(std::min(prefix.log_start, log_.log_start()));
   if (!status) return status;
-  log_.epochs_.load(prefix.epochs, false);
+  log_.epochs_.load(prefix.epochs, true);
   log_.producers_.load(prefix.producers, now);
-  log_.local_.changes().add_snapshot(
-      {segment_file_name(prefix.end, ".snapshot"), encode_producer_snapshot(prefix.producers)});
   return {};
 }
 

@@ -34,7 +34,8 @@ class LogTiering {
   explicit LogTiering(Log& log) : log_(log) {}
 
   // Discards all local records. The log then continues after `prefix`. As after any truncation,
-  // LogUpkeep::finish_truncation must follow.
+  // LogUpkeep::finish_truncation must follow. No flush may be in progress, since it writes the same
+  // files.
   Status restart_after(const RemotePrefix& prefix, WallTime now);
 
   // Takes `oldest`, which the caller has pinned, out of the log and renames its .log file. It does

@@ -87,7 +87,8 @@ Status LogTruncation::truncate_last_segment(Offset offset) {
   return {};
 }
 
-Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now) {
+Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
+                                                  const std::function<Status()>& write_state) {
   if (auto status = files_.refuse_if_fenced(); !status) return status;
   if (auto spare = files_.disk().open(local_.list().back()->path(".log"), Disk::Open::read); !spare)
     return files_.refuse(spare.error());
@@ -105,6 +106,8 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now) {
   offsets_.on_restarted_at(offset);
   local_.changes().set_recovery_point(offset);
   if (auto status = local_.remove_snapshots_above(Offset(-1)); !status) return status;
+  if (auto status = write_state ? write_state() : Status(); !status)
+    return files_.fail(status.error());
   auto file = local_.open_segment(offset);
   if (!file) return files_.fail(file.error());
   local_.assign({});

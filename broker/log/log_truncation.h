@@ -1,6 +1,7 @@
 // Removes records from the end of a log.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -33,8 +34,10 @@ class LogTruncation {
   // Removes all records at and above `offset`. The leader epochs are truncated even if the log
   // already ends there.
   Status truncate_to(Offset offset, WallTime now);
-  // Removes all records. The empty log starts at `offset`.
-  Status truncate_fully_and_start_at(Offset offset, WallTime now);
+  // Removes all records. The empty log starts at `offset`. `write_state` runs while the log has no
+  // segment on the disk, so a restart never finds the new segment without the files that it wrote.
+  Status truncate_fully_and_start_at(Offset offset, WallTime now,
+                                     const std::function<Status()>& write_state = nullptr);
   // Returns the lowest offset that the log was truncated to since the last call: -1 after a full
   // truncation, nullopt if there was none. A copy of the log (LogCopy) follows it.
   std::optional<Offset> take_truncation() { return std::exchange(truncated_to_, std::nullopt); }

@@ -424,5 +424,34 @@ TEST(TieringPowerLoss, TheLocalLogNeverHasAHole) {
   }
 }
 
+TEST(TieringPowerLoss, AFollowerNeverSkipsRecordsWithoutTheirEpochsAndProducers) {
+  for (int operations = 0, left = -1; left < 0; ++operations) {
+    TieredCluster cluster;
+    TieredBroker &a = cluster.a, &b = cluster.b;
+    cluster.produce(2);
+    b.settle();
+    a.lead(1);
+    a.produce(
+        1, {.producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = 0});
+    a.produce(6);
+    a.settle();
+    b.follow(1);
+    left = operations;
+    b.on.disk.set_fault([&left](const MemoryDisk::Operation&) { return --left < 0; });
+    (void)b.on.partition()->follower().restart_after(
+        LeaderEpoch(1), remote_prefix_of(*a.on.partition()->log()->log));
+    b.on.disk.set_fault(nullptr);
+    SeededRandom random(static_cast<uint64_t>(operations));
+    b.on.disk.lose_power_at_random(random);
+    b.restart();
+    b.follow(1);
+    SCOPED_TRACE(operations);
+    const bool has_skipped = b.on.log_end() == Offset(8);
+    EXPECT_EQ(b.facts().log_start, Offset(0));
+    EXPECT_EQ(b.facts().epochs == a.facts().epochs, has_skipped);
+    EXPECT_EQ(b.on.partition()->producers()->size() == 1, has_skipped);
+  }
+}
+
 }  // namespace
 }  // namespace quokka::testing

@@ -267,6 +267,7 @@ Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset l
 Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) {
   {
     MutexLock lock(*log_->mutex);
+    while (log_->log->flusher().flushing()) log_->await_flush_event();
     if (Status status = check_epoch(sent_under); !status) return status;
     Log& log = *log_->log;
     if (remote.end <= log.log_end()) return {};  // the leader has recalled the records meanwhile

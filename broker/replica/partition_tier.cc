@@ -61,6 +61,7 @@ Status PartitionTier::resume_leading(LeaderEpoch epoch, const std::optional<Remo
   if (remote) {
     {
       const MutexLock lock(*partition_.log_->mutex);
+      while (partition_.log_->log->flusher().flushing()) partition_.log_->await_flush_event();
       if (!partition_.deferred_role_ || partition_.leader_epoch_ != epoch) return fenced();
       LogTiering log(*partition_.log_->log);
       if (Status status = log.restart_after(*remote, surroundings.clock.wall_now()); !status)

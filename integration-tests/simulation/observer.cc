@@ -125,8 +125,9 @@ void Observer::look_at_replica(BrokerMachine& broker, const PartitionPtr& partit
   const LeaderEpoch epoch = partition->leader_epoch();
   if (epoch.value < 0) return;  // it has no role yet
   if (replica.life != broker.life()) {
-    // What a killed process had written is there again.
-    if (!replica.lost_tail && state.log_end < replica.log_end)
+    // What a killed process had written is there again, unless it was discarding it to skip to the leader's local records.
+    const bool may_skip = partition->config()->remote_storage_enable && !in_isr(name, broker.id());
+    if (!replica.lost_tail && !may_skip && state.log_end < replica.log_end)
       history_.violated(fmt::format("Committed: {} of {} ends at {} after a start, and at {} before", name.str(), broker.host(), state.log_end.value,
                                     replica.log_end.value));
     const bool lost_tail = replica.lost_tail;
