@@ -1,6 +1,9 @@
 // The ports of tiered storage in a real broker.
 #pragma once
 
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <memory>
 #include <utility>
 
@@ -10,6 +13,24 @@
 #include "protocol/objects/open_store.h"
 
 namespace quokka {
+
+// Lowers the CPU priority of a pool's threads. Uploads can catch up after a peak, while producers
+// cannot wait. A busy thread still gets about a tenth of the time of an ordinary one.
+class LowPriorityPool final : public Pool {
+ public:
+  explicit LowPriorityPool(Pool& threads) : threads_(threads) {}
+
+  void run(Task work) override {
+    threads_.run([this, work = std::move(work)]() mutable {
+      setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), nice_);
+      work();
+    });
+  }
+
+ private:
+  Pool& threads_;
+  const int nice_ = getpriority(PRIO_PROCESS, 0) + 10;
+};
 
 // Owns the object store and the threads that wait for it. Broker owns it, and stops it before it
 // destroys the node.
@@ -31,7 +52,7 @@ class RemoteThreads {
                 "remote-upkeep"),
         reads_(config.remote_log_reader_threads, kQueueMax, "remote-read") {}
 
-  RemotePorts ports() { return {*store_, transfers_, upkeep_, reads_, transfers_max_}; }
+  RemotePorts ports() { return {*store_, background_transfers_, upkeep_, reads_, transfers_max_}; }
   void stop() {
     store_->close();
     for (ThreadPool* pool : {&transfers_, &upkeep_, &reads_}) pool->stop();
@@ -48,6 +69,7 @@ class RemoteThreads {
   const std::shared_ptr<ObjectStore> store_;
   const int transfers_max_;
   ThreadPool transfers_, upkeep_, reads_;
+  LowPriorityPool background_transfers_{transfers_};
 };
 
 }  // namespace quokka

@@ -69,9 +69,16 @@ class Server:
     """A program that listens on a port and runs in its own process group. It can be restarted."""
 
     def __init__(
-        self, command: list[str], port: int, log: Path, environment: dict[str, str]
+        self,
+        command: list[str],
+        port: int,
+        log: Path,
+        environment: dict[str, str],
+        shares_session: bool = False,
     ) -> None:
         self.command, self.port, self.log, self.environment = command, port, log, environment
+        # Linux may divide the CPUs among sessions first. Nice values then count only within one.
+        self.shares_session = shares_session
         self.start()
 
     def start(self) -> None:
@@ -83,7 +90,8 @@ class Server:
                 stderr=out,
                 stdin=subprocess.DEVNULL,
                 env={**os.environ, **self.environment},
-                start_new_session=True,
+                start_new_session=not self.shares_session,
+                process_group=0 if self.shares_session else None,
             )
 
     def is_alive(self) -> bool:

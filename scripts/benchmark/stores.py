@@ -108,7 +108,9 @@ def _start_seaweed(home: Path, cleanup: contextlib.ExitStack) -> SeaweedStore:
         command += [f"-{part}.port={port}", f"-{part}.port.grpc={grpc_port}"]
         for name in (f"{part}-{port}", f"{part}-grpc-{grpc_port}"):
             cleanup.callback(Path(f"/tmp/seaweedfs-{name}.sock").unlink, missing_ok=True)
-    server = Server(command, store.port, home / "weed.log", {})
+    # A real store has CPUs of its own, so this one yields to the broker and its clients.
+    command = ["nice", "-n", "19", *command]
+    server = Server(command, store.port, home / "weed.log", {}, shares_session=True)
     cleanup.callback(server.end, signal.SIGKILL)
     server.wait_until_ready()
     store.create_bucket()

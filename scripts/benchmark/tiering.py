@@ -33,6 +33,7 @@ def _restarted_with_store(cluster: Cluster, scheme: str) -> Iterator[Store]:
             properties.write(f"remote.log.manager.task.interval.ms={TASK_INTERVAL_MS}\n")
             for key, value in store.configs().items():
                 properties.write(f"quokka.remote.storage.{key}={value}\n")
+        broker.shares_session = True
         broker.start()
         try:
             broker.wait_until_ready(lambda port: known_brokers(port) == 1)
