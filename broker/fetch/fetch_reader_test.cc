@@ -192,14 +192,13 @@ TEST_F(FetchReaderTest, TheBatchHeadersOfAColdFileAreReadOnThePool) {
 }
 
 TEST(BatchBoundaries, TheListEndsBeforeADamagedHeader) {
-  const std::vector<uint8_t> bytes = leader_batches(0, 2, 0);
+  std::vector<uint8_t> bytes = leader_batches(0, 2, 0);
   SourceRecords records;
-  records.buffer = std::make_unique<uint8_t[]>(bytes.size());
-  records.buffer_bytes = static_cast<int64_t>(bytes.size());
-  std::ranges::copy(bytes, records.buffer.get());
-  records.buffer[bytes.size() / 2 + 8] = 0xff;  // a negative length
+  bytes[bytes.size() / 2 + 8] = 0xff;  // a negative length
+  records.copy_from(bytes);
   EXPECT_EQ(find_batch_boundaries(records)->size(), 1u);
-  records.buffer[16] = 9;  // an unknown magic
+  bytes[16] = 9;  // an unknown magic
+  records.copy_from(bytes);
   EXPECT_EQ(find_batch_boundaries(records).code(), ErrorCode::CORRUPT_MESSAGE);
 }
 

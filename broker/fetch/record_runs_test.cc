@@ -25,9 +25,9 @@ std::vector<uint8_t> compacted(CompressionCodec codec, size_t value_bytes = 1) {
 
 std::vector<BatchBoundary> batches_in(const std::vector<uint8_t>& bytes, size_t copies = 1) {
   SourceRecords records;
-  records.buffer = std::make_unique<uint8_t[]>(copies * bytes.size());
-  records.buffer_bytes = static_cast<int64_t>(copies * bytes.size());
-  for (size_t i = 0; i < copies; ++i) std::ranges::copy(bytes, &records.buffer[i * bytes.size()]);
+  std::vector<uint8_t> all;
+  for (size_t i = 0; i < copies; ++i) all.insert(all.end(), bytes.begin(), bytes.end());
+  records.copy_from(all);
   records.batches = find_batch_boundaries(records).value();
   EXPECT_TRUE(find_record_runs(records));
   return records.batches;

@@ -1,6 +1,7 @@
 // The interface between fetches and the places where records are stored.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -46,8 +47,8 @@ class AwaitedRecords {
 // Consecutive batches of one partition, either in a file or in memory. They begin at a batch
 // boundary, possibly below the fetch offset. A byte limit may cut the last batch.
 struct SourceRecords {
-  FileSlice slice;  // unused if there is a buffer
-  std::unique_ptr<uint8_t[]> buffer;
+  FileSlice slice;                          // unused if there is a buffer
+  std::shared_ptr<const uint8_t[]> buffer;  // A cache may share it.
   int64_t buffer_bytes = 0;
 
   Offset base_offset;             // of the first batch
@@ -65,6 +66,12 @@ struct SourceRecords {
   Duration await_min;
 
   int64_t bytes() const { return buffer ? buffer_bytes : slice.length; }
+  void copy_from(Bytes content) {
+    auto copy = std::make_unique_for_overwrite<uint8_t[]>(content.size());
+    std::ranges::copy(content, copy.get());
+    buffer = std::move(copy);
+    buffer_bytes = std::ssize(content);
+  }
   void truncate(int64_t bytes) {
     (buffer ? buffer_bytes : slice.length) = bytes;
     while (!batches.empty() && batches.back().position + batches.back().bytes > bytes)

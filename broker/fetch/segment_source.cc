@@ -24,9 +24,11 @@ Result<SourceRecords> locate_records(const ReadPlan& plan) {
 Status load_buffer(SourceRecords& records) {
   const FileSlice slice = std::exchange(records.slice, {});
   const auto length = static_cast<size_t>(slice.length);
-  records.buffer.reset(new uint8_t[length]);
+  auto buffer = std::make_unique_for_overwrite<uint8_t[]>(length);
+  const MutableBytes into(buffer.get(), length);
+  records.buffer = std::move(buffer);
   records.buffer_bytes = slice.length;
-  return read_slice(slice, MutableBytes(records.buffer.get(), length));
+  return read_slice(slice, into);
 }
 
 // False if the caller needs only the place of the records in their file.

@@ -288,9 +288,7 @@ ErrorCode FetchCall::convert(const FetchWish& wish, const Partition& partition, 
   const ErrorCode error =
       convert_down(batches, version_ <= 1 ? 0 : 1, wish.fetch_offset, parts_.scratches.limits(), *scratch, converted).code();
   if (!converted.empty()) parts_.traffic.on_fetch_converted(count_records(batches));
-  records.buffer = std::make_unique<uint8_t[]>(converted.size());
-  std::copy(converted.begin(), converted.end(), records.buffer.get());
-  records.buffer_bytes = static_cast<int64_t>(converted.size());
+  records.copy_from(converted);
   // What lies before a batch that cannot be converted is of use.
   return error == ErrorCode::UNSUPPORTED_COMPRESSION_TYPE && !converted.empty() ? ErrorCode::NONE : error;
 }
@@ -391,7 +389,7 @@ void FetchCall::on_fetched(const FetchResult& result) {
     return call->close(encoded.error().message);
   }
   for (FetchedPartition& fetched : result.partitions) {
-    if (fetched.read.records.buffer) encoded->keep(std::move(fetched.read.records.buffer));
+    if (fetched.read.records.buffer) encoded->share(std::move(fetched.read.records.buffer));
   }
   call->answer({*std::move(encoded), std::move(slices)});
 }

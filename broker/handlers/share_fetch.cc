@@ -80,7 +80,7 @@ void respond(CallPtr call, ShareResponse result, const Parts& parts) {
   Result<Encoded> encoded = encode(response, call->version());
   if (!encoded) return call->close(encoded.error().message);
   for (ShareResponse::Part& part : result.partitions) {
-    if (part.records.buffer) encoded->keep(std::move(part.records.buffer));
+    if (part.records.buffer) encoded->share(std::move(part.records.buffer));
   }
   call->answer({*std::move(encoded), std::move(slices)});
 }

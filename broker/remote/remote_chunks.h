@@ -43,7 +43,7 @@ struct Chunk {
     int64_t end_position = 0;
   };
 
-  std::unique_ptr<uint8_t[]> content;
+  std::shared_ptr<uint8_t[]> content;
   std::vector<Batch> batches;  // never empty
 
   Bytes bytes() const { return {content.get(), static_cast<size_t>(batches.back().end_position)}; }

@@ -10,6 +10,7 @@ namespace {
 // A reader gets the full read-ahead only when it reaches a chunk that was read ahead, so that a
 // look at a single record stays cheap.
 constexpr int kFirstReadAheadChunks = 1, kReadAheadChunks = 8;
+constexpr int64_t kSharedPartsMax = 6;
 constexpr int64_t kMetadataBytesEstimate = 16 << 10;
 
 using Loaded = DownloadCache::Loaded;
@@ -160,9 +161,13 @@ class ChunkWalk {
     const bool fits =
         read_.request.min_one_message || std::ssize(batches) <= read_.request.bytes_max;
     records.buffer_bytes = fits ? std::ssize(batches) : read_.request.bytes_max;
-    const auto size = static_cast<size_t>(records.buffer_bytes);
-    records.buffer = std::make_unique_for_overwrite<uint8_t[]>(size);
-    std::copy_n(batches.data(), size, records.buffer.get());
+    // A response that shares a chunk keeps all of it in memory, so small parts are copied.
+    if (records.buffer_bytes * kSharedPartsMax >= std::ssize(chunk.bytes()) &&
+        !read_.lists_batches) {
+      records.buffer = {chunk.content, batches.data()};
+    } else {
+      records.copy_from(batches.first(static_cast<size_t>(records.buffer_bytes)));
+    }
     records.base_offset = BatchView(batches).base_offset();
     records.first_batch_bytes = first->end_position - from;
     records.has_more = true;

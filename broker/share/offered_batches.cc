@@ -1,7 +1,6 @@
 #include "broker/share/offered_batches.h"
 
 #include <algorithm>
-#include <cstring>
 #include <set>
 
 #include "protocol/base/guard.h"
@@ -48,7 +47,7 @@ void keep_batches(SourceRecords& records, Offset first, Offset last) {
   const BatchBoundary& last_batch = batch_of(last);
   const int64_t bytes = last_batch.position + last_batch.bytes - begin;
   if (records.buffer)
-    std::memmove(records.buffer.get(), records.buffer.get() + begin, static_cast<size_t>(bytes));
+    records.buffer = {records.buffer, records.buffer.get() + begin};
   else
     records.slice.position += begin;
   records.batches.clear();

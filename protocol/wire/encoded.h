@@ -43,6 +43,7 @@ class Encoded {
     else
       owned_.push_back(std::move(block));
   }
+  void share(std::shared_ptr<const uint8_t[]> block) { shared_.push_back(std::move(block)); }
   void reserve(size_t chunks) {
     if (chunks > 1) chunks_.reserve(chunks);
   }
@@ -64,6 +65,7 @@ class Encoded {
   // Most answers have one block of memory and one chunk. Those lie here and not in a vector, which would take an allocation.
   std::unique_ptr<uint8_t[]> first_owned_;
   std::vector<std::unique_ptr<uint8_t[]>> owned_;  // the blocks after the first
+  std::vector<std::shared_ptr<const uint8_t[]>> shared_;
   Chunk only_;
   bool has_only_ = false;
   std::vector<Chunk> chunks_;  // all chunks, when there are several
