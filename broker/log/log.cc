@@ -21,8 +21,11 @@ Log::Log(Disk& disk, Opening opening)
 Log::~Log() = default;
 
 void Log::set_config(LogConfigPtr config) {
+  if (config_->remote_storage_enable && !config->remote_storage_enable) {
+    offsets_.on_deleted_below(local_.start_offset());
+    set_high_watermark(high_watermark());  // a checkpointed one may be below the new start
+  }
   config_ = std::move(config);
-  if (!config_->remote_storage_enable) offsets_.on_deleted_below(local_.start_offset());
   producers_.set_limits({config_->producers_max, config_->producer_id_expiration_ms});
 }
 

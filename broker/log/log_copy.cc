@@ -40,7 +40,9 @@ void LogCopy::follow_truncation(Log& original) {
   if (!std::exchange(is_compared_, true))
     cut_ = std::min(shared_end(copy, original), cut_.value_or(copy.log_end()));
   const Offset start = local_log_start(original);
-  const bool lacks_recalled = local_log_start(copy) > std::max(start, copy.log_start());
+  const bool may_have_fallen = start < std::exchange(original_start_, start);
+  const bool lacks_recalled =
+      may_have_fallen && local_log_start(copy) > std::max(start, copy.log_start());
   if (copy.log_end() < start || lacks_recalled) cut_ = Offset(-1);
   if (cut_ && *cut_ >= copy.log_end()) cut_.reset();
 }

@@ -60,7 +60,8 @@ class LogCopy {
   const FutureLogPtr future_;
   // Whether the copy has been compared with the original. It may date from before a restart.
   bool is_compared_ = false;
-  std::optional<Offset> cut_;  // a pending truncation of the copy, which is applied first
+  Offset original_start_{INT64_MAX};  // its local log start offset at the last step
+  std::optional<Offset> cut_;         // a pending truncation of the copy, which is applied first
   int64_t copied_bytes_ = 0;
   int64_t unflushed_bytes_ = 0;
 };

@@ -27,7 +27,8 @@ size_t LogRetention::expired_segments(WallTime now) const {
   const size_t deletable = local_.active().bytes() == 0 ? list.size() - 1 : list.size();
   size_t by_time = 0;
   // Remote records come first and may have later timestamps, so the leader expires them first.
-  const bool has_remote = offsets_.log_start() < local_.start_offset();
+  const bool has_remote =
+      config_->remote_storage_enable && offsets_.log_start() < local_.start_offset();
   if (config_->retention_ms >= 0 && !has_remote)
     while (by_time < deletable && end_of(by_time) <= offsets_.high_watermark() &&
            now.ms - last_write(by_time) > config_->retention_ms)

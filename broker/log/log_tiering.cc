@@ -9,6 +9,8 @@
 namespace quokka {
 
 Offset local_log_start(const Log& log) {
+  // An untiered log can begin with a gap that compaction has left.
+  if (!log.config()->remote_storage_enable) return log.log_start();
   return std::max(log.log_start(), log.local().start_offset());
 }
 

@@ -382,6 +382,23 @@ TEST_F(TieringTest, AMoveBetweenDisksCopiesOnlyTheLocalRecords) {
   EXPECT_EQ(a.consume().size(), 10U);
 }
 
+// The first segment of such a log begins above the log start offset.
+TEST_F(TieringTest, AHugeGapAtTheStartOfAnUntieredLogIsNotRemote) {
+  constexpr int64_t kFirst = int64_t{1} << 32;
+  b.configure(&LogConfig::remote_storage_enable, false);
+  ASSERT_TRUE(b.on.partition()->log()->log->append_as_follower(leader_batches(kFirst, 1, 0), kNow));
+  b.lead(1);
+  b.query.replica = kTwo;
+  ASSERT_EQ(b.fetch(0).records.base_offset, Offset(kFirst));
+  const std::string target = b.tiered().status().log_directory == "/data" ? "/other" : "/data";
+  ASSERT_EQ(b.on.table->move(kPartition, target, true), ErrorCode::NONE);
+  b.run();
+  EXPECT_EQ(b.tiered().status().log_directory, target);
+  b.configure(&LogConfig::retention_ms, 1);
+  b.on.directories->upkeep().apply_retention(kNow);
+  EXPECT_EQ(b.facts().local_bytes, 0);
+}
+
 TEST_F(TieringTest, PagesAreReadCutAndExpired) {
   a.configure(&LogConfig::segment_bytes, kBatchBytes);
   for (int i = 0; i < 30; ++i) {

@@ -361,7 +361,7 @@ Result<Partition::ReadAnswer> Partition::read(const Read& read) {
     answer.high_watermark = log.high_watermark();
     answer.last_stable_offset = log.last_stable_offset();
     answer.log_start = log.log_start();
-    answer.local_log_start = log.local().start_offset();
+    answer.local_log_start = local_log_start(log);
     answer.end = end_for(read.isolation);
     // Who fetches from a follower by an old word of its leadership must not take the end of its log for that of the partition, and begin anew.
     if (guard_on("H25 e") && !leading_ && read.offset > log.log_end())
