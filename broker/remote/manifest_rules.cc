@@ -82,9 +82,9 @@ Status truncate(Manifest& manifest, Offset end, const PageReader& pages) {
 
 Status set_start(Manifest& manifest, Offset start, const PageReader& pages) {
   if (!manifest.empty()) start = std::max(start, manifest.start);
-  manifest.start = start;
+  const bool has_moved = std::exchange(manifest.start, start) != start;
   std::erase_if(manifest.pages, [&](const RemotePage& page) { return page.name.end <= start; });
-  if (!manifest.pages.empty()) {
+  if (has_moved && !manifest.pages.empty()) {
     RemotePage& first = manifest.pages.front();
     const auto segments = pages(first.name);
     if (!segments) return segments.error();

@@ -93,6 +93,7 @@ Status ManifestWriter::commit(Manifest next) {
                     "retention, and raise its segment.bytes",
                     manifest_->segment_count()));
   }
+  is_valid_ = false;
   const auto version = context_.store.put_if(key, bytes_of(content), version_);
   if (!version) return version.error();
   if (!*version) {
@@ -101,6 +102,7 @@ Status ManifestWriter::commit(Manifest next) {
   }
   manifest_ = std::make_shared<const Manifest>(std::move(next));
   version_ = **version;
+  is_valid_ = true;
   return {};
 }
 
@@ -127,12 +129,22 @@ Status ManifestWriter::claim() {
   Manifest next = *manifest_;
   next.leader_epoch = epoch_;
   Status status = reconcile(facts, next);
-  const Offset start = next.empty() ? facts.local_start : facts.log_start;
+  const Offset start = next.empty() ? facts.local_start : next.start;
   if (status) status = manifest_rules::set_start(next, start, pages());
   if (status) status = commit(std::move(next));
-  if (status) status = tier.raise_log_start(epoch_, manifest_->start);
-  if (status && !manifest_->pages.empty()) status = sweep(Offset(0), manifest_->start);
-  return status ? sweep_abandoned() : status;
+  has_abandoned_ = true;
+  has_expired_ = !manifest_->pages.empty();
+  return status ? tier.raise_log_start(epoch_, manifest_->start) : status;
+}
+
+Status ManifestWriter::clean_up() {
+  if (!has_expired_ && !has_abandoned_) return {};
+  Status status = context_.identity.check();
+  if (status && has_expired_) status = sweep(Offset(0), manifest_->start);
+  if (status) has_expired_ = false;
+  if (status && has_abandoned_) status = sweep_abandoned();
+  if (status) has_abandoned_ = false;
+  return status;
 }
 
 // Removes the remote records that the leader's log does not have. If a second unclean election has
@@ -175,7 +187,9 @@ Status ManifestWriter::reconcile(const TierFacts& facts, Manifest& next) {
 
 // An empty manifest stays, because it fences former leaders.
 Status ManifestWriter::purge() {
-  if (Status status = load(); !status || version_.empty()) return status;
+  Status status = load();
+  is_valid_ = status && version_.empty();
+  if (!status || version_.empty()) return status;
   const TierFacts facts = PartitionTier(partition_).facts();
   if (facts.config->remote_storage_enable)
     return Error{ErrorCode::FENCED_LEADER_EPOCH, "tiered storage was enabled again"};
@@ -185,8 +199,10 @@ Status ManifestWriter::purge() {
   }
   Manifest empty;
   empty.start = empty.end = facts.local_start;
-  const Status status = commit(std::move(empty));
-  return status ? sweep_abandoned() : status;
+  status = commit(std::move(empty));
+  if (status) status = sweep_abandoned();
+  is_valid_ = status.ok();
+  return status;
 }
 
 Status ManifestWriter::expire(const TierFacts& facts) {
@@ -208,10 +224,10 @@ Status ManifestWriter::expire(const TierFacts& facts) {
   if (status) status = context_.identity.check();
   if (status) status = commit(std::move(next));
   if (status) status = tier.raise_log_start(epoch_, start);
-  if (status) status = sweep(Offset(0), start);
+  if (status) has_expired_ = true;
   const int64_t segments = before->segment_count() - manifest_->segment_count();
   if (status && segments > 0) {
-    log_info("Deleted {} remote segments of {} with {} bytes; the log start offset is {} now",
+    log_info("Deleting {} remote segments of {} with {} bytes; the log start offset is {} now",
              segments, partition_.name(), before->bytes() - manifest_->bytes(), start);
   }
   return status;
@@ -221,10 +237,12 @@ Status ManifestWriter::upload(const TierFacts& facts) {
   // If the log start offset has passed the remote log, expire() comes first.
   if (manifest_->end < facts.log_start || !is_uploadable(facts, manifest_->end)) return {};
   if (Status status = context_.identity.check(); !status) return status;
+  is_valid_ = false;  // until the commit, so that a new writer removes a failed upload
   Manifest next = *manifest_;
   if (next.segments.size() >= manifest_rules::kInlineSegmentsMax) {
     // This is the last chance to recognize the late uploads of former leaders in that range.
-    if (Status status = sweep_abandoned(); !status) return status;
+    // Those that it misses stay until their retention ends.
+    (void)sweep_abandoned();
     const std::string page =
         encode_manifest_page(manifest_rules::spill(next, context_.random.next()));
     if (Status status = put_document(next.pages.back().name, remote_layout::kPage, page); !status)

@@ -15,22 +15,26 @@ namespace quokka {
 // Objects are written before the manifest that lists them, and deleted after the one that drops
 // them.
 //
-// After any error the result of the last write is unknown, and the writer must be replaced.
+// Once is_valid() is false, the result of a write is unknown, and the writer must be replaced.
 // TieredPartition owns it, and calls it on one pool thread at a time. The methods block.
 class ManifestWriter {
  public:
   ManifestWriter(TierContext& context, Partition& partition, LeaderEpoch epoch);
 
   // Exactly one of these two comes first. claim() makes the manifest agree with the leader's log,
-  // fences earlier writers, and deletes their abandoned uploads. purge() deletes all segments.
+  // and fences earlier writers. purge() deletes all segments.
   Status claim();
   Status purge();
 
   // Applies retention and the log's start offset. It sends no request if nothing has changed.
   Status expire(const TierFacts& facts);
+  // Deletes the objects that claim() and expire() have left without a use. Uploads can go on after
+  // a failure, and the next call tries again.
+  Status clean_up();
   // Uploads the next segment if there is one.
   Status upload(const TierFacts& facts);
 
+  bool is_valid() const { return is_valid_; }
   LeaderEpoch epoch() const { return epoch_; }
   const ManifestPtr& manifest() const { return manifest_; }
 
@@ -50,6 +54,8 @@ class ManifestWriter {
   const std::string folder_;
   ManifestPtr manifest_;
   std::string version_;  // empty while the store has no manifest
+  bool is_valid_ = false;
+  bool has_expired_ = false, has_abandoned_ = false;  // objects that clean_up() must look for
   // Retention looks at the first page in every interval.
   RemoteName cached_name_;
   std::shared_ptr<const RemoteSegments> cached_page_;

@@ -57,9 +57,9 @@ void TierScheduler::start_upkeep(const SlotPtr& slot) {
     if (upkeep.status.code() == ErrorCode::NETWORK_EXCEPTION) monitor_.suspect();
     context_.loop.post([this, slot, has_store, upkeep] {
       slot->had_store = has_store || slot->failures > 0;
-      if (!end_task(*slot, upkeep.status)) return;
+      const bool has_succeeded = end_task(*slot, upkeep.status);
       if (!upkeep.transfer_bytes) {
-        if (has_store) slot->failures = 0;
+        if (has_store && has_succeeded) slot->failures = 0;
       } else if (!std::exchange(slot->queued_bytes, upkeep.transfer_bytes)) {
         transfer_queue_.push_back(slot);
       }

@@ -47,10 +47,10 @@ TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
     return {report(std::move(rolled))};
   }
   if (!is_store_usable) return {};
-  if (Status status = keep_up_with_store(facts); !status) return {report(std::move(status))};
+  const Status status = keep_up_with_store(facts);
   const std::optional<int64_t> bytes = next_transfer(tier.facts());
   // The error of a transfer stands until the transfer succeeds.
-  return {bytes ? Status() : report({}), bytes};
+  return {status && bytes ? status : report(status), bytes};
 }
 
 Status TieredPartition::keep_up_with_store(TierFacts& facts) {
@@ -59,7 +59,9 @@ Status TieredPartition::keep_up_with_store(TierFacts& facts) {
     facts = PartitionTier(*partition_).facts();
   }
   const Status led = facts.role == TierFacts::Role::leader ? after_write(lead(facts)) : Status();
-  return led ? delete_local_segments() : led;
+  // Objects that cannot be deleted must not fill the local disk.
+  const Status deleted = led || writer_ ? delete_local_segments() : led;
+  return led ? deleted : led;
 }
 
 // Producer state is not restored. The markers of open transactions are lost, and a new cluster
@@ -98,7 +100,8 @@ Status TieredPartition::lead(const TierFacts& facts) {
   }
   if (has_purged_) return {};
   if (Status status = describe_topic(); !status) return status;
-  return writer_->expire(facts);
+  const Status expired = writer_->expire(facts);
+  return expired ? writer_->clean_up() : expired;
 }
 
 Status TieredPartition::describe_topic() {
@@ -148,7 +151,7 @@ std::optional<int64_t> TieredPartition::next_transfer(const TierFacts& facts) co
   }
   if (!writer_ || !is_copying(*facts.config)) return std::nullopt;
   const Offset from = writer_->manifest()->end;
-  if (!is_uploadable(facts, from)) return std::nullopt;
+  if (from < facts.log_start || !is_uploadable(facts, from)) return std::nullopt;
   const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, from)];
   return segment.sealed() ? segment.seal()->bytes : 0;
 }
@@ -166,7 +169,7 @@ Status TieredPartition::transfer() {
 }
 
 Status TieredPartition::after_write(Status status) {
-  if (!status) writer_.reset();
+  if (writer_ && !writer_->is_valid()) writer_.reset();
   const MutexLock lock(mutex_);
   if (writer_) manifest_ = writer_->manifest();
   return status;

@@ -18,7 +18,7 @@ class TieredPartition {
  public:
   struct Upkeep {
     Status status;
-    // It is set if transfer() has work, and counts against the copy quota.
+    // It is set if transfer() has work, even after an error. It counts against the copy quota.
     std::optional<int64_t> transfer_bytes{};
   };
 

@@ -287,6 +287,18 @@ TEST_F(TieringTest, T24NothingIsUploadedOrDeletedWithoutTheRightMarker) {
   }
 }
 
+TEST_F(TieringTest, ObjectsThatCannotBeDeletedDoNotStopUploads) {
+  a.configure(&LogConfig::retention_bytes, int64_t{9} * kBatchBytes);
+  disturb("remove", "");
+  produce(21);
+  EXPECT_FALSE(a.work());
+  EXPECT_TRUE(a.tiered().status().error);
+  EXPECT_EQ(a.facts().local_start, Offset(20));
+  heal();
+  a.settle();
+  EXPECT_EQ(keys(".log").size(), 2U);
+}
+
 TEST_F(TieringTest, ADamagedSegmentIsNotUploaded) {
   produce(5);
   ASSERT_TRUE((*a.facts().segments->front()->file())->write_at(bytes_of("x"), kBatchBytes - 3));
