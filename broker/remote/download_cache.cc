@@ -91,8 +91,8 @@ bool DownloadCache::make_room(const Request& request) {
   const int share = request.is_read_ahead ? 2 : 1;
   if (loading_.size() >= limits_.downloads / static_cast<size_t>(share)) return false;
   const int64_t held = bytes_ - evictable_bytes_;
-  const bool is_alone = held == 0 && !request.is_read_ahead;
-  if (held + request.bytes > limits_.bytes / share && !is_alone) return false;
+  const bool has_half = held <= limits_.bytes / 2 && !request.is_read_ahead;
+  if (held + request.bytes > limits_.bytes / share && !has_half) return false;
   evict_down_to(limits_.bytes - request.bytes);
   return true;
 }

@@ -23,7 +23,7 @@ class DownloadCache {
   static constexpr Duration kRetryDelay = Duration::millis(500), kIdleMax = Duration::seconds(300);
 
   struct Limits {
-    int64_t bytes = 0;     // A single larger entry is admitted if it is the only one.
+    int64_t bytes = 0;     // While half of it is free, one entry of any size is admitted.
     size_t downloads = 0;  // that are queued or running
     Duration lease;
   };

@@ -242,7 +242,7 @@ TEST(DownloadCacheTest, T18ReadersWaitInsteadOfExceedingTheMemory) {
   run_all(pool, loop);
   EXPECT_FALSE(admits("huge", false, 2 * kLimit));
   loop.advance(Duration::seconds(5));
-  EXPECT_TRUE(admits("huge", false, 2 * kLimit));
+  EXPECT_TRUE(admits("a") && admits("huge", false, 2 * kLimit));
 }
 
 TEST(DiskCacheTest, TheOldestEntriesAreOverwritten) {

@@ -17,20 +17,33 @@ struct UploadSource {
   SegmentIndexes indexes;
 };
 
+// Loads the indexes only of a segment that has aborted transactions, because an upload may have to
+// look at all later segments.
+Result<std::vector<AbortedEntry>> aborted_in(const Segment& segment, Disk& disk) {
+  if (segment.persisted()) {
+    const Result<bool> has_index = disk.exists(segment.path(".txnindex"));
+    if (!has_index) return has_index.error();
+    if (!*has_index) return std::vector<AbortedEntry>();
+  }
+  const auto indexes = segment.indexes();
+  if (!indexes) return indexes.error();
+  return (*indexes)->aborted;
+}
+
 // Adds the aborted transactions that overlap the upload. Their markers may be in later segments.
 Status collect_aborted(const Partition& partition, bool has_open_transaction,
                        UploadSource& source) {
   std::shared_ptr<const SegmentList> segments;
   std::vector<AbortedEntry> in_active;
+  Disk* disk = nullptr;
   {
     const PartitionLog& log = *partition.log();
     const StateLock lock(*log.mutex);
     segments = log.log->local().segments();
+    disk = &log.log->files().disk();
     if (has_open_transaction) in_active = log.log->local().active().indexes().aborted;
   }
   const RemoteName& name = source.entry.name;
-  if (segments->front()->base_offset() > name.base)
-    return Error{ErrorCode::FENCED_LEADER_EPOCH, "retention has deleted the segment"};
   std::vector<AbortedEntry>& found = source.indexes.aborted;
   // Returns true if no later transaction can begin below the end of the upload.
   const auto add = [&](const std::vector<AbortedEntry>& entries) {
@@ -42,9 +55,9 @@ Status collect_aborted(const Partition& partition, bool has_open_transaction,
   };
   for (size_t i = segment_holding(*segments, name.base); i + 1 < segments->size(); ++i) {
     const Segment& segment = *(*segments)[i];
-    const auto indexes = segment.indexes();
-    if (!indexes) return indexes.error();
-    if (add((*indexes)->aborted)) return {};
+    const auto aborted = aborted_in(segment, *disk);
+    if (!aborted) return aborted.error();
+    if (add(*aborted)) return {};
     if (segment.seal()->next_offset >= name.end && (!has_open_transaction || !guard_on("T15")))
       return {};
   }
@@ -149,6 +162,10 @@ Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
                                      const TierFacts& facts, const Manifest& manifest) {
   const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, manifest.end)];
   Result<UploadSource> source = prepare_upload(partition, segment, manifest);
+  // After a move or a deletion, a transaction index may have been missed.
+  const auto current = PartitionTier(partition).facts().segments;
+  if ((*current)[segment_holding(*current, manifest.end)].get() != &segment)
+    return Error{ErrorCode::FENCED_LEADER_EPOCH, "the segment has left the log"};
   if (source.code() == ErrorCode::CORRUPT_MESSAGE)
     return Error{source.code(), source.error().message + ". Make another replica the leader"};
   if (!source) return source.error();
