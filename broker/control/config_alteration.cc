@@ -127,6 +127,11 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
     if (!overrides) return overrides.error();
     if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid)
       return valid.error();
+    if (!now && has_tiering(settings->sources) && !overrides->contains("remote.storage.enable")) {
+      return invalid_config(
+          "The stored configs cannot be read, so the topic may be tiered. Set "
+          "remote.storage.enable explicitly; false drops the records that are only remote.");
+    }
     const Properties before = now ? *now : Properties();
     const Status known = check_new_topic_keys(*overrides, before, settings->sources);
     if (!known) return known.error();

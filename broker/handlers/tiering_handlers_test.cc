@@ -131,6 +131,20 @@ TEST_F(TieringHandlersTest, EveryWayToDisableNeedsConsentToTheDeletion) {
             "");
 }
 
+TEST_F(TieringHandlersTest, TheRepairOfUnreadableConfigsMustStateWhetherTheTopicIsTiered) {
+  cluster_.zookeeper.put("/config/topics/t", "{");
+  using Replaced = AlterConfigsRequest::AlterConfigsResource;
+  for (const bool states_it : {false, true}) {
+    const std::vector<Replaced::AlterableConfig> configs{
+        {states_it ? kEnable : "preallocate", "false"}};
+    const std::vector<Replaced> resources{{kTopic, "t", configs}};
+    AlterConfigsRequest request;
+    request.resources = resources;
+    const auto answer = broker_.ask<AlterConfigsResponse>(handle_alter_configs, request, 2);
+    EXPECT_EQ(answer->response.responses[0].error_code == ErrorCode::NONE, states_it);
+  }
+}
+
 TEST_F(TieringHandlersTest, ADefaultMustNotCompactATopicThatTheBrokerDoesNotHost) {
   ASSERT_EQ(create_tiered(), "");
   for (const char* broker : {"", "1"})
