@@ -13,4 +13,7 @@ namespace quokka {
 void claim_producer_id_block(ZookeeperSession& session, BrokerId self,
                              Function<void(Result<znodes::ProducerIdBlock>)> done);
 
+// Makes all later blocks begin above `last`.
+void skip_producer_ids(ZookeeperSession& session, int64_t last, Function<void(Status)> done);
+
 }  // namespace quokka

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "coord/registration/producer_id_block.h"
 #include "coord/remote/documents.h"
 #include "coord/remote/layout.h"
 #include "coord/session/ensure_path.h"
@@ -96,7 +97,7 @@ class Creation : public std::enable_shared_from_this<Creation> {
   void check_deletion_record() {
     const auto path = std::string(remote_layout::kDeletedTopicsZnode) + "/" + topic_.id.str();
     const auto on_read = [self = shared_from_this(), path](ZkOutcome outcome, const ZnodeStat&) {
-      if (outcome == ZkOutcome::no_node) return self->write();
+      if (outcome == ZkOutcome::no_node) return self->avoid_restored_producer_ids();
       if (outcome != ZkOutcome::ok) return self->done_(zookeeper_error("read", path, outcome));
       self->done_(invalid_request("The topic with the id " + self->topic_.id.str() +
                                   " was deleted, and the cluster is still deleting its objects. "
@@ -106,6 +107,18 @@ class Creation : public std::enable_shared_from_this<Creation> {
   }
 
   // The settings and the topic are written together: if somebody else has created the topic meanwhile, its settings stay.
+  // A replica that copies restored batches would take those of a new producer with the same id for
+  // duplicates. The store id is random, so it selects a range that no former cluster has used, even
+  // after several restores. The ids stay below 2^53, which JavaScript clients can represent.
+  void avoid_restored_producer_ids() {
+    if (check_only_) return write();
+    const uint64_t last = (uint64_t{1} << 40) + topic_.restored->store_id.low % (uint64_t{1} << 52);
+    skip_producer_ids(session_, static_cast<int64_t>(last),
+                      [self = shared_from_this()](const Status& skipped) {
+                        skipped ? self->write() : self->done_(skipped);
+                      });
+  }
+
   void write() {
     if (check_only_) return done_(Status());
     session_.get(std::string(znodes::kController), Watch::no, [self = shared_from_this()](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {

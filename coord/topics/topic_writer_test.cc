@@ -83,7 +83,16 @@ TEST_F(TopicWriter, ARestoredTopicNeedsItsStoreAndNoDeletionRecord) {
   EXPECT_EQ(create(wanted).code(), ErrorCode::INVALID_REQUEST);
   server.erase(record);
 
+  const std::string block(znodes::kProducerIdBlock);
+  server.put(block, "");
   ASSERT_TRUE(create(wanted).ok());
+  const auto next = znodes::next_producer_id_block(*server.data(block), BrokerId(1));
+  EXPECT_GT(next->first, int64_t{1} << 40);
+  server.put(block, znodes::encode(*next));
+  NewTopic second = wanted;
+  second.name = "second";
+  ASSERT_TRUE(create(second).ok());
+  EXPECT_EQ(server.data(block), znodes::encode(*next)) << "no producer id is assigned twice";
   ASSERT_TRUE(add("t", lists(2, 1)).ok());
   const auto stored = znodes::parse_topic("t", *server.data("/brokers/topics/t"));
   EXPECT_EQ(stored->id, wanted.id);
