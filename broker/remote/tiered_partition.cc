@@ -98,7 +98,8 @@ Status TieredPartition::lead(const TierFacts& facts) {
     has_purged_ = !config.remote_storage_enable;
     if (Status status = has_purged_ ? writer_->purge() : writer_->claim(); !status) return status;
   }
-  if (has_purged_) return {};
+  // The description tells tools why the records are gone. A topic that was never tiered has none.
+  if (has_purged_) return writer_->manifest()->sequence > 0 ? describe_topic() : Status();
   if (Status status = describe_topic(); !status) return status;
   const Status expired = writer_->expire(facts);
   return expired ? writer_->clean_up() : expired;

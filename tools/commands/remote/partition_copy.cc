@@ -66,7 +66,37 @@ Result<Manifest> commit_copy(ObjectStore& target, const std::string& folder, Man
                object_url(target, key) + " changed during the copy. Run the command again"};
 }
 
+// The source must continue the target's log. It may start later only by the retention of the same
+// cluster, as when a copy is resumed.
+Status check_replacement(ObjectStore& source, const Manifest& manifest, const ObjectStore& target,
+                         const Manifest& old, const std::string& folder) {
+  if (manifest == old || (old.empty() && old.superseded.empty())) return {};
+  bool continues = false;
+  const auto compare = [&](const RemoteSegment& segment) {
+    continues = !old.segments.empty() && segment == old.segments.back();
+    return false;
+  };
+  Status status =
+      visit_segments(manifest, Offset(old.end.value - 1), page_reader(source, folder), compare);
+  if (!status) return status;
+  const bool is_same_cluster =
+      int64_t{manifest.leader_epoch.value} - old.leader_epoch.value < kEpochsSkipped;
+  if (continues && old.superseded.empty() && (manifest.start <= old.start || is_same_cluster))
+    return {};
+  return invalid_request(object_url(target, folder) + " has records that " + source.url() +
+                         " lacks. To keep them, restore with --url " + target.url() +
+                         ". To replace them, delete that folder first");
+}
+
 }  // namespace
+
+Status check_partition_copy(ObjectStore& source, ObjectStore& target, const std::string& folder) {
+  const Result<StoredManifest> old = read_manifest(target, folder);
+  if (!old) return old.error();
+  const Result<StoredManifest> stored = read_required_manifest(source, folder);
+  if (!stored) return stored.error();
+  return check_replacement(source, stored->manifest, target, old->manifest, folder);
+}
 
 Result<Manifest> copy_partition(ObjectStore& source, ObjectStore& target, const std::string& folder,
                                 std::ostream& out) {
@@ -81,11 +111,8 @@ Result<Manifest> copy_partition(ObjectStore& source, ObjectStore& target, const 
     if (!status && (!stored->exists() || stored->version == failed_version)) break;
     const Manifest& manifest = stored->manifest;
     if (manifest == old) return manifest;
-    if (old.sequence > manifest.sequence || old.leader_epoch > manifest.leader_epoch) {
-      return invalid_request(object_url(target, remote_layout::manifest_key(folder)) +
-                             " is newer than the manifest in " + source.url() +
-                             ". Restore from that store, or delete the topic's folder there");
-    }
+    if (const Status safe = check_replacement(source, manifest, target, old, folder); !safe)
+      return safe.error();
     if (round == 0) {
       out << "Copying " << counted_noun(manifest.segment_count(), "segment") << " with "
           << manifest.bytes() << " bytes to " << object_url(target, folder) << std::endl;

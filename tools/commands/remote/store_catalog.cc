@@ -58,6 +58,14 @@ Result<VersionedMarker> read_store_marker(ObjectStore& store) {
   return VersionedMarker{*marker, (*object)->version};
 }
 
+bool CatalogTopic::is_untiered() const {
+  const auto is_set = [this](const char* key) {
+    const auto found = document->configs.find(key);
+    return found != document->configs.end() && boolean_in(trimmed(found->second)).value_or(false);
+  };
+  return document && is_set("remote.log.delete.on.disable") && !is_set("remote.storage.enable");
+}
+
 std::string CatalogTopic::folder(int32_t index) const {
   return remote_layout::partition_folder(partition(index), id);
 }

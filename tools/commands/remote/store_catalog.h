@@ -31,7 +31,11 @@ struct CatalogTopic {
 
   TopicPartition partition(int32_t index) const { return {name, PartitionIndex(index)}; }
   std::string folder(int32_t index) const;
+  bool is_untiered() const;
 };
+
+inline constexpr const char* kUntiered =
+    "Its tiering was turned off, so the store no longer has its records.";
 
 // The ids of one name are adjacent. It is an error if a selected name has no match.
 Result<std::vector<CatalogTopic>> read_catalog(ObjectStore& store, const TopicSelection& selection);

@@ -48,6 +48,7 @@ Status list_store(ObjectStore& store, const TopicSelection& selection, std::ostr
     if (topic.document) out << ", replication factor " << topic.document->replication_factor;
     out << "\n";
     if (!topic.document) report(topic.document.error());
+    if (topic.is_untiered()) out << kUntiered << "\n";
     std::vector<std::vector<std::string>> rows;
     for (int32_t index = 0; index < topic.partitions; ++index) {
       const Result<StoredManifest> stored = read_required_manifest(store, topic.folder(index));

@@ -17,9 +17,6 @@ namespace quokka {
 namespace restore {
 namespace {
 
-// Clients may have seen leaders of the former cluster that never wrote a manifest.
-constexpr int32_t kEpochsSkipped = 1000;
-
 // A part of the message of StoreIdentity.
 constexpr const char* kForeignStore = " belongs to the cluster ";
 
@@ -81,9 +78,12 @@ class Restore {
   }
 
   Status plan() {
-    const auto catalog = read_catalog(source_, order_.topics);
+    auto catalog = read_catalog(source_, order_.topics);
     if (!catalog) return catalog.error();
-    if (catalog->empty()) return invalid_request(source_.url() + " has no topics");
+    for (const CatalogTopic& topic : *catalog)
+      if (topic.is_untiered()) out_ << "Skipping topic " << topic.name << ". " << kUntiered << "\n";
+    std::erase_if(*catalog, [](const CatalogTopic& topic) { return topic.is_untiered(); });
+    if (catalog->empty()) return invalid_request(source_.url() + " has no topics to restore");
     for (const CatalogTopic& topic : *catalog) {
       const auto existing = cluster_.topic_id(topic.name);
       if (!existing) return existing.error();
@@ -104,6 +104,9 @@ class Restore {
       }
       const auto definition = plan_restore(source_, topic, order_.overrides, cluster_.wall_now());
       if (!definition) return definition.error();
+      for (int32_t index = 0; index < topic.partitions; ++index)
+        if (Status safe = check_partition_copy(source_, target_, topic.folder(index)); !safe)
+          return safe;
       topics_.push_back({topic, *definition});
       if (Status valid = validate(topics_.back()); !valid) return valid;
       print_definition(*definition);

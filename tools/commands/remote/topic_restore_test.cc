@@ -151,6 +151,31 @@ TEST_F(TopicRestore, AnOlderCopyDoesNotReplaceANewerManifest) {
   EXPECT_EQ(read_manifest(store, folder)->manifest, manifest);
 }
 
+TEST_F(TopicRestore, ARehearsalCopyDoesNotReplaceRecordsThatItLacks) {
+  const Manifest rehearsed = manifest;
+  append(batch());
+  ASSERT_TRUE(copy_partition(store, own, folder, out).ok());
+  expire_and_upload();
+  EXPECT_TRUE(check_partition_copy(store, own, folder).ok()) << "a copy may be resumed";
+  order.overrides.configs["retention.ms"] = "-1";
+  for (const Manifest& lacking : {rehearsed, manifest, Manifest()}) {
+    manifest = lacking;
+    manifest.sequence += 100;
+    manifest.leader_epoch = LeaderEpoch(7 + kEpochsSkipped);
+    commit();
+    for (const bool is_dry_run : {true, false}) {
+      order.is_dry_run = is_dry_run;
+      expect_rejected(own, "has records that");
+    }
+  }
+}
+
+TEST_F(TopicRestore, ARecalledTopicIsNotRestoredEmpty) {
+  topic.configs = {{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}};
+  put_topic(topic);
+  expect_rejected(own, "no topics to restore");
+}
+
 TEST_F(TopicRestore, AnInterruptedCopyContinues) {
   own.set_fault([](std::string_view operation, const std::string&) {
     using Fault = MemoryObjectStore::Fault;
