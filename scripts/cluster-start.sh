@@ -213,7 +213,8 @@ start_zookeeper() {  # number from 1
 # be copied to other machines.
 should_show_records() {  # properties file
   [ -z "$(property "$1" quokka.admin.records.enable)$(property "$1" quokka.admin.host)" ] &&
-    "$here/kafka-server-start.sh" --check "$1" --override quokka.admin.records.enable=true > /dev/null 2>&1
+    "$here/kafka-server-start.sh" --check "$1" --override quokka.admin.records.enable=true \
+      --override remote.log.storage.system.enable=false > /dev/null 2>&1
 }
 
 # All brokers need the same store, so a further broker takes the configs of broker 1.

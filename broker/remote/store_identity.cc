@@ -21,9 +21,9 @@ Result<std::optional<StoreMarker>> StoreIdentity::read_marker() {
   if (!marker) return invalid_config(marker.error().message);
   if (marker->cluster_id == cluster_id_) return std::optional(*marker);
   return invalid_config(fmt::format(
-      "{} belongs to the cluster {}, but this is the cluster {}. Give each cluster its own "
-      "quokka.remote.storage.url. If the other cluster no longer exists, run `quokka remote "
-      "restore --take-over`",
+      "{} belongs to the cluster {}, but this is the cluster {}. A new cluster needs its own "
+      "quokka.remote.storage.url, or `quokka remote restore --take-over` if the other one is gone. "
+      "If this cluster has used the store before, the other one has taken it over",
       store_.url(), marker->cluster_id, cluster_id_));
 }
 
@@ -40,7 +40,7 @@ Status StoreIdentity::check() {
   return invalid_config(fmt::format(
       "{} is not this cluster's store: its identity marker {} {}. Check "
       "quokka.remote.storage.url, and that a shared directory is mounted on every broker. To start "
-      "again with an empty store, delete the znode {}",
+      "again with an empty store while no topic is tiered, delete the znode {}",
       store_.url(), remote_layout::kMarkerKey, *marker ? "has another store id" : "is missing",
       remote_layout::kStoreZnode));
 }

@@ -43,13 +43,13 @@ Problem store_outage(const TieringFacts& facts, const Error& error, WallTime now
   }
   std::string cause = "The broker cannot use remote storage: " + sentence(error);
   if (!facts.partitions.empty())
-    cause += " Local segments are kept, and reads of older records fail.";
+    cause += " Local segments are kept, and reads of older records may fail.";
   if (segments > 0)
     cause += fmt::format(" Uploads are behind by {} and {}.", backlog_text(segments, bytes),
                          duration_text(oldest));
   const std::string advice = error.code == ErrorCode::INVALID_CONFIG
                                  ? "Fix the store or the quokka.remote.storage configs. "
-                                   "`quokka-broker --check` tests them."
+                                   "`quokka-broker --check` tests the bucket and the credentials."
                                  : "Check the store, and the network between it and the broker.";
   return {"remote-store-unavailable",
           facts.partitions.empty() ? Severity::warning : Severity::error,
@@ -75,7 +75,8 @@ Problem filling_disk(BrokerId broker, const std::string& path, const DiskForecas
                       "and grows by {} a second, so it will be full in {}.",
                       path, size_text(forecast.free_bytes),
                       size_text(static_cast<int64_t>(forecast.bytes_per_second)), when),
-          "Get the uploads going again, limit the producers with quotas, or enlarge the disk."};
+          "Get the uploads going again, which remote.log.copy.disable may have paused, limit the "
+          "producers with quotas, or enlarge the disk."};
 }
 
 Problem failed_task(BrokerId broker, const PartitionTiering& partition, const Error& error) {
