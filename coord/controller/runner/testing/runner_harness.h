@@ -48,6 +48,7 @@ class FakePeers final : public Peers {
   std::map<BrokerId, std::vector<Task>> held_;
   RunnerCluster& cluster_;
   ManualLoop& loop_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // The requests of a killed controller are lost.
 };
 
 struct FakeRandom final : Random {
@@ -182,7 +183,8 @@ inline void FakePeers::set_brokers(const std::vector<PeerAddress>& brokers) {
 
 inline void FakePeers::send(BrokerId to, ControlRequest request, Answered answered) {
   if (!known.contains(to)) return;
-  Task deliver = [this, to, epoch = known[to], request = std::move(request), answered = std::move(answered)]() mutable {
+  Task deliver = [this, alive = std::weak_ptr(alive_), to, epoch = known[to], request = std::move(request), answered = std::move(answered)]() mutable {
+    if (alive.expired()) return;
     auto live = known.find(to);
     if (live == known.end() || live->second != epoch) return;
     BrokerId from;
