@@ -83,6 +83,7 @@ def cluster(t: Target) -> None:
             topics = [{"Name": "a", "Partitions": [{"Timestamp": timestamp}]}]
             request = {"ReplicaId": -1, "Topics": topics, "TimeoutMs": timeout}
             t.ask("ListOffsets", 10, request, f"timestamp {timestamp}, timeout {timeout}")
+            t.ask("ListOffsets", 11, request, f"timestamp {timestamp}, timeout {timeout}")
     for replicas in ([1], [1, 2], [], None):
         for allowed in (False, True):
             topics = [{"Name": "a", "Partitions": [{"Replicas": replicas}]}]
