@@ -129,7 +129,7 @@ class Scenario {
   }
 
   // The store is down meanwhile, so the new replica cannot delete anything that it has copied. It
-  // is the only one that is left afterwards.
+  // is the leader afterwards.
   void replace_a_disk() {
     const int replaced = leader() % 3 + 1;
     set_outage_(true);
@@ -145,6 +145,9 @@ class Scenario {
     for (const int id : cluster_.broker_ids())
       if (id != replaced) cluster_.stop_broker(id);
     ASSERT_TRUE(eventually(kTimeoutMs, [&] { return leader() == replaced; }));
+    // Below min.insync.replicas, a new leader cannot advance its high watermark.
+    cluster_.start_broker(replaced % 3 + 1);
+    cluster_.wait_until_ready(replaced % 3 + 1);
   }
 
   // Returns -1 while the leader is changing.
