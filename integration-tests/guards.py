@@ -294,6 +294,13 @@ UNIT = [
     ("Q15", "broker/share", "ShareDeliveryTest.AFailedWriteIsRepeated*"),
     ("Q16", "broker/share", "ShareDeliveryTest.AnAcknowledgementIsConfirmedOnly*"),
     ("Q17", "broker/share", "ShareDeliveryTest.AFormerLeaderDeliversNothing"),
+    # Replicas that have lost or missed records
+    ("E1", "coord/controller", "EligibleReplicasTest.E1*"),
+    ("E2", "broker/replica", "EligibilityTest.E2*"),
+    ("E3", "coord/controller", "EligibleReplicasTest.E3*"),
+    ("E4", "coord/controller", "EligibleReplicasTest.E4*"),
+    ("E5", "broker/replica", "LaggingFollowersTest.E5*"),
+    ("E6", "broker/replica", "LaggingFollowersTest.E6*"),
     # Tiered storage
     ("T1", "broker/remote", "TieringTest.T1A*"),
     ("T3", "broker/remote", "TieringTest.T3*"),
@@ -309,5 +316,5 @@ UNIT = [
 SIMULATION = [
     "H1", "H3", "H4 a,H4 b", "H8 a", "H9", "H10", "H11 a", "H12 a", "H12 b", "H14 c", "H17 c", "H18 a", "H29 a", "H30", "H32 a", "H34 c", "H43 a",
     "H57 a", "H58 a", "H66 a", "H71 a", "A7 a", "A7 c", "A8", "A9", "H47 of a batch", "H50 f", "markers lost", "aborted after a start", "H55 a", "H55 b",
-    "generation", "sync generation", "durable leader", "durable follower",
+    "generation", "sync generation", "durable leader", "durable follower", "E1", "E4", "E5",
 ]

@@ -84,7 +84,7 @@ Result<bool> BatchFilter::filter(const BatchView& batch, std::vector<uint8_t>& o
   const bool control = batch.is_control();
   const bool discardable = control ? transactions_.on_marker(batch) : guard_on("H56 d") && transactions_.on_batch(batch);
   const auto horizon = batch.delete_horizon_ms();
-  const bool discard = discardable && (!control || !guard_on("H56 e") || (horizon && *horizon <= rules_.now.ms));
+  const bool discard = discardable && (!control || !guard_on("H56 e") || (horizon && *horizon <= rules_.now.ms && batch.last_offset() < rules_.purge_limit));
   bool last_of_producer = false;
   if (guard_on("H56 a") && batch.has_producer_id()) {
     // Of a producer that left nothing but markers, the marker has the epoch that fences.
@@ -94,6 +94,7 @@ Result<bool> BatchFilter::filter(const BatchView& batch, std::vector<uint8_t>& o
   }
   counts_.records_read += batch.records_count();
   if (discard) {
+    if (control && batch.records_count() > 0) purged_end_ = batch.next_offset();
     if (last_of_producer) append_empty(batch, out);
     return last_of_producer;
   }
@@ -141,10 +142,10 @@ bool BatchFilter::keeps(const BatchView& batch, Offset offset, std::optional<Byt
   }
   const auto last = map_.find(*key);
   if (last && offset < *last) return false;
-  if (has_value) return true;
-  if (!batch.is_v2()) return rules_.keep_legacy_tombstones;
-  const auto horizon = batch.delete_horizon_ms();
-  return !horizon || rules_.now.ms < *horizon;
+  if (has_value || offset >= rules_.purge_limit) return true;
+  const bool is_retained = batch.is_v2() ? rules_.now.ms < batch.delete_horizon_ms().value_or(INT64_MAX) : rules_.keep_legacy_tombstones;
+  if (!is_retained) purged_end_ = offset.next();
+  return is_retained;
 }
 
 Result<bool> BatchFilter::filter_legacy(const BatchView& batch, std::vector<uint8_t>& out) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "broker/cleaner/cleaned_transactions.h"
@@ -41,6 +42,7 @@ class BatchFilter {
     int64_t delete_retention_ms = 0;
     // Formats 0 and 1 have no delete horizon: their tombstones stay where this is set.
     bool keep_legacy_tombstones = true;
+    Offset purge_limit{INT64_MAX};  // tombstones and markers from here on stay, however old they are
   };
   // nullopt: the producer is not known any more.
   using LastOf = std::function<std::optional<LastOfProducer>(ProducerId)>;
@@ -53,6 +55,8 @@ class BatchFilter {
   // nothing may be written in its place. (A batch of format 0 or 1 of which only some records stay becomes one of format 2.)
   Result<bool> filter(const BatchView& batch, std::vector<uint8_t>& out);
   const FilterCounts& counts() const { return counts_; }
+  // Returns the offset after the last tombstone or marker that has expired since the previous call, or 0 if there was none.
+  Offset take_purged_end() { return std::exchange(purged_end_, Offset(0)); }
 
  private:
   bool keeps(const BatchView& batch, Offset offset, std::optional<Bytes> key, bool has_value);
@@ -63,6 +67,7 @@ class BatchFilter {
   const LastOf last_of_;
   Rules rules_;
   FilterCounts counts_;
+  Offset purged_end_{0};
   DecompressionScratch scratch_;
   std::vector<uint8_t> plain_;
 };

@@ -149,7 +149,7 @@ Result<Cleaning::State> Cleaning::copy_step() {
     auto aborted = aborted_in(next.base_offset(), next.seal()->next_offset);
     if (!aborted) return aborted.error();
     if (guard_on("H56 c")) transactions_.add_aborted(*aborted);
-    filter_->set_rules({now_, plan_.view.config->delete_retention_ms, next.seal()->modified_ms > legacy_horizon_ms_});
+    filter_->set_rules({now_, plan_.view.config->delete_retention_ms, next.seal()->modified_ms > legacy_horizon_ms_, purge_limit()});
     if (auto status = open_source(next.base_offset()); !status) return status.error();
     copy_->windows += source_->cached.size();
     copy_->cold_windows += static_cast<size_t>(std::count(source_->cached.begin(), source_->cached.end(), false));
@@ -269,6 +269,8 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
     if (is_superseded()) return State::superseded;
     return sync(status).error();
   }
+  const Offset purged_end = filter_->take_purged_end();
+  if (auto status = directories_.upkeep().record_purge(log, purged_end); !status) return status.error();
   bool is_there = false;
   {
     MutexLock lock(*log->mutex);
@@ -276,7 +278,7 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
     // Also what lies behind the group: the map says that records there are newer than those that were left out here.
     is_there = log->log->compaction().holds(row(group_first_, plan_.segments));
     if (is_there) {
-      auto begun = log->log->compaction().begin_replacement({pinned_, copy_->segment, has_aborted});
+      auto begun = log->log->compaction().begin_replacement({pinned_, copy_->segment, has_aborted, purged_end.value > 0});
       if (!begun) return begun.error();
       if (!*begun) return State::superseded;
     }
@@ -415,6 +417,11 @@ std::optional<LastOfProducer> Cleaning::last_of(ProducerId producer) const {
   const auto entry = plan_.log->log->producers().find(producer);
   if (!entry) return std::nullopt;
   return LastOfProducer{entry->last_offset, entry->producer_epoch};
+}
+
+Offset Cleaning::purge_limit() const {
+  StateLock lock(*plan_.log->mutex);
+  return plan_.log->log->compaction().purged().limit();
 }
 
 SegmentList Cleaning::row(size_t first, size_t end) const {

@@ -119,6 +119,7 @@ class Cleaning {
   void forget_read(bool all);
   Result<std::vector<AbortedEntry>> aborted_in(Offset from, Offset upper) const;
   std::optional<LastOfProducer> last_of(ProducerId producer) const;
+  Offset purge_limit() const;
   SegmentList row(size_t first, size_t end) const;
   void drop_copy();
   void unpin();

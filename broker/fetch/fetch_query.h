@@ -41,6 +41,7 @@ struct FetchQuery {
 
   BrokerId replica{-1};  // not negative if a follower fetches
   BrokerEpoch replica_epoch;
+  bool knows_diverging_epochs = false;
   bool leader_only = true;
 
   std::string_view rack;           // the consumer's client.rack
@@ -62,6 +63,7 @@ struct PartitionRead {
   SourceRecords records;
   // A reassignment adds the follower that fetches. It is set only while there is a throttle.
   bool is_for_new_replica = false;
+  Offset purged_end{0};  // see Partition::ReadAnswer
 };
 
 struct FetchedPartition {

@@ -61,6 +61,8 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
         Leader::FollowerFetch{query.replica, query.replica_epoch, wish.fetch_offset,
                               wish.follower_log_start, view_.get()->is_live(query.replica)};
   }
+  if (query.knows_diverging_epochs) read.copier = query.replica;
+  read.copier_log_start = wish.follower_log_start;
   Result<Partition::ReadAnswer> snapshot = partition.read(read);
   if (!snapshot) {
     result.error = snapshot.code();
@@ -76,6 +78,7 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   result.log_start = snapshot->log_start;
   result.diverging = snapshot->diverging;
   result.end = snapshot->end;
+  result.purged_end = snapshot->purged_end;
   if (result.diverging) return std::nullopt;
   if (query.is_from_replica() && wish.fetch_offset < snapshot->local_log_start) {
     result.error = ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE;

@@ -4,8 +4,7 @@
 // Topics come in the order of their names. A page has at most as many partitions as the request and
 // max.request.partition.size.limit allow, but at least one. The cursor names the first partition of
 // the next page. A partition whose leader the client cannot reach has the leader -1 and no error.
-// A ZooKeeper cluster has no eligible leader replicas. Their lists are empty instead of null,
-// because the Java client fails on null.
+// The lists of eligible leader replicas are never null, because the Java client fails on null.
 #include "protocol/messages/describe_topic_partitions.h"
 
 #include <algorithm>
@@ -84,8 +83,8 @@ class Page {
     partition.leader_epoch = from.leader_epoch;
     partition.replica_nodes = from.replicas;
     partition.isr_nodes = from.isr;
-    partition.eligible_leader_replicas.emplace();
-    partition.last_known_elr.emplace();
+    partition.eligible_leader_replicas.emplace(from.eligibility.eligible);
+    partition.last_known_elr.emplace(from.eligibility.last_known);
     partition.offline_replicas = from.offline_replicas;
     return partition;
   }

@@ -50,7 +50,7 @@ using TopicAnswer = FetchResponse::FetchableTopicResponse;
 using PartitionAnswer = TopicAnswer::PartitionData;
 
 constexpr int16_t kFirstOfMagic2 = 4, kFirstOfStorageError = 6, kFirstOfZstd = 10, kFirstOfFollowers = 11, kFirstOfTopicIds = 13, kFirstOfReplicaState = 15,
-                  kFirstOfCurrentLeader = 16;
+                  kFirstOfCurrentLeader = 16, kFirstOfDivergingEpoch = 12;
 constexpr size_t kPartitionsMax = 200'000;  // of one request
 constexpr size_t kMemoryUncountedMax = 64 << 10;
 
@@ -224,6 +224,7 @@ FetchQuery FetchCall::query() {
   terms.into_memory = version_ < kFirstOfMagic2;
   terms.deadline = loop_.now() + Duration::millis(std::max(0, from.max_wait_ms));
   terms.replica = replica_;
+  terms.knows_diverging_epochs = version_ >= kFirstOfDivergingEpoch;
   if (version_ >= kFirstOfReplicaState) terms.replica_epoch = from.replica_state.replica_epoch;
   terms.leader_only = replica_.value >= 0 || version_ < kFirstOfFollowers;
   terms.rack = from.rack_id;
@@ -313,6 +314,7 @@ void FetchCall::fill(const FetchWish& wish, PartitionRead& reading, PartitionAns
     answer.aborted_transactions = aborted;
   }
   const auto bytes = static_cast<size_t>(reading.records.bytes());
+  if (bytes > 0 || reading.diverging) answer.purged_end = reading.purged_end;
   if (bytes == 0) {
     answer.records.bytes = Bytes();
   } else if (reading.records.buffer) {

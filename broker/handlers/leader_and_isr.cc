@@ -53,6 +53,7 @@ ReplicaTable::RoleChange change_of(const State& state, std::string_view topic) {
   change.role.replicas.assign(state.replicas.begin(), state.replicas.end());
   change.role.recovering = state.leader_recovery_state == 1;
   change.role.is_new = state.is_new;
+  change.role.has_eligible = state.has_eligible;
   change.role.adding.assign(state.adding_replicas.begin(), state.adding_replicas.end());
   change.role.reassigning = !state.adding_replicas.empty() || !state.removing_replicas.empty();
   return change;
@@ -131,6 +132,9 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
   answer.newest_epoch = end.newest_epoch;
   answer.last_epoch = end.last_epoch;
   answer.log_end = end.log_end;
+  answer.high_watermark = end.high_watermark;
+  answer.integrity = static_cast<int8_t>(partition->log()->integrity.load());
+  answer.min_insync_replicas = partition->config()->min_insync_replicas;
 }
 
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence) {

@@ -48,6 +48,8 @@ PartitionView partition_of(const State& state) {
   view.replicas.assign(state.replicas.begin(), state.replicas.end());
   view.offline_replicas.assign(state.offline_replicas.begin(), state.offline_replicas.end());
   view.recovering = state.is_recovering;
+  view.eligibility = {{state.elr.begin(), state.elr.end()}, {state.last_known_elr.begin(), state.last_known_elr.end()}};
+  for (const auto& log : state.logs) view.logs.push_back({log.broker, log.last_epoch, log.end, static_cast<LogIntegrity>(log.integrity)});
   return view;
 }
 
@@ -134,6 +136,7 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
     if (!changes.brokers_gone.empty() || !changes.brokers_come.empty()) parts.replicas.on_live_brokers(parts.view.get()->brokers());
     // Quokka's controllers log their changes themselves, with the exact causes.
     if (!asks_for_newest_epoch(request)) parts.replicas.log_observed_changes(*before, *parts.view.get(), changes.changed);
+    parts.replicas.on_states(update.topics);
     parts.groups.on_view();
     parts.transactions.on_view();
     parts.shares.on_view();

@@ -1,5 +1,5 @@
 // One offset checkpoint of a log directory, for example recovery-point-offset-checkpoint: a file
-// with one offset for each partition. checkpoints.h has its format. LogDirectory owns four of them.
+// with one offset for each partition. checkpoints.h has its format. LogDirectory owns them.
 #pragma once
 
 #include <cstdint>

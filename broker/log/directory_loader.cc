@@ -190,11 +190,17 @@ Log::Recovery DirectoryLoader::load(LogDirectory& directory, const ToLoad& found
   const bool future = parsed->kind == DirectoryName::Kind::future;
   Log::Recovery recovery;
   auto log = open(directory, found, recovery);
+  if (log && future) {
+    ports_.logs.add_future(std::make_shared<FutureLog>(*std::move(log)));
+    return recovery;
+  }
   if (log) {
-    if (future)
-      ports_.logs.add_future(std::make_shared<FutureLog>(*std::move(log)));
-    else
-      ports_.logs.add(std::make_shared<PartitionLog>(*std::move(log)));
+    const bool is_intact =
+        directory.was_clean() &&
+        directory.checkpoint(Checkpoint::intact_end).stored_offset(partition) == (*log)->log_end();
+    const auto loaded = std::make_shared<PartitionLog>(*std::move(log));
+    if (is_intact) loaded->integrity = LogIntegrity::intact;
+    ports_.logs.add(loaded);
     return recovery;
   }
   if (log.code() == kOutOfDescriptors) {
@@ -238,6 +244,7 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   opening.log_start = stored(Checkpoint::log_start).value_or(Offset(0));
   opening.high_watermark = stored(Checkpoint::high_watermark).value_or(Offset(0));
   opening.first_dirty = stored(Checkpoint::first_dirty);
+  opening.purged_end = stored(Checkpoint::purged_end).value_or(Offset(0));
   // A log without a recovery point was an OfflineLog or was copied here by an operator, so the
   // clean shutdown marker does not apply to it.
   if (guard_on("H59 d") && directory.checkpoint(Checkpoint::recovery_point).is_stored() &&

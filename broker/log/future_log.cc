@@ -16,6 +16,11 @@ std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which) {
                  : std::nullopt;
     case Checkpoint::first_dirty:
       return log.compaction().first_dirty();
+    case Checkpoint::purged_end:
+      if (log.compaction().purged().end().value == 0) return std::nullopt;
+      return log.compaction().purged().end();
+    case Checkpoint::intact_end:
+      return log.log_end();
   }
   return std::nullopt;
 }
@@ -29,8 +34,7 @@ void FutureLog::update_view() {
   View view;
   view.bytes = log_->local().size_bytes();
   view.log_end = log_->log_end();
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
-                                 Checkpoint::log_start, Checkpoint::first_dirty})
+  for (const Checkpoint which : kRunningCheckpoints)
     view.checkpointed[static_cast<size_t>(which)] = checkpointed_offset(*log_, which);
   MutexLock lock(mutex_);
   view_ = view;

@@ -24,7 +24,7 @@ class FutureLog {
   struct View {
     int64_t bytes = 0;
     Offset log_end;
-    std::array<std::optional<Offset>, 4> checkpointed;  // indexed by Checkpoint
+    std::array<std::optional<Offset>, kCheckpointKinds> checkpointed;  // indexed by Checkpoint
   };
 
   explicit FutureLog(std::shared_ptr<Log> copy);

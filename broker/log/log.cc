@@ -16,6 +16,8 @@ Log::Log(Disk& disk, Opening opening)
              std::make_shared<LogPlace>(std::move(opening.directory), std::move(opening.open_segments)), opening.is_elsewhere),
       producers_({config_->producers_max, config_->producer_id_expiration_ms}) {
   compaction_.set_first_dirty(opening.first_dirty);
+  // Kafka and earlier releases do not record what they purge, but it lies in the compacted part.
+  compaction_.purged().raise_end(std::max(opening.purged_end, opening.first_dirty.value_or(Offset(0))));
 }
 
 Log::~Log() = default;
@@ -190,6 +192,7 @@ void Log::take_over(Log& original) {
   // What was compacted when the copy began is so in the copy, unless the original was truncated below it since.
   const std::optional<Offset> here = compaction_.first_dirty(), there = original.compaction_.first_dirty();
   compaction_.set_first_dirty(here && there ? std::min(here, there) : std::nullopt);
+  compaction_.purged() = original.compaction_.purged();
   if (const auto& metadata = original.topic_.metadata(); metadata && metadata != topic_.metadata()) topic_.adopt(*metadata);
 }
 

@@ -84,6 +84,7 @@ Status LogCompaction::finish_replacement() {
   const SegmentList& list = local_.list();
   const auto first = std::find(list.begin(), list.end(), replacement.old.front());
   local_.replace(static_cast<size_t>(first - list.begin()), replacement.old.size(), replacement.by);
+  if (replacement.purges) purged_.on_purged();
   local_.changes().on_names_changed();
   // The cleaner holds all old segments until it ends, so their descriptors must not be held too.
   for (const SegmentPtr& old : replacement.old) old->unpin();

@@ -18,6 +18,7 @@
 #include "broker/log/log_config.h"
 #include "broker/log/log_files.h"
 #include "broker/log/log_offsets.h"
+#include "broker/log/purged_records.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -40,6 +41,7 @@ struct SegmentReplacement {
   SegmentList old;  // pinned (Segment::pin)
   SegmentPtr by;
   bool has_aborted = false;  // the new segment has a .txnindex
+  bool purges = false;       // it lacks tombstones or markers, see PurgedRecords
 };
 
 // Swaps compacted segments into a log so that a crash leaves either the old segments or the new
@@ -55,6 +57,8 @@ class LogCompaction {
   // All records below this offset are compacted. nullopt if the log was never compacted.
   std::optional<Offset> first_dirty() const { return first_dirty_; }
   void set_first_dirty(std::optional<Offset> offset) { first_dirty_ = offset; }
+  PurgedRecords& purged() { return purged_; }
+  const PurgedRecords& purged() const { return purged_; }
   // True if the log is not fenced and contains these segments, one directly after the other.
   bool holds(const SegmentList& row) const;
   // True if a replacement is in progress.
@@ -80,6 +84,7 @@ class LogCompaction {
   const LogOffsets& offsets_;
   const LogConfigPtr& config_;
   std::optional<Offset> first_dirty_;
+  PurgedRecords purged_;
   std::optional<SegmentReplacement> replacing_;  // its files end in .swap
   bool replaced_are_retired_ = false;
 };

@@ -14,6 +14,8 @@ constexpr std::string_view kRecoveryPoints = "recovery-point-offset-checkpoint";
 constexpr std::string_view kHighWatermarks = "replication-offset-checkpoint";
 constexpr std::string_view kLogStarts = "log-start-offset-checkpoint";
 constexpr std::string_view kFirstDirtyOffsets = "cleaner-offset-checkpoint";
+constexpr std::string_view kIntactEnds = "quokka-intact-offset-checkpoint";
+constexpr std::string_view kPurgedEnds = "quokka-purged-offset-checkpoint";
 
 }  // namespace
 
@@ -24,7 +26,9 @@ LogDirectory::LogDirectory(Disk& disk, const std::string& path)
       checkpoints_{{{disk, path, kRecoveryPoints},
                     {disk, path, kHighWatermarks},
                     {disk, path, kLogStarts},
-                    {disk, path, kFirstDirtyOffsets, CheckpointFile::WhenEmpty::leave_out}}} {}
+                    {disk, path, kFirstDirtyOffsets, CheckpointFile::WhenEmpty::leave_out},
+                    {disk, path, kIntactEnds, CheckpointFile::WhenEmpty::leave_out},
+                    {disk, path, kPurgedEnds, CheckpointFile::WhenEmpty::leave_out}}} {}
 
 void LogDirectory::on_error(const Error& error) {
   if (error.code != kOutOfDescriptors) return health_->fail(error.message);
@@ -137,7 +141,8 @@ bool LogDirectory::is_unfinished(std::string_view name) {
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);
   if (name == kCleanShutdownMark || name == "meta.properties") return true;
-  const auto names = {kRecoveryPoints, kHighWatermarks, kLogStarts, kFirstDirtyOffsets};
+  const auto names = {kRecoveryPoints,    kHighWatermarks, kLogStarts,
+                      kFirstDirtyOffsets, kIntactEnds,     kPurgedEnds};
   return std::any_of(names.begin(), names.end(), [&](std::string_view checkpoint) {
     if (!name.starts_with(checkpoint)) return false;
     const std::string_view rest = name.substr(checkpoint.size());

@@ -18,7 +18,19 @@
 namespace quokka {
 
 // The checkpoint files of a directory. Each one stores one offset per log.
-enum class Checkpoint { recovery_point, high_watermark, log_start, first_dirty };
+enum class Checkpoint {
+  recovery_point,
+  high_watermark,
+  log_start,
+  first_dirty,
+  intact_end,  // the log end offset of each intact log, written at a clean shutdown
+  purged_end,  // see PurgedRecords
+};
+inline constexpr size_t kCheckpointKinds = 6;
+// The checkpoints that are kept current while the broker runs.
+inline constexpr std::array kRunningCheckpoints{Checkpoint::recovery_point,
+                                                Checkpoint::high_watermark, Checkpoint::log_start,
+                                                Checkpoint::first_dirty, Checkpoint::purged_end};
 
 class LogDirectory {
  public:
@@ -76,8 +88,8 @@ class LogDirectory {
 
   Disk& disk_;
   const DirectoryHealthPtr health_;
-  std::array<CheckpointFile, 4> checkpoints_;  // indexed by Checkpoint
-  std::atomic<bool> reported_{false};          // the failure has been reported
+  std::array<CheckpointFile, kCheckpointKinds> checkpoints_;  // indexed by Checkpoint
+  std::atomic<bool> reported_{false};                         // the failure has been reported
   std::atomic<bool> loaded_{false};
 
   // Written at start-up by one thread, constant while logs are loaded and afterwards.

@@ -229,6 +229,7 @@ Status LogMoves::prepare(Move& move) {
   {
     MutexLock lock(*move.original->mutex);
     original = move.original->log->files().directory();
+    move.future->log().compaction().purged() = move.original->log->compaction().purged();
   }
   // If the original once replaced another log, remove its marker file first. Otherwise the two logs
   // could name each other as replaced.
@@ -240,8 +241,7 @@ Status LogMoves::prepare(Move& move) {
                                     bytes_of(original + "\n"));
   if (!status) return fail(move.future->health, status.error());
   move.future->update_view();
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
-                                 Checkpoint::log_start, Checkpoint::first_dirty})
+  for (const Checkpoint which : kRunningCheckpoints)
     if (status = ports_.logs.write_checkpoint(ports_.logs.directory_of(move.future->health), which);
         !status)
       return status;
@@ -300,6 +300,10 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
 
 void LogMoves::finish(Move& move, Log& replaced) {
   const std::string from = replaced.files().health()->path();
+  // A follower may have learned of more purged records since prepare().
+  if (!ports_.logs.write_checkpoint(ports_.logs.directory_of(move.original->health()),
+                                    Checkpoint::purged_end))
+    ports_.upkeep.report_failures();
   if (const Status removed = ports_.logs.remove_replaced(replaced); !removed)
     return ports_.upkeep.report_failures();
   std::string directory;

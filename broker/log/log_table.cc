@@ -457,13 +457,14 @@ OffsetCheckpoint LogTable::collect(LogDirectory& directory, Checkpoint which) co
   const auto logs = all();
   for (const PartitionLogPtr& each : *logs) {
     if (!is_in(*each, directory)) continue;
+    if (which == Checkpoint::intact_end && each->integrity != LogIntegrity::intact) continue;
     MutexLock lock(*each->mutex);
     if (const auto offset = checkpointed_offset(*each->log, which))
       offsets.insert_or_assign(offsets.end(), each->partition, *offset);
   }
   // The offsets of an OfflineLog are kept until an operator repairs it. Its recovery point is
   // dropped, because the whole log must be recovered after the repair.
-  if (which == Checkpoint::recovery_point) return offsets;
+  if (which == Checkpoint::recovery_point || which == Checkpoint::intact_end) return offsets;
   MutexLock lock(mutex_);
   for (const auto& [partition, log] : offline_logs_) {
     const auto is_here = [&](const std::string& path) {
@@ -487,8 +488,7 @@ Status LogTable::write_checkpoint(LogDirectory& directory, Checkpoint which) {
 // Removes the checkpoint entries of an earlier log of the same name, which do not apply to the new
 // log.
 Status LogTable::forget_in_checkpoints(LogDirectory& directory, const TopicPartition& partition) {
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::high_watermark,
-                                 Checkpoint::log_start, Checkpoint::first_dirty}) {
+  for (const Checkpoint which : kRunningCheckpoints) {
     if (!guard_on("H60 d") || !directory.checkpoint(which).has_entry(partition)) continue;
     if (auto status = write_checkpoint(directory, which); !status) return status;
   }
@@ -523,7 +523,8 @@ bool LogTable::close_all_in(LogDirectory& directory) {
   }
   return closed && write_checkpoint(directory, Checkpoint::recovery_point).ok() &&
          write_checkpoint(directory, Checkpoint::high_watermark).ok() &&
-         write_checkpoint(directory, Checkpoint::log_start).ok();
+         write_checkpoint(directory, Checkpoint::log_start).ok() &&
+         write_checkpoint(directory, Checkpoint::intact_end).ok();
 }
 
 void LogTable::add(const PartitionLogPtr& log) {

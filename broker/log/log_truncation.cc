@@ -33,6 +33,7 @@ Status LogTruncation::truncate_to(Offset offset, WallTime now) {
   local_.changes().drop_removed_segments();
   local_.changes().set_recovery_point(std::min(local_.changes().recovery_point(), end));
   offsets_.on_truncated(end);
+  compaction_.purged().limit_to(end);
   if (const auto first_dirty = compaction_.first_dirty())
     compaction_.set_first_dirty(std::min(*first_dirty, local_.active().base_offset()));
   local_.changes().on_names_changed();
@@ -100,6 +101,7 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
   // checkpointed.
   if (auto status = local_.remove_durably(*local_.list().back()); !status) return status;
   compaction_.set_first_dirty(std::nullopt);
+  compaction_.purged().limit_to(Offset(0));
   local_.changes().clear();
   producers_.on_restarted_at(offset);
   epochs_.clear();

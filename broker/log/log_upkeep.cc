@@ -94,6 +94,25 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
     return failed(status.error());
   // The records that will be appended at the truncated offsets must count as dirty.
   if (auto status = checkpoint_first_dirty(log); !status) return failed(status.error());
+  if (auto status =
+          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::purged_end);
+      !status)
+    return failed(status.error());
+  return {};
+}
+
+Status LogUpkeep::record_purge(const PartitionLogPtr& log, Offset end) {
+  {
+    StateLock lock(*log->mutex);
+    if (log->log->compaction().purged().is_stored(end)) return {};
+    log->log->compaction().purged().raise_end(end);
+  }
+  if (auto status =
+          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::purged_end);
+      !status)
+    return status;
+  StateLock lock(*log->mutex);
+  log->log->compaction().purged().on_stored(end);
   return {};
 }
 

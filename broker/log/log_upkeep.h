@@ -64,6 +64,8 @@ class LogUpkeep {
   Status finish_truncation(const PartitionLogPtr& log);
   // Durably writes the first dirty offsets of all logs that share this log's directory.
   Status checkpoint_first_dirty(const PartitionLogPtr& log);
+  // Durably raises PurgedRecords::end(). It must succeed before the log lacks those records.
+  Status record_purge(const PartitionLogPtr& log, Offset end);
 
   // Pool. Closes segment files in all directories if one of them ran out of file descriptors.
   void give_back_descriptors();

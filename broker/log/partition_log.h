@@ -2,11 +2,13 @@
 // replica of the partition (broker/replica/partition.h) uses the same lock for its own state.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <memory>
 
 #include "broker/log/log.h"
+#include "protocol/base/log_integrity.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/time.h"
 
@@ -23,6 +25,9 @@ class PartitionLog {
 
   const std::shared_ptr<PartitionMutex> mutex = std::make_shared<PartitionMutex>();
   const TopicPartition partition;
+  // The replica maintains it and reports it to the controller. Only a clean shutdown preserves
+  // `intact` (Checkpoint::intact_end).
+  std::atomic<LogIntegrity> integrity{LogIntegrity::unverified};
   // A future log may replace it, see replace_log(). An operation must finish on the same Log object
   // on which it started.
   std::shared_ptr<Log> log GUARDED_BY(*mutex);

@@ -1,6 +1,7 @@
 #include "broker/node/controller_subsystem.h"
 
 #include "broker/config/protocol_version.h"
+#include "broker/config/topic_configs.h"
 #include "broker/replica/replica_table.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/text_parts.h"
@@ -19,8 +20,11 @@ ControllerPeers::Settings controller_peer_settings(const NodeContext& context) {
           context.on_control_plane(link).value_or(link).user};
 }
 
-RunnerConfig runner_config(const BrokerConfig& config) {
+RunnerConfig runner_config(const BrokerConfig& config, const TopicConfigs& topics) {
   RunnerConfig runner;
+  runner.controller.min_insync_replicas = [&topics](const std::string& topic) {
+    return topics.settings_of(topic)->min_insync_replicas;
+  };
   runner.controller.id = config.broker_id;
   runner.controller.auto_leader_rebalance = config.auto_leader_rebalance_enable;
   runner.controller.leader_imbalance_percent = config.leader_imbalance_per_broker_percentage;
@@ -56,7 +60,7 @@ ControllerSubsystem::ControllerSubsystem(NodeContext& context)
       metrics_(context.metrics()),
       peers_(context.loop(), context.streams(), context.control_plane_streams(),
              controller_peer_settings(context)),
-      runner_(runner_config(context.config()),
+      runner_(runner_config(context.config(), context.topic_configs()),
               runner_defaults(context.configuration(), context.services().get<ReplicaTable>()),
               {context.loop(), context.services().get<ZookeeperSession>(), peers_,
                context.ports().random, context.view()}) {

@@ -169,6 +169,7 @@ znodes::Broker CoordinationSubsystem::registration_of(
       may_store_consumer_groups(context_.config().inter_broker_protocol_version);
   znode.has_kafka4_features =
       context_.config().inter_broker_protocol_version == kNewestProtocolVersion;
+  znode.has_eligibility = true;
   znode.has_tiering = context_.config().remote_log_storage_system_enable;
   return znode;
 }

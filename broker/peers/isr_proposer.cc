@@ -143,6 +143,7 @@ void IsrProposer::send(Items items) {
     data.partition_index = name.partition;
     data.leader_epoch = item.proposal.leader_epoch;
     data.partition_epoch = item.proposal.partition_epoch;
+    data.min_insync_replicas = item.proposal.min_insync_replicas;
     if (version >= kFirstOfEpochs) {
       auto& states = members.emplace_back();
       for (size_t i = 0; i < item.proposal.isr.size(); ++i) {
@@ -193,7 +194,8 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
         std::optional<CommittedPartitionState> state;
         const ProposalOutcome outcome = outcome_of(data.error_code);
         if (outcome == ProposalOutcome::done)
-          state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1};
+          state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
+                                          data.has_eligible};
         if (outcome == ProposalOutcome::failed) flush_later();
         if (outcome != ProposalOutcome::done)
           log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));

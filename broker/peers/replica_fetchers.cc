@@ -470,6 +470,8 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   followed.was_out_of_range = false;
   const bool was_around_the_end = std::exchange(followed.was_around_the_end, false);
   if (guard_on("H9") && (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset.value >= 0)) {
+    if (data.purged_end.value > 0)
+      return truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.copy_again(epoch); });
     const EpochEnd leader{LeaderEpoch(data.diverging_epoch.epoch), data.diverging_epoch.end_offset};
     return truncate(name, followed, [name, leader](PartitionFollower& partition, LeaderEpoch epoch) {
       const Offset end = partition.log_end();
@@ -489,8 +491,8 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     if (was_around_the_end) rest(followed);  // the cut before this one did not help
     return truncate(name, followed,
                     [copy = std::vector<uint8_t>(records.begin(), records.end()), high_watermark = data.high_watermark,
-                     log_start = data.log_start_offset](PartitionFollower& partition, LeaderEpoch epoch) {
-                      return partition.append_around_the_end(epoch, copy, high_watermark, log_start);
+                     log_start = data.log_start_offset, purged_end = data.purged_end](PartitionFollower& partition, LeaderEpoch epoch) {
+                      return partition.append_around_the_end(epoch, copy, high_watermark, log_start, purged_end);
                     });
   }
   if (records.empty())
@@ -516,7 +518,7 @@ void ReplicaFetchers::Fetcher::append(const std::shared_ptr<const Answer<FetchRe
                              round = disk_wait_.begin(loop_.now())]() mutable {
     for (Append& each : appends) {
       each.status = each.partition->follower().append_fetched(each.sent_under, *each.data->records.bytes, each.data->high_watermark,
-                                                              each.data->log_start_offset);
+                                                              each.data->log_start_offset, each.data->purged_end);
       each.partition->log()->end_queued_appends(1);
     }
     loop.post([weak, answer = std::move(answer), disk, appends = std::move(appends), round] {

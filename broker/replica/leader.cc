@@ -69,6 +69,7 @@ bool Leader::is_caught_up(const Follower& follower, MonoTime now) const {
 // The smallest end among all whom a later leader may be chosen from, and those about to join, so that a joiner is never behind what is committed.
 std::optional<Offset> Leader::advance_high_watermark(MonoTime now) {
   if (guard_on("H18 a") && !has_enough_replicas()) return std::nullopt;
+  if (guard_on("E2") && committed_.has_eligible) return std::nullopt;
   Offset smallest = settings_.durable && guard_on("durable leader") ? std::min(synced_end_, log_end_) : log_end_;
   for (const auto& [id, follower] : followers_) {
     const bool counts = in_maximal_isr(id) || (is_eligible(follower, now) && is_caught_up(follower, now));
@@ -85,14 +86,21 @@ std::optional<IsrProposal> Leader::propose(std::vector<BrokerId> isr, std::optio
     const auto follower = followers_.find(id);
     proposal.broker_epochs.push_back(follower == followers_.end() || !guard_on("H17 b") ? BrokerEpoch() : follower->second.broker_epoch);
   }
+  proposal.min_insync_replicas = effective_min_isr();
   pending_ = proposal;
   return proposal;
+}
+
+// The ISR is large enough although the controller assumed otherwise, as after min.insync.replicas was lowered.
+std::optional<IsrProposal> Leader::end_eligibility() {
+  if (!committed_.has_eligible || pending_ || !has_enough_replicas()) return std::nullopt;
+  return propose(committed_.isr, std::nullopt);
 }
 
 Leader::Effects Leader::on_appended(Offset log_end, MonoTime now) {
   QUOKKA_CHECK_GE(log_end, log_end_);
   log_end_ = log_end;
-  return {std::nullopt, advance_high_watermark(now)};
+  return {end_eligibility(), advance_high_watermark(now)};
 }
 
 Leader::Effects Leader::on_synced(Offset synced_end, MonoTime now) {
@@ -143,9 +151,11 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       QUOKKA_CHECK(answer.has_value(), "a proposal that is done carries the new state");
       if (guard_on("H14 b") && (answer->leader_epoch != committed_.leader_epoch || answer->partition_epoch < committed_.partition_epoch)) break;
       effects.isr_update = proposal.joining ? IsrUpdate::expanded : IsrUpdate::shrunk;
+      if (proposal.isr == committed_.isr) effects.isr_update.reset();
       committed_ = *answer;
       note_absent(now);
       pending_.reset();
+      effects.propose = end_eligibility();
       effects.high_watermark = advance_high_watermark(now);
       break;
     case ProposalOutcome::not_applied:
@@ -174,7 +184,7 @@ Leader::Effects Leader::on_tick(MonoTime now) {
       const auto follower = followers_.find(id);
       if (id == self_ || (follower != followers_.end() && is_caught_up(follower->second, now))) isr.push_back(id);
     }
-    if (isr.size() < committed_.isr.size()) effects.propose = propose(std::move(isr), std::nullopt);
+    effects.propose = isr.size() < committed_.isr.size() ? propose(std::move(isr), std::nullopt) : end_eligibility();
   }
   effects.high_watermark = advance_high_watermark(now);  // a replica that was about to join may have stopped counting
   return effects;
@@ -182,7 +192,7 @@ Leader::Effects Leader::on_tick(MonoTime now) {
 
 Leader::Effects Leader::on_settings(Settings settings, MonoTime now) {
   settings_ = settings;
-  return {std::nullopt, advance_high_watermark(now)};  // fewer in-sync replicas may be enough now
+  return {end_eligibility(), advance_high_watermark(now)};  // fewer in-sync replicas may be enough now
 }
 
 Leader::Effects Leader::on_live_brokers(const std::vector<BrokerId>& live, MonoTime now) {

@@ -20,6 +20,8 @@ struct CommittedPartitionState {
   PartitionEpoch partition_epoch{0};
   std::vector<BrokerId> isr;
   bool recovering = false;  // unclean leader whose first in-sync set has not been written yet (KIP-704)
+  // The controller may elect replicas outside the ISR (KIP-966), so nothing is committed until it has ended their eligibility.
+  bool has_eligible = false;
 };
 
 // A change of the in-sync set for the controller (AlterPartition), tagged with the epochs it was proposed under.
@@ -30,6 +32,7 @@ struct IsrProposal {
   std::vector<BrokerEpoch> broker_epochs;  // of isr, index by index; -1 not known (KIP-903)
   std::optional<size_t> joining;         // of isr: who is not in the controller's set yet
   bool may_be_written = false;           // it was sent before, and its answer is not known
+  int32_t min_insync_replicas = 0;       // an ISR of this size ends the eligibility of other replicas
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {
@@ -156,6 +159,7 @@ class Leader {
   void note_absent(MonoTime now);
   bool is_caught_up(const Follower& follower, MonoTime now) const;
   std::optional<Offset> advance_high_watermark(MonoTime now);
+  std::optional<IsrProposal> end_eligibility();
   std::optional<IsrProposal> propose(std::vector<BrokerId> isr, std::optional<size_t> joining);
 
   const BrokerId self_;

@@ -54,7 +54,9 @@ void Partition::attach() {
 
 Result<bool> Partition::take_role(const PartitionRole& role) {
   attach();
-  return role.leader == surroundings_.self ? make_leader(role) : make_follower(role);
+  Result<bool> changed = role.leader == surroundings_.self ? make_leader(role) : make_follower(role);
+  if (changed && role.leader.value >= 0 && std::ranges::count(role.isr, surroundings_.self) > 0) follower_.on_in_sync();
+  return changed;
 }
 
 Result<bool> Partition::make_leader(const PartitionRole& role) {
@@ -91,14 +93,18 @@ void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
   if (guard_on("H5 a")) log.assign_epoch(role.leader_epoch);
   const MonoTime now = surroundings_.clock.now();
   const Leader::Start start{surroundings_.self,
-                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering},
+                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering, role.has_eligible},
                             role.replicas,
                             log.log_end(),
                             log.high_watermark(),
                             log.local().recovery_point()};
   Leader leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now);
   if (leading_) leader.remember_brokers(*leading_);
+  // In a skipped epoch, the followers may have copied from another leader.
+  if (!leading_ || leading_->committed().leader_epoch.next() != role.leader_epoch) lagging_ = {};
+  log.compaction().purged().limit_to(log.log_end());
   leading_.emplace(std::move(leader));
+  update_purge_limit();
   reassigning_ = role.reassigning;
   adding_ = role.adding;
   // Acknowledgements that are parked stay: leadership was never lost, so their records are where they were.
@@ -117,6 +123,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
     leading_.reset();
     deferred_role_.reset();
+    update_purge_limit();
     // Without a leader there is nothing to compare with, and the controller may ask for the epochs yet.
     const bool forgot_epochs = role.leader.value >= 0 && log_->log->follow_epoch(role.leader_epoch);
     following_.emplace(role.leader_epoch, forgot_epochs);
@@ -379,11 +386,35 @@ Result<Partition::ReadAnswer> Partition::read(const Read& read) {
     Result<ReadPlan> plan = log.reader().plan_read(
         {read.offset, answer.end, read.bytes_max, read.min_one_message, read.isolation == Isolation::read_committed});
     if (!plan) return plan.error();
+    check_purges(read, answer);
+    if (answer.diverging) return answer;
     answer.plan = *std::move(plan);
     if (read.follower) collect(leading_->on_follower_fetch(*read.follower, surroundings_.clock.now()), after);
   }
   perform(std::move(after));
   return answer;
+}
+
+void Partition::check_purges(const Read& read, ReadAnswer& answer) {
+  if (read.copier.value < 0 || !leading_) return;
+  const Log& log = *log_->log;
+  const PurgedRecords& purged = log.compaction().purged();
+  // A new replica of a tiered topic starts in the middle of the log, with the leader's producer state.
+  if ((!log.config()->cleanup_compact && read.offset >= purged.end()) || local_log_start(log) > log.log_start()) return;
+  if (!leading_->is_replica(read.copier) || std::ranges::count(leading_->committed().isr, read.copier) > 0) return;
+  if (read.offset < purged.end()) answer.purged_end = purged.end();
+  if (!lagging_.on_fetch(read.copier, read.copier_log_start, read.offset, {purged.end(), purged.generation()}, surroundings_.clock.now())) {
+    // Kafka and earlier releases empty their log for this too.
+    answer.diverging = EpochEnd{std::max(read.last_fetched_epoch, LeaderEpoch(0)), Offset(0)};
+  }
+  update_purge_limit();
+}
+
+void Partition::update_purge_limit() {
+  if (!leading_) lagging_ = {};
+  if (!lagging_.empty())
+    for (const BrokerId id : leading_->committed().isr) lagging_.on_in_sync(id);
+  log_->log->compaction().purged().set_limit(lagging_.purge_limit(surroundings_.clock.now()));
 }
 
 std::vector<Leader::Holder> Partition::holders(Offset offset) const {
@@ -489,6 +520,7 @@ void Partition::on_isr_written(const IsrProposal& proposal, ProposalOutcome outc
     const BeforeIsrChange before{leading_->committed().isr, leading_->high_watermark(), log_->log->log_end(), surroundings_.clock.now(),
                                  surroundings_.clock.wall_now()};
     collect(leading_->on_isr_written(proposal, outcome, answer, before.now), after);
+    update_purge_limit();
     collect_acks(after);  // min.insync.replicas may be met, or no longer
     if (!std::ranges::is_permutation(before.isr, leading_->committed().isr))
       changes.push_back(describe_isr_change(name_, surroundings_.self, before, *leading_, surroundings_.replica_lag_max));
@@ -505,6 +537,7 @@ void Partition::on_tick() {
     const MonoTime now = surroundings_.clock.now();
     collect(leading_->on_tick(now), after);
     parked_.release_timed_out(now, after.released);
+    update_purge_limit();
   }
   perform(std::move(after));
 }

@@ -18,6 +18,7 @@
 #include "broker/producer/refused_batches.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/isr_meters.h"
+#include "broker/replica/lagging_followers.h"
 #include "broker/replica/leader.h"
 #include "broker/replica/lost_registrations.h"
 #include "broker/replica/parked_requests.h"
@@ -42,6 +43,7 @@ struct PartitionRole {
   bool is_new = false;
   bool reassigning = false;  // replicas are being added or removed
   std::vector<BrokerId> adding{};
+  bool has_eligible = false;  // see CommittedPartitionState
 };
 
 // Who asks, as far as reading is concerned.
@@ -155,6 +157,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
     LeaderEpoch last_fetched_epoch;    // -1 not checked
     bool leader_only = true;           // false: a follower may answer (KIP-392)
     std::optional<Leader::FollowerFetch> follower;  // set: the fetch is a replica's
+    // Set for a replica that obeys a diverging epoch. Unlike `follower`, it is also set when a parked fetch reads again.
+    BrokerId copier{};
+    Offset copier_log_start{};
   };
   struct ReadAnswer {
     ReadPlan plan;                      // to be run outside the lock
@@ -164,6 +169,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset log_start;
     Offset local_log_start;             // where the local segments begin
     Offset end;                         // of what may be read now: park against it
+    // Set if a replica reads below PurgedRecords::end(). With `diverging`, the replica must start again with an empty log.
+    Offset purged_end{0};
   };
   // Errors: NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, OFFSET_NOT_AVAILABLE, KAFKA_STORAGE_ERROR,
   // UNKNOWN_LEADER_EPOCH for a replica that is not assigned.
@@ -259,6 +266,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Status check_refused(const std::optional<ProducerBatch>& batch) REQUIRES(*log_->mutex);
   Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
   bool has_valid_ticket(const Append& marker) const REQUIRES(*log_->mutex);
+  void check_purges(const Read& read, ReadAnswer& answer) REQUIRES(*log_->mutex);
+  void update_purge_limit() REQUIRES(*log_->mutex);
   ErrorCode check_epoch(LeaderEpoch asked) const REQUIRES(*log_->mutex);
   ErrorCode check_readable(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
   Result<OffsetView> view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
@@ -284,6 +293,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
   bool reassigning_ GUARDED_BY(*log_->mutex) = false;
   std::vector<BrokerId> adding_ GUARDED_BY(*log_->mutex);
+  LaggingFollowers lagging_ GUARDED_BY(*log_->mutex);
   RefusedBatches refused_ GUARDED_BY(*log_->mutex);
   std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of the markers that are queued
   uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;

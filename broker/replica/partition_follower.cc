@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "broker/replica/group_commit.h"
+#include "coord/controller/election.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/records/record_batch.h"
@@ -37,6 +38,23 @@ std::optional<Offset> committed_records_cut(const Follower::Effects& effects, co
                                                                 : std::nullopt;
   return effects.truncate_to && *effects.truncate_to < log.high_watermark() ? effects.truncate_to
                                                                             : std::nullopt;
+}
+
+// Compaction has removed records in favor of later ones. If those are truncated, as after an
+// unclean election, only the leader still has the latest values.
+Follower::Effects whole_if_compacted(const Follower::Effects& effects, const Log& log) {
+  const Offset compacted =
+      std::max(log.compaction().first_dirty().value_or(Offset(0)), log.compaction().purged().end());
+  if (!effects.truncate_to || *effects.truncate_to >= std::min(compacted, log.log_end()))
+    return effects;
+  return {std::nullopt, Offset(0)};
+}
+
+// True if the whole ISR may have failed since the last record of this log was written. This replica
+// may then have led alone for a long time, with acks=1 records above its high watermark.
+bool follows_outage(const Follower& follower, const Log& log) {
+  const LeaderEpoch last = log.epochs().latest();
+  return last.value >= 0 && follower.leader_epoch().value - last.value > kEpochsSkippedAfterOutage;
 }
 
 }  // namespace
@@ -72,6 +90,23 @@ bool PartitionFollower::await_sync(AckCallback done) {
   if (!following_ || log_->log->files().fenced() || !is_unsynced(*log_->log)) return false;
   parked_.park_until_flushed({log_->log->log_end(), ParkedRequests::kNever, std::move(done)});
   return true;
+}
+
+void PartitionFollower::on_in_sync() {
+  if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
+  std::string outdated;
+  Disk* disk = nullptr;
+  {
+    StateLock lock(*log_->mutex);
+    outdated = std::exchange(outdated_log_, {});
+    disk = &log_->log->files().disk();
+  }
+  if (outdated.empty()) return;
+  const std::string deleted =
+      parent_directory(outdated) + "/" +
+      marked_directory_name(name_, Uuid{0, static_cast<uint64_t>(clock_.wall_now().ms)},
+                            DirectoryName::Kind::deleted);
+  if (disk->rename(outdated, deleted)) directories_.logs().remove_later({deleted}, {});
 }
 
 Offset PartitionFollower::log_end() const {
@@ -118,7 +153,7 @@ Result<Follower::AroundTheEnd> PartitionFollower::look_around_the_end(Offset lea
 
 Status PartitionFollower::append_around_the_end(LeaderEpoch sent_under, Bytes batches,
                                                 Offset leader_high_watermark,
-                                                Offset leader_log_start) {
+                                                Offset leader_log_start, Offset leader_purged_end) {
   // The CRC covers the length of the batch in offsets, so at most one batch of the log is at stake.
   if (const Status status = check_batches(name_, batches); !status) return status;
   const auto first = BatchCursor(batches).next();
@@ -145,13 +180,17 @@ Status PartitionFollower::append_around_the_end(LeaderEpoch sent_under, Bytes ba
             name_.str(), base.value, first->last_offset().value, log_end().value)};
   }
   if (!cut || log_end() != base) return cut;
-  return append_fetched(sent_under, batches, leader_high_watermark, leader_log_start);
+  return append_fetched(sent_under, batches, leader_high_watermark, leader_log_start,
+                        leader_purged_end);
 }
 
 Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
-                                         Offset leader_high_watermark, Offset leader_log_start) {
+                                         Offset leader_high_watermark, Offset leader_log_start,
+                                         Offset leader_purged_end) {
   if (batches.empty()) return on_empty_fetch(sent_under, leader_high_watermark, leader_log_start);
   Status status = check_batches(name_, batches);
+  if (status && leader_purged_end.value > 0 && guard_on("E6"))
+    status = directories_.upkeep().record_purge(log_, leader_purged_end);
   if (!status) return status;
   bool flush = false;
   ReleasedRequests released;
@@ -208,14 +247,25 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
 
 template <class Truncation>
 Status PartitionFollower::keep_committed(Truncation decide) {
-  std::optional<Offset> from;
+  std::optional<Offset> from, tail;
   {
     MutexLock lock(*log_->mutex);
-    if (following_) from = committed_records_cut(decide(*following_, *log_->log), *log_->log);
+    if (!following_) return {};
+    const Follower::Effects effects = decide(*following_, *log_->log);
+    from = committed_records_cut(effects, *log_->log);
+    if (follows_outage(*following_, *log_->log) && effects.truncate_to < log_->log->log_end())
+      tail = effects.truncate_to;
   }
-  if (!guard_on("H1 b") || !from) return {};
-  const Result<std::string> path = directories_.logs().keep_records(log_, *from);
+  if (!guard_on("H1 b") || (!from && !tail)) return {};
+  const Result<std::string> path = directories_.logs().keep_records(log_, from ? *from : *tail);
   if (!path) return path.error();
+  if (!from) {
+    log_warn(
+        "Truncating {} to offset {}: the partition was offline, and a leader without these records "
+        "was elected. They may have been acknowledged, so they are kept in {}. {}",
+        name_, *tail, *path, kHowToReadStray);
+    return {};
+  }
   log_error(
       "Truncating {} below its high watermark: the leader does not have the committed records "
       "from offset {} on, as after an unclean leader election or after ZooKeeper was restored "
@@ -227,6 +277,11 @@ Status PartitionFollower::keep_committed(Truncation decide) {
 template <class Truncation>
 Status PartitionFollower::truncate(LeaderEpoch sent_under, Truncation decide) {
   if (const Status kept = keep_committed(decide); !kept) return kept;
+  return truncate_without_copy(sent_under, decide);
+}
+
+template <class Truncation>
+Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncation decide) {
   {
     MutexLock lock(*log_->mutex);
     if (!following_ || (guard_on("H7 b") && !following_->accepts(sent_under)))
@@ -251,16 +306,60 @@ Status PartitionFollower::truncate(LeaderEpoch sent_under, Truncation decide) {
 
 Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) {
   return truncate(sent_under, [&](const Follower& follower, const Log& log) {
-    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
-                                          log.reader().end_of_epoch(leader.epoch)});
+    return whole_if_compacted(
+        follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
+                                       log.reader().end_of_epoch(leader.epoch)}),
+        log);
+  });
+}
+
+// The leader may fail for good during the new copy, and the old log is then all that is left.
+void PartitionFollower::keep_outdated_log() {
+  int64_t bytes = 0;
+  Disk* disk = nullptr;
+  {
+    StateLock lock(*log_->mutex);
+    if (!outdated_log_.empty()) return;  // the log is an unfinished new copy
+    bytes = log_->log->local().size_bytes();
+    disk = &log_->log->files().disk();
+  }
+  const Result<int64_t> room = disk->free_bytes(log_->health()->path());
+  const Result<std::string> path =
+      room && *room / 2 > bytes
+          ? directories_.logs().keep_records(log_, Offset(0))
+          : Error{ErrorCode::KAFKA_STORAGE_ERROR, "the disk has too little free space"};
+  if (!path) {
+    log_warn("Keeping no copy of the outdated log of {}: {}", name_, path.error().message);
+    return;
+  }
+  log_info(
+      "Keeping the outdated log of {} in {} until the replica is in sync. If the broker restarts "
+      "before that, delete the directory afterwards",
+      name_, *path);
+  StateLock lock(*log_->mutex);
+  outdated_log_ = *path;
+}
+
+Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
+  log_warn(
+      "Replicating {} again from its start: the log ends at offset {}, and the leader's compaction "
+      "may have removed later tombstones or transaction markers. This happens when a replica is "
+      "away for longer than delete.retention.ms",
+      name_, log_end());
+  keep_outdated_log();
+  return truncate_without_copy(sent_under, [&](const Follower&, const Log&) {
+    log_->integrity = LogIntegrity::recreated;
+    return Follower::Effects{std::nullopt, Offset(0)};
   });
 }
 
 Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start,
                                                 Offset leader_end) {
   return truncate(sent_under, [&](const Follower& follower, const Log& log) {
-    return follower.on_out_of_range(leader_start, leader_end,
-                                    {log.log_start(), log.log_end(), log.high_watermark(), {}});
+    return whole_if_compacted(
+        follower.on_out_of_range(leader_start, leader_end,
+                                 {log.log_start(), log.log_end(), log.high_watermark(), {}}),
+        log);
   });
 }
 

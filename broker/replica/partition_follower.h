@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <optional>
+#include <string>
 
 #include "broker/log/log_directories.h"
 #include "broker/log/log_tiering.h"
@@ -50,22 +51,30 @@ class PartitionFollower {
   // Unless `batches` is empty, it may block and must run as disk work (Loop::run_disk_work).
   // Other errors: CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR.
   Status append_fetched(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
-                        Offset leader_log_start) EXCLUDES(*log_->mutex);
+                        Offset leader_log_start, Offset leader_purged_end = Offset(0))
+      EXCLUDES(*log_->mutex);
   // True if the first batch begins before the log end offset and reaches beyond it. Such batches
   // go to append_around_the_end.
   bool begin_before_the_end(Bytes batches) const EXCLUDES(*log_->mutex);
+
+  // Pool. The controller reports this replica in the ISR of a leader, so its log lacks nothing.
+  void on_in_sync() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
   // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing
   // is appended and the gap is fetched first. Also returns CORRUPT_MESSAGE if one of the two logs
   // is damaged and it is not clear which.
   Status append_around_the_end(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
-                               Offset leader_log_start) EXCLUDES(*log_->mutex);
+                               Offset leader_log_start, Offset leader_purged_end = Offset(0))
+      EXCLUDES(*log_->mutex);
   // For a log that has records and no leader epoch, or epochs above the leader's.
   Status truncate_without_epochs(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
   Status truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) EXCLUDES(*log_->mutex);
   Status truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start, Offset leader_end)
       EXCLUDES(*log_->mutex);
+  // Empties a compacted log that can no longer become equivalent to the leader's. If the disk has
+  // room, the old records stay in a stray directory until this replica is in sync again.
+  Status copy_again(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
   // Discards the local records, which end before those that the leader has locally.
   Status restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) EXCLUDES(*log_->mutex);
 
@@ -82,11 +91,15 @@ class PartitionFollower {
   Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);
   Result<Follower::AroundTheEnd> look_around_the_end(Offset leaders_base) const
       EXCLUDES(*log_->mutex);
-  // Copies the committed records that the truncation would remove.
+  // Copies the records that the truncation would remove, if they are committed or the partition
+  // has been offline.
   template <class Truncation>
   Status keep_committed(Truncation decide) EXCLUDES(*log_->mutex);
   template <class Truncation>
   Status truncate(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
+  template <class Truncation>
+  Status truncate_without_copy(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
+  void keep_outdated_log() EXCLUDES(*log_->mutex);
 
   const TopicPartition& name_;
   const PartitionLogPtr& log_;
@@ -96,6 +109,7 @@ class PartitionFollower {
 
   std::optional<Follower>& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);
+  std::string outdated_log_ GUARDED_BY(*log_->mutex);  // the stray directory of copy_again()
 };
 
 }  // namespace quokka

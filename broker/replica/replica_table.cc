@@ -228,8 +228,10 @@ Result<PartitionLogPtr> ReplicaTable::create_log(const RoleChange& change) {
 
 Result<PartitionPtr> ReplicaTable::find_or_create(const RoleChange& change) {
   if (PartitionPtr known = find(change.partition.topic, change.partition.partition)) return known;
+  const PartitionLogPtr loaded = surroundings_.directories.logs().find(change.partition);
   Result<PartitionLogPtr> log = log_for(change);
   if (!log) return log.error();
+  if (*log != loaded) (*log)->integrity = LogIntegrity::recreated;
   auto partition = std::make_shared<Partition>(change.partition, change.topic_id, *std::move(log), surroundings_);
   put(change.partition, partition);
   return partition;
@@ -302,6 +304,16 @@ std::vector<ErrorCode> ReplicaTable::become(const std::vector<RoleChange>& chang
     errors.push_back(become_one(change));
   }
   return errors;
+}
+
+void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
+  for (const TopicView& topic : topics) {
+    for (const PartitionView& state : topic.partitions) {
+      if (state.leader.value < 0 || std::ranges::count(state.isr, surroundings_.self) == 0) continue;
+      const PartitionPtr partition = find(topic.name, state.index);
+      if (partition && partition->leader_epoch() == state.leader_epoch) partition->follower().on_in_sync();
+    }
+  }
 }
 
 ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log) {

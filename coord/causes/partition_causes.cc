@@ -51,6 +51,37 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
               "replication throttle."};
 }
 
+// The controller has compared the logs of the live replicas, and none is known to be complete.
+void explain_election_cost(const TopicPartition& name, const PartitionView& partition,
+                           Problem& problem) {
+  std::vector<BrokerId> absent, holders;
+  for (const BrokerId id : partition.replicas) {
+    if (std::ranges::count(partition.logs, id, &ReportedLog::broker) > 0) continue;
+    absent.push_back(id);
+    if (contains(partition.isr, id) || contains(partition.eligibility.eligible, id) ||
+        contains(partition.eligibility.last_known, id))
+      holders.push_back(id);
+  }
+  const std::string needed = brokers_text(holders.empty() ? absent : holders);
+  const ReportedLog& winner = partition.logs.front();
+  problem.cause += " No live replica is known to have every committed record. " +
+                   describe_logs(partition.logs) + " The log end offset is unknown for " +
+                   brokers_text(absent) + ".";
+  const auto is_named = [&](BrokerId id) { return contains(partition.isr, id); };
+  if (problem.advice.empty())
+    problem.advice = "Start or repair " + needed + ".";
+  else if (std::erase_if(holders, is_named); !holders.empty())
+    problem.advice += " The records may also be on " + brokers_text(holders) + ".";
+  problem.advice +=
+      " If the data of " + needed +
+      " is lost for good, kafka-leader-election.sh --election-type unclean --topic " + name.topic +
+      " --partition " + std::to_string(name.partition.value) + " elects broker " +
+      std::to_string(winner.broker.value) + ", and any records " +
+      (winner.end.value < 0 ? "that it lacks"
+                            : "from offset " + std::to_string(winner.end.value) + " on") +
+      " are lost.";
+}
+
 }  // namespace
 
 Problem explain(const UnderReplicated& facts) {
@@ -118,6 +149,17 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
         " The log directory with the in-sync replica has failed on " + brokers_text(failed) + ".";
     problem.advice += (problem.advice.empty() ? "" : " ") +
                       ("Repair the disk of " + brokers_text(failed) + ", then restart.");
+  }
+  if (!partition.logs.empty()) {
+    explain_election_cost(name, partition, problem);
+    return problem;
+  }
+  if (!partition.eligibility.eligible.empty()) {
+    problem.cause += " It has eligible leader replicas on " +
+                     brokers_text(partition.eligibility.eligible) +
+                     ". One of them leads once it is live and its log is known to be complete.";
+    std::erase_if(behind,
+                  [&](BrokerId id) { return contains(partition.eligibility.eligible, id); });
   }
   if (gone.empty() && failed.empty()) {
     problem.cause += " The controller has not elected one yet.";

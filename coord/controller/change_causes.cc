@@ -9,11 +9,16 @@ namespace quokka {
 std::string availability_cause(const StateChange& change, const Picture& picture,
                                const std::vector<LiveBroker>& restarted,
                                const LogInquiry* inquiry) {
+  if (change.kind == StateChange::Kind::unclean_election && inquiry != nullptr &&
+      inquiry->is_forced)
+    return "a client requested an election of type UNCLEAN";
   if (change.kind == StateChange::Kind::unclean_election)
     return "no replica that is known to be in sync is available, and "
            "unclean.leader.election.enable is true";
   if (inquiry != nullptr && inquiry->is_older)
     return "the state in ZooKeeper was older than the logs of the replicas";
+  if (inquiry != nullptr && change.leader.value >= 0 && !contains(change.isr_before, change.leader))
+    return "broker " + std::to_string(change.leader.value) + " has the most complete log";
   if (change.leader_before.value < 0 && change.leader.value >= 0)
     return available_again_cause(change.leader);
   std::vector<std::string> causes;
@@ -32,6 +37,21 @@ std::string availability_cause(const StateChange& change, const Picture& picture
       causes.push_back(broker + " failed earlier and may have lost records");
   }
   return joined(causes, ", and ");
+}
+
+void describe_compared_logs(const LeaderAndIsr& before, const std::vector<ReportedLog>& logs,
+                            StateChange& change) {
+  if (logs.empty() || logs.front().end.value < 0) return;
+  const ReportedLog& winner = logs.front();
+  change.details += " " + describe_logs(logs);
+  // A replica from outside the ISR and the ELR wins only if all their members have lost records.
+  const bool was_holder =
+      contains(before.isr, winner.broker) || contains(before.eligibility.eligible, winner.broker);
+  change.names_loss = change.kind == StateChange::Kind::unclean_election || !was_holder ||
+                      winner.integrity == LogIntegrity::recreated;
+  if (change.names_loss)
+    change.details +=
+        " Records from offset " + std::to_string(winner.end.value) + " on may be lost.";
 }
 
 }  // namespace quokka

@@ -16,4 +16,9 @@ namespace quokka {
 std::string availability_cause(const StateChange& change, const Picture& picture,
                                const std::vector<LiveBroker>& restarted, const LogInquiry* inquiry);
 
+// Adds the logs that an election has compared to the details of `change`, and the offsets that may
+// be lost. `logs` begins with that of the winner.
+void describe_compared_logs(const LeaderAndIsr& before, const std::vector<ReportedLog>& logs,
+                            StateChange& change);
+
 }  // namespace quokka

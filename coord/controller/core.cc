@@ -42,7 +42,8 @@ Effects ControllerCore::on(const ControllerElected& event) {
   }
   for (const TopicAssignment& topic : event.topics) add_topic(topic);
   for (const auto& [tp, state] : event.states)
-    if (picture_.partition(tp) != nullptr) picture_.put_state(tp, state);
+    if (picture_.partition(tp) != nullptr)
+      picture_.put_state(tp, without_unproven_eligibility(state, epoch_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
   request_deletions(event.deletions);
   elections_.request_preferred(event.preferred_election);
@@ -167,6 +168,7 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   outbox_.on_leader_responded(event.broker);
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
+    eligible_.on_log(tp.topic, answer.log);
     if (inquiries_.on_log(event.broker, tp, answer.log)) mark(tp);
     const std::set<TopicPartition>* offline = picture_.offline_dirs(event.broker);
     const bool was_offline = offline != nullptr && offline->contains(tp);
@@ -265,6 +267,7 @@ void ControllerCore::forget_topic(const std::string& name) {
   if (topic == nullptr) return;
   outbox_.forgotten(name, *topic);
   inquiries_.end_all_of(name);
+  eligible_.forget_topic(name);
   reassignments_.forget_topic(name);
   std::erase_if(marked_, [&](const TopicPartition& tp) { return tp.topic == name; });
   deletions_.end(name);
@@ -296,7 +299,8 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
   for (const auto& [tp, state] : event.states) {
     const std::optional<Replicas> failed = picture_.take_unreadable(tp);
     if (!failed || picture_.partition(tp) == nullptr) continue;
-    picture_.put_state(tp, state);
+    picture_.put_state(tp,
+                       state ? std::optional(without_unproven_eligibility(*state, epoch_)) : state);
     outbox_.metadata(tp);
     outbox_.tell_replicas(tp);
     mark(tp);
@@ -345,10 +349,11 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
       alter_answer_->error = answer.error;
     if (answer.error == ErrorCode::NONE) {
       answer.state = *partition->state;
-      if (asked.isr != answer.state.isr || asked.recovering != answer.state.recovering) {
-        LeaderAndIsr state = *partition->state;
-        state.isr = asked.isr;
-        state.recovering = asked.recovering;
+      LeaderAndIsr state = *partition->state;
+      state.isr = asked.isr;
+      state.recovering = asked.recovering;
+      state.eligibility = eligible_.after(tp, state, asked.min_insync_replicas);
+      if (state != answer.state) {
         propose(effects, {tp, Cause::alter_partition, std::move(state), false,
                           alter_answer_->partitions.size()});
       }
@@ -368,6 +373,8 @@ Effects ControllerCore::on(const PreferredElectionRequested& event) {
 }
 
 Effects ControllerCore::on(const ElectionsRequested& event) {
+  if (event.type == ElectionType::unclean)
+    for (const TopicPartition& tp : event.partitions) inquiries_.force(tp);
   elections_.request(event.type, event.partitions);
   return next();
 }

@@ -11,6 +11,7 @@
 //
 // - LogInquiries elects leaders by comparing the replicas' logs, after a power failure or when the
 //   state in ZooKeeper is stale.
+// - EligibleReplicas tracks the replicas outside the ISR that have every committed record.
 // - TopicDeletions tracks the remaining replicas of topics that are being deleted.
 // - OngoingReassignments drives partition reassignments, and RemovedReplicas tracks the replicas
 //   that they remove.
@@ -28,6 +29,7 @@
 #include <vector>
 
 #include "coord/controller/effects.h"
+#include "coord/controller/eligible_replicas.h"
 #include "coord/controller/events.h"
 #include "coord/controller/log_inquiries.h"
 #include "coord/controller/maintenance.h"
@@ -49,6 +51,7 @@ struct ControllerConfig {
       Duration::seconds(300);  // leader.imbalance.check.interval.seconds
   Duration leader_imbalance_first_check = Duration::seconds(5);  // after the election
   bool delete_topics = true;                                     // delete.topic.enable
+  EligibleReplicas::ConfiguredMinimum min_insync_replicas{};
 };
 
 // Metric values, named and counted as in Kafka.
@@ -152,6 +155,7 @@ class ControllerCore {
   // Call it before the picture has the new state. Returns nullopt for a partition that is new or
   // being deleted, and if the leader and the ISR stay the same.
   std::optional<StateChange> describe_change(const Proposal& proposal) const;
+  bool is_unclean_election(const Proposal& proposal) const;
   void on_state_written(const Proposal& proposal);
   void on_state_refused(const Proposal& proposal, const StateOutcome& outcome);
   void on_state_unreadable(const Proposal& proposal);
@@ -171,6 +175,7 @@ class ControllerCore {
   Picture picture_;
   Outbox outbox_{picture_, config_.id};
   LogInquiries inquiries_{picture_, outbox_};
+  EligibleReplicas eligible_{picture_, inquiries_, config_.min_insync_replicas};
   TopicDeletions deletions_{picture_, outbox_};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_};

@@ -9,6 +9,15 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+// True if the znode is gone, or if this controller has not yet confirmed its ELR for the next one.
+bool must_rewrite(const LeaderAndIsr& state, ControllerEpoch epoch) {
+  return state.partition_epoch.value < 0 ||
+         (!state.eligibility.empty() && state.controller_epoch < epoch);
+}
+
+}  // namespace
 
 Effects ControllerCore::next() {
   Effects effects;
@@ -56,11 +65,11 @@ void ControllerCore::propose_marked(Effects& effects) {
       if (picture_.is_deleting(tp.topic)) deletions_.remove_replicas(tp);
       continue;
     }
-    inquiries_.begin_after_failure(tp);
+    if (inquiries_.update(tp)) reassignments_.resume_after_inquiry(tp);
     std::optional<LeaderAndIsr> state = decide(tp, *partition, decided);
-    if (!state && partition->state && partition->state->partition_epoch.value < 0 &&
+    if (!state && partition->state && must_rewrite(*partition->state, epoch_) &&
         !picture_.is_deleting(tp.topic)) {
-      state = partition->state;  // its znode is gone and must be recreated
+      state = partition->state;
       state->leader_epoch = state->leader_epoch.next();
     }
     if (!state && partition->state && !picture_.is_deleting(tp.topic) && !inquiries_.contains(tp) &&
@@ -102,9 +111,7 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
     none.isr = {state.isr.empty() ? state.leader : state.isr.back()};
     return none;
   }
-  if (const LogInquiry* inquiry = inquiries_.find(tp);
-      inquiry != nullptr && (inquiry->is_older || !only_unclean(state, replicas, online)))
-    return decide_by_logs(tp, effects);
+  if (inquiries_.contains(tp)) return decide_by_logs(tp, effects);
   // The only replica has restarted. No other replica can have records, so it stays the leader,
   // which avoids writing a leaderless state that would be replaced immediately.
   if (replicas.size() == 1 && state.isr == replicas && has_restarted(replicas.front())) {
@@ -122,7 +129,8 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
     elected = elect_controlled_shutdown(state, replicas, online, difference(present, online));
   } else {
     bool unclean = false;
-    if (only_unclean(state, replicas, online)) {
+    // If logs can be compared, the partition first loses its leader, and an inquiry follows.
+    if (only_unclean(state, replicas, online) && !inquiries_.can_compare(tp)) {
       const std::optional<bool> allowed = unclean_allowed(tp.topic, effects);
       if (!allowed) return std::nullopt;
       unclean = *allowed;
@@ -146,7 +154,8 @@ std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition&
   const LogInquiries::Progress progress = inquiries_.progress(tp);
   bool may_elect = progress == LogInquiries::Progress::complete;
   if (progress == LogInquiries::Progress::needs_unclean) {
-    const std::optional<bool> allowed = unclean_allowed(tp.topic, effects);
+    const std::optional<bool> allowed =
+        inquiries_.find(tp)->is_forced ? true : unclean_allowed(tp.topic, effects);
     if (!allowed) return std::nullopt;
     may_elect = *allowed;
   }
@@ -172,6 +181,10 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
   const PartitionPicture& before = *picture_.partition(proposal.tp);
   if (proposal.cause != Cause::alter_partition)
     maintenance_.replace_leader(proposal.tp, proposal.state);
+  if (proposal.cause == Cause::reassignment)
+    proposal.state.eligibility = eligible_.after_reassignment(proposal.tp, proposal.state);
+  else if (proposal.cause != Cause::alter_partition)
+    proposal.state.eligibility = eligible_.after(proposal.tp, proposal.state);
   const bool ends_outage = before.state && before.state->leader.value < 0 &&
                            proposal.state.leader.value >= 0 &&
                            before.assignment.replicas.size() > 1;
@@ -257,12 +270,22 @@ Effects ControllerCore::on(const WritesFinished& event) {
   reassignments_.on_assignments_written();
   for (const std::string& topic : std::exchange(removing_, {})) {
     inquiries_.end_all_of(topic);
+    eligible_.forget_topic(topic);
     deletions_.end(topic);
     picture_.remove_topic(topic);
   }
   Effects effects = next();
   effects.state_changes = std::move(changes);
   return effects;
+}
+
+bool ControllerCore::is_unclean_election(const Proposal& proposal) const {
+  const std::optional<LeaderAndIsr>& before = picture_.partition(proposal.tp)->state;
+  const LeaderAndIsr& after = proposal.state;
+  if (!before || after.leader.value < 0 || after.leader == before->leader) return false;
+  if (inquiries_.contains(proposal.tp))
+    return inquiries_.progress(proposal.tp) == LogInquiries::Progress::needs_unclean;
+  return after.recovering && !contains(before->isr, after.leader);
 }
 
 std::optional<StateChange> ControllerCore::describe_change(const Proposal& proposal) const {
@@ -274,11 +297,11 @@ std::optional<StateChange> ControllerCore::describe_change(const Proposal& propo
   StateChange change{proposal.tp, before->leader, after.leader, before->isr, after.isr};
   change.details = "Leader epoch: " + std::to_string(after.leader_epoch.value) + ".";
   const LogInquiry* inquiry = inquiries_.find(proposal.tp);
-  const bool skips_a_log = inquiry != nullptr && inquiries_.progress(proposal.tp) ==
-                                                     LogInquiries::Progress::needs_unclean;
-  if (after.leader.value >= 0 && after.leader != before->leader &&
-      (skips_a_log || (after.recovering && !contains(before->isr, after.leader))))
-    change.kind = StateChange::Kind::unclean_election;
+  if (is_unclean_election(proposal)) change.kind = StateChange::Kind::unclean_election;
+  if (!after.eligibility.eligible.empty())
+    change.details += " Eligible leader replicas: " + str(after.eligibility.eligible) + ".";
+  if (inquiry != nullptr && after.leader.value >= 0)
+    describe_compared_logs(*before, inquiries_.ranked_logs(proposal.tp), change);
   switch (proposal.cause) {
     case Cause::marked:
       if (maintenance_.brokers().contains(before->leader) && before->isr == after.isr &&
@@ -311,9 +334,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause == Cause::alter_partition)
     alter_answer_->partitions[*proposal.answer].state = state;
   const bool is_election = state.leader.value >= 0 && state.leader != leader_before;
-  if (is_election && state.recovering && partition->state &&
-      !contains(partition->state->isr, state.leader))
-    ++unclean_leader_elections_;
+  if (is_unclean_election(proposal)) ++unclean_leader_elections_;
   std::optional<LeaderAndIsr> leaderless;
   if (is_election && leader_before.value < 0) leaderless = partition->state;
   picture_.put_state(proposal.tp, std::move(state));
@@ -327,6 +348,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
   if (maintenance_.substitute_leader(proposal.tp, proposal.state)) mark(proposal.tp);
+  if (proposal.state.leader.value < 0 && inquiries_.can_compare(proposal.tp)) mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));
   if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))
     reassignments_.resume_after_inquiry(proposal.tp);
@@ -344,6 +366,8 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
     if (current) current->partition_epoch = PartitionEpoch();
     if (current && proposal.cause == Cause::alter_partition) mark(proposal.tp);
   }
+  if (current) current = without_unproven_eligibility(*current, epoch_);
+  if (!current) inquiries_.end(proposal.tp);
   picture_.put_state(proposal.tp, std::move(current));
   outbox_.metadata(proposal.tp);
   outbox_.tell_replicas(proposal.tp);

@@ -123,7 +123,8 @@ struct AlterIsrAnswer {
 struct PartitionOutcome {
   ErrorCode error = ErrorCode::NONE;
   std::string message;
-  BrokerId leader{-1};  // set after a successful election
+  // Set after a successful election, unless the controller is still comparing the logs.
+  BrokerId leader{-1};
 };
 using PartitionOutcomes = std::map<TopicPartition, PartitionOutcome>;
 

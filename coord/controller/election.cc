@@ -23,6 +23,11 @@ LeaderAndIsr led_by(const LeaderAndIsr& state, BrokerId leader, Replicas isr) {
 
 }  // namespace
 
+bool ends_before(const ReplicaLog& a, const ReplicaLog& b) {
+  if (a.last_epoch.value < 0 || b.last_epoch.value < 0) return std::pair(a.end, a.last_epoch) < std::pair(b.end, b.last_epoch);
+  return std::pair(a.last_epoch, a.end) < std::pair(b.last_epoch, b.end);
+}
+
 bool contains(const Replicas& replicas, BrokerId id) { return std::find(replicas.begin(), replicas.end(), id) != replicas.end(); }
 
 Replicas intersection(const Replicas& replicas, const Replicas& kept) {
@@ -78,7 +83,7 @@ std::optional<LeaderAndIsr> elect_by_logs(const LeaderAndIsr& state, const Repli
   Replicas candidates = intersection(replicas, online);
   std::erase_if(candidates, [&](BrokerId id) { return end_of(id).second.value < 0; });
   if (candidates.empty()) return elect_offline(state, replicas, online, false);
-  const BrokerId leader = *std::max_element(candidates.begin(), candidates.end(), [&](BrokerId a, BrokerId b) { return end_of(a) < end_of(b); });
+  const BrokerId leader = *std::max_element(candidates.begin(), candidates.end(), [&](BrokerId a, BrokerId b) { return ends_before(logs.at(a), logs.at(b)); });
   std::erase_if(candidates, [&](BrokerId id) { return end_of(id) != end_of(leader); });
   LeaderAndIsr next = led_by(state, leader, std::move(candidates));
   next.leader_epoch = newest.next();

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "coord/view/eligibility.h"
 #include "protocol/base/ids.h"
 
 namespace quokka {
@@ -31,6 +32,7 @@ struct LeaderAndIsr {
   bool recovering = false;    // elected uncleanly, and the leader has not finished its recovery (KIP-704)
   ControllerEpoch controller_epoch;
   PartitionEpoch partition_epoch;  // version of the znode; -1 while it is not written
+  Eligibility eligibility{};
 
   bool operator==(const LeaderAndIsr&) const = default;
 };
@@ -40,8 +42,14 @@ struct ReplicaLog {
   LeaderEpoch newest_epoch;  // the newest leadership that it knows; -1 if it does not say
   LeaderEpoch last_epoch;    // of its last record; -1 without records
   Offset end;
+  // Apache Kafka and earlier releases do not report the remaining fields.
+  Offset high_watermark{};
+  LogIntegrity integrity = LogIntegrity::unknown;
+  int32_t min_insync_replicas = 0;
 };
 using ReplicaLogs = std::map<BrokerId, ReplicaLog>;
+// Orders logs by their last leader epoch, and then by their end. A log that retention has emptied has no epoch, so only its end counts.
+bool ends_before(const ReplicaLog& a, const ReplicaLog& b);
 
 bool contains(const Replicas& replicas, BrokerId id);
 // Those of `replicas` that are in `kept`, in their order.

@@ -32,6 +32,7 @@ namespace quokka {
 struct LiveBroker {
   BrokerView view;
   BrokerEpoch epoch;
+  bool has_eligibility = false;  // see znodes::Broker
 };
 
 // The content of /brokers/topics/<topic>.
@@ -147,6 +148,7 @@ struct AlterIsr {
   std::vector<BrokerEpoch>
       isr_epochs;  // empty, or one for each member of isr; -1 if not known (KIP-903)
   bool recovering = false;
+  int32_t min_insync_replicas = 0;  // the value that the leader applies; 0 if it does not report it
 };
 struct AlterIsrRequest {
   BrokerId broker;

@@ -16,16 +16,71 @@ void LogInquiries::begin(const TopicPartition& tp, bool is_older) {
   outbox_.tell_replicas(tp);  // the responses carry the log end offsets
 }
 
-void LogInquiries::begin_after_failure(const TopicPartition& tp) {
+LogComparison LogInquiries::compare(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
-  if (!guard_on("H32 g") || !partition.state || picture_.is_deleting(tp.topic) || contains(tp))
-    return;
-  // If all in-sync replicas fail, they stay in the ISR (without_replicas).
-  const LeaderAndIsr& state = *partition.state;
-  if (state.leader.value >= 0 || state.isr.size() < 2 ||
-      intersection(state.isr, picture_.online(tp, partition)).empty())
-    return;
-  begin(tp, false);
+  return {*partition.state, partition.assignment.replicas, picture_.online(tp, partition),
+          find(tp)->logs};
+}
+
+bool LogInquiries::is_contested(const TopicPartition& tp) const {
+  const LogInquiry* inquiry = find(tp);
+  if (inquiry == nullptr) return false;
+  return inquiry->is_older || std::ranges::any_of(compare(tp).holders(), [&](BrokerId id) {
+           return picture_.is_online(id, tp);
+         });
+}
+
+bool LogInquiries::can_compare(const TopicPartition& tp) const {
+  const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
+  return replicas.size() > 1 && std::ranges::any_of(replicas, [&](BrokerId id) {
+           return picture_.is_online(id, tp) && picture_.broker(id)->has_eligibility;
+         });
+}
+
+bool LogInquiries::update(const TopicPartition& tp) {
+  const PartitionPicture& partition = *picture_.partition(tp);
+  if (!partition.state || picture_.is_deleting(tp.topic)) {
+    end(tp);
+    return false;
+  }
+  if (const LogInquiry* known = find(tp); known == nullptr || !known->is_older) {
+    // If all in-sync replicas fail, they stay in the ISR (without_replicas).
+    const LeaderAndIsr& state = *partition.state;
+    if (!guard_on("H32 g") || state.leader.value >= 0) return end(tp);
+    const Replicas online = picture_.online(tp, partition);
+    const bool has_rivals = state.isr.size() > 1 && !intersection(state.isr, online).empty();
+    if (!has_rivals && !can_compare(tp)) return end(tp);
+    if (known == nullptr) begin(tp, false);
+    // Brokers often start together, so the first return of each replica restarts the wait.
+    LogInquiry& inquiry = inquiries_.at(tp);
+    for (const BrokerId id : online)
+      if (inquiry.seen.insert(id).second) inquiry.is_half_over = inquiry.is_overdue = false;
+  }
+  const bool is_stuck = can_compare(tp) && progress(tp) == Progress::needs_unclean;
+  outbox_.publish_logs(tp, is_stuck ? ranked_logs(tp) : std::vector<ReportedLog>());
+  return false;
+}
+
+void LogInquiries::force(const TopicPartition& tp) {
+  if (const auto inquiry = inquiries_.find(tp); inquiry != inquiries_.end())
+    inquiry->second.is_forced = true;
+}
+
+bool LogInquiries::end(const TopicPartition& tp) {
+  if (inquiries_.erase(tp) == 0) return false;
+  outbox_.publish_logs(tp, {});
+  return true;
+}
+
+std::vector<ReportedLog> LogInquiries::ranked_logs(const TopicPartition& tp) const {
+  const std::optional<LeaderAndIsr> elected = decide(tp, true);
+  std::vector<ReportedLog> logs;
+  for (const auto& [id, log] : find(tp)->logs) {
+    if (!picture_.is_online(id, tp)) continue;
+    const bool wins = elected && elected->leader == id;
+    logs.insert(wins ? logs.begin() : logs.end(), {id, log.last_epoch, log.end, log.integrity});
+  }
+  return logs;
 }
 
 bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
@@ -38,6 +93,10 @@ bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const Repli
   if (guard_on("H21 h") && is_newer && (known == nullptr || !known->is_older)) begin(tp, true);
   const auto inquiry = inquiries_.find(tp);
   if (inquiry == inquiries_.end()) return false;
+  // The response is to an earlier request, and the log may have grown since.
+  if (!inquiry->second.is_older && log.integrity != LogIntegrity::unknown &&
+      log.newest_epoch < partition.state->leader_epoch)
+    return false;
   inquiry->second.logs[broker] = log;
   return true;
 }
@@ -50,6 +109,7 @@ void LogInquiries::on_brokers_failed(const std::set<BrokerId>& brokers) {
 std::vector<TopicPartition> LogInquiries::on_half_over() {
   std::vector<TopicPartition> overdue;
   for (auto& [tp, inquiry] : inquiries_) {
+    if (inquiry.is_overdue) continue;
     inquiry.is_overdue = inquiry.is_half_over;
     inquiry.is_half_over = true;
     if (inquiry.is_overdue) overdue.push_back(tp);
@@ -59,31 +119,55 @@ std::vector<TopicPartition> LogInquiries::on_half_over() {
 
 bool LogInquiries::has_any_to_end() const {
   return std::any_of(inquiries_.begin(), inquiries_.end(), [](const auto& each) {
-    return !each.second.is_older && !each.second.is_overdue;
+    return (!each.second.is_older || each.second.is_forced) && !each.second.is_overdue;
   });
 }
 
 void LogInquiries::end_all_of(const std::string& topic) {
-  std::erase_if(inquiries_, [&](const auto& each) { return each.first.topic == topic; });
+  auto at = inquiries_.lower_bound({topic, PartitionIndex(0)});
+  while (at != inquiries_.end() && at->first.topic == topic) end(TopicPartition(at++->first));
+}
+
+LogInquiries::Progress LogInquiries::progress_after_restore(const TopicPartition& tp) const {
+  const PartitionPicture& partition = *picture_.partition(tp);
+  const LogInquiry& inquiry = *find(tp);
+  Replicas silent = partition.assignment.replicas;
+  std::erase_if(silent, [&](BrokerId id) { return inquiry.logs.contains(id); });
+  if (silent.empty()) return Progress::complete;
+  const bool expects_more = !intersection(silent, picture_.present(tp, partition)).empty();
+  return expects_more && !(inquiry.is_forced && inquiry.is_overdue) ? Progress::waits
+                                                                    : Progress::needs_unclean;
 }
 
 LogInquiries::Progress LogInquiries::progress(const TopicPartition& tp) const {
-  const PartitionPicture& partition = *picture_.partition(tp);
   const LogInquiry& inquiry = *find(tp);
-  Replicas silent = inquiry.is_older ? partition.assignment.replicas : partition.state->isr;
-  std::erase_if(silent, [&](BrokerId id) { return inquiry.logs.contains(id); });
-  if (silent.empty()) return Progress::complete;
-  if (!intersection(silent, picture_.present(tp, partition)).empty()) return Progress::waits;
-  if (inquiry.is_older) return Progress::needs_unclean;
-  return inquiry.is_overdue ? Progress::complete : Progress::waits;
+  if (inquiry.is_older) return progress_after_restore(tp);
+  const PartitionPicture& partition = *picture_.partition(tp);
+  const LogComparison logs = compare(tp);
+  if (logs.responders().empty()) return Progress::waits;
+  const bool has_holder = !intersection(logs.holders(), logs.responders()).empty();
+  const auto is_awaited = [&](BrokerId id) {
+    if (inquiry.logs.contains(id)) return false;
+    // A broker with many partitions needs longer than the timeout for its first response.
+    if (picture_.is_online(id, tp))
+      return !inquiry.is_overdue || (quokka::contains(logs.holders(), id) &&
+                                     !logs.has_intact_holder() && !inquiry.is_forced);
+    if (inquiry.is_overdue || inquiry.is_forced || !has_holder) return false;
+    // An ISR member may have acks=1 records that even an intact holder lacks.
+    return quokka::contains(partition.state->isr, id) || !logs.has_trusted_holder();
+  };
+  if (std::ranges::any_of(partition.assignment.replicas, is_awaited)) return Progress::waits;
+  return logs.is_conclusive() ? Progress::complete : Progress::needs_unclean;
 }
 
 std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool may_elect) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const LeaderAndIsr& state = *partition.state;
   if (may_elect || !guard_on("H21 i"))
-    if (auto elected = elect_by_logs(state, partition.assignment.replicas,
-                                     picture_.online(tp, partition), find(tp)->logs))
+    if (auto elected = find(tp)->is_older
+                           ? elect_by_logs(state, partition.assignment.replicas,
+                                           picture_.online(tp, partition), find(tp)->logs)
+                           : compare(tp).elect())
       return elected;
   if (state.leader.value < 0) return std::nullopt;
   LeaderAndIsr none = state;
@@ -94,8 +178,9 @@ std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool 
 
 Error waits_for_logs(const TopicPartition& tp) {
   return Error{ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE,
-               "The replicas of " + tp.str() +
-                   " are being asked where their logs end; then one of them leads."};
+               "Partition " + tp.str() +
+                   " has no leader until the controller has compared the logs of its replicas. Run "
+                   "quokka explain to see which brokers it waits for."};
 }
 
 }  // namespace quokka

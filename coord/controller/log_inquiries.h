@@ -2,16 +2,13 @@
 // replica has all committed records. During such an inquiry, the replicas report their log end
 // offsets in their LeaderAndIsr responses. An inquiry starts in two cases:
 //
-// - All in-sync replicas failed at once, as in a power failure. Some may have lost a log tail that
-//   others still have. The controller waits for the ISR members that are still offline, but only
-//   for a few seconds.
+// - The partition has no leader, because its whole ISR has failed, and a replica is live. The
+//   controller waits a few seconds for offline replicas. LogComparison then names the leader, and
+//   decides whether its election is clean.
 // - A replica knows a newer state than ZooKeeper, as after ZooKeeper was restored from a backup, so
 //   the stored leader and ISR are stale. Any replica may be the only one with the last committed
 //   records, so the controller waits for all of them, without a timeout. While one is offline, only
 //   an unclean election, enabled or requested by an operator, yields a leader.
-//
-// Among the reported logs, the longest one in the newest leader epoch has every committed record
-// that any of them has (elect_by_logs).
 //
 // ControllerCore owns it and proposes the elected leaders.
 #pragma once
@@ -23,6 +20,7 @@
 #include <vector>
 
 #include "coord/controller/election.h"
+#include "coord/controller/log_comparison.h"
 #include "coord/controller/outbox.h"
 #include "coord/controller/picture.h"
 #include "protocol/base/result.h"
@@ -34,7 +32,9 @@ struct LogInquiry {
   // True if the state in ZooKeeper is stale, false if all in-sync replicas failed.
   bool is_older = false;
   bool is_half_over = false;  // half of the waiting time has passed
-  bool is_overdue = false;    // the wait for offline ISR members has timed out
+  bool is_overdue = false;    // the wait for offline replicas has timed out
+  bool is_forced = false;     // an operator has requested an unclean election
+  std::set<BrokerId> seen{};  // the replicas that have been online during the inquiry
 };
 
 class LogInquiries {
@@ -46,8 +46,17 @@ class LogInquiries {
   const LogInquiry* find(const TopicPartition& tp) const;
   bool contains(const TopicPartition& tp) const { return inquiries_.contains(tp); }
 
-  // Begins an inquiry if all in-sync replicas of the partition have failed and one of them is back.
-  void begin_after_failure(const TopicPartition& tp);
+  // True if a live member of the ISR or ELR is not trusted yet, or the stored ISR is stale. Other
+  // elections and reassignments rely on the ISR, so they must not run then.
+  bool is_contested(const TopicPartition& tp) const;
+  // True if a live replica is of a release that reports the integrity of its log.
+  bool can_compare(const TopicPartition& tp) const;
+
+  // Begins, continues or abandons the partition's inquiry according to its live replicas. Call it
+  // before each decision. Returns true if it has abandoned one.
+  bool update(const TopicPartition& tp);
+  // An operator has requested an unclean election. It does nothing if there is no inquiry.
+  void force(const TopicPartition& tp);
   // Handles a replica's response. Begins an inquiry if the replica knows a newer leader epoch than
   // ZooKeeper. Returns true if the partition must be decided again.
   bool on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log);
@@ -58,7 +67,7 @@ class LogInquiries {
   // True if on_half_over must be called.
   bool has_any_to_end() const;
   // Returns false if the partition had no inquiry.
-  bool end(const TopicPartition& tp) { return inquiries_.erase(tp) > 0; }
+  bool end(const TopicPartition& tp);
   void end_all_of(const std::string& topic);
 
   enum class Progress {
@@ -72,7 +81,12 @@ class LogInquiries {
   // `may_elect` is set, the replica with the most complete log leads. Otherwise there is no leader.
   std::optional<LeaderAndIsr> decide(const TopicPartition& tp, bool may_elect) const;
 
+  // Returns the logs of the live replicas, beginning with the one that would be elected.
+  std::vector<ReportedLog> ranked_logs(const TopicPartition& tp) const;
+
  private:
+  LogComparison compare(const TopicPartition& tp) const;
+  Progress progress_after_restore(const TopicPartition& tp) const;
   void begin(const TopicPartition& tp, bool is_older);
 
   const Picture& picture_;

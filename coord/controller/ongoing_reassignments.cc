@@ -172,7 +172,7 @@ bool OngoingReassignments::propose(const TopicPartition& tp, Move& move, Writes&
     refuse(tp, unreadable_state(tp));
     return false;
   }
-  if (inquiries_.contains(tp)) {
+  if (inquiries_.is_contested(tp)) {
     if (answer_ && answer_->contains(tp)) refuse(tp, waits_for_logs(tp));
     return false;  // until resume_after_inquiry
   }

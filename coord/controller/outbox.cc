@@ -90,6 +90,9 @@ PartitionView Outbox::partition_view(const TopicPartition& tp,
   view.partition_epoch = deleting ? PartitionEpoch(0) : state->partition_epoch;
   view.isr = state->isr;
   view.recovering = state->recovering;
+  view.eligibility = state->eligibility;
+  if (const auto logs = published_logs_.find(tp); logs != published_logs_.end())
+    view.logs = logs->second;
   view.replicas = partition.assignment.replicas;
   for (BrokerId id : view.replicas)
     if (!picture_.is_online(id, tp)) view.offline_replicas.push_back(id);
@@ -99,6 +102,12 @@ PartitionView Outbox::partition_view(const TopicPartition& tp,
 void Outbox::await_leader(const TopicPartition& tp, LeaderAndIsr before) {
   const LeaderAndIsr& state = *picture_.partition(tp)->state;
   awaited_leaders_[state.leader][tp] = {std::move(before), state.partition_epoch};
+}
+
+void Outbox::publish_logs(const TopicPartition& tp, std::vector<ReportedLog> logs) {
+  const auto before = published_logs_.extract(tp);
+  if (before ? before.mapped() != logs : !logs.empty()) metadata(tp);
+  if (!logs.empty()) published_logs_.emplace(tp, std::move(logs));
 }
 
 void Outbox::on_leader_responded(BrokerId leader) {

@@ -43,6 +43,8 @@ class Outbox {
   // usually just started, and needs a while for its first request. If it rejects an idempotent
   // producer's first batch and accepts the second, librdkafka reports a fatal sequence error.
   void await_leader(const TopicPartition& tp, LeaderAndIsr before);
+  // Sets PartitionView::logs, and queues the partition's metadata if that is a change.
+  void publish_logs(const TopicPartition& tp, std::vector<ReportedLog> logs);
   // Queues the metadata of the partitions that wait for this broker.
   void on_leader_responded(BrokerId leader);
   // Queues the list of live brokers for all of them, together with any queued partitions.
@@ -75,6 +77,7 @@ class Outbox {
   std::map<BrokerId, std::map<TopicPartition, bool>> leader_and_isr_;  // the value is is_new
   std::set<TopicPartition> metadata_;
   std::map<BrokerId, std::map<TopicPartition, AwaitedLeader>> awaited_leaders_;
+  std::map<TopicPartition, std::vector<ReportedLog>> published_logs_;
   bool live_brokers_changed_ = false;
   std::vector<TopicView> forgotten_;
   std::map<BrokerId, std::vector<StopReplicaSend::Partition>> forgotten_replicas_;

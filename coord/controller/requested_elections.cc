@@ -36,6 +36,11 @@ void RequestedElections::request_if_imbalanced(int percent) {
 std::vector<RequestedElections::Elected> RequestedElections::next() {
   std::vector<Elected> elected;
   for (const auto& [tp, type] : std::exchange(requested_, {})) {
+    if (type == ElectionType::unclean && inquiries_.contains(tp) && !picture_.is_unreadable(tp) &&
+        inquiries_.progress(tp) == LogInquiries::Progress::waits) {
+      answer(tp, {});  // the inquiry elects the leader once the live replicas have responded
+      continue;
+    }
     Result<LeaderAndIsr> state = elect(tp, type);
     if (state)
       elected.push_back({tp, type, *std::move(state)});
@@ -56,11 +61,11 @@ Result<LeaderAndIsr> RequestedElections::elect(const TopicPartition& tp, Electio
                          "Leader election not needed for topic partition."};
   const Replicas& replicas = partition->assignment.replicas;
   const Replicas online = picture_.online(tp, *partition);
-  if (const LogInquiry* inquiry = inquiries_.find(tp)) {
+  if (inquiries_.contains(tp)) {
     if (type == ElectionType::unclean)
-      if (auto elected = elect_by_logs(*partition->state, replicas, online, inquiry->logs))
+      if (auto elected = inquiries_.decide(tp, true); elected && elected->leader.value >= 0)
         return *std::move(elected);
-    return waits_for_logs(tp);
+    if (type == ElectionType::unclean || inquiries_.is_contested(tp)) return waits_for_logs(tp);
   }
   if (type == ElectionType::preferred) {
     if (partition->state && !replicas.empty() && partition->state->leader == replicas.front())

@@ -22,7 +22,7 @@ bool has_other_member(const std::vector<BrokerId>& isr, const std::vector<Broker
 }
 
 bool is_warning(const StateChange& change) {
-  return change.kind == StateChange::Kind::unclean_election ||
+  return change.kind == StateChange::Kind::unclean_election || change.names_loss ||
          (change.leader.value < 0 && change.leader_before.value >= 0);
 }
 
@@ -160,6 +160,8 @@ class StateChangeLog::Backlog : public std::enable_shared_from_this<Backlog> {
     }
     single_lines_left_ = 0;
     log_summary(changes);
+    for (const StateChange& each : changes)
+      if (each.names_loss) log_warn("{}", single_line(each));
     if (log_level("state_change") > LogLevel::debug) return;
     for (const StateChange& each : changes) log_debug("{}", single_line(each));
   }

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "coord/view/eligibility.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/uuid.h"
@@ -52,6 +53,9 @@ struct PartitionView {
   std::vector<BrokerId> replicas;  // the first is the preferred leader
   std::vector<BrokerId> offline_replicas;
   bool recovering = false;  // LeaderAndIsr::recovering; known from Quokka's controllers only
+  Eligibility eligibility{};
+  // Set while only an unclean election can bring the partition online. That election would choose the first entry.
+  std::vector<ReportedLog> logs{};
 
   bool operator==(const PartitionView&) const = default;
 };

@@ -26,6 +26,8 @@ struct StateChange {
   // Sentences with the figures of this partition. A summary omits them.
   std::string details{};
   Kind kind = Kind::ordinary;
+  // The details name offsets that may be lost, so they are logged even beside a summary.
+  bool names_loss = false;
 };
 
 // Returns the brokers that lost the leadership or left the ISR, in ascending order.

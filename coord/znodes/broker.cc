@@ -12,6 +12,7 @@ namespace {
 constexpr std::string_view kConsumerProtocolKey = "quokka_consumer_protocol", kQuokkaKey = "quokka";
 constexpr std::string_view kKafka4FeaturesKey = "quokka_kafka4_features";
 constexpr std::string_view kTieringKey = "quokka_tiered_storage";
+constexpr std::string_view kEligibilityKey = "quokka_elr";
 
 constexpr std::string_view kProtocolNames[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 
@@ -116,6 +117,7 @@ std::string encode(const Broker& broker) {
   if (broker.is_quokka) json.field(kQuokkaKey, 1);
   if (broker.has_kafka4_features) json.field(kKafka4FeaturesKey, 1);
   if (broker.has_tiering) json.field(kTieringKey, 1);
+  if (broker.has_eligibility) json.field(kEligibilityKey, 1);
   if (broker.has_consumer_protocol) json.field(kConsumerProtocolKey, 1);
   return json.close().take();
 }
@@ -130,6 +132,7 @@ Result<Broker> parse_broker(BrokerId id, std::string_view text) {
   broker.has_consumer_protocol = reader.int32(root, kConsumerProtocolKey, 0) > 0;
   broker.has_kafka4_features = reader.int32(root, kKafka4FeaturesKey, 0) > 0;
   broker.has_tiering = reader.int32(root, kTieringKey, 0) > 0;
+  broker.has_eligibility = reader.int32(root, kEligibilityKey, 0) > 0;
   broker.is_quokka = reader.int32(root, kQuokkaKey, 0) > 0;
   broker.timestamp.ms = reader.quoted_integer(root, "timestamp", 0);
   if (const JsonValue* rack = reader.find(root, "rack"); rack != nullptr) broker.rack = reader.string(root, "rack");

@@ -78,7 +78,10 @@ std::string encode(const PartitionState& state) {
   if (state.leader_recovery_state != LeaderRecoveryState::recovered) {
     json.field("leader_recovery_state", static_cast<int64_t>(state.leader_recovery_state));
   }
-  return json.field("leader_epoch", state.leader_epoch.value).ids("isr", state.isr).close().take();
+  json.field("leader_epoch", state.leader_epoch.value).ids("isr", state.isr);
+  if (!state.eligibility.eligible.empty()) json.ids("quokka_elr", state.eligibility.eligible);
+  if (!state.eligibility.last_known.empty()) json.ids("quokka_last_known_elr", state.eligibility.last_known);
+  return json.close().take();
 }
 
 Result<PartitionState> parse_partition_state(const TopicPartition& partition, std::string_view text) {
@@ -91,6 +94,11 @@ Result<PartitionState> parse_partition_state(const TopicPartition& partition, st
   const JsonValue* isr = reader.find(root, "isr");
   if (isr == nullptr) reader.fail("isr", "missing");
   if (isr != nullptr) state.isr = brokers_of(reader.int32s(*isr, "isr"));
+  const auto optional_brokers = [&](std::string_view key) {
+    const JsonValue* list = reader.find(root, key);
+    return list == nullptr ? std::vector<BrokerId>() : brokers_of(reader.int32s(*list, key));
+  };
+  state.eligibility = {optional_brokers("quokka_elr"), optional_brokers("quokka_last_known_elr")};
   state.leader_recovery_state = static_cast<LeaderRecoveryState>(reader.integer(root, "leader_recovery_state", 0, 1, 0));
   if (!reader.ok()) return reader.error();
   return state;

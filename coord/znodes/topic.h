@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "coord/view/eligibility.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
@@ -41,6 +42,8 @@ struct PartitionState {
   ControllerEpoch controller_epoch{0};
   std::vector<BrokerId> isr;
   LeaderRecoveryState leader_recovery_state = LeaderRecoveryState::recovered;
+  // Kafka and earlier releases ignore these keys, and drop them when they write the znode.
+  Eligibility eligibility{};
 
   bool operator==(const PartitionState&) const = default;
 };

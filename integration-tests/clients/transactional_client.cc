@@ -38,9 +38,9 @@ TransactionalClient::TransactionalClient(const std::string& bootstrap, const std
 
 void TransactionalClient::begin() { require(producer_->begin_transaction(), "begin_transaction"); }
 
-void TransactionalClient::send(const std::string& topic, int32_t partition, const std::string& value) {
+void TransactionalClient::send(const std::string& topic, int32_t partition, const std::string& value, const std::string& key) {
   const RdKafka::ErrorCode error = producer_->produce(topic, partition, RdKafka::Producer::RK_MSG_COPY, const_cast<char*>(value.data()), value.size(),
-                                                      nullptr, 0, 0, nullptr, nullptr);
+                                                      key.empty() ? nullptr : key.data(), key.size(), 0, nullptr, nullptr);
   if (error != RdKafka::ERR_NO_ERROR) throw std::runtime_error("sending to " + topic + ": " + RdKafka::err2str(error));
 }
 

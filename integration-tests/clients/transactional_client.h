@@ -16,7 +16,7 @@ class TransactionalClient {
   TransactionalClient(const std::string& bootstrap, const std::string& id, const ClientKeys& keys = {});
 
   void begin();
-  void send(const std::string& topic, int32_t partition, const std::string& value);
+  void send(const std::string& topic, int32_t partition, const std::string& value, const std::string& key = "");
   // Waits until all that was sent is acknowledged.
   void flush();
   void send_offsets(RdKafka::KafkaConsumer& consumer);

@@ -59,6 +59,17 @@ void kill_follower_as_it_cleans(Scene& scene) {
   }
 }
 
+void keep_follower_away(Scene& scene) {
+  const int follower = scene.leader_of(Updaters::name(Updaters::compacted), 0) % 3 + 1;
+  scene.run_on(1000);
+  scene.cluster().stop_broker(follower);
+  scene.run_on(3 * Updaters::delete_retention_ms);
+  scene.start_again(follower);
+  scene.require(eventually(Scene::heal_timeout_ms, [&] { return scene.all_in_sync(); }), "the follower does not come back in sync");
+  if (scene.cluster().broker(follower).output().find("again from its start") != std::string::npos)
+    scene.took_effect(fmt::format("broker {} copied a compacted log again", follower));
+}
+
 void kill_each_as_it_cleans(Scene& scene) {
   for (int broker : scene.cluster().broker_ids()) kill_as_it_cleans(scene, broker, "broker");
 }

@@ -9,5 +9,7 @@ namespace quokka {
 void kill_leader_as_it_cleans(Scene& scene);
 void kill_follower_as_it_cleans(Scene& scene);
 void kill_each_as_it_cleans(Scene& scene);
+// F40: the leader removes tombstones that a follower has not copied.
+void keep_follower_away(Scene& scene);
 
 }  // namespace quokka

@@ -106,6 +106,7 @@ void PowerLoss::run(Scene& scene) {
       for (int id : scene.cluster().broker_ids()) lose_power(scene, id);
       for (int id : scene.cluster().broker_ids()) disk(id).restore_power();
       return scene.cluster().start_all_brokers();
+    case What::last_in_sync_disk:
     case What::last_in_sync: return last_in_sync(scene);
     case What::followers_quickly:
       for (int round = 0; round < 6; ++round) {
@@ -125,6 +126,11 @@ void PowerLoss::last_in_sync(Scene& scene) {
   scene.require(alone, "the in-sync set does not shrink to the last broker");
   lose_power(scene, last);
   disk(last).restore_power();
+  if (what_ == What::last_in_sync_disk) {
+    for (const auto& entry : std::filesystem::directory_iterator(scene.cluster().data_directory(last)))
+      if (entry.is_directory() || entry.path().string().ends_with("-checkpoint")) std::filesystem::remove_all(entry);
+  }
+  scene.start_again(last);  // alone, so that it could be elected
   scene.cluster().start_all_brokers();
 }
 

@@ -40,6 +40,7 @@ class PowerLoss final : public DiskFault {
     leader,             // F21
     all,                // F22
     last_in_sync,       // F23: the others are down when it happens
+    last_in_sync_disk,  // F23: it also loses all its logs
     followers_quickly,  // F24: back before the session ends, again and again
   };
   explicit PowerLoss(What what, bool durable = false) : what_(what), durable_(durable) {}

@@ -153,6 +153,20 @@ void BrokerMachine::lose_power() {
   around_.on_data_lost(machine_.id);
 }
 
+void BrokerMachine::lose_disks(const std::vector<std::string>& directories) {
+  lose_power();
+  around_.trace(host() + " loses its disks");
+  for (const std::string& directory : directories) {
+    const auto entries = disk_.list(directory);
+    if (!entries) continue;
+    for (const DirectoryEntry& entry : *entries) {
+      const std::string path = directory + "/" + entry.name;
+      if (entry.name != "meta.properties") (void)(entry.is_directory ? disk_.remove_tree(path) : disk_.remove(path));
+    }
+    (void)disk_.sync_directory(directory);
+  }
+}
+
 void BrokerMachine::stop() {
   if (state_ == State::down || state_ == State::stopping) return;
   around_.trace(host() + " stops");

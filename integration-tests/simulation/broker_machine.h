@@ -41,6 +41,8 @@ class BrokerMachine {
   void kill();
   // The disk keeps any subset of the unsynced writes and names; connections are not even closed.
   void lose_power();
+  // The same, and the disks come back with nothing but meta.properties, as after an operator has replaced them.
+  void lose_disks(const std::vector<std::string>& directories);
   // SIGTERM; ends in down.
   void stop();
   // Stands still, with all its threads; its session expires if that takes longer than the time-out.
@@ -64,8 +66,6 @@ class BrokerMachine {
   void delay_store_requests(Duration span);
   // The number of cold reads that have hung since the last start.
   uint64_t hung_reads() const;
-  // A sync failed that way, and the process goes on.
-  bool has_dropped_data() const { return has_dropped_data_; }
 
   int id() const { return machine_.id; }
   const std::string& host() const { return machine_.host; }

@@ -21,6 +21,7 @@ struct ClusterShape {
   std::string topic = "events";
   int partitions = 2;
   bool durable = false;  // flush.messages=1
+  bool compacted = false;
 };
 
 class Client {

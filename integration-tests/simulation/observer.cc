@@ -41,10 +41,13 @@ void Observer::look() {
 
 void Observer::read_writes() {
   for (const FakeZookeeper::Write& write : zookeeper_.writes()) {
+    const auto name = partition_of_path(write.op.path);
+    if (name && write.op.kind == ZkOp::Kind::remove) all_states_.erase(*name);
     if (write.op.kind != ZkOp::Kind::create && write.op.kind != ZkOp::Kind::set) continue;
     if (write.op.path == znodes::topic_path(shape_.topic)) on_topic_written(write.op.data.value_or(""));
     if (const Status status = balancer_.on_written(write.op.path, write.op.data.value_or("")); !status) history_.violated(status.error().message);
-    const auto name = partition_of_path(write.op.path);
+    if (name)
+      if (const auto state = znodes::parse_partition_state(*name, write.op.data.value_or(""))) all_states_[*name] = *state;
     if (name && name->topic == shape_.topic) on_state_written(*name, write.op.data.value_or(""), write.session);
   }
   zookeeper_.forget_writes();
@@ -76,14 +79,14 @@ void Observer::on_state_written(const TopicPartition& name, const std::string& j
                                     before->second.leader_epoch.value, state->leader.value, state->leader_epoch.value));
   }
   if (trace_)
-    trace_(fmt::format("  {}: leader {} in epoch {}, in-sync set {}, controller epoch {}", name.str(), state->leader.value, state->leader_epoch.value,
-                       text_of(state->isr), state->controller_epoch.value));
+    trace_(fmt::format("  {}: leader {} in epoch {}, in-sync set {}, ELR {}, controller epoch {}", name.str(), state->leader.value, state->leader_epoch.value,
+                       text_of(state->isr), text_of(state->eligibility.eligible), state->controller_epoch.value));
   states_[name] = *state;
   changed_.insert(name);
   for (auto& [id, replica] : replicas_[name]) {
     if (!in_isr(name, id)) replica.lost_tail = false;
     // What it had fetched before it lost its power made it join, and nobody can know yet.
-    if (in_isr(name, id) && replica.lost_power && !broker(id).is_registered() && !shape_.durable) replica.lost_tail = true;
+    if (in_isr(name, id) && replica.lost_power && !broker(id).is_registered() && (!shape_.durable || replica.lost_disk)) replica.lost_tail = true;
   }
 }
 
@@ -224,37 +227,19 @@ void Observer::check_isr(const TopicPartition& name) {
   }
 }
 
-void Observer::on_data_lost(int id) {
+void Observer::on_data_lost(int id, bool is_whole_disk) {
   for (auto& [name, replicas] : replicas_) {
     const auto replica = replicas.find(id);
     if (replica == replicas.end()) continue;
     const Offset end = replica->second.log_end;
+    const bool lost_disk = is_whole_disk || replica->second.lost_disk || replica->second.lost_tail;
     replica->second = Replica();
+    replica->second.lost_disk = lost_disk;
     replica->second.lost_power = true;
     if (!in_isr(name, id)) continue;  // nothing is promised of its log
-    replica->second.lost_tail = !shape_.durable;
-    if (shape_.durable) replica->second.log_end = std::min(end, history_.committed_end(name));
+    replica->second.lost_tail = !shape_.durable || lost_disk;
+    if (!replica->second.lost_tail) replica->second.log_end = std::min(end, history_.committed_end(name));
   }
-}
-
-bool Observer::is_delicate() const {
-  for (const auto& [name, replicas] : replicas_) {
-    for (const auto& [id, replica] : replicas) {
-      if (replica.lost_tail) return true;
-    }
-  }
-  return false;
-}
-
-bool Observer::may_lose_power(int id) const {
-  for (const auto& [name, state] : states_) {
-    if (!in_isr(name, id)) continue;
-    const auto others = std::count_if(state.isr.begin(), state.isr.end(), [&](BrokerId member) {
-      return member.value != id && brokers_[static_cast<size_t>(member.value - 1)]->state() == BrokerMachine::State::up;
-    });
-    if (others == 0) return false;
-  }
-  return true;
 }
 
 std::string Observer::unrest(size_t partitions) const {

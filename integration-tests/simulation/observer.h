@@ -7,8 +7,8 @@
 //                       that high watermark
 //   Committed           what any high watermark has passed is the same bytes on all replicas that have it, and no replica drops it or has a hole in it
 //
-// A replica that a power loss robbed of its tail is left out until the controller has taken it from the in-sync set or it has all again: Kafka in ZooKeeper
-// mode does not promise more (KIP-966). Of a durable topic nothing is left out: what is committed is on the device of every member of the in-sync set.
+// The log of a replica that has lost its tail or its disk cannot be checked until the controller has taken it from the ISR or it has all records again. No
+// record may be lost because of it. A durable topic loses no tail: what is committed is on the disk of every member of the ISR.
 #pragma once
 
 #include <cstdint>
@@ -39,16 +39,12 @@ class Observer {
   // After every event: looks at the broker it belonged to, and at what was written to ZooKeeper.
   void look();
   // The broker has lost what it did not sync.
-  void on_data_lost(int broker);
-
-  // True if no broker may be disturbed now: a replica without its tail still counts as in sync.
-  bool is_delicate() const;
-  // True if the broker may lose its power: in each of its in-sync sets another member has all that is committed, whatever becomes of this one.
-  bool may_lose_power(int broker) const;
+  void on_data_lost(int broker, bool is_whole_disk = false);
 
   // Everything has come to rest: all replicas in sync, with all of the leader's log committed. Otherwise what is missing.
   std::string unrest(size_t partitions) const;
   const std::map<TopicPartition, znodes::PartitionState>& states() const { return states_; }
+  const std::map<TopicPartition, znodes::PartitionState>& states_of_all_topics() const { return all_states_; }
   // The epoch in which the broker leads the partition, as ZooKeeper has it; -1 it does not.
   LeaderEpoch leads(const TopicPartition& name, int broker) const;
   // The broker named by /controller; 0 none.
@@ -65,6 +61,7 @@ class Observer {
     Offset log_end{0};
     Offset verified{0};        // the bytes before it are the committed ones
     bool lost_power = false;   // and was not seen since
+    bool lost_disk = false;    // the same
     bool lost_tail = false;    // and is in the in-sync set: its log may end before what is committed
     std::weak_ptr<Partition> partition;  // of this life; what it holds must end with it
   };
@@ -88,7 +85,7 @@ class Observer {
   const std::function<void(const std::string&)> trace_;
   znodes::Topic topic_;
   BalancerObserver balancer_;
-  std::map<TopicPartition, znodes::PartitionState> states_;
+  std::map<TopicPartition, znodes::PartitionState> states_, all_states_;
   std::map<TopicPartition, std::map<int, Replica>> replicas_;
   std::map<std::pair<TopicPartition, LeaderEpoch>, int> leaders_;
   std::map<int32_t, int64_t> controller_sessions_;

@@ -174,7 +174,13 @@ void TransactionWriter::make(Batch& batch) {
     const TransactionName name{number_, transaction_};
     transactions_.on_sent(name_of(batch.partition), name, batch.first + i);
     const std::vector<uint8_t> value = encode_value(record_of(name, batch.first + i), static_cast<size_t>(draw().between(0, 300)));
-    builder.add(loop_.wall_now().ms, std::nullopt, Bytes(value));
+    if (!shape_.compacted) {
+      builder.add(loop_.wall_now().ms, std::nullopt, Bytes(value));
+      continue;
+    }
+    // The keys move on, so that later updates do not hide a missed tombstone.
+    const std::string key = std::to_string(transaction_ / 6 + draw().between(0, 3));
+    builder.add(loop_.wall_now().ms, bytes_of(key), draw().one_in(3) ? std::nullopt : std::optional(Bytes(value)));
   }
   batch.bytes = builder.build();
 }

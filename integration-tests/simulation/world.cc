@@ -54,6 +54,8 @@ const char* name(Fault fault) {
     case Fault::kill_all: return "kill_all";
     case Fault::power_loss: return "power_loss";
     case Fault::power_loss_all: return "power_loss_all";
+    case Fault::disk_loss: return "disk_loss";
+    case Fault::last_in_sync_fails: return "last_in_sync_fails";
     case Fault::graceful_stop: return "graceful_stop";
     case Fault::pause: return "pause";
     case Fault::session_expiry: return "session_expiry";
@@ -122,15 +124,13 @@ void World::choose_workloads() {
   } else if (agenda_.draw.one_in(3)) {
     group_ = std::make_unique<Group>(agenda_, network_, shape_, history_);
   }
-  if (transactions_ || group_ || (queue_ && !shape_.durable)) {
-    // Nobody has made their topics durable.
-    std::erase_if(chosen_, [](Fault fault) { return fault == Fault::power_loss || fault == Fault::power_loss_all || fault == Fault::disk_sync_drops; });
-  }
+  if (settings_.seed % 4 == 2) table_ = std::make_unique<CompactedTable>(agenda_, network_, shape_.brokers, history_);
 }
 
 void World::add_broker(int id) {
   Properties properties = properties_of(id, has_two_disks_, settings_.seed % 5 != 0);
   if (store_) properties.merge(SimulatedStore::broker_configs());
+  if (table_) properties["log.cleaner.backoff.ms"] = "300";
   if (queue_) {
     for (const auto& [key, value] : queue_->broker_properties()) properties[key] = value;
     // The group's internal topics must survive a power loss if its records do.
@@ -141,7 +141,7 @@ void World::add_broker(int id) {
   };
   brokers_.push_back(std::make_unique<BrokerMachine>(
       BrokerMachine::Surroundings{agenda_, network_, zookeeper_, [this](const std::string& what) { trace(what); },
-                                  [this](int broker, bool drops) { return !is_delicate() && (!drops || may_lose_data(broker)); },
+                                  [this](int broker, bool drops) { return !drops || may_lose_data(broker); },
                                   [this](int broker) { observer_.on_data_lost(broker); }, on_response, store_ ? &store_->objects() : nullptr},
       id, std::move(properties)));
 }
@@ -151,6 +151,7 @@ World::~World() {
   transactions_.reset();
   group_.reset();
   queue_.reset();
+  table_.reset();
   readers_.clear();
   producers_.clear();
   topic_maker_.reset();
@@ -198,6 +199,7 @@ void World::begin() {
     if (transactions_) transactions_->start(store_ ? SimulatedStore::topic_configs() : Properties(), delay);
     if (group_) group_->start();
     if (queue_) queue_->start();
+    if (table_) table_->start();
     if (has_two_disks_) move_later();
   });
 }
@@ -249,24 +251,40 @@ void World::disturb_later() {
 }
 
 void World::disturb() {
-  if (is_delicate()) return;
   const Fault fault = agenda_.draw.one_of(chosen_);
   if (cause(fault)) ++faults_[static_cast<size_t>(fault)];
 }
 
-bool World::is_delicate() const {
-  return observer_.is_delicate() || (!shape_.durable && std::any_of(brokers_.begin(), brokers_.end(), [](const auto& each) { return each->has_dropped_data(); }));
+bool World::may_lose_data(int id) { return is_all_durable() || losses_.spend_on(broker(id)); }
+
+bool World::lose_data(int id, bool is_whole_disk) {
+  BrokerMachine& target = broker(id);
+  if (target.state() == BrokerMachine::State::down || !(is_whole_disk ? losses_.spend_on(target) : may_lose_data(id))) return false;
+  if (!is_whole_disk) return target.lose_power(), true;
+  target.lose_disks(kDirectories);
+  observer_.on_data_lost(id, true);
+  return true;
 }
 
-bool World::may_lose_data(int id) {
-  // Kafka with ZooKeeper promises nothing if the controller that would have to see it go goes at the same time: the next one finds it alive again.
-  return shape_.durable || (is_calm() && observer_.controller() != 0 && observer_.controller() != id && observer_.may_lose_power(id));
-}
-
-bool World::is_calm() const {
-  return !network_.has_cuts() && std::all_of(brokers_.begin(), brokers_.end(), [](const auto& each) {
-    return each->state() == BrokerMachine::State::up && !each->is_paused() && each->has_zookeeper() && each->is_registered();
+// All of it happens before the leader's next fsync, so its tail has acknowledged records.
+bool World::fail_last_in_sync() {
+  const auto state = observer_.states().begin();
+  if (state == observer_.states().end() || state->second.leader.value < 0 || !agenda_.draw.one_in(2)) return false;
+  const int leader = state->second.leader.value;
+  for (const BrokerId member : state->second.isr) {
+    if (member.value == leader) continue;
+    agenda_.after(agenda_.draw.span({}, Duration::millis(300)), [this, id = member.value] {
+      if (agenda_.draw.one_in(2)) return broker(id).stop();
+      broker(id).expire_session();
+      broker(id).kill();
+    });
+    restart_later(member.value, Duration::seconds(1), Duration::seconds(12));
+  }
+  agenda_.after(Duration::millis(500), [this, leader] {
+    if (disturbing_) lose_data(leader, agenda_.draw.one_in(3));
   });
+  restart_later(leader, Duration::seconds(1), Duration::seconds(12));
+  return true;
 }
 
 void World::restart_later(int id, Duration least, Duration most) {
@@ -283,7 +301,9 @@ bool World::cause(Fault fault) {
     case Fault::kill_all:
     case Fault::power_loss:
     case Fault::power_loss_all:
+    case Fault::disk_loss:
     case Fault::graceful_stop: return end_broker(fault);
+    case Fault::last_in_sync_fails: return fail_last_in_sync();
     case Fault::reassign:
     case Fault::elect_preferred:
     case Fault::command_balancer:
@@ -354,7 +374,7 @@ bool World::end_broker(Fault fault) {
       break;
     case Fault::kill_all:
     case Fault::power_loss_all:
-      if (!draw.one_in(3) || (fault == Fault::power_loss_all && !shape_.durable)) return false;
+      if (!draw.one_in(3) || (fault == Fault::power_loss_all && !is_all_durable())) return false;
       for (auto& each : brokers_) {
         if (fault == Fault::kill_all) each->kill();
         else each->lose_power();
@@ -362,10 +382,8 @@ bool World::end_broker(Fault fault) {
       }
       return true;
     case Fault::power_loss:
-      if (target.state() == BrokerMachine::State::down || !may_lose_data(id)) return false;
-      target.lose_power();
-      // What was prepared for others must not happen meanwhile either.
-      for (auto& each : brokers_) each->lose_zookeeper_writes(0, false);
+    case Fault::disk_loss:
+      if (!lose_data(id, fault == Fault::disk_loss)) return false;
       break;
     default:
       if (!is_up) return false;
@@ -474,6 +492,7 @@ void World::check_end() {
   history_.check_promises();
   if (transactions_ && !history_.violation()) check_transactions(deadline);
   if (queue_ && !history_.violation()) check_queue();
+  if (table_ && !history_.violation()) check_table();
   if (!group_ || history_.violation()) return;
   group_->settle();
   if (!run_until(deadline + Duration::seconds(90), [this] { return group_->is_done(); }))
@@ -507,6 +526,13 @@ void World::check_transactions(MonoTime deadline) {
   if (!run_until(deadline + Duration::seconds(60), [this] { return transactions_->reader().has_seen_end(); }))
     return history_.violated("liveness: an open transaction holds a reader up: " + transactions_->reader().position());
   transactions_->history().check_end();
+}
+
+void World::check_table() {
+  table_->finish();
+  if (!run_until(agenda_.now() + kSettle, [this] { return table_->is_at_rest(brokers_); }))
+    return history_.violated("liveness: the compacted topic has an open transaction, or a replica that is not in sync");
+  table_->check(brokers_);
 }
 
 // The logs no longer change, and the other checks have found every acknowledged record in them.

@@ -11,7 +11,9 @@
 
 #include "integration-tests/simulation/broker_machine.h"
 #include "integration-tests/simulation/client.h"
+#include "integration-tests/simulation/compacted_table.h"
 #include "integration-tests/simulation/groups.h"
+#include "integration-tests/simulation/loss_budget.h"
 #include "integration-tests/simulation/observer.h"
 #include "integration-tests/simulation/queues.h"
 #include "integration-tests/simulation/simulated_store.h"
@@ -25,6 +27,8 @@ enum class Fault {
   kill_all,            // of every broker at the same moment: the page cache survives
   power_loss,          // of one broker: unsynced writes are gone, or torn; with a durable topic at any time
   power_loss_all,      // of every broker at the same moment; with a durable topic only
+  disk_loss,           // of one broker, which comes back empty
+  last_in_sync_fails,  // the followers of a partition fail one after another, and then its leader loses its power or its disk
   graceful_stop,       // SIGTERM, controlled shutdown
   pause,               // of one broker, shorter or longer than its session
   session_expiry,
@@ -44,7 +48,7 @@ enum class Fault {
   reads_hang,          // cold reads of one broker time out or are rejected
   command_balancer,    // balance, decommission, maintenance, pause, and their opposites
 };
-inline constexpr size_t kFaults = 22;
+inline constexpr size_t kFaults = 24;
 const char* name(Fault fault);
 
 struct RunSettings {
@@ -107,16 +111,17 @@ class World {
   bool end_broker(Fault fault);
   bool disturb_broker(Fault fault);
   void cut_for(const std::vector<std::pair<std::string, std::string>>& ways, Duration span);
-  // Everybody is up and reaches everybody.
-  bool is_calm() const;
-  // A replica without its tail counts as in sync: nobody else may fail, more is not promised.
-  bool is_delicate() const;
+  bool lose_data(int broker, bool is_whole_disk);
+  bool fail_last_in_sync();
+  // True if all topics have flush.messages=1, the internal ones too.
+  bool is_all_durable() const { return shape_.durable && !transactions_ && !group_ && !table_; }
   void restart_later(int broker, Duration least, Duration most);
   void heal();
   void check_end();
   void check_balancer_rests();
   void check_transactions(MonoTime deadline);
   void check_queue();
+  void check_table();
   void check_remote_records();
   Reader& add_reader(int id);
   BrokerMachine& broker(int id) { return *brokers_[static_cast<size_t>(id - 1)]; }
@@ -141,6 +146,7 @@ class World {
   std::optional<SimulatedStore> store_;  // in the runs with tiered topics
   std::vector<std::unique_ptr<BrokerMachine>> brokers_;
   Observer observer_;
+  LossBudget losses_{observer_};
   std::unique_ptr<TopicMaker> topic_maker_;
   std::unique_ptr<Operator> operator_;
   std::vector<std::unique_ptr<Producer>> producers_;
@@ -148,6 +154,7 @@ class World {
   std::unique_ptr<Transactions> transactions_;  // in some runs
   std::unique_ptr<Group> group_;                // in some runs
   std::unique_ptr<Queue> queue_;                // in some runs
+  std::unique_ptr<CompactedTable> table_;       // in some runs
   std::array<uint64_t, kFaults> faults_{};
   std::vector<Fault> chosen_;  // those of this run
   const bool has_two_disks_;   // replicas move between them

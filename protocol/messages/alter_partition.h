@@ -1,6 +1,8 @@
 // AlterPartition (key 56), versions 0-3, flexible from 0.
 //
 // 1: leader recovery state. 2: topic ids instead of names. 3: the epochs of the in-sync brokers (KIP-903).
+//
+// Not in Kafka: tag 25 of a partition is the leader's min.insync.replicas. In the response, it says that the partition has eligible leader replicas.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -24,6 +26,7 @@ struct AlterPartitionRequest {
       Array<BrokerState> new_isr_with_epochs;
       int8_t leader_recovery_state = 0;
       PartitionEpoch partition_epoch{0};
+      int32_t min_insync_replicas = 0;
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -45,6 +48,7 @@ inline void fields(Codec& c, AlterPartitionRequest::TopicData::PartitionData& m)
   c.field(m.new_isr_with_epochs, "new_isr_with_epochs", since(3));
   c.field(m.leader_recovery_state, "leader_recovery_state", since(1));
   c.field(m.partition_epoch, "partition_epoch");
+  c.tag(m.min_insync_replicas, 25, "min_insync_replicas", always());
 }
 inline void fields(Codec& c, AlterPartitionRequest::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());
@@ -70,6 +74,7 @@ struct AlterPartitionResponse {
       Array<BrokerId> isr;
       int8_t leader_recovery_state = 0;
       PartitionEpoch partition_epoch{0};
+      bool has_eligible = false;
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -88,6 +93,7 @@ inline void fields(Codec& c, AlterPartitionResponse::TopicData::PartitionData& m
   c.field(m.isr, "isr");
   c.field(m.leader_recovery_state, "leader_recovery_state", since(1).or_dropped());
   c.field(m.partition_epoch, "partition_epoch");
+  c.tag(m.has_eligible, 25, "has_eligible", always());
 }
 inline void fields(Codec& c, AlterPartitionResponse::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());

@@ -3,6 +3,8 @@
 // 1: throttle time. 3: a bound on the whole answer. 4: isolation level, last stable offset, aborted transactions. 5: log start offset. 7: incremental
 // sessions (KIP-227). 9: leader epoch. 11: rack and preferred replica (KIP-392). 12: last fetched epoch and diverging epoch (KIP-595). 13: topic ids
 // instead of names. 15: replica state with broker epoch (KIP-903). 16: endpoints of new leaders (KIP-951). 17: directory id.
+//
+// Not in Kafka: tag 25 of a partition tells a follower the offset below which compaction has removed tombstones or transaction markers.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -130,6 +132,7 @@ struct FetchResponse {
       std::optional<Array<AbortedTransaction>> aborted_transactions = Array<AbortedTransaction>();
       BrokerId preferred_read_replica;
       Records records;
+      Offset purged_end{0};
     };
     std::string_view topic;
     Uuid topic_id;
@@ -176,6 +179,7 @@ inline void fields(Codec& c, FetchResponse::FetchableTopicResponse::PartitionDat
   c.field(m.aborted_transactions, "aborted_transactions", since(4).or_dropped(), since(4));
   c.field(m.preferred_read_replica, "preferred_read_replica", since(11));
   c.field(m.records, "records", always(), always());
+  c.tag(m.purged_end, 25, "purged_end", since(12));
 }
 inline void fields(Codec& c, FetchResponse::FetchableTopicResponse& m) {
   c.field(m.topic, "topic", until(12).or_dropped());

@@ -6,6 +6,8 @@
 // Not in Kafka: tag 31 of a topic tells the transaction that created its znode, by which a replica knows its topic when the id was lost
 // (replica_table.cc). Kafka's brokers pass over it. Replicas answer those who send it with tags 29 to 31 of a partition: the newest leader epoch that
 // they know, and the epoch and offset at which their log ends.
+// Tags 24 to 26 add their high watermark, LogIntegrity and min.insync.replicas. In the request, tag 25 of a partition says that it has eligible leader
+// replicas.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -30,6 +32,7 @@ struct LeaderAndIsrRequest {
     Array<BrokerId> removing_replicas;
     bool is_new = false;
     int8_t leader_recovery_state = 0;
+    bool has_eligible = false;
   };
   struct LeaderAndIsrTopicState {
     std::string_view topic_name;
@@ -65,6 +68,7 @@ inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrPartitionState& m)
   c.field(m.removing_replicas, "removing_replicas", since(3).or_dropped());
   c.field(m.is_new, "is_new", since(1).or_dropped());
   c.field(m.leader_recovery_state, "leader_recovery_state", since(6));
+  c.tag(m.has_eligible, 25, "has_eligible", since(4));
 }
 inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrTopicState& m) {
   c.field(m.topic_name, "topic_name", since(2));
@@ -99,6 +103,9 @@ struct LeaderAndIsrResponse {
     LeaderEpoch newest_epoch{-1};
     LeaderEpoch last_epoch{-1};
     Offset log_end{-1};
+    Offset high_watermark{-1};
+    int8_t integrity = 0;
+    int32_t min_insync_replicas = 0;
   };
   struct LeaderAndIsrTopicError {
     Uuid topic_id;
@@ -113,6 +120,9 @@ inline void fields(Codec& c, LeaderAndIsrResponse::LeaderAndIsrPartitionError& m
   c.field(m.topic_name, "topic_name", until(4).or_dropped());
   c.field(m.partition_index, "partition_index");
   c.field(m.error_code, "error_code");
+  c.tag(m.high_watermark, 24, "high_watermark", since(5).or_dropped());
+  c.tag(m.integrity, 25, "integrity", since(5).or_dropped());
+  c.tag(m.min_insync_replicas, 26, "min_insync_replicas", since(5).or_dropped());
   c.tag(m.newest_epoch, 29, "newest_epoch", since(5).or_dropped());
   c.tag(m.last_epoch, 30, "last_epoch", since(5).or_dropped());
   c.tag(m.log_end, 31, "log_end", since(5).or_dropped());

@@ -6,6 +6,7 @@
 // Not in Kafka: tag 31 of a broker is the registration that the controller has dealt with, that of a partition whether its leader is recovering: with
 // these the next controller need not read every state. Tag 31 of the request marks one that lists all topics. (Kafka accepts `type` FULL only from KRaft.)
 // If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
+// Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -17,6 +18,12 @@ struct UpdateMetadataRequest {
   static constexpr const char* kName = "UpdateMetadataRequest";
   static constexpr ApiKey kApiKey = ApiKey::UPDATE_METADATA;
   static constexpr int16_t kVersionMin = 0, kVersionMax = 8, kFlexibleFrom = 6;
+  struct UpdateMetadataReplicaLog {
+    BrokerId broker{0};
+    LeaderEpoch last_epoch;
+    Offset end;
+    int8_t integrity = 0;
+  };
   struct UpdateMetadataPartitionState {
     std::string_view topic_name;
     PartitionIndex partition_index;
@@ -28,6 +35,9 @@ struct UpdateMetadataRequest {
     Array<BrokerId> replicas;
     Array<BrokerId> offline_replicas;
     bool is_recovering = false;
+    Array<UpdateMetadataReplicaLog> logs{};
+    Array<BrokerId> elr{};
+    Array<BrokerId> last_known_elr{};
   };
   struct UpdateMetadataTopicState {
     std::string_view topic_name;
@@ -59,6 +69,12 @@ struct UpdateMetadataRequest {
   bool has_all_topics = false;
 };
 
+inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataReplicaLog& m) {
+  c.field(m.broker, "broker");
+  c.field(m.last_epoch, "last_epoch");
+  c.field(m.end, "end");
+  c.field(m.integrity, "integrity");
+}
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState& m) {
   c.field(m.topic_name, "topic_name", until(4).or_dropped());
   c.field(m.partition_index, "partition_index");
@@ -69,6 +85,9 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState
   c.field(m.zk_version, "zk_version");
   c.field(m.replicas, "replicas");
   c.field(m.offline_replicas, "offline_replicas", since(4).or_dropped());
+  c.tag(m.logs, 24, "logs", since(6).or_dropped());
+  c.tag(m.elr, 25, "elr", since(6).or_dropped());
+  c.tag(m.last_known_elr, 26, "last_known_elr", since(6).or_dropped());
   c.tag(m.is_recovering, 31, "is_recovering", since(6).or_dropped());
 }
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataTopicState& m) {

@@ -11,6 +11,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_configs.h"
+#include "protocol/messages/describe_topic_partitions.h"
 #include "protocol/messages/list_partition_reassignments.h"
 #include "tools/cli/client_settings.h"
 #include "tools/cli/old_zookeeper.h"
@@ -310,6 +311,7 @@ class TopicsTool {
     std::ranges::sort(described, {}, &DescribedTopic::name);
     if (Status status = add_configs(described); !status.ok()) return status;
     if (Status status = add_reassignments(described); !status.ok()) return status;
+    if (Status status = add_eligibility(described); !status.ok()) return status;
     DescribeChoice choice;
     choice.under_replicated = options_.has("under-replicated-partitions");
     choice.unavailable = options_.has("unavailable-partitions");
@@ -355,6 +357,39 @@ class TopicsTool {
       }
     }
     return {};
+  }
+
+  // `topics` is sorted by name. Only an under-replicated partition can have eligible leader replicas.
+  Status add_eligibility(std::vector<DescribedTopic>& topics) {
+    std::vector<DescribeTopicPartitionsRequest::TopicRequest> wanted;
+    for (const DescribedTopic& topic : topics) {
+      const auto lacks_replica = [](const DescribedPartition& each) { return each.isr.size() < each.replicas.size(); };
+      if (std::ranges::any_of(topic.partitions, lacks_replica)) wanted.push_back({topic.name});
+    }
+    if (wanted.empty()) return {};
+    const auto broker = client_.any_broker();
+    if (!broker.ok()) return broker.error();
+    if (!(*broker)->serves(ApiKey::DESCRIBE_TOPIC_PARTITIONS)) return {};
+    DescribeTopicPartitionsRequest request;
+    request.topics = wanted;
+    for (TopicPartition cursor;;) {
+      const auto page = (*broker)->call<DescribeTopicPartitionsResponse>(request, client_.settings().request_timeout, 0, 0);
+      if (!page.ok()) return page.error();
+      for (const auto& listed : page->message.topics) {
+        const auto topic = std::ranges::lower_bound(topics, listed.name.value_or(""), {}, &DescribedTopic::name);
+        if (topic == topics.end() || topic->name != listed.name) continue;
+        for (const auto& each : listed.partitions) {
+          const auto partition = std::ranges::lower_bound(topic->partitions, each.partition_index, {}, &DescribedPartition::index);
+          if (partition == topic->partitions.end() || partition->index != each.partition_index) continue;
+          if (const auto& ids = each.eligible_leader_replicas) partition->eligibility.eligible.assign(ids->begin(), ids->end());
+          if (const auto& ids = each.last_known_elr) partition->eligibility.last_known.assign(ids->begin(), ids->end());
+        }
+      }
+      const auto& next = page->message.next_cursor;
+      if (!next || TopicPartition{std::string(next->topic_name), next->partition_index} <= cursor) return {};
+      cursor = {std::string(next->topic_name), next->partition_index};
+      request.cursor = {cursor.topic, cursor.partition};
+    }
   }
 
   Status add_reassignments(std::vector<DescribedTopic>& topics) {

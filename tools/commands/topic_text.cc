@@ -41,8 +41,9 @@ std::string partition_line(const DescribedTopic& topic, const DescribedPartition
     line += "\tAdding Replicas: " + joined(partition.reassignment->adding);
     line += "\tRemoving Replicas: " + joined(partition.reassignment->removing);
   }
-  // Eligible leader replicas exist without ZooKeeper only.
-  return line + "\tElr: N/A\tLastKnownElr: N/A\n";
+  // Scripts that were written for Kafka with ZooKeeper expect N/A, and count on a value in each column.
+  const auto column = [](const std::vector<BrokerId>& brokers) { return brokers.empty() ? "N/A" : joined(brokers); };
+  return line + "\tElr: " + column(partition.eligibility.eligible) + "\tLastKnownElr: " + column(partition.eligibility.last_known) + "\n";
 }
 
 }  // namespace

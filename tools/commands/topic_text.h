@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "coord/view/eligibility.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/uuid.h"
 
@@ -26,6 +27,7 @@ struct DescribedPartition {
     std::vector<BrokerId> removing;
   };
   std::optional<Reassignment> reassignment;
+  Eligibility eligibility{};
 
   // Without the replicas that come or go.
   size_t replication_factor() const;

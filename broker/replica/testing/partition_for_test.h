@@ -112,6 +112,7 @@ class ReplicasOnMemory {
     read.current_leader_epoch = partition()->leader_epoch();
     read.last_fetched_epoch = LeaderEpoch(last_epoch);
     read.follower = Leader::FollowerFetch{follower, epoch, Offset(offset), Offset(0), true};
+    read.copier = follower;
     return partition()->read(read);
   }
   Offset high_watermark() const { return partition()->state().high_watermark; }

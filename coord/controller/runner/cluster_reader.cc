@@ -51,6 +51,7 @@ std::string state_znode(const LeaderAndIsr& state) {
   znode.leader_epoch = state.leader_epoch;
   znode.controller_epoch = state.controller_epoch;
   znode.isr = state.isr;
+  znode.eligibility = state.eligibility;
   znode.leader_recovery_state = state.recovering ? znodes::LeaderRecoveryState::recovering : znodes::LeaderRecoveryState::recovered;
   return znodes::encode(znode);
 }
@@ -70,6 +71,7 @@ std::optional<LeaderAndIsr> parse_state_znode(const TopicPartition& tp, const Zn
   state.leader_epoch = parsed->leader_epoch;
   state.controller_epoch = parsed->controller_epoch;
   state.isr = without_repeats(parsed->isr);
+  state.eligibility = parsed->eligibility;
   // Written by hand: who is not in sync must not lead.
   if (state.leader.value >= 0 && !contains(state.isr, state.leader)) {
     log_error("Electing a new leader for partition {}: {} names broker {} as leader, which is not among the in-sync replicas {}", tp,
@@ -166,7 +168,8 @@ void ClusterReader::brokers(Function<void(Brokers)> done) {
             reading->brokers.unreadable.emplace(id, stat.czxid);
             return;
           }
-          reading->brokers.found.push_back({BrokerView{id, std::move(parsed->endpoints), std::move(parsed->rack)}, BrokerEpoch(stat.czxid)});
+          reading->brokers.found.push_back({BrokerView{id, std::move(parsed->endpoints), std::move(parsed->rack)}, BrokerEpoch(stat.czxid),
+                                            parsed->has_eligibility});
         },
         [reading, done = std::move(done)]() mutable { done(std::move(reading->brokers)); });
   });

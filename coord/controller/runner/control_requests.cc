@@ -34,6 +34,7 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
   message.has_all_topics = has_all_topics;
 
   std::vector<std::vector<Message::UpdateMetadataPartitionState>> partitions(update.topics.size());
+  std::vector<std::vector<Message::UpdateMetadataReplicaLog>> logs;
   std::vector<Message::UpdateMetadataTopicState> topics(update.topics.size());
   for (size_t i = 0; i < update.topics.size(); ++i) {
     const TopicView& topic = update.topics[i];
@@ -48,6 +49,13 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
       state.replicas = view.replicas;
       state.offline_replicas = view.offline_replicas;
       state.is_recovering = view.recovering;
+      state.elr = view.eligibility.eligible;
+      state.last_known_elr = view.eligibility.last_known;
+      if (!view.logs.empty()) {
+        auto& reported = logs.emplace_back();
+        for (const ReportedLog& log : view.logs) reported.push_back({log.broker, log.last_epoch, log.end, static_cast<int8_t>(log.integrity)});
+        state.logs = reported;
+      }
       partitions[i].push_back(state);
     }
     topics[i].topic_name = topic.name;
@@ -107,6 +115,7 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, Cont
       state.adding_replicas = partition.assignment.adding;
       state.removing_replicas = partition.assignment.removing;
       state.is_new = partition.is_new;
+      state.has_eligible = !partition.state.eligibility.empty();
       if (version >= kFirstOfRecoveryState) state.leader_recovery_state = partition.state.recovering ? 1 : 0;
       partitions[i].push_back(state);
     }
@@ -177,7 +186,8 @@ ControlAnswer parse_control_answer(int16_t api_key, const InterBrokerVersions& v
       if (const std::string* name = picture.topic_name(topic.topic_id))
         for (const auto& partition : topic.partition_errors)
           answer.partitions[{*name, partition.partition_index}] = {partition.error_code,
-                                                                   {partition.newest_epoch, partition.last_epoch, partition.log_end}};
+                                                                   {partition.newest_epoch, partition.last_epoch, partition.log_end, partition.high_watermark,
+                                                                    static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas}};
   } else if (api_key == kStopReplicaKey) {
     auto message = decode<StopReplicaResponse>(body, versions.stop_replica, arena);
     if (!message) return answer;

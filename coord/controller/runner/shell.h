@@ -115,6 +115,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void begin_core(std::shared_ptr<Reading> reading);
   // Adds what the core may choose from for topics without id.
   void offer_ids(std::vector<TopicAssignment>& topics);
+  void add_unhandled_restarts(ControllerElected& elected) const;
   void add_what_metadata_has(ControllerElected& elected, const std::set<std::string>& names) const;
   // The last state in this broker's metadata.
   std::optional<LeaderAndIsr> remembered_state(const TopicId& topic_id, const TopicPartition& tp) const;

@@ -304,7 +304,7 @@ void ControllerRunner::Shell::log_inquiries() {
     const PartitionPicture* partition = core_->picture().partition(tp);
     if (partition == nullptr || !partition->state) continue;
     ++(inquiry.is_older ? older : failed);
-    for (BrokerId id : inquiry.is_older ? partition->assignment.replicas : partition->state->isr)
+    for (BrokerId id : partition->assignment.replicas)
       if (!inquiry.logs.contains(id)) awaited.insert(id);
   }
   const std::string brokers = str(Replicas(awaited.begin(), awaited.end()));
@@ -316,8 +316,8 @@ void ControllerRunner::Shell::log_inquiries() {
         older, brokers);
   else if (failed > 0)
     text = fmt::format(
-        "{} partitions have no leader, because all in-sync replicas failed at once. They wait for brokers {}, at most 5 seconds; then the "
-        "replica with the most complete log leads",
+        "{} partitions have no leader, because all in-sync replicas failed. The controller compares the logs of the replicas, and lacks those of "
+        "brokers {}. If the partitions are still offline after 5 seconds, run quokka explain",
         failed, brokers);
   if (text == std::exchange(inquiries_logged_, text) || text.empty()) return;
   if (older > 0)

@@ -113,10 +113,20 @@ void ControllerRunner::Shell::read_unconfirmed_states(std::shared_ptr<Reading> r
   reader_->states(std::move(partitions), Watch::no, in_term([reading](Shell& self, ClusterReader::States found) {
                     reading->elected.states.merge(found.states);
                     reading->elected.in_sync_since = std::move(found.in_sync_since);
+                    self.add_unhandled_restarts(reading->elected);
                     reading->elected.unreadable = std::move(found.unreadable);
                     self.add_what_metadata_has(reading->elected, reading->topic_names);
                     self.begin_core(reading);
                   }));
+}
+
+// The last controller may have written a state after a broker registered again, but before it noticed that. The state then looks newer than the restart.
+void ControllerRunner::Shell::add_unhandled_restarts(ControllerElected& elected) const {
+  const ClusterViewPtr view = ports_.view.get();
+  // An older view says nothing about the restarts that later controllers have handled.
+  if (view->controller_epoch().value != epoch_.value - 1) return;
+  for (auto& [id, since] : elected.in_sync_since)
+    if (const BrokerView* known = view->broker(id); known != nullptr && known->registration.value >= 0) since = std::min(since, known->registration);
 }
 
 // What the last controller told this broker, and ZooKeeper does not know: somebody removed a znode by hand, or restored a backup.
@@ -175,6 +185,7 @@ std::optional<LeaderAndIsr> ControllerRunner::Shell::remembered_state(const Topi
   state.controller_epoch = partition->controller_epoch;
   state.partition_epoch = partition->partition_epoch;
   state.recovering = partition->recovering;
+  state.eligibility = partition->eligibility;
   return state;
 }
 

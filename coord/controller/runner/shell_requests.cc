@@ -101,7 +101,7 @@ void ControllerRunner::Shell::await_leaders(PartitionOutcomes outcomes, Duration
     if (outcome.error != ErrorCode::NONE) return true;
     const ClusterViewPtr view = ports_.view.get();
     const PartitionView* partition = view->partition(tp.topic, tp.partition);
-    return partition != nullptr && partition->leader == outcome.leader;
+    return partition != nullptr && (outcome.leader.value < 0 ? partition->leader.value >= 0 : partition->leader == outcome.leader);
   };
   auto all_seen = [shared, is_seen] {
     return std::all_of(shared->begin(), shared->end(), [&](const auto& each) { return is_seen(each.first, each.second); });

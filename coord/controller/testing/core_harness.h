@@ -38,6 +38,7 @@ class CoreHarness {
   std::vector<TopicPartition> preferred_election;
   std::map<TopicPartition, Replicas> reassignments;  // /admin/reassign_partitions
   std::set<std::string> unclean_topics;
+  std::set<BrokerId> with_eligibility;  // the other brokers are Apache Kafka or earlier releases
   // Brokers answer where the logs of partitions without leader end, as these say; -1 if they do not.
   bool answers_where_logs_end = true;
   std::map<std::pair<BrokerId, TopicPartition>, ReplicaLog> logs;
@@ -63,7 +64,7 @@ class CoreHarness {
   }
   std::vector<LiveBroker> live_brokers() const {
     std::vector<LiveBroker> found;
-    for (const auto& [id, epoch] : registered) found.push_back(live(id, epoch));
+    for (const auto& [id, epoch] : registered) found.push_back({live(id, epoch).view, epoch, with_eligibility.contains(id)});
     return found;
   }
   std::set<std::string> topic_names() const {
@@ -137,9 +138,12 @@ class CoreHarness {
   void answer_where_logs_end(const LeaderAndIsrSend& send) {
     ReplicaAnswers answers;
     for (const auto& topic : send.topics)
-      for (const auto& partition : topic.partitions)
-        if (partition.state.leader.value < 0)
-          answers[{topic.name, partition.index}] = {ErrorCode::NONE, logs[{send.to, {topic.name, partition.index}}]};
+      for (const auto& partition : topic.partitions) {
+        if (partition.state.leader.value >= 0) continue;
+        ReplicaLog log = logs[{send.to, {topic.name, partition.index}}];
+        if (with_eligibility.contains(send.to)) log.newest_epoch = std::max(log.newest_epoch, partition.state.leader_epoch);
+        answers[{topic.name, partition.index}] = {ErrorCode::NONE, log};
+      }
     handle(LeaderAndIsrAnswered{send.to, send.to_epoch, answers});
   }
 

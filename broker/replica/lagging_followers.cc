@@ -1,0 +1,30 @@
+#include "broker/replica/lagging_followers.h"
+
+#include <algorithm>
+
+#include "protocol/base/guard.h"
+
+namespace quokka {
+
+bool LaggingFollowers::on_fetch(BrokerId follower, Offset log_start, Offset log_end, Purges purges,
+                                MonoTime now) {
+  Progress& progress = followers_[follower];
+  if (progress.log_end != log_end) progress.moved_at = now;
+  progress.log_end = log_end;
+  if (log_end >= purges.end) {
+    progress.copying_since.reset();
+    return true;
+  }
+  if (log_end <= std::max(log_start, Offset(0))) progress.copying_since = purges.generation;
+  return !guard_on("E5") || progress.copying_since == purges.generation;
+}
+
+Offset LaggingFollowers::purge_limit(MonoTime now) const {
+  Offset limit(INT64_MAX);
+  for (const auto& [id, progress] : followers_)
+    if (now - progress.moved_at <= kStallMax)
+      limit = std::min(limit, progress.copying_since ? Offset(0) : progress.log_end);
+  return limit;
+}
+
+}  // namespace quokka

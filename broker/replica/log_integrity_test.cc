@@ -1,0 +1,62 @@
+// The replica's side of eligible leader replicas.
+#include <gtest/gtest.h>
+
+#include "broker/replica/testing/partition_for_test.h"
+
+namespace quokka {
+namespace {
+
+using testing::kOne;
+using testing::kTwo;
+
+TEST(EligibilityTest, E2ALeaderCommitsNothingUntilTheControllerHasEndedTheEligibility) {
+  LogConfig config;
+  config.min_insync_replicas = 2;
+  testing::ReplicasOnMemory broker(config);
+  ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
+  PartitionRole role = broker.role(kOne, 1, {kOne});
+  role.has_eligible = true;
+  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  EXPECT_TRUE(broker.proposals.all.empty());
+  broker.set_config({});
+  ASSERT_TRUE(broker.produce().ok());
+  EXPECT_EQ(broker.high_watermark(), Offset(0));
+  ASSERT_EQ(broker.proposals.all.size(), 1u);
+  EXPECT_EQ(broker.proposals.all[0].min_insync_replicas, 1);
+  broker.grant();
+  EXPECT_EQ(broker.acks, std::vector<ErrorCode>{ErrorCode::NONE});
+}
+
+TEST(EligibilityTest, ACleanShutdownDoesNotMakeUpForAnEarlierCrash) {
+  testing::ReplicasOnMemory broker;
+  const auto integrity_after_restart = [&](bool is_clean) {
+    if (is_clean) broker.directories->close();
+    broker.restart(!is_clean);
+    EXPECT_EQ(broker.become(kNoLeader, 5, {kOne}), ErrorCode::NONE);
+    return broker.partition()->log()->integrity.load();
+  };
+  EXPECT_EQ(integrity_after_restart(true), LogIntegrity::recreated);
+  ASSERT_EQ(broker.become(kTwo, 6, {kTwo, kOne}), ErrorCode::NONE);
+  EXPECT_EQ(integrity_after_restart(true), LogIntegrity::intact);
+  EXPECT_EQ(integrity_after_restart(true), LogIntegrity::intact);
+  EXPECT_EQ(integrity_after_restart(false), LogIntegrity::unverified);
+  EXPECT_EQ(integrity_after_restart(true), LogIntegrity::unverified);
+}
+
+TEST(EligibilityTest, AFormerLeaderKeepsTheRecordsThatItTookAlone) {
+  LogConfig config;
+  config.min_insync_replicas = 2;
+  testing::ReplicasOnMemory broker(config);
+  ASSERT_EQ(broker.become(kOne, 1, {kOne}), ErrorCode::NONE);
+  ASSERT_TRUE(broker.produce(false).ok());
+  ASSERT_EQ(broker.become(kTwo, 103, {kTwo}), ErrorCode::NONE);
+  ASSERT_TRUE(broker.partition()
+                  ->follower()
+                  .truncate_diverging(LeaderEpoch(103), {LeaderEpoch(0), Offset(0)})
+                  .ok());
+  EXPECT_EQ(broker.log_end(), Offset(0));
+  EXPECT_EQ(broker.strays(), 1u);
+}
+
+}  // namespace
+}  // namespace quokka

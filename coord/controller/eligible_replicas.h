@@ -1,0 +1,58 @@
+// Maintains the eligible leader replicas (ELR, KIP-966) in the states that the controller writes.
+//
+// A replica that leaves the ISR has every committed record until the high watermark advances. The
+// leader learns of the ELR together with the smaller ISR, and then commits nothing until the
+// controller has emptied the ELR. Safety therefore does not depend on the two agreeing on
+// min.insync.replicas: a leader that has enough replicas requests that write with AlterPartition.
+//
+// ControllerCore owns it. LogInquiries runs the elections that use the ELR.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "coord/controller/log_inquiries.h"
+#include "coord/controller/picture.h"
+
+namespace quokka {
+
+class EligibleReplicas {
+ public:
+  // Returns a topic's min.insync.replicas as far as the controller's own broker knows it. That
+  // broker learns of every change, but of a new topic's configs only if it has a replica.
+  using ConfiguredMinimum = std::function<int32_t(const std::string& topic)>;
+
+  // The references must outlive this object. `configured` may be empty.
+  EligibleReplicas(const Picture& picture, const LogInquiries& inquiries,
+                   ConfiguredMinimum configured)
+      : picture_(picture), inquiries_(inquiries), configured_(std::move(configured)) {}
+
+  // Records the min.insync.replicas that a replica has reported.
+  void on_log(const std::string& topic, const ReplicaLog& log);
+  void forget_topic(const std::string& topic) { reported_.erase(topic); }
+
+  // Returns the eligibility that goes with `next`, the successor of the partition's current state.
+  // `leaders_minimum` is the min.insync.replicas of a leader that has proposed `next`, or 0.
+  Eligibility after(const TopicPartition& tp, const LeaderAndIsr& next,
+                    int32_t leaders_minimum = 0) const;
+  // The same for a step of a reassignment. The replicas that it takes out of the ISR are deleted.
+  Eligibility after_reassignment(const TopicPartition& tp, const LeaderAndIsr& next) const;
+
+ private:
+  int32_t estimated_minimum(const std::string& topic, const Assignment& assignment) const;
+
+  const Picture& picture_;
+  const LogInquiries& inquiries_;
+  const ConfiguredMinimum configured_;
+  std::map<std::string, int32_t> reported_;
+};
+
+// Prepares a stored state for the controller of `epoch`. Every controller of this release rewrites
+// the states that have an ELR. An older one has thus outlived a controller of Kafka or an earlier
+// release, or comes from a backup of ZooKeeper, and records may have been committed since.
+LeaderAndIsr without_unproven_eligibility(LeaderAndIsr state, ControllerEpoch epoch);
+
+}  // namespace quokka

@@ -1,0 +1,205 @@
+#include "coord/controller/eligible_replicas.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "coord/controller/testing/core_harness.h"
+
+namespace quokka {
+namespace {
+
+// Broker 1 leads one partition with the replicas 1, 2 and 3. Broker 4 has no replica.
+class EligibleReplicasTest : public ::testing::Test, public CoreHarness {
+ protected:
+  EligibleReplicasTest() {
+    for (const int32_t id : {1, 2, 3, 4}) {
+      registered[BrokerId(id)] = BrokerEpoch(++zxid_);
+      with_eligibility.emplace(id);
+    }
+    topics["t"] = {"t", TopicId{1, 1}, {}, 1};
+    topics["t"].partitions[tp_.partition].replicas = {BrokerId(1), BrokerId(2), BrokerId(3)};
+    elect(ControllerEpoch(1));
+  }
+
+  void fail(std::initializer_list<int32_t> brokers) {
+    for (const int32_t id : brokers) {
+      registered.erase(BrokerId(id));
+      handle(BrokersChanged{live_brokers()});
+    }
+  }
+  ReplicaLog& set_log(int32_t id, int64_t end, LogIntegrity integrity = LogIntegrity::intact) {
+    return logs[{BrokerId(id), tp_}] = {
+               {}, LeaderEpoch(end > 0 ? 0 : -1), Offset(end), Offset(0), integrity, min_isr_};
+  }
+  void start(int32_t id) {
+    registered[BrokerId(id)] = BrokerEpoch(++zxid_);
+    handle(BrokersChanged{live_brokers()});
+  }
+  void start(int32_t id, int64_t end, LogIntegrity integrity = LogIntegrity::intact) {
+    set_log(id, end, integrity);
+    start(id);
+  }
+  void time_out() {
+    handle(LogInquiryHalfOver{});
+    handle(LogInquiryHalfOver{});
+  }
+  void propose(Replicas isr) {
+    const LeaderAndIsr state = states.at(tp_);
+    const AlterIsr asked{
+        "t", {},    tp_.partition, state.leader_epoch, state.partition_epoch, std::move(isr),
+        {},  false, min_isr_};
+    handle(AlterPartitionRequested{{state.leader, registered.at(state.leader), 3, {asked}}});
+  }
+  // Broker 1 commits records alone.
+  void lower_min_isr_and_fail_all() {
+    fail({3, 2});
+    min_isr_ = 1;
+    propose({BrokerId(1)});
+    fail({1});
+  }
+  int32_t leader() const { return states.at(tp_).leader.value; }
+  std::string elr() const { return quokka::str(states.at(tp_).eligibility.eligible); }
+  size_t unclean_elections() const { return core->counts().unclean_leader_elections; }
+
+  const TopicPartition tp_{"t", PartitionIndex(0)};
+  int32_t min_isr_ = 2;
+  int64_t zxid_ = 100;
+};
+
+TEST_F(EligibleReplicasTest, E1AReplicaThatLeftAfterTheLastCommitLeads) {
+  fail({3});
+  EXPECT_EQ(elr(), "") << "two replicas still commit";
+  fail({2, 1});
+  EXPECT_EQ(elr(), "2");
+  start(3, 90);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(2, 100);
+  EXPECT_EQ(leader(), -1) << "broker 1 gets a few seconds, because it may have acks=1 records";
+  time_out();
+  EXPECT_EQ(leader(), 2);
+  EXPECT_EQ(elr(), "1");
+  EXPECT_EQ(unclean_elections(), 0u);
+  propose({BrokerId(2), BrokerId(3)});
+  EXPECT_EQ(elr(), "");
+}
+
+TEST_F(EligibleReplicasTest, E4TheLastInSyncReplicaIsNotTrustedAfterACrash) {
+  fail({3, 2, 1});
+  start(1, 50, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(2, 100, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), 2);
+  EXPECT_EQ(unclean_elections(), 0u);
+}
+
+TEST_F(EligibleReplicasTest, TheLastInSyncReplicaLeadsAtOnceAfterACleanShutdown) {
+  fail({3, 2, 1});
+  start(1, 100);
+  EXPECT_EQ(leader(), 1);
+  EXPECT_EQ(elr(), "2");
+}
+
+TEST_F(EligibleReplicasTest, ALowerMinIsrEndsTheEligibility) {
+  lower_min_isr_and_fail_all();
+  start(2, 100);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+}
+
+TEST_F(EligibleReplicasTest, LogsAreComparedWithAMinIsrOfOne) {
+  lower_min_isr_and_fail_all();
+  start(1, 50, LogIntegrity::unverified);
+  start(3, 80);
+  time_out();
+  EXPECT_EQ(leader(), 3);
+  EXPECT_THAT(state_changes.back().details, ::testing::HasSubstr("from offset 80 on may be lost"));
+}
+
+TEST_F(EligibleReplicasTest, AnEmptyDiskWaitsForEveryOtherReplica) {
+  lower_min_isr_and_fail_all();
+  start(1, 0, LogIntegrity::recreated);
+  start(3, 80);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(2, 100);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(EligibleReplicasTest, UncommittedRecordsOfALaterEpochDoNotBeatAnInSyncLog) {
+  lower_min_isr_and_fail_all();
+  set_log(2, 101).last_epoch = LeaderEpoch(1);
+  start(2);
+  start(1, 100, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(EligibleReplicasTest, E3EligibilityOutlivesOurControllersButNoOthers) {
+  fail({3, 2, 1});
+  for (const int32_t epoch : {2, 3, 4}) elect(ControllerEpoch(epoch));
+  EXPECT_EQ(elr(), "2");
+  elect(ControllerEpoch(6));
+  EXPECT_EQ(elr(), "");
+  EXPECT_EQ(states.at(tp_).eligibility.last_known, Replicas{BrokerId(2)});
+  start(2, 100);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+}
+
+TEST_F(EligibleReplicasTest, AKafkaLeaderHasNoEligibleReplicasAndIsNotOutvoted) {
+  with_eligibility.erase(BrokerId(1));
+  elect(ControllerEpoch(2));
+  fail({3, 2, 1});
+  EXPECT_EQ(elr(), "");
+  start(2, 100);
+  start(1);
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(EligibleReplicasTest, ARestoredZookeeperEndsTheEligibility) {
+  fail({3, 2, 1});
+  set_log(2, 100).newest_epoch = LeaderEpoch(40);
+  start(2);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+}
+
+TEST_F(EligibleReplicasTest, AReassignmentEndsTheEligibilityOfRemovedReplicas) {
+  fail({3, 2});
+  handle(ReassignmentsRequested{{{tp_, Replicas{BrokerId(1)}}}});
+  EXPECT_TRUE(states.at(tp_).eligibility.empty());
+}
+
+TEST_F(EligibleReplicasTest, AnAutomaticUncleanElectionTakesTheMostCompleteLog) {
+  unclean_topics.insert("t");
+  min_isr_ = 1;
+  propose({BrokerId(1)});
+  set_log(2, 40);
+  set_log(3, 70);
+  fail({1});
+  EXPECT_EQ(leader(), 3);
+  EXPECT_TRUE(states.at(tp_).recovering);
+  EXPECT_EQ(unclean_elections(), 1u);
+  EXPECT_THAT(state_changes.back().details, ::testing::HasSubstr("from offset 70 on may be lost"));
+}
+
+TEST_F(EligibleReplicasTest, ARequestedUncleanElectionWaitsForTheLogsOfLiveReplicas) {
+  lower_min_isr_and_fail_all();
+  start(2, 40);
+  answers_where_logs_end = false;
+  start(3, 70);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  EXPECT_EQ(answered->at(tp_).error, ErrorCode::NONE);
+  EXPECT_EQ(leader(), -1);
+  ReplicaLog log = set_log(3, 70);
+  log.newest_epoch = states.at(tp_).leader_epoch;
+  handle(LeaderAndIsrAnswered{
+      BrokerId(3), registered.at(BrokerId(3)), {{tp_, {ErrorCode::NONE, log}}}});
+  EXPECT_EQ(leader(), 3);
+}
+
+}  // namespace
+}  // namespace quokka
