@@ -2,8 +2,8 @@
 # VARIANT=debug|asan|tsan builds another one beside it.
 #
 #   all unit-test integration-test install-test mixed-test short-mixed-test queue-test faults simulation
-#   broken-guards check tidy format compile_commands.json asan tsan thread-safety fuzz bench
-#   bench-programs install deb tar clean
+#   compare-simulations broken-guards check tidy format compile_commands.json asan tsan
+#   thread-safety fuzz bench bench-programs install deb tar clean
 #
 # Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
 # libFuzzer target, x_bench.cc a benchmark and main.cc a program. All other sources go into the
@@ -132,7 +132,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test faults simulation broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -299,6 +299,12 @@ $(SIMULATE): $(SIMULATION) $(ARCHIVES)
 	$(LINK) $(LIBS)
 simulation: $(SIMULATE)
 	@$< $(SEEDS) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
+simulation-program: $(SIMULATE)
+# Each seed must give the same run with clang (debug) and g++ (release).
+compare-simulations:
+	+@$(MAKE) --no-print-directory VARIANT=debug simulation-program
+	+@$(MAKE) --no-print-directory VARIANT=release simulation-program
+	@scripts/dev/compare-simulations.sh $(SEEDS) $(or $(DISTURBED),10)
 
 # `make faults RUNS=10 ROWS=F1,F4` runs rows of the fault table and writes a report to build/.
 RUNS ?= 1

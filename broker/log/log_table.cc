@@ -226,10 +226,13 @@ void LogTable::prepare(const std::vector<NewLog>& logs) {
     if (directory == nullptr) return;
     by_directory[directory].push_back(&each);
   }
-  for (const auto& [directory, news] : by_directory) {
-    const std::vector<const NewLog*> made = make_durable_directories(directory->path(), news);
+  // The order of the map depends on addresses, which a simulation cannot repeat.
+  for (LogDirectory& directory : directories_) {
+    const auto news = by_directory.find(&directory);
+    if (news == by_directory.end()) continue;
+    const auto made = make_durable_directories(directory.path(), news->second);
     MutexLock lock(mutex_);
-    for (const NewLog* each : made) prepared_[each->partition] = directory;
+    for (const NewLog* each : made) prepared_[each->partition] = &directory;
   }
 }
 

@@ -262,7 +262,8 @@ void DelegationTokenStore::create(Wish wish, Function<void(Result<TokenPtr>)> do
                                   ? settings_.lifetime_ms_max
                                   : std::min(wish.lifetime_ms, settings_.lifetime_ms_max);
   znodes::DelegationToken details;
-  details.token_id = Uuid::from_random(random_.next(), random_.next()).str();
+  const uint64_t high = random_.next();
+  details.token_id = Uuid::from_random(high, random_.next()).str();
   details.owner = std::move(wish.owner);
   details.requester = std::move(wish.requester);
   details.renewers = std::move(wish.renewers);

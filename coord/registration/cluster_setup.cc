@@ -22,8 +22,11 @@ void ensure_paths_from(ZookeeperSession& session, size_t next, Function<void(Sta
 }
 
 void create_cluster_id(ZookeeperSession& session, Random& random, Function<void(Result<std::string>)> done) {
-  Uuid id = Uuid::from_random(random.next(), random.next());
-  while (id.is_reserved() || id.str()[0] == '-') id = Uuid::from_random(random.next(), random.next());
+  Uuid id;
+  do {
+    const uint64_t high = random.next();
+    id = Uuid::from_random(high, random.next());
+  } while (id.is_reserved() || id.str()[0] == '-');
   const std::string path(znodes::kClusterId);
   session.create(path, znodes::encode_cluster_id(id.str()), CreateMode::persistent,
                  [&session, &random, id, path, d = std::move(done)](ZkOutcome outcome, const std::string&) mutable {

@@ -4,6 +4,8 @@
 #include <deque>
 #include <optional>
 
+#include "protocol/base/crc32c.h"
+
 namespace quokka::simulation {
 
 struct Network::End {
@@ -149,6 +151,7 @@ void Network::arrive(const LinkPtr& link, int from) {
   }
   if (receiver.broken) return;
   agenda_.note(link->id * 1000003 + packet.bytes.size());
+  agenda_.note(crc32c(Bytes(packet.bytes)));
   bytes_delivered_ += packet.bytes.size();
   receiver.arrived.insert(receiver.arrived.end(), packet.bytes.begin(), packet.bytes.end());
   receiver.fin_arrived = receiver.fin_arrived || packet.fin;
