@@ -137,11 +137,19 @@ void Operator::command_balancer(int controller) {
     using enum BalanceAction;
     const std::vector<BalanceAction> actions{balance, balance, decommission, decommission, maintenance, maintenance, pause, resume, resume, cancel};
     const BalanceCommand command{draw().one_of(actions), true, {BrokerId(any_broker())}, draw().one_in(2)};
-    const std::string json = json_of(command);
-    AlterPartitionReassignmentsRequest request;
-    request.balance_command = bytes_of(json);
-    send<AlterPartitionReassignmentsResponse>(connection(controller != 0 ? controller : any_broker()), request, 0, [](auto) {});
+    send_to_balancer(command, controller);
   });
+}
+
+void Operator::decommission(BrokerId broker, int controller) {
+  loop_.post([this, broker, controller] { send_to_balancer({BalanceAction::decommission, true, {broker}}, controller); });
+}
+
+void Operator::send_to_balancer(const BalanceCommand& command, int controller) {
+  const std::string json = json_of(command);
+  AlterPartitionReassignmentsRequest request;
+  request.balance_command = bytes_of(json);
+  send<AlterPartitionReassignmentsResponse>(connection(controller != 0 ? controller : any_broker()), request, 0, [](auto) {});
 }
 
 void Operator::elect_preferred() {

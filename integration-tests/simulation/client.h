@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "coord/balance/command.h"
 #include "integration-tests/simulation/history.h"
 #include "integration-tests/simulation/network.h"
 #include "protocol/client/client_connection.h"
@@ -93,8 +94,10 @@ class Operator final : public Client {
   void change_topics();
   // Sends a command that is drawn to the balancer. `controller` is 0 if there is none.
   void command_balancer(int controller);
+  void decommission(BrokerId broker, int controller);
 
  private:
+  void send_to_balancer(const BalanceCommand& command, int controller);
   void create(const std::string& topic);
   void remove(const std::string& topic);
 };

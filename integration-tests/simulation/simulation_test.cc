@@ -37,14 +37,13 @@ TEST_F(SimulationTest, WhatIsAcknowledgedIsKept) {
   EXPECT_GT(faults, 30u);
 }
 
+// Random commands alone often move nothing, so each run begins with a decommission.
 TEST_F(SimulationTest, TheBalancerMovesReplicasAndComesToRest) {
-  uint64_t moves = 0;
   for (uint64_t seed = 1; seed <= 3; ++seed) {
-    const RunReport report = run_seed({seed, Duration::seconds(20), false, Fault::command_balancer});
+    const RunReport report = run_seed({seed, Duration::seconds(20), false, Fault::command_balancer, true});
     EXPECT_FALSE(report.violation) << seed << ": " << report.violation.value_or("");
-    moves += report.balancer_moves;
+    EXPECT_GT(report.balancer_moves, 0u) << seed;
   }
-  EXPECT_GT(moves, 0u);
 }
 
 TEST_F(SimulationTest, TieredTopicsAreReadFromTheStore) {

@@ -90,7 +90,7 @@ World::World(RunSettings settings)
                 settings_.trace ? [this](const std::string& what) { trace(what); } : std::function<void(const std::string&)>()),
       has_two_disks_(settings_.seed % 8 == 7) {
   if (settings_.trace) log_ = std::make_unique<LogCapture>(LogLevel::info);
-  shape_.brokers = agenda_.draw.one_in(3) ? 4 : 3;
+  shape_.brokers = agenda_.draw.one_in(3) || settings_.decommissions ? 4 : 3;
   shape_.partitions = static_cast<int>(agenda_.draw.between(1, 3));
   shape_.durable = agenda_.draw.one_in(3);
   // Each run has its own mix: what happens rarely beside everything else happens often without it.
@@ -240,6 +240,13 @@ std::string World::any_host() {
   if (group_ && agenda_.draw.one_in(2)) return agenda_.draw.one_of(group_->members())->host();
   if (queue_ && agenda_.draw.one_in(2)) return queue_->any_host();
   return "c" + std::to_string(which - shape_.brokers);
+}
+
+// A leader always has a replica to give away.
+void World::begin_decommission() {
+  operator_->decommission(observer_.states().begin()->second.leader, observer_.controller());
+  if (!run_until(agenda_.now() + kSettle, [this] { return observer_.balancer().moves() > 0; }))
+    history_.violated("liveness: a decommission in a healthy cluster moves no replica: " + observer_.balancer().describe());
 }
 
 void World::disturb_later() {
@@ -581,6 +588,7 @@ RunReport World::run() {
   run_until(agenda_.now() + Duration::seconds(60), [this] { return history_.acknowledged() > 10 && (!queue_ || queue_->has_started()); });
   if (queue_ && !queue_->has_started()) history_.violated("liveness: a healthy cluster does not apply group configs");
   if (!history_.violation() && history_.acknowledged() <= 10) history_.violated("liveness: a healthy cluster acknowledges nothing");
+  if (settings_.decommissions && !history_.violation()) begin_decommission();
   disturbing_ = true;
   if (store_) store_->disturb();
   disturb_later();

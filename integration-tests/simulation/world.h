@@ -56,6 +56,8 @@ struct RunSettings {
   Duration disturbed = Duration::seconds(60);  // faults happen for so long
   bool trace = false;                          // to standard output
   std::optional<Fault> only;                   // no other fault than this
+  // The cluster has a spare broker, and a decommission is in progress when the faults begin.
+  bool decommissions = false;
 };
 
 struct RunReport {
@@ -100,6 +102,7 @@ class World {
   void begin();
   // Runs events until `when`, or until something is violated. With a condition it ends when that holds; false if it never did.
   bool run_until(MonoTime when, const std::function<bool()>& condition = nullptr);
+  void begin_decommission();
   void disturb_later();
   void disturb();
   // False if the fault finds nothing to act upon.
