@@ -56,12 +56,15 @@ class RestoredZookeeperTest : public testing::Test {
     return std::any_of(ids.begin(), ids.end(), [&](int id) { return cluster_.broker(id).output().find("they are kept in") != std::string::npos; });
   }
   // Twenty records that the leader of the backup has not got, although that says that it is in sync.
-  void write_past_the_backup() {
+  void write_past_the_backup(bool stops_cleanly = false) {
     KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait("orders", 1, 3);
     produce(20);
     back_up();
     preferred_ = state()->leader.value;
-    cluster_.kill_broker(preferred_);
+    if (stops_cleanly)
+      cluster_.stop_broker(preferred_);
+    else
+      cluster_.kill_broker(preferred_);
     ASSERT_TRUE(eventually(client_timeout_ms, [&] { return is_led_by_another_than(preferred_); }));
     produce(20);
     // Brokers have seen more transactions than a restored server will have for long.
@@ -104,7 +107,7 @@ TEST_F(RestoredZookeeperTest, BrokersThatStartAfterItAgreeOnTheMostCompleteLog) 
 
 // Nobody knew better when the first one started. What the others have more is not lost.
 TEST_F(RestoredZookeeperTest, RecordsThatComeTooLateAreKept) {
-  write_past_the_backup();
+  write_past_the_backup(true);  // after a crash, its log would not be trusted alone
   for (const int id : cluster_.broker_ids()) {
     if (id == preferred_) continue;
     EXPECT_EQ(cluster_.stop_broker(id), 0);
