@@ -34,6 +34,28 @@ TEST(GroupCore, SessionTimeoutsHaveBounds) {
   EXPECT_EQ(harness.core.find("g"), nullptr);
 }
 
+TEST(GroupCore, AStaticMemberThatRestartsCausesARebalanceOnlyIfItSubscribesToOtherTopics) {
+  for (const std::string protocol_type : {"consumer", "connect"}) {
+    GroupHarness harness;
+    harness.protocol_type = protocol_type;
+    GroupHarness::Person& person = harness.people["A"];
+    person.instance = "a";
+    harness.join("g", "A");
+    harness.wait_ms(5'000);
+    harness.sync("g", "A", {{"A", "all"}});
+    const auto generation_after_restart = [&] {
+      person.member_id.clear();
+      harness.join("g", "A");
+      return person.generation;
+    };
+    person.user_data = "other";
+    EXPECT_EQ(generation_after_restart(), 1);
+    person.topic = 'u';
+    EXPECT_EQ(generation_after_restart(), protocol_type == "consumer" ? 2 : 1) << "the metadata of other protocol types is opaque";
+    EXPECT_TRUE(harness.core.find("g")->is_subscribed_to("u")) << "its offsets must not expire";
+  }
+}
+
 TEST(GroupCore, ProtocolsMustBeKnownToAllAndNamedOnce) {
   GroupHarness harness;
   settle(harness, "g", "A");

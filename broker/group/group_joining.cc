@@ -24,6 +24,13 @@ bool names_one_twice(const std::vector<GroupProtocol>& protocols) {
   return !std::all_of(protocols.begin(), protocols.end(), [&](const GroupProtocol& each) { return names.insert(each.name).second; });
 }
 
+// Only the topics of a consumer count. The rest of its subscription, such as its owned partitions, differs after every restart.
+bool changes_topics(const Group& group, const std::vector<GroupProtocol>& before, const GroupMember& member) {
+  if (!group.is_consumer_group()) return false;
+  const auto used = std::find_if(before.begin(), before.end(), [&](const GroupProtocol& each) { return each.name == group.protocol; });
+  return used != before.end() && subscribed_topics(used->metadata) != subscribed_topics(member.metadata(used->name));
+}
+
 std::string stated(const std::string& reason) { return reason.empty() ? "not provided" : reason; }
 
 }  // namespace
@@ -183,6 +190,9 @@ void GroupJoining::join_static_again(Group& group, GroupRequestId request, const
   if (!group.is(GroupState::STABLE)) return;  // it takes part in the rebalance that is being prepared
   if (group.select_protocol() != group.protocol)
     return rebalance_.prepare_if_possible(group, "static member " + new_id + " joined with other protocols; client reason: " + stated(join.reason),
+                                          now, effects);
+  if (changes_topics(group, replacement.old_protocols, member))
+    return rebalance_.prepare_if_possible(group, "static member " + new_id + " subscribed to other topics; client reason: " + stated(join.reason),
                                           now, effects);
   // It keeps its assignment. The new id is written before the member gets it, else a load would bring the old one back (KAFKA-9065).
   std::map<std::string, std::string> assignments;

@@ -20,6 +20,8 @@ class GroupHarness final : public LoggedCoreHarness {
     std::string member_id;
     int32_t generation = -1;
     std::vector<std::string> knows = {"range"};  // protocols
+    char topic = 't';
+    std::string user_data;  // at most 127 bytes
     std::optional<std::string> instance;
     bool requires_id = false, may_skip = false;
     int32_t session_ms = 10'000, rebalance_ms = 30'000;
@@ -51,7 +53,9 @@ class GroupHarness final : public LoggedCoreHarness {
     asked.session_timeout_ms = person.session_ms;
     asked.rebalance_timeout_ms = person.rebalance_ms;
     asked.protocol_type = protocol_type;
-    for (const std::string& name : person.knows) asked.protocols.push_back({name, std::string("\0\1\0\0\0\1\0\1t\0\0\0\0", 13)});
+    const std::string subscription =
+        std::string("\0\1\0\0\0\1\0\1", 8) + person.topic + std::string(3, '\0') + static_cast<char>(person.user_data.size()) + person.user_data;
+    for (const std::string& name : person.knows) asked.protocols.push_back({name, subscription});
     asked.reason = reason;
     asked.unique = std::to_string(++ids_);
     person.waits = true;
