@@ -63,8 +63,13 @@ std::optional<Error> check_epoch(const ConsumerHeartbeat& beat, const ConsumerAs
                                                      "; it must abandon all its partitions and rejoin.");
 }
 
-// Applies the fields that the heartbeat has. The others stay as they were.
+// Applies the fields that the heartbeat has. The others stay as they were, unless the member joins: it then sends its whole subscription, and
+// must not inherit parts of the one that it had before a restart.
 ConsumerSubscription updated(ConsumerSubscription subscription, const ConsumerHeartbeat& beat) {
+  if (beat.member_epoch == kJoinEpoch) {
+    subscription.topics.clear();
+    subscription.topic_regex = subscription.assignor = subscription.rack_id = std::nullopt;
+  }
   if (beat.instance_id) subscription.instance_id = beat.instance_id;
   if (beat.rack_id) subscription.rack_id = beat.rack_id;
   if (beat.rebalance_timeout_ms != -1) subscription.rebalance_timeout_ms = beat.rebalance_timeout_ms;
@@ -165,7 +170,8 @@ ConsumerCore::Beat ConsumerCore::on_heartbeat(const ConsumerHeartbeat& beat, Gro
 }
 
 Result<PatternMatchPtr> ConsumerCore::match_of(const ConsumerGroup& group, const Sender& sender, const ConsumerHeartbeat& beat) const {
-  const std::optional<std::string>& regex = beat.topic_regex || sender.member == nullptr ? beat.topic_regex : sender.member->subscription.topic_regex;
+  const bool keeps_regex = !beat.topic_regex && beat.member_epoch != kJoinEpoch;
+  const std::optional<std::string>& regex = keeps_regex ? sender.member->subscription.topic_regex : beat.topic_regex;
   if (!regex || regex->empty()) return PatternMatchPtr();
   // Expressions that the group already has stay in use while the features of Kafka 4 are not offered.
   const bool is_new = !group.regex_subscribers().contains(*regex);

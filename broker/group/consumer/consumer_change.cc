@@ -26,7 +26,11 @@ void ConsumerChange::subscribe(const std::string& member_id, ConsumerSubscriptio
   if (member != nullptr && member->subscription == subscription) return;
   if (member == nullptr || (guard_on("KIP-848 g") && member->subscription.topics != subscription.topics)) is_new_epoch_ = true;
   if (member != nullptr && member->subscription.topic_regex.value_or("") != subscription.topic_regex.value_or("")) is_new_epoch_ = true;
+  const bool changes_vote = member != nullptr && member->subscription.assignor != subscription.assignor;
   put(MemberSubscriptionRecord{member_id, std::move(subscription)});
+  if (!changes_vote) return;
+  const std::string& otherwise = settings_.assignors.front();
+  if (group().preferred_assignor(otherwise) != before_.preferred_assignor(otherwise)) is_new_epoch_ = true;
 }
 
 void ConsumerChange::replace(const std::string& old_id, const std::string& new_id) {

@@ -159,6 +159,28 @@ TEST_F(ConsumerCore, AStaticMemberThatLeftForAWhileComesBackToItsPartitions) {
   EXPECT_EQ(h.beat("former A").error, ErrorCode::FENCED_INSTANCE_ID);
 }
 
+TEST_F(ConsumerCore, AStaticMemberThatRestartsWithAnotherAssignorChangesTheAssignment) {
+  h.topics.set("t", 1);
+  h.topics.set("u", 1);
+  h.people["A"].instance = "i";
+  h.people["A"].topics = h.people["B"].topics = {"t", "u"};
+  join("A");
+  join("B");
+  const auto restart_with = [&](std::optional<std::string> assignor) {
+    settle({"A", "B"});
+    h.leave("A", kStaticLeaveEpoch);
+    h.people["A"].assignor = std::move(assignor);
+    join("A");
+    settle({"A", "B"});
+    return h.people["A"].owns.size();
+  };
+  EXPECT_EQ(restart_with("range"), 2u) << "range gives the first partition of each topic to the same member";
+  EXPECT_EQ(restart_with(std::nullopt), 1u);
+  const int32_t epoch = h.group()->epoch();
+  EXPECT_EQ(restart_with("uniform"), 1u);
+  EXPECT_EQ(h.group()->epoch(), epoch) << "uniform is the default";
+}
+
 TEST_F(ConsumerCore, RequestsThatMakeNoSenseAreRefusedWithAReason) {
   ConsumerHeartbeat good;
   good.group = "g";

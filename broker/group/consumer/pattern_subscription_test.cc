@@ -102,6 +102,32 @@ TEST_F(PatternSubscriptionTest, AChangeOfAclsMovesPartitionsEvenIfTheLogRejectsI
   EXPECT_EQ(owned("A"), "u 0 1");
 }
 
+TEST_F(PatternSubscriptionTest, AStaticMemberInheritsNoSubscriptionWhenItRestarts) {
+  show("A", {"t"});
+  h.people["A"].instance = "a";
+  int restarts = 0;
+  const auto restart_with = [&](std::optional<std::set<std::string>> topics,
+                                std::optional<std::string> regex) {
+    if (restarts > 0) h.leave("A", kStaticLeaveEpoch);
+    ConsumerHeartbeat asked;
+    asked.group = "g";
+    asked.member_id = "A" + std::to_string(++restarts);
+    asked.member_epoch = kJoinEpoch;
+    asked.instance_id = "a";
+    asked.rebalance_timeout_ms = 30'000;
+    asked.owned.emplace();
+    asked.topics = std::move(topics);
+    asked.topic_regex = std::move(regex);
+    asked.match = [&](const std::string&) { return PatternMatchPtr(matches.at("A")); };
+    EXPECT_EQ(h.ask("A", asked).error, ErrorCode::NONE);
+    return owned("A");
+  };
+  const std::set<std::string> names = {"u"};
+  EXPECT_EQ(restart_with(names, std::nullopt), "u 0 1");
+  EXPECT_EQ(restart_with(std::nullopt, matches.at("A")->text), "t 0 1");
+  EXPECT_EQ(restart_with(names, std::nullopt), "u 0 1");
+}
+
 TEST_F(PatternSubscriptionTest, AMemberWaitsForItsMatch) {
   show("A", {});
   matches["A"]->names = nullptr;
