@@ -7,14 +7,11 @@ namespace quokka {
 
 ServerRotation::ServerRotation(std::vector<HostPort> servers) : servers_(std::move(servers)) {}
 
-std::string ServerRotation::list() const {
+std::vector<HostPort> ServerRotation::list() const {
   std::vector<HostPort> tried = servers_;
   std::erase_if(tried, [this](const HostPort& each) { return std::find(silent_.begin(), silent_.end(), each) != silent_.end(); });
   if (tried.size() % 2 == 0) tried.push_back(tried.front());
-  std::string list;
-  // Without brackets: that is how the C client reads IPv6 addresses.
-  for (const HostPort& server : tried) list += (list.empty() ? "" : ",") + server.host + ":" + std::to_string(server.port);
-  return list;
+  return tried;
 }
 
 bool ServerRotation::on_servers(std::vector<HostPort> servers) {

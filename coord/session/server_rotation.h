@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstddef>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -18,8 +17,8 @@ class ServerRotation {
   // Numeric addresses, at least one.
   explicit ServerRotation(std::vector<HostPort> servers);
 
-  // For the C client: an odd number of "10.0.0.1:2181" and "::1:2181"; the first stands there twice if need be.
-  std::string list() const;
+  // For the C client: an odd number of addresses; the first stands there twice if need be.
+  std::vector<HostPort> list() const;
 
   // The next three are true if the C client must be given the list anew.
 

@@ -4,32 +4,30 @@
 
 #include <map>
 
-#include "protocol/base/text_parts.h"
-
 namespace quokka {
 namespace {
 
 const HostPort a{"10.0.0.1", 2181}, b{"::1", 2182}, c{"10.0.0.3", 2181};
 
-std::map<std::string, int> counted(const std::string& list) {
+std::map<std::string, int> counted(const std::vector<HostPort>& list) {
   std::map<std::string, int> counts;
-  for (const std::string_view server : between_commas(list)) ++counts[std::string(server)];
+  for (const HostPort& server : list) ++counts[server.str()];
   return counts;
 }
 
 TEST(ServerRotationTest, TheClientGetsAnOddNumberOfAddresses) {
-  EXPECT_EQ(ServerRotation({a}).list(), "10.0.0.1:2181");
-  EXPECT_EQ(ServerRotation({a, b}).list(), "10.0.0.1:2181,::1:2182,10.0.0.1:2181");
-  EXPECT_EQ(ServerRotation({a, b, c}).list(), "10.0.0.1:2181,::1:2182,10.0.0.3:2181");
+  EXPECT_EQ(ServerRotation({a}).list(), std::vector{a});
+  EXPECT_EQ(ServerRotation({a, b}).list(), (std::vector{a, b, a}));
+  EXPECT_EQ(ServerRotation({a, b, c}).list(), (std::vector{a, b, c}));
 }
 
 TEST(ServerRotationTest, SilentServersAreLeftOutUntilAllAreSilent) {
   ServerRotation rotation({a, b, c});
   EXPECT_TRUE(rotation.on_silence("[::1]:2182"));
-  EXPECT_FALSE(counted(rotation.list()).contains("::1:2182"));
+  EXPECT_FALSE(counted(rotation.list()).contains("[::1]:2182"));
   EXPECT_FALSE(rotation.on_silence("0.0.0.0:0")) << "between two attempts";
   EXPECT_TRUE(rotation.on_silence("10.0.0.1:2181"));
-  EXPECT_EQ(rotation.list(), "10.0.0.3:2181");
+  EXPECT_EQ(rotation.list(), std::vector{c});
   EXPECT_TRUE(rotation.on_silence("10.0.0.3:2181"));
   EXPECT_EQ(counted(rotation.list()).size(), 2u) << "the others have another chance";
   EXPECT_FALSE(counted(rotation.list()).contains("10.0.0.3:2181"));
@@ -38,7 +36,7 @@ TEST(ServerRotationTest, SilentServersAreLeftOutUntilAllAreSilent) {
 TEST(ServerRotationTest, AServerThatIsAloneIsGivenTime) {
   ServerRotation rotation({a});
   EXPECT_FALSE(rotation.on_silence("10.0.0.1:2181"));
-  EXPECT_EQ(rotation.list(), "10.0.0.1:2181");
+  EXPECT_EQ(rotation.list(), std::vector{a});
 }
 
 TEST(ServerRotationTest, AfterAConnectionAllAreTriedAgain) {

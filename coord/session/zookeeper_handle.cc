@@ -7,13 +7,14 @@
 #include <utility>
 
 #include "coord/session/result_codes.h"
+#include "coord/session/server_list.h"
 #include "coord/session/server_rotation.h"
 #include "coord/znodes/znode_access.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 
-// Shared by the handle, the C client's callbacks and tasks under way. Used on the loop only, but for `loop` itself and, while the handle is being
+// Shared by the handle, the C client's callbacks and tasks under way. Used on the loop only, but for `loop` and `servers` and, while the handle is being
 // opened and closed on the pool, watcher_context.
 struct ZookeeperHandle::Link : std::enable_shared_from_this<Link> {
   Link(Loop& l, Pool& p, Owner* o, bool protects) : loop(l), pool(p), owner(o), protects_znodes(protects) {}
@@ -31,9 +32,9 @@ struct ZookeeperHandle::Link : std::enable_shared_from_this<Link> {
 
   // The search for a server that answers.
   std::optional<ServerRotation> rotation;
+  std::optional<ServerList> servers;
   Duration session_timeout;
   bool is_connected = false;
-  bool has_old_list = false;  // the C client is to get the next list when it is not connected
   std::string attempted;      // the server that it was waiting for when this was last looked at
   uint64_t search = 0;        // counts searches: their timers end with them
 
@@ -42,12 +43,11 @@ struct ZookeeperHandle::Link : std::enable_shared_from_this<Link> {
   void look_for_server();
   void look_at_attempt();
   void hand_over_list();
+  void wake_client();
   void start_close();
 };
 
 namespace {
-
-constexpr char kNoServer[] = "127.255.255.254:1";
 
 ZnodeStat stat_of(const Stat& from) {
   ZnodeStat to;
@@ -250,7 +250,10 @@ std::optional<ZookeeperHandle::State> state_of(int state) {
 // The C client's own lines, "2026-01-02 03:04:05,678:99(0x7f):ZOO_ERROR@function@123: what happened"; it has one place for all handles. While an
 // ensemble is away it says the same several times a second.
 void on_log_line(const char* text) {
-  const std::string_view line(text);
+  std::string_view line(text);
+  // The made-up address and name of a ServerList would only mislead an operator.
+  if (line.find(ServerList::kNoServer) != std::string_view::npos) return;
+  if (line.find(ServerList::kDomain) != std::string_view::npos) line = line.substr(0, line.rfind(" ["));
   const size_t level = line.find(":ZOO_");
   const size_t function = level == std::string_view::npos ? level : line.find('@', level);
   const size_t what = function == std::string_view::npos ? function : line.find(": ", function);
@@ -295,8 +298,9 @@ void ZookeeperHandle::open(std::vector<HostPort> servers, const std::string& chr
   link_->is_open = true;
   link_->watcher_context = new std::shared_ptr<Link>(link_);
   link_->rotation.emplace(std::move(servers));
+  link_->servers.emplace(link_->rotation->list());
   link_->session_timeout = Duration::millis(session_timeout_ms);
-  link_->pool.run([link = link_, list = link_->rotation->list() + chroot, session_timeout_ms, key] {
+  link_->pool.run([link = link_, list = link_->servers->connect_string() + chroot, session_timeout_ms, key] {
     zoo_set_debug_level(ZOO_LOG_LEVEL_WARN);
     clientid_t id{};
     if (key) {
@@ -305,7 +309,7 @@ void ZookeeperHandle::open(std::vector<HostPort> servers, const std::string& chr
     }
     zhandle_t* zh = zookeeper_init2(list.c_str(), on_event<Link>, session_timeout_ms, key ? &id : nullptr, link->watcher_context,
                                     ZOO_NO_LOG_CLIENTENV, on_log_line);
-    if (zh != nullptr) zoo_set_servers_resolution_delay(zh, -1);  // numeric addresses stay what they are
+    if (zh != nullptr) link->servers->allow_changes_if([zh] { return zoo_state(zh) != ZOO_CONNECTED_STATE; });
     link->loop.post([link, zh] { link->on_init(zh); });
   });
 }
@@ -318,7 +322,6 @@ void ZookeeperHandle::Link::on_init(zhandle_t* handle) {
   } else if (zh == nullptr) {
     if (owner != nullptr) owner->on_state(State::unopened, SessionKey{}, 0);
   } else if (!is_connected) {
-    if (has_old_list) hand_over_list();
     look_for_server();
   }
 }
@@ -326,19 +329,16 @@ void ZookeeperHandle::Link::on_init(zhandle_t* handle) {
 void ZookeeperHandle::Link::on_state(State state, const SessionKey& key, int32_t timeout_ms) {
   ++search;
   const bool was_connected = std::exchange(is_connected, state == State::connected);
-  if (is_connected && rotation->on_connected()) has_old_list = true;
-  if (was_connected && state == State::connecting) {
-    if (has_old_list) hand_over_list();
-    look_for_server();
-  }
+  // A connected client need not resolve its list. Otherwise it does so whenever its thread wakes.
+  if (zh != nullptr) zoo_set_servers_resolution_delay(zh, is_connected ? -1 : 0);
+  if (is_connected && rotation->on_connected()) hand_over_list();
+  if (was_connected && state == State::connecting) look_for_server();
   if (owner != nullptr) owner->on_state(state, key, timeout_ms);
 }
 
 void ZookeeperHandle::set_servers(std::vector<HostPort> servers) {
   Link& link = *link_;
-  if (!link.rotation || !link.rotation->on_servers(std::move(servers))) return;
-  link.has_old_list = true;
-  if (link.zh != nullptr && !link.is_connected) link.hand_over_list();
+  if (link.rotation && link.rotation->on_servers(std::move(servers))) link.hand_over_list();
 }
 
 // Each server gets its share of the session timeout, and no more than a third of it.
@@ -357,19 +357,21 @@ void ZookeeperHandle::Link::look_at_attempt() {
     now.clear();
   }
   attempted = std::move(now);
+  wake_client();  // It may have missed a new list, or wait for ServerList::kNoServer behind a firewall.
   const auto looks = static_cast<int64_t>(2 * std::max<size_t>(3, rotation->size()));
   loop.call_after({session_timeout.us / looks}, [weak = weak_from_this(), of = search] {
     if (auto link = weak.lock(); link && link->search == of) link->look_at_attempt();
   });
 }
 
-// Only without a connection: the C client would match the answers of the next one with the requests of the one before.
 void ZookeeperHandle::Link::hand_over_list() {
-  has_old_list = false;
-  // It gives an attempt up only if the server is not in the new list, and takes ports for equal. So it gets a list without any server before.
-  zoo_set_servers(zh, kNoServer);
-  zoo_set_servers(zh, rotation->list().c_str());
-  zoo_async(zh, "/", on_synced, nullptr);  // wakes its thread, which may still wait for the server before
+  servers->replace(rotation->list());
+  wake_client();
+}
+
+// Makes the C client's thread, which may be waiting for a server, resolve its list again. Any request does that.
+void ZookeeperHandle::Link::wake_client() {
+  if (zh != nullptr && !is_connected) zoo_async(zh, "/", on_synced, nullptr);
 }
 
 void ZookeeperHandle::call(uint64_t call, const ZkRequest& request) {
