@@ -4,10 +4,13 @@ import base64
 import hashlib
 import hmac
 import json
+import os
 import ssl
 import struct
 import subprocess
 import time
+
+import chains
 
 STORE_PASSWORD = "secret1"
 EC_KEY = "ec -pkeyopt ec_paramgen_curve:P-256"
@@ -75,6 +78,9 @@ class Credentials:
         (directory / "encrypted.pem").write_text(
             self.text("encrypted.key") + self.text("broker.chain")
         )
+        chain_files = chains.ChainFiles(directory, self._openssl)
+        for group in chains.GROUPS:
+            chain_files.write(group)
         self._openssl("genrsa -out other-token.key 2048")
         modulus = bytes.fromhex(
             self._openssl("rsa -in broker.key -noout -modulus").decode().split("=")[1]
@@ -128,6 +134,8 @@ class Credentials:
             ["openssl", *command.split(), *more],
             input=stdin,
             cwd=self.directory,
+            # `openssl x509` would spend most of its time on loading the machine's CAs.
+            env={**os.environ, "SSL_CERT_FILE": os.devnull},
             check=True,
             capture_output=True,
         ).stdout

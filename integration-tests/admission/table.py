@@ -8,6 +8,7 @@ import json
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+import chains
 from clients import Client, plain, token
 from credentials import STORE_PASSWORD, scram_credential
 
@@ -264,6 +265,25 @@ def store_rows():
         "a CA that OpenSSL put into PKCS12": store("truststore", "<dir>/unmarked.p12", "PKCS12"),
     }.items():
         yield "truststore with " + name, MTLS.having(keys, clients=everybody)
+
+
+def chain_rows():
+    def setup(group, names):
+        return MTLS.having(
+            {"ssl.truststore.location": f"<dir>/{chains.file_stem(group)}.crt"},
+            clients={
+                name: Client(certificate=f"{chains.file_stem(group, name)}.pem") for name in names
+            },
+        )
+
+    for group, names in chains.GROUPS.items():
+        yield "chains: " + group, setup(group, names)
+    yield (
+        "chains: unmarked anchor with allowNonCaAnchor",
+        setup("unmarked anchor", ["key-cert-sign"]).having(
+            jvm_options=("-Djdk.security.allowNonCaAnchor=true",)
+        ),
+    )
 
 
 def sasl_rows():
@@ -585,6 +605,7 @@ def rows():
     groups = (
         tls_rows,
         store_rows,
+        chain_rows,
         sasl_rows,
         jaas_file_rows,
         oauth_rows,

@@ -1,6 +1,5 @@
 #include "protocol/security/certificate_path.h"
 
-#include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
@@ -17,91 +16,201 @@ namespace {
 
 // Each candidate issuer and each signature is one step. Certificates with equal names could
 // otherwise make the search take exponential time.
-constexpr int kPathStepsMax = 200;
+constexpr ptrdiff_t kPathStepsMax = 200;
+
+// The leaf, its issuers in order, and finally the trust anchor.
+using CertificatePath = std::vector<X509*>;
 
 void free_certificate_stack(STACK_OF(X509) * certificates) {
   sk_X509_pop_free(certificates, X509_free);
 }
+using CertificateStack = Owned<STACK_OF(X509), free_certificate_stack>;
 
-bool has_extension_flag(X509* certificate, uint32_t flags) {
-  return (X509_get_extension_flags(certificate) & flags) != 0;
+// Returns nullptr if the certificate lacks the extension.
+template <class Value, auto free>
+Owned<Value, free> extension_of(const X509* certificate, int type) {
+  return Owned<Value, free>(
+      static_cast<Value*>(X509_get_ext_d2i(certificate, type, nullptr, nullptr)));
 }
 
-// Explicit curve parameters, policy constraints and the resource extensions of RFC 3779.
-bool has_unusual_feature(const X509* certificate) {
-  int is_explicit = 0;
-  EVP_PKEY_get_int_param(X509_get0_pubkey(certificate),
-                         OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS, &is_explicit);
-  constexpr std::array kExtensions = {NID_policy_constraints, NID_sbgp_ipAddrBlock,
-                                      NID_sbgp_autonomousSysNum};
-  return is_explicit == 1 || std::ranges::any_of(kExtensions, [certificate](int extension) {
-           return X509_get_ext_by_NID(certificate, extension, -1) >= 0;
-         });
+// OpenSSL decodes the extensions of a certificate once, and then keeps the result.
+bool decode_extensions(X509* certificate) { return X509_check_purpose(certificate, -1, 0) == 1; }
+
+int trust_setting_for(CertificateUse use) {
+  return use == CertificateUse::client ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
 }
 
-// Java takes a common name of one label, such as `admin`, for a DNS name. OpenSSL needs a dot.
-bool permits_single_label(const NAME_CONSTRAINTS& names, const std::string& label) {
-  if (label.empty() || !boost::all(label, boost::is_alnum() || boost::is_any_of("-"))) return true;
-  bool is_constrained = false;
-  for (int i = 0; i < sk_GENERAL_SUBTREE_num(names.permittedSubtrees); ++i) {
-    const GENERAL_NAME* const base = sk_GENERAL_SUBTREE_value(names.permittedSubtrees, i)->base;
-    if (base->type != GEN_DNS) continue;
-    const std::string_view permitted(
-        reinterpret_cast<const char*>(ASN1_STRING_get0_data(base->d.dNSName)),
-        static_cast<size_t>(ASN1_STRING_length(base->d.dNSName)));
-    if (permitted.empty() || boost::iequals(permitted, label)) return true;
-    is_constrained = true;
+const CertificatePath& path_of(const X509_STORE_CTX* check) {
+  return *static_cast<const CertificatePath*>(X509_STORE_CTX_get_app_data(check));
+}
+
+// Makes OpenSSL follow the given path instead of choosing issuers. It still verifies each link.
+int is_next_in_path(X509_STORE_CTX* check, X509* issued, X509* issuer) {
+  const CertificatePath& path = path_of(check);
+  const auto place = std::ranges::find(path, issued);
+  return path.end() - place >= 2 && place[1] == issuer ? 1 : 0;
+}
+
+// OpenSSL's verify callback, with the exceptions "trust anchor" and "unused policies".
+int excuse_as_java_does(int is_valid, X509_STORE_CTX* check) {
+  if (is_valid == 1) return 1;
+  const CertificatePath& path = path_of(check);
+  const auto uses_policies = [](const X509* each) {
+    return X509_get_ext_by_NID(each, NID_policy_constraints, -1) >= 0 ||
+           X509_get_ext_by_NID(each, NID_policy_mappings, -1) >= 0;
+  };
+  switch (X509_STORE_CTX_get_error(check)) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+    case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
+      return X509_STORE_CTX_get_current_cert(check) == path.back() ? 1 : 0;
+    case X509_V_ERR_INVALID_POLICY_EXTENSION:
+      return std::none_of(path.begin(), path.end() - 1, uses_policies) ? 1 : 0;
+    default:
+      return 0;
   }
-  return !is_constrained;
 }
 
-bool is_valid_for_openssl(X509_STORE* trusted, X509* leaf, const std::vector<X509*>& others,
-                          const PathRules& rules) {
-  const Owned<STACK_OF(X509), free_certificate_stack> untrusted(sk_X509_new_null());
-  for (X509* const each : others) X509_add_cert(untrusted.get(), each, X509_ADD_FLAG_UP_REF);
+// OpenSSL takes a certificate that has its issuer's name and no key identifiers for self-signed,
+// and ends the path there. Returns an identical copy, or nullptr. While OpenSSL decoded the copy,
+// it had an authority key identifier that named another certificate.
+X509* new_copy_with_issuer(const X509* certificate) {
+  Owned<X509, X509_free> copy(X509_dup(certificate));
+  const Owned<X509_EXTENSION, X509_EXTENSION_free> other_issuer(X509V3_EXT_nconf_nid(
+      nullptr, nullptr, NID_authority_key_identifier, "DER:30:03:82:01:FF"));  // serial number -1
+  if (!copy || !other_issuer) return nullptr;
+  const int place = X509_get_ext_by_NID(certificate, NID_authority_key_identifier, -1);
+  const Owned<X509_EXTENSION, X509_EXTENSION_free> own(X509_delete_ext(copy.get(), place));
+  if (X509_add_ext(copy.get(), other_issuer.get(), 0) != 1 || !decode_extensions(copy.get()))
+    return nullptr;
+  X509_EXTENSION_free(X509_delete_ext(copy.get(), 0));
+  return !own || X509_add_ext(copy.get(), own.get(), place) == 1 ? copy.release() : nullptr;
+}
+
+int validate_with_openssl(CertificatePath path, const PathRules& rules) {
+  const CertificateStack untrusted(sk_X509_new_null());
+  for (size_t i = 0; i + 1 < path.size(); ++i) {
+    X509*& each = path[i];
+    if (!decode_extensions(each)) return X509_V_ERR_INVALID_EXTENSION;
+    const bool seems_self_signed = X509_self_signed(each, 0) == 1;
+    const Owned<X509, X509_free> copy(seems_self_signed ? new_copy_with_issuer(each) : nullptr);
+    if (copy) each = copy.get();
+    if (X509_add_cert(untrusted.get(), each, X509_ADD_FLAG_UP_REF) != 1)
+      return X509_V_ERR_OUT_OF_MEM;
+  }
+  const Owned<X509_STORE, X509_STORE_free> anchor(X509_STORE_new());
+  if (!anchor || X509_STORE_add_cert(anchor.get(), path.back()) != 1) return X509_V_ERR_OUT_OF_MEM;
+  X509_STORE_set_check_issued(anchor.get(), &is_next_in_path);
+  X509_STORE_set_verify_cb(anchor.get(), &excuse_as_java_does);
   const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
-  if (!check || X509_STORE_CTX_init(check.get(), trusted, leaf, untrusted.get()) != 1) return false;
-  if (rules.use != CertificateUse::any)
-    X509_STORE_CTX_set_default(check.get(),
-                               rules.use == CertificateUse::client ? "ssl_client" : "ssl_server");
+  if (!check || X509_STORE_CTX_init(check.get(), anchor.get(), path[0], untrusted.get()) != 1 ||
+      X509_STORE_CTX_set_app_data(check.get(), &path) != 1)
+    return X509_V_ERR_OUT_OF_MEM;
+
+  // No purpose is set, because OpenSSL would apply it to the CAs too.
   X509_VERIFY_PARAM* const parameters = X509_STORE_CTX_get0_param(check.get());
+  X509_VERIFY_PARAM_set_trust(parameters, trust_setting_for(rules.use));
   X509_VERIFY_PARAM_set_auth_level(parameters, rules.security_level);
-  X509_VERIFY_PARAM_set_depth(parameters, kIntermediatesMax);
+  X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_POLICY_CHECK);
   if (!rules.checks_time) X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_NO_CHECK_TIME);
-  return X509_verify_cert(check.get()) == 1 && permits_use(leaf, rules.use);
+  // Without an acceptable policy, no path would satisfy requireExplicitPolicy.
+  if (X509_VERIFY_PARAM_add0_policy(parameters, OBJ_nid2obj(NID_any_policy)) != 1)
+    return X509_V_ERR_OUT_OF_MEM;
+  if (X509_verify_cert(check.get()) == 1) return X509_V_OK;
+  const int error = X509_STORE_CTX_get_error(check.get());
+  return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error;
 }
 
-// A depth-first search from the leaf to a trust anchor. It links certificates by name, and
-// validates each complete path from the anchor downwards (RFC 5280, section 6.1).
+// Java's syntax: labels of letters, digits and hyphens, none of which begins with a hyphen.
+bool is_dns_name_for_java(const std::string& name) {
+  const std::string dotted = "." + name + ".";
+  return boost::all(name, boost::is_alnum() || boost::is_any_of("-.")) &&
+         !boost::contains(dotted, "..") && !boost::contains(dotted, ".-");
+}
+
+// The exception "common name". Java takes the common name for a DNS name or an IP address if the
+// certificate has no alternative name of that type. OpenSSL does so only for a name with a dot.
+int check_common_name(const X509* certificate, NAME_CONSTRAINTS* constraints) {
+  const std::string name = last_common_name(certificate);
+  const bool is_address = is_ip_address(name);
+  if (!is_address && !is_dns_name_for_java(name)) return X509_V_OK;
+  const auto listed =
+      extension_of<GENERAL_NAMES, GENERAL_NAMES_free>(certificate, NID_subject_alt_name);
+  for (int i = 0; i < sk_GENERAL_NAME_num(listed.get()); ++i)
+    if (sk_GENERAL_NAME_value(listed.get(), i)->type == (is_address ? GEN_IPADD : GEN_DNS))
+      return X509_V_OK;
+
+  // OpenSSL compares the names of a certificate only, so a copy gets this alternative name.
+  const std::string alternative = is_address ? "IP:" + bare_host(name) : "DNS:" + name;
+  const Owned<X509_EXTENSION, X509_EXTENSION_free> extension(
+      X509V3_EXT_nconf_nid(nullptr, nullptr, NID_subject_alt_name, alternative.c_str()));
+  const Owned<X509, X509_free> copy(X509_dup(certificate));
+  if (!extension || !copy) return X509_V_ERR_OUT_OF_MEM;
+  X509_EXTENSION_free(
+      X509_delete_ext(copy.get(), X509_get_ext_by_NID(copy.get(), NID_subject_alt_name, -1)));
+  if (X509_add_ext(copy.get(), extension.get(), -1) != 1 || !decode_extensions(copy.get()))
+    return X509_V_ERR_INVALID_EXTENSION;
+  return NAME_CONSTRAINTS_check(copy.get(), constraints);
+}
+
+// The exception "critical extension". OpenSSL accepts these even though nothing here obeys them.
+bool has_unprocessed_critical_extension(const X509* certificate) {
+  const auto is_critical = [certificate](int type) {
+    const int place = X509_get_ext_by_NID(certificate, type, -1);
+    return place >= 0 && X509_EXTENSION_get_critical(X509_get_ext(certificate, place)) == 1;
+  };
+  constexpr std::array kUnprocessed = {NID_crl_distribution_points, NID_id_pkix_OCSP_noCheck,
+                                       NID_sbgp_ipAddrBlock, NID_sbgp_autonomousSysNum};
+  return std::ranges::any_of(kUnprocessed, is_critical);
+}
+
+// Applies the exceptions that accept less than OpenSSL to a path that OpenSSL has accepted.
+int check_as_java_does(const CertificatePath& path, const PathRules& rules) {
+  // 1 stands for basicConstraints, and 3 for a self-signed certificate of version 1.
+  const int mark = X509_check_ca(path.back());
+  if (mark != 1 && mark != 3 && !rules.allows_unmarked_anchor) return X509_V_ERR_INVALID_CA;
+  for (size_t i = 0; i + 1 < path.size(); ++i) {
+    if (has_unprocessed_critical_extension(path[i])) return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
+    const auto constraints =
+        extension_of<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free>(path[i], NID_name_constraints);
+    for (size_t below = 0; constraints && below < i; ++below) {
+      // Name constraints skip self-issued intermediates.
+      if (below > 0 && (X509_get_extension_flags(path[below]) & EXFLAG_SI) != 0) continue;
+      if (const int error = check_common_name(path[below], constraints.get()); error != X509_V_OK)
+        return error;
+    }
+  }
+  return permits_use(path.front(), rules.use) ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
+}
+
+// The exception "issuer by name": a depth-first search for paths whose names link the leaf to a
+// trust anchor. OpenSSL's own search commits to one issuer at each step, so it fails on
+// cross-signed and reissued CAs. This class only proposes paths, and validates none itself.
 class PathSearch {
  public:
   PathSearch(X509_STORE_CTX* lookups, const std::vector<X509*>& others, const PathRules& rules)
       : lookups_(lookups), others_(others), rules_(rules) {}
 
   int verify(X509* leaf) {
-    if (X509_get0_pubkey(leaf) == nullptr) return X509_V_ERR_UNABLE_TO_DECODE_ISSUER_PUBLIC_KEY;
-    if (has_weak_key(leaf)) return X509_V_ERR_EE_KEY_TOO_SMALL;
-    const auto is_leaf = [leaf](X509* anchor) { return X509_cmp(anchor, leaf) == 0; };
-    if (any_anchor(X509_get_subject_name(leaf), is_leaf)) return X509_V_OK;
     path_ = {leaf};
-    if (!reaches_anchor()) return error_;
-    return permits_use(leaf, rules_.use) ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
+    const auto is_leaf = [leaf](X509* anchor) { return X509_cmp(anchor, leaf) == 0; };
+    if (!any_anchor(X509_get_subject_name(leaf), is_leaf))
+      return reaches_anchor() ? X509_V_OK : error_;
+    // The exception "pinned certificate". The key is the first thing that OpenSSL checks.
+    const int error = validate_with_openssl(path_, rules_);
+    return error == X509_V_ERR_EE_KEY_TOO_SMALL ? error : X509_V_OK;
   }
-
-  // Whether verify() has rejected a path only for a feature that it leaves to OpenSSL.
-  bool needs_openssl() const { return needs_openssl_; }
 
  private:
   template <class Accepts>
   bool any_anchor(const X509_NAME* subject, Accepts accepts) const {
-    const Owned<STACK_OF(X509), free_certificate_stack> anchors(
-        X509_STORE_CTX_get1_certs(lookups_, subject));
-    const int trust =
-        rules_.use == CertificateUse::client ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
+    const CertificateStack anchors(X509_STORE_CTX_get1_certs(lookups_, subject));
     for (int i = 0; i < sk_X509_num(anchors.get()); ++i) {
       X509* const anchor = sk_X509_value(anchors.get(), i);
       // The system's store can mark a CA as distrusted.
-      if (X509_check_trust(anchor, trust, 0) != X509_TRUST_REJECTED && accepts(anchor)) return true;
+      if (X509_check_trust(anchor, trust_setting_for(rules_.use), 0) != X509_TRUST_REJECTED &&
+          accepts(anchor))
+        return true;
     }
     return false;
   }
@@ -123,98 +232,29 @@ class PathSearch {
   }
 
   bool is_valid_below(X509* anchor) {
-    if (X509_check_akid(anchor, authority_key_id(path_.back()).get()) != X509_V_OK) return false;
-    path_.push_back(anchor);
-    int error = X509_V_OK;
-    for (size_t i = path_.size() - 1; i > 0 && error == X509_V_OK; --i) error = check_link(i);
-    path_.pop_back();
+    // Java uses the authority key identifier only to choose the anchor.
+    const auto wanted = extension_of<AUTHORITY_KEYID, AUTHORITY_KEYID_free>(
+        path_.back(), NID_authority_key_identifier);
+    if (X509_check_akid(anchor, wanted.get()) != X509_V_OK) return false;
+    steps_left_ -= std::ssize(path_);
+    if (steps_left_ < 0) return false;
+    CertificatePath path = path_;
+    path.push_back(anchor);
+    int error = validate_with_openssl(path, rules_);
+    if (error == X509_V_OK) error = check_as_java_does(path, rules_);
     // A wrong signature only shows that this was another CA of the same name.
-    if (error != X509_V_ERR_CERT_SIGNATURE_FAILURE && !has_specific_error_) {
-      error_ = error;
-      has_specific_error_ = true;
-    }
+    if (error != X509_V_ERR_CERT_SIGNATURE_FAILURE && error_ == kNoPath) error_ = error;
     return error == X509_V_OK;
   }
 
-  static Owned<AUTHORITY_KEYID, AUTHORITY_KEYID_free> authority_key_id(const X509* certificate) {
-    return Owned<AUTHORITY_KEYID, AUTHORITY_KEYID_free>(static_cast<AUTHORITY_KEYID*>(
-        X509_get_ext_d2i(certificate, NID_authority_key_identifier, nullptr, nullptr)));
-  }
-
-  // Checks that the trusted certificate path_[place] has validly issued path_[place - 1].
-  int check_link(size_t place) {
-    X509* const issuer = path_[place];
-    X509* const issued = path_[place - 1];
-    EVP_PKEY* const key = X509_get0_pubkey(issuer);
-    if (--steps_left_ < 0 || key == nullptr || X509_verify(issued, key) != 1)
-      return X509_V_ERR_CERT_SIGNATURE_FAILURE;
-    // 1 stands for basicConstraints, and 3 for a self-signed certificate of version 1. Other
-    // positive values are older marks that Java rejects. Only an anchor may lack basicConstraints.
-    const int ca_mark = X509_check_ca(issuer);
-    if (ca_mark == 0 || (ca_mark != 1 && place + 1 != path_.size())) return X509_V_ERR_INVALID_CA;
-    if (ca_mark != 1 && ca_mark != 3) return leave_to_openssl(X509_V_ERR_INVALID_CA);
-    if (has_unusual_feature(issued)) return leave_to_openssl(X509_V_ERR_CERT_REJECTED);
-    if (has_weak_key(issuer)) return X509_V_ERR_CA_KEY_TOO_SMALL;
-    int digest_bits = 0;
-    if (X509_get_signature_info(issued, nullptr, nullptr, &digest_bits, nullptr) != 1 ||
-        digest_bits < security_bits_min())
-      return X509_V_ERR_CA_MD_TOO_WEAK;
-    if (has_extension_flag(issued, EXFLAG_INVALID)) return X509_V_ERR_INVALID_EXTENSION;
-    if (has_extension_flag(issued, EXFLAG_CRITICAL | EXFLAG_PROXY))
-      return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
-    if (rules_.checks_time && !is_within_validity(issued))
-      return X509_cmp_current_time(X509_get0_notBefore(issued)) > 0 ? X509_V_ERR_CERT_NOT_YET_VALID
-                                                                    : X509_V_ERR_CERT_HAS_EXPIRED;
-    return check_constraints(place);
-  }
-
-  int leave_to_openssl(int error) {
-    needs_openssl_ = true;
-    return error;
-  }
-
-  // Applies the path length and name constraints of path_[place] to the certificates below it.
-  // Both skip self-issued intermediates.
-  int check_constraints(size_t place) const {
-    std::vector<X509*> below = {path_.front()};
-    for (size_t i = 1; i < place; ++i)
-      if (!has_extension_flag(path_[i], EXFLAG_SI)) below.push_back(path_[i]);
-    const long intermediates_max = X509_get_pathlen(path_[place]);
-    if (intermediates_max >= 0 && std::ssize(below) - 1 > intermediates_max)
-      return X509_V_ERR_PATH_LENGTH_EXCEEDED;
-    const Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free> names(static_cast<NAME_CONSTRAINTS*>(
-        X509_get_ext_d2i(path_[place], NID_name_constraints, nullptr, nullptr)));
-    if (!names) return X509_V_OK;
-    for (X509* const each : below) {
-      // NAME_CONSTRAINTS_check reads the alternative names that this call decodes.
-      if (has_extension_flag(each, EXFLAG_INVALID)) return X509_V_ERR_INVALID_EXTENSION;
-      if (const int error = NAME_CONSTRAINTS_check(each, names.get()); error != X509_V_OK)
-        return error;
-    }
-    if (has_dns_names(path_.front())) return X509_V_OK;
-    const bool is_anchor = place + 1 == path_.size();
-    if (!is_anchor && !permits_single_label(*names, last_common_name(path_.front())))
-      return X509_V_ERR_PERMITTED_VIOLATION;
-    return NAME_CONSTRAINTS_check_CN(path_.front(), names.get());
-  }
-
-  int security_bits_min() const {
-    constexpr std::array<int, 5> kBitsByLevel = {80, 112, 128, 192, 256};
-    return kBitsByLevel[static_cast<size_t>(std::clamp(rules_.security_level, 1, 5) - 1)];
-  }
-
-  bool has_weak_key(const X509* certificate) const {
-    return EVP_PKEY_get_security_bits(X509_get0_pubkey(certificate)) < security_bits_min();
-  }
+  static constexpr int kNoPath = X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
 
   X509_STORE_CTX* const lookups_;
   const std::vector<X509*>& others_;
   const PathRules& rules_;
-  std::vector<X509*> path_;  // begins with the leaf
-  int steps_left_ = kPathStepsMax;
-  int error_ = X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
-  bool has_specific_error_ = false;
-  bool needs_openssl_ = false;
+  std::vector<X509*> path_;  // begins with the leaf, and has no anchor yet
+  ptrdiff_t steps_left_ = kPathStepsMax;
+  int error_ = kNoPath;
 };
 
 }  // namespace
@@ -226,11 +266,7 @@ int verify_certificate_path(X509_STORE* trusted, X509* leaf, const std::vector<X
       X509_STORE_CTX_init(lookups.get(), trusted, leaf, nullptr) != 1)
     return X509_V_ERR_UNSPECIFIED;
   ERR_set_mark();
-  PathSearch search(lookups.get(), others, rules);
-  int result = search.verify(leaf);
-  if (result != X509_V_OK && search.needs_openssl() &&
-      is_valid_for_openssl(trusted, leaf, others, rules))
-    result = X509_V_OK;
+  const int result = PathSearch(lookups.get(), others, rules).verify(leaf);
   ERR_pop_to_mark();
   return result;
 }
@@ -243,7 +279,7 @@ bool permits_use(X509* certificate, CertificateUse use) {
   if (is_client && !may_sign) return false;
   const int purpose = is_client ? X509_PURPOSE_SSL_CLIENT : X509_PURPOSE_SSL_SERVER;
   if (X509_check_purpose(certificate, purpose, 0) == 1) return true;
-  return may_sign && !has_extension_flag(certificate, EXFLAG_NSCERT) &&
+  return may_sign && (X509_get_extension_flags(certificate) & EXFLAG_NSCERT) == 0 &&
          (X509_get_extended_key_usage(certificate) & XKU_ANYEKU) != 0;
 }
 
@@ -268,6 +304,8 @@ std::string explain_certificate_error(long code) {
       return text +
              ": an issuer that is not marked as a CA is insecure, although Java may accept it. "
              "Issue its certificate again with basicConstraints=CA:true and keyCertSign";
+    case X509_V_ERR_NO_EXPLICIT_POLICY:
+      return text + ": a CA requires a certificate policy that is missing in the chain";
     case X509_V_ERR_PATH_LENGTH_EXCEEDED:
     case X509_V_ERR_PERMITTED_VIOLATION:
     case X509_V_ERR_EXCLUDED_VIOLATION:

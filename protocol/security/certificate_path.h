@@ -1,15 +1,22 @@
-// Decides whether a peer's certificate is trusted, by the rules of Java's PKIX trust manager.
-// OpenSSL's own verification rejects many setups that work with Kafka:
+// Decides whether a peer's certificate is trusted. OpenSSL validates the path (RFC 5280, section
+// 6.1), including its policies, and every certificate in the truststore is a trust anchor.
+// Revocation is not checked.
 //
-//   - A certificate that is itself in the truststore needs no issuer, validity period or key usage.
-//   - A trust anchor may have expired, and several anchors may have the same name.
-//   - A certificate may have the same subject as its issuer.
-//   - anyExtendedKeyUsage permits every use, and the extended key usage of a CA is ignored.
+// The exceptions below follow Java's PKIX trust manager. Each has a row of its name in
+// integration-tests/admission/chains.py, whose outcomes were recorded with Kafka. These accept more
+// than OpenSSL does:
 //
-// Unlike Java, it rejects weak keys and digests, issuers that are not marked as CAs, and paths that
-// violate the constraints of their trust anchor. Revocation and policies are not checked. A path
-// with a feature that Java rejects or that needs policies gets none of this leniency: OpenSSL
-// decides.
+//   pinned certificate   A certificate that is itself in the truststore only needs a strong key.
+//   trust anchor         Its validity period and its unknown critical extensions are ignored.
+//   issuer by name       Every issuer of the right name is tried, not only the likeliest one.
+//   key usage            Only the leaf's usage counts, and anyExtendedKeyUsage permits every use.
+//   unused policies      Malformed policies are ignored unless a CA constrains or maps policies.
+//
+// These accept less:
+//
+//   unmarked anchor      A trust anchor of X.509 version 3 needs basicConstraints.
+//   common name          Name constraints also cover common names such as `admin` and `10.0.0.1`.
+//   critical extension   A path must not have a critical extension that Java does not process.
 #pragma once
 
 #include <string>
@@ -26,6 +33,7 @@ struct PathRules {
   CertificateUse use = CertificateUse::any;
   bool checks_time = true;
   int security_level = 1;  // OpenSSL's: 1 requires 80 bits of security, and 2 requires 112
+  bool allows_unmarked_anchor = false;  // OpenSSL then also takes keyCertSign as the mark of a CA.
 };
 
 // Java accepts a chain of at most ten certificates (jdk.tls.maxCertificateChainLength).

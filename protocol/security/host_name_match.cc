@@ -88,8 +88,6 @@ bool is_zookeeper_certificate_for(X509* certificate, std::string_view host,
           last_common_name(certificate) == address);
 }
 
-bool has_dns_names(const X509* certificate) { return !dns_names_of(certificate).empty(); }
-
 bool is_ip_address(std::string_view host) {
   const std::string bare = bare_host(host);
   in6_addr parsed{};

@@ -19,7 +19,6 @@ bool is_zookeeper_certificate_for(x509_st* certificate, std::string_view host,
 
 // Java uses the last common name, which is the most specific one. Empty if there is none.
 std::string last_common_name(const x509_st* certificate);
-bool has_dns_names(const x509_st* certificate);
 bool is_ip_address(std::string_view host);
 // Removes the trailing dot of a name, and the brackets and zone of an IPv6 address.
 std::string bare_host(std::string_view host);

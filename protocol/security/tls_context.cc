@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/predicate.hpp>
 #include <fstream>
 #include <iterator>
 
@@ -54,7 +55,13 @@ std::vector<X509*> certificates_in(const STACK_OF(X509) * stack) {
   return certificates;
 }
 
-// Replaces OpenSSL's verification of the peer's certificate.
+bool allows_unmarked_anchor() {
+  const std::shared_ptr<const Properties> options = jvm_properties();
+  const auto found = options->find("jdk.security.allowNonCaAnchor");
+  return found != options->end() && boost::iequals(found->second, "true");
+}
+
+// Validates the peer's certificate with the exceptions that Java makes.
 int verify_peer(X509_STORE_CTX* check, void* /*argument*/) {
   const auto* const session = static_cast<const SSL*>(
       X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
@@ -63,7 +70,8 @@ int verify_peer(X509_STORE_CTX* check, void* /*argument*/) {
   int result = verify_certificate_path(
       X509_STORE_CTX_get0_store(check), leaf, certificates_in(X509_STORE_CTX_get0_untrusted(check)),
       {.use = is_server ? CertificateUse::client : CertificateUse::server,
-       .security_level = SSL_get_security_level(session)});
+       .security_level = SSL_get_security_level(session),
+       .allows_unmarked_anchor = allows_unmarked_anchor()});
   if (result == X509_V_OK && !is_server && !is_expected_server(session, leaf))
     result = X509_V_ERR_HOSTNAME_MISMATCH;
   X509_STORE_CTX_set_error(check, result);
@@ -119,11 +127,11 @@ ssl_st* TlsContext::new_session() const {
 bool TlsContext::trusts(const TlsContext& other) const {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(other.native_, &chain);
-  return verify_certificate_path(
-             SSL_CTX_get_cert_store(native_), SSL_CTX_get0_certificate(other.native_),
-             certificates_in(chain),
-             {.checks_time = false, .security_level = SSL_CTX_get_security_level(native_)}) ==
-         X509_V_OK;
+  return verify_certificate_path(SSL_CTX_get_cert_store(native_),
+                                 SSL_CTX_get0_certificate(other.native_), certificates_in(chain),
+                                 {.checks_time = false,
+                                  .security_level = SSL_CTX_get_security_level(native_),
+                                  .allows_unmarked_anchor = allows_unmarked_anchor()}) == X509_V_OK;
 }
 
 class TlsContextMaker {

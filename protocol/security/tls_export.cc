@@ -97,6 +97,9 @@ bool apply_exported_tls(const ExportedTls& tls, const std::string& host, void* l
   const auto expect_address = QUOKKA_FOREIGN(X509_VERIFY_PARAM_set1_ip_asc);
   const auto expect_name = QUOKKA_FOREIGN(X509_VERIFY_PARAM_set1_host);
   const auto set_name_flags = QUOKKA_FOREIGN(X509_VERIFY_PARAM_set_hostflags);
+  const auto set_check_flags = QUOKKA_FOREIGN(X509_VERIFY_PARAM_set_flags);
+  const auto accept_policy = QUOKKA_FOREIGN(X509_VERIFY_PARAM_add0_policy);
+  const auto object_of = QUOKKA_FOREIGN(OBJ_nid2obj);
 #undef QUOKKA_FOREIGN
   if (!is_complete || host.empty()) return false;
 
@@ -111,8 +114,11 @@ bool apply_exported_tls(const ExportedTls& tls, const std::string& host, void* l
       (!tls.tls12_suites.empty() && set_tls12_suites(native, tls.tls12_suites.c_str()) != 1) ||
       (tls.truststore_pem.empty() && trust_machine(native) != 1))
     return false;
-  if (!tls.checks_host_name) return true;
   X509_VERIFY_PARAM* const checks = get_checks(native);
+  if (set_check_flags(checks, X509_V_FLAG_POLICY_CHECK) != 1 ||
+      accept_policy(checks, object_of(NID_any_policy)) != 1)
+    return false;
+  if (!tls.checks_host_name) return true;
   set_name_flags(checks, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   return expect_address(checks, host.c_str()) == 1 ||
          expect_name(checks, host.c_str(), host.size()) == 1;

@@ -1,4 +1,5 @@
 // Runs TLS handshakes in memory, with the certificates on which Java and OpenSSL disagree.
+#include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
@@ -14,6 +15,7 @@
 #include "protocol/security/certificate_path.h"
 #include "protocol/security/key_store.h"
 #include "protocol/security/tls_client.h"
+#include "protocol/security/tls_export.h"
 
 namespace quokka {
 namespace {
@@ -252,24 +254,44 @@ TEST_F(TlsHandshake, InvalidPathsAreRejected) {
   EXPECT_EQ(rejection({"bob", "upper"}, {"root"}), "");
 }
 
-TEST_F(TlsHandshake, APathThatJavaRejectsMustSatisfyOpenSsl) {
-  const std::pair<std::string, std::string> signs_certificates = {"keyUsage", "keyCertSign"};
-  const std::pair<CertificateSpec, bool> anchors[] = {
-      {{.extensions = {signs_certificates}}, true},
-      {{.extensions = {signs_certificates}, .days = -1}, false},
-      {{.extensions = {{"nsCertType", "emailCA"}}}, false}};
-  for (const auto& [anchor, is_accepted] : anchors) {
-    issue("anchor", anchor);
+TEST_F(TlsHandshake, AnAnchorOfVersion3NeedsBasicConstraints) {
+  for (const std::pair<std::string, std::string> mark :
+       {std::pair("keyUsage", "keyCertSign"), std::pair("nsCertType", "sslCA")}) {
+    issue("anchor", {.extensions = {mark}});
     issue("alice", {"anchor"});
-    EXPECT_EQ(rejection({"alice"}, {"anchor"}).empty(), is_accepted);
+    EXPECT_HAS(rejection({"alice"}, {"anchor"}), "invalid CA");
   }
-  const std::pair<std::string, std::string> needs_policy = {"policyConstraints",
-                                                            "critical,requireExplicitPolicy:0"};
-  for (const std::string usage : {"clientAuth", "codeSigning"}) {
-    issue("middle", {"root", {kIsCa, needs_policy, {"extendedKeyUsage", usage}}});
-    issue("alice", {"middle"});
-    EXPECT_EQ(rejection({"alice", "middle"}, {"root"}).empty(), usage == "clientAuth");
-  }
+}
+
+TEST_F(TlsHandshake, ARequiredPolicyMustBePresent) {
+  // These are the policies 1.2.3.4 and 1.2.3.5. OpenSSL parses their text form only from a file.
+  const std::pair<std::string, std::string> policy = {"2.5.29.32", "DER:3007300506032a0304"},
+                                            other = {"2.5.29.32", "DER:3007300506032a0305"};
+  issue("middle", {"root", {kIsCa, policy, {"policyConstraints", "requireExplicitPolicy:0"}}});
+  issue("alice", {"middle", {policy}});
+  issue("bob", {"middle", {other}});
+  issue("carol", {"middle"});
+  EXPECT_EQ(rejection({"alice", "middle"}, {"root"}), "");
+  EXPECT_HAS(rejection({"bob", "middle"}, {"root"}), "requires a certificate policy");
+  EXPECT_HAS(rejection({"carol", "middle"}, {"root"}), "requires a certificate policy");
+
+  // The connections of libcurl follow the exported rules.
+  const auto rules = TlsContext::make(settings({}, {"root"}), TlsContext::Side::client);
+  const Owned<SSL, SSL_free> of_rules((*rules)->new_session());
+  const Owned<SSL_CTX, SSL_CTX_free> foreign(SSL_CTX_new(TLS_client_method()));
+  SSL_CTX_set1_cert_store(foreign.get(), SSL_CTX_get_cert_store(SSL_get_SSL_CTX(of_rules.get())));
+  ExportedTls exported = export_tls(**rules);
+  exported.checks_host_name = false;
+  ASSERT_TRUE(apply_exported_tls(exported, "host", RTLD_DEFAULT, foreign.get()));
+  const auto connect_to = [&](const std::string& server) {
+    return connect(settings({server, "middle"}, {"root"}), settings({}, {"root"}), "host", "",
+                   [&foreign](SSL* client) {
+                     SSL_set_SSL_CTX(client, foreign.get());
+                     SSL_set1_param(client, SSL_CTX_get0_param(foreign.get()));
+                   });
+  };
+  EXPECT_EQ(connect_to("alice"), "alice -");
+  EXPECT_HAS(connect_to("bob"), "requires a certificate policy");
 }
 
 TEST_F(TlsHandshake, TheNameConstraintsOfAnIntermediateCoverAPlainCommonName) {
@@ -279,6 +301,12 @@ TEST_F(TlsHandshake, TheNameConstraintsOfAnIntermediateCoverAPlainCommonName) {
   EXPECT_HAS(rejection({"admin", "team"}, {"root"}), "subtree");
   EXPECT_EQ(rejection({"app.team.test", "team"}, {"root"}), "");
   EXPECT_EQ(rejection({"admin"}, {"team"}), "") << "Java ignores the constraints of an anchor";
+  for (const auto& [name, constraint] : {std::pair("admin", "excluded;DNS:admin"),
+                                         {"127.2.0.1", "permitted;IP:127.1.0.0/255.255.0.0"}}) {
+    issue("team", {"root", {kIsCa, {"nameConstraints", constraint}}});
+    issue(name, {"team"});
+    EXPECT_HAS(rejection({name, "team"}, {"root"}), "subtree");
+  }
 }
 
 TEST_F(TlsHandshake, OnlyAnUnusedTruststoreMayHaveNothingToTrust) {
@@ -309,6 +337,7 @@ TEST_F(TlsHandshake, InsecureSetupsThatJavaAcceptsAreExplained) {
   issue("pinned", {"root"});
   issue("mallory", {"pinned"});
   EXPECT_HAS(rejection({"mallory"}, {"pinned"}), "insecure");
+  EXPECT_HAS(rejection({"short"}, {"short"}), "insecure") << "pinning does not excuse a weak key";
 }
 
 TEST_F(TlsHandshake, HostNamesMatchAsInJava) {
