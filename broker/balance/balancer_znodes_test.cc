@@ -76,6 +76,19 @@ TEST_F(BalancerZnodes, B3TheOperatorsThrottlesStayAsTheyAre) {
   EXPECT_EQ(get("topics/t"), (ConfigMap{{kReplicasKey, "0:2,5:1"}}));
 }
 
+// Kafka before 3.9 ignores the default entity's rate.
+TEST_F(BalancerZnodes, B3TheOperatorsDefaultRateIsCopiedToKafkaBrokers) {
+  put("brokers/<default>", {{kRateKey, "66"}});
+  put("brokers/2", {{kRateKey, "77"}});
+  put("topics/t", {});
+  const std::set<KafkaThrottle> owned = needed();
+  change(owned, false);
+  EXPECT_EQ(get("brokers/2"), (ConfigMap{{kRateKey, "77"}}));
+  EXPECT_EQ(get("brokers/3"), (ConfigMap{{kRateKey, "66"}}));
+  change(owned, true);
+  EXPECT_EQ(get("brokers/3"), ConfigMap());
+}
+
 TEST_F(BalancerZnodes, B3WhatTheOperatorChangesMeanwhileStays) {
   put("topics/t", {});
   const std::set<KafkaThrottle> owned = needed();

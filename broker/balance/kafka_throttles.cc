@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -29,6 +30,15 @@ bool has(const znodes::ConfigMap& config, const KafkaThrottle& throttle) {
   const auto listed = config.find(kReplicas);
   return listed != config.end() && ThrottledReplicas::of(listed->second)
                                        .contains(throttle.partition.partition, throttle.broker);
+}
+
+std::optional<int64_t> default_rate(const ConfigStore& configs) {
+  const znodes::ConfigMap& config = configs.config("brokers/<default>");
+  const auto found = config.find(kRate);
+  if (found == config.end()) return std::nullopt;
+  const std::optional<int64_t> rate = number_in<int64_t>(trimmed(found->second));
+  // KafkaThrottle cannot express a rate of 0.
+  return rate ? std::optional(std::max<int64_t>(*rate, 1)) : std::nullopt;
 }
 
 std::string entry_of(const KafkaThrottle& throttle) {
@@ -66,6 +76,9 @@ std::set<KafkaThrottle> needed_kafka_throttles(const std::vector<StoredMove>& mo
                                                const ConfigStore& configs) {
   std::set<KafkaThrottle> needed;
   if (rate == 0) return needed;
+  // Kafka before 3.9 reads a replication rate only from a broker's own entity. The operator's
+  // default is copied there, so that it applies to every broker and is not overridden.
+  rate = kafka_throttles::default_rate(configs).value_or(rate);
   const auto need = [&](const KafkaThrottle& throttle) {
     const std::string path = kafka_throttles::entity_of(throttle).path();
     if (owned.contains(throttle) || !kafka_throttles::has(configs.config(path), throttle))
@@ -73,10 +86,6 @@ std::set<KafkaThrottle> needed_kafka_throttles(const std::vector<StoredMove>& mo
   };
   for (const KafkaThrottle& throttle : owned)
     if (throttle.rate == rate) needed.insert(throttle);
-  // Kafka reads a replication rate only from a broker's own entity, and Quokka also from the
-  // default, which the balancer's rate must not override.
-  const bool has_default_rate =
-      configs.config("brokers/<default>").contains(kafka_throttles::kRate);
   for (const StoredMove& move : moves)
     for (BrokerId id : move.kafka_brokers) {
       need({id, 0, move.partition});
@@ -84,7 +93,7 @@ std::set<KafkaThrottle> needed_kafka_throttles(const std::vector<StoredMove>& mo
       // The broker's config may still show the balancer's earlier rate.
       if (earlier != owned.end() && earlier->broker == id)
         needed.insert({id, rate});
-      else if (!has_default_rate)
+      else
         need({id, rate});
     }
   return needed;
