@@ -97,6 +97,9 @@ void BalanceSubsystem::apply_intentions() {
   const BalanceIntentions& intentions = watch_.intentions();
   const Services& services = context_.services();
   services.get<ControllerRunner>().set_maintenance(intentions.maintenance);
+  std::set<BrokerId> retired = intentions.decommissioned;
+  retired.insert(intentions.lost.begin(), intentions.lost.end());
+  services.get<ControllerRunner>().set_retired(std::move(retired));
   const int64_t rate =
       intentions.throttle > 0 && !is_throttle_abandoned() ? intentions.throttle : 0;
   if (std::exchange(throttle_, rate) == rate) return;

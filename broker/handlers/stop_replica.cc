@@ -31,6 +31,7 @@ struct Stop {
   PartitionIndex partition;
   LeaderEpoch leader_epoch{-1};
   bool remove = false;
+  TopicId topic_id = {};
 };
 
 std::vector<Stop> stops_of(const StopReplicaRequest& request) {
@@ -42,7 +43,7 @@ std::vector<Stop> stops_of(const StopReplicaRequest& request) {
   }
   for (const auto& topic : request.topic_states) {
     for (const auto& each : topic.partition_states)
-      stops.push_back({topic.topic_name, each.partition_index, each.leader_epoch, each.delete_partition});
+      stops.push_back({topic.topic_name, each.partition_index, each.leader_epoch, each.delete_partition, each.topic_id});
   }
   return stops;
 }
@@ -55,8 +56,9 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
   for (const Stop& stop : stops) {
     if (response.error_code != ErrorCode::NONE && response.error_code != ErrorCode::STALE_BROKER_EPOCH) break;  // Kafka lists partitions in one case only
     ErrorCode error = response.error_code;
-    if (error == ErrorCode::NONE) {
-      error = parts.replicas.stop({std::string(stop.topic), stop.partition}, stop.leader_epoch, stop.remove);
+    const TopicPartition name{std::string(stop.topic), stop.partition};
+    if (error == ErrorCode::NONE && !parts.replicas.has_other_log(name, stop.topic_id, stop.leader_epoch)) {
+      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove);
       if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);
       if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.shares, stop.topic, stop.partition, stop.leader_epoch);
     }

@@ -337,6 +337,27 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   return surroundings_.directories.logs().remove(name).code();
 }
 
+bool ReplicaTable::has_other_log(const TopicPartition& name, const TopicId& topic_id, LeaderEpoch leader_epoch) const {
+  if (topic_id.is_zero()) return false;
+  const LogTable& logs = surroundings_.directories.logs();
+  std::optional<PartitionMetadata> of_log = logs.offline_topic(name);
+  bool is_newer = false;
+  if (const PartitionLogPtr log = logs.find(name)) {
+    MutexLock lock(*log->mutex);
+    Log& found = *log->log;
+    of_log = found.topic().metadata();
+    // The epoch checkpoint may lag behind the records after a crash.
+    LeaderEpoch newest = found.reader().stored_epoch();
+    if (found.log_end() > found.log_start()) newest = std::max(newest, found.epochs().epoch_at(Offset(found.log_end().value - 1)));
+    is_newer = leader_epoch.value >= 0 && newest > leader_epoch;
+  }
+  // A log without a topic id is older than any topic that was created after the removal.
+  if (!is_newer && (!of_log || of_log->topic_id == topic_id)) return false;
+  log_warn("Keeping the log of {}: the controller has recorded the removal of an earlier replica (topic id {}), which this log has replaced", name,
+           topic_id.str());
+  return true;
+}
+
 ErrorCode ReplicaTable::move(const TopicPartition& name, const std::string& directory, bool exists) {
   const auto refuse = [&](const Error& error) {
     log_warn_every(Duration::seconds(1), "Not moving {} to log directory {}: {}", name, directory, error.message);

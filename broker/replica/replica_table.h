@@ -67,6 +67,9 @@ class ReplicaTable {
   void on_states(const std::vector<TopicView>& topics);
   // StopReplica. `leader_epoch` -1 is none given, -2 that of a topic which is deleted or gone. Errors: FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
   ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log);
+  // Returns true if a StopReplica that names a topic id does not mean the log that this broker has: the log belongs to another topic, or has records
+  // from after the removal in `leader_epoch`. A recorded removal can be that old, for example in a restored ZooKeeper.
+  bool has_other_log(const TopicPartition& partition, const TopicId& topic_id, LeaderEpoch leader_epoch) const;
   // AlterReplicaLogDirs. Moves the replica to another log directory while it is used (LogMoves). For a replica that is not here yet, the directory is
   // remembered, and the replica is created there. Errors: REPLICA_NOT_AVAILABLE then, or UNKNOWN_TOPIC_OR_PARTITION unless `exists`;
   // LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR (the directory or the replica is offline), INVALID_TOPIC_EXCEPTION.

@@ -104,6 +104,19 @@ TEST(ReplicaTableStart, ATopicWithManyPartitionsDoesNotSyncEachOfThem) {
   EXPECT_EQ(std::ranges::count_if(operations, [](const auto& each) { return each.name.starts_with("sync"); }), 2);
 }
 
+TEST(ReplicaTableStop, ARecordedRemovalMeansOnlyTheLogThatWasRemoved) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 5, {kOne}, true), ErrorCode::NONE);
+  ASSERT_TRUE(broker.produce().ok());
+  broker.run();
+  broker.restart(false);
+  EXPECT_FALSE(broker.table->has_other_log(kPartition, broker.topic_id, LeaderEpoch(-2)));
+  EXPECT_FALSE(broker.table->has_other_log(kPartition, broker.topic_id, LeaderEpoch(5)));
+  EXPECT_FALSE(broker.table->has_other_log(kPartition, TopicId(), LeaderEpoch(4))) << "the request names no topic id";
+  EXPECT_TRUE(broker.table->has_other_log(kPartition, broker.topic_id, LeaderEpoch(4))) << "it has been a replica again since";
+  EXPECT_TRUE(broker.table->has_other_log(kPartition, TopicId{7, 7}, LeaderEpoch(-2)));
+}
+
 TEST(ReplicaMetrics, RequestsThatWait) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}, true), ErrorCode::NONE);

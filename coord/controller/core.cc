@@ -45,7 +45,9 @@ Effects ControllerCore::on(const ControllerElected& event) {
     if (picture_.partition(tp) != nullptr)
       picture_.put_state(tp, without_unproven_eligibility(state, epoch_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
+  deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
+  removed_replicas_.load(event.removals);
   elections_.request_preferred(event.preferred_election);
   remove_preferred_election_ = true;
   reassignments_.request_by_znode(event.reassignments);
@@ -100,6 +102,7 @@ void ControllerCore::stop_brokers(const std::set<BrokerId>& gone) {
   mark_on(gone);
   inquiries_.on_brokers_failed(gone);
   deletions_.on_brokers_failed(gone);
+  removed_replicas_.on_brokers_failed(gone);
 }
 
 void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
@@ -110,7 +113,6 @@ void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
     ids.insert(broker.view.id);
     outbox_.everything_to(broker.view.id);
     announce_to_.insert(broker.view.id);
-    removed_replicas_.on_broker_started(broker.view.id);
   }
   mark_on(ids);
   reassignments_.resume_after_start(ids);
@@ -131,6 +133,11 @@ Effects ControllerCore::on(const MaintenanceChanged& event) {
     return !released.contains(picture_.partition(tp)->assignment.replicas.front());
   });
   elections_.request_preferred(preferring);
+  return next();
+}
+
+Effects ControllerCore::on(const RetiredBrokersChanged& event) {
+  deletions_.set_retired(event.brokers);
   return next();
 }
 
@@ -186,7 +193,7 @@ Effects ControllerCore::on(const StopReplicaAnswered& event) {
   const LiveBroker* known = picture_.broker(event.broker);
   if (known == nullptr || known->epoch != event.broker_epoch) return next();
   for (const auto& [tp, answer] : event.partitions) {
-    if (answer.error == ErrorCode::NONE) removed_replicas_.on_stopped(event.broker, tp);
+    removed_replicas_.on_stop_replica_answered(event.broker, tp, answer.error);
     deletions_.on_stop_replica_answered(event.broker, tp, answer.error);
   }
   return next();

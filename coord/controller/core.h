@@ -13,8 +13,8 @@
 //   state in ZooKeeper is stale.
 // - EligibleReplicas tracks the replicas outside the ISR that have every committed record.
 // - TopicDeletions tracks the remaining replicas of topics that are being deleted.
-// - OngoingReassignments drives partition reassignments, and RemovedReplicas tracks the replicas
-//   that they remove.
+// - OngoingReassignments drives partition reassignments.
+// - RemovedReplicas tracks the logs that these two leave behind, until their brokers delete them.
 // - RequestedElections runs the elections that clients, tools or the leader imbalance check
 //   request.
 // - Maintenance keeps leaderships away from the brokers that an operator has named.
@@ -117,6 +117,7 @@ class ControllerCore {
   Effects on(const UncleanElectionEnabled& event);
   Effects on(const LogDirsFailed& event);
   Effects on(const MaintenanceChanged& event);
+  Effects on(const RetiredBrokersChanged& event);
   Effects on(const ControlledShutdownRequested& event);
   Effects on(const AlterPartitionRequested& event);
   Effects on(const ReassignmentsRequested& event);
@@ -176,8 +177,8 @@ class ControllerCore {
   Outbox outbox_{picture_, config_.id};
   LogInquiries inquiries_{picture_, outbox_};
   EligibleReplicas eligible_{picture_, inquiries_, config_.min_insync_replicas};
-  TopicDeletions deletions_{picture_, outbox_};
   RemovedReplicas removed_replicas_{picture_, outbox_};
+  TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_};
   Maintenance maintenance_{picture_};
   RequestedElections elections_{picture_, inquiries_, maintenance_};

@@ -36,9 +36,15 @@ Effects ControllerCore::next() {
     }
     propose_elections(effects);
     if (!effects.ends_event()) break;
+    effects.removal_records = removed_replicas_.take_writes();
+    if (!effects.ends_event()) break;
     propose_reassignments(effects);
     if (!effects.ends_event()) break;
+    for (const TopicPartition& tp : removed_replicas_.take_released()) mark(tp);
     if (!marked_.empty()) continue;
+    deletions_.skip_retired();
+    removed_replicas_.advance();
+    if (removed_replicas_.has_writes()) continue;
     remove_finished(effects);
     if (!effects.ends_event()) break;
     effects.reassign_answer = reassignments_.take_answer();

@@ -763,7 +763,7 @@ TEST(ControllerCore, AReplicaThatLeavesWithABrokerThatShutsDownIsRemovedAtItsRet
   cluster.clear();
   cluster.registered[BrokerId(1)] = BrokerEpoch(400);
   cluster.brokers();
-  EXPECT_NE(cluster.line_of("stop-replica to 1@400: t-0 epoch -2 remove"), cluster.lines.size());
+  EXPECT_NE(cluster.line_of("stop-replica to 1@400: t-0 epoch 2 remove"), cluster.lines.size());
   cluster.handle(StopReplicaAnswered{BrokerId(1), BrokerEpoch(400), {{{"t", PartitionIndex(0)}, ErrorCode::NONE}}});
   cluster.clear();
   cluster.registered[BrokerId(1)] = BrokerEpoch(500);

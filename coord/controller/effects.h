@@ -13,6 +13,7 @@
 #include "coord/controller/election.h"
 #include "coord/view/cluster_view.h"
 #include "coord/view/state_change.h"
+#include "coord/znodes/removed_replica.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
@@ -59,6 +60,13 @@ struct TopicRemoval {
   TopicId id = {};
 };
 
+// Replaces the record of a broker's removed replicas of one topic. An empty record is deleted.
+struct RemovalRecordWrite {
+  BrokerId broker;
+  std::string topic;
+  znodes::RemovalRecord record;
+};
+
 // ---- Requests to brokers. Each broker receives its requests in this order.
 
 // UpdateMetadata: all live brokers, and the partitions of `update`. Serialised once for all
@@ -94,6 +102,7 @@ struct StopReplicaSend {
     TopicPartition tp;
     LeaderEpoch leader_epoch;  // -2 while the topic is being deleted
     bool remove = false;       // delete the log
+    TopicId topic_id = {};     // if it is not zero, a log with another topic id is left alone
   };
   BrokerId to;
   BrokerEpoch to_epoch;
@@ -151,6 +160,8 @@ struct Effects {
   // Keyed by topic. Repairs get an Effects of their own, so that no broker learns a topic id before
   // it is stored.
   std::map<std::string, TopicRepair> topic_repairs;
+  // These also get an Effects of their own, so that they are stored before the assignment changes.
+  std::vector<RemovalRecordWrite> removal_records;
   std::vector<StateWrite> state_writes;
   std::vector<AssignmentWrite> assignment_writes;
   std::vector<TopicRemoval> topic_removals;
@@ -168,9 +179,10 @@ struct Effects {
   std::optional<MonoTime> wake_at;
 
   bool has_writes() const {
-    return !topic_repairs.empty() || !state_writes.empty() || !assignment_writes.empty() ||
-           !topic_removals.empty() || !deletion_request_removals.empty() ||
-           remove_preferred_election || !reassignment_removals.empty();
+    return !topic_repairs.empty() || !removal_records.empty() || !state_writes.empty() ||
+           !assignment_writes.empty() || !topic_removals.empty() ||
+           !deletion_request_removals.empty() || remove_preferred_election ||
+           !reassignment_removals.empty();
   }
   bool ends_event() const { return ask_unclean.empty() && !has_writes(); }
 };

@@ -90,6 +90,9 @@ struct Describer {
   void operator()(const MaintenanceChanged& event) const {
     out << "MaintenanceChanged: brokers " << listed(event.brokers);
   }
+  void operator()(const RetiredBrokersChanged& event) const {
+    out << "RetiredBrokersChanged: brokers " << listed(event.brokers);
+  }
   void operator()(const ControlledShutdownRequested& event) const {
     out << "ControlledShutdownRequested: broker " << event.broker << "@" << event.broker_epoch;
   }

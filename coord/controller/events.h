@@ -18,6 +18,7 @@
 
 #include "coord/controller/election.h"
 #include "coord/view/cluster_view.h"
+#include "coord/znodes/removed_replica.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
@@ -50,6 +51,9 @@ struct TopicAssignment {
   LeaderEpoch first_leader_epoch{0};  // see znodes::Topic
 };
 
+// The content of /cluster/quokka_removed_replicas.
+using RecordedRemovals = std::map<BrokerId, std::map<TopicPartition, znodes::RemovedReplica>>;
+
 // This broker has won the controller election and has read the cluster state. Every core receives
 // this event first, and only once.
 struct ControllerElected {
@@ -68,6 +72,8 @@ struct ControllerElected {
   std::vector<TopicPartition> preferred_election;    // content of /admin/preferred_replica_election
   std::map<TopicPartition, Replicas> reassignments;  // content of /admin/reassign_partitions
   std::set<BrokerId> maintenance;                    // see MaintenanceChanged
+  std::set<BrokerId> retired;                        // see RetiredBrokersChanged
+  RecordedRemovals removals;
   MonoTime now;
 };
 
@@ -126,6 +132,12 @@ struct LogDirsFailed {
 // while no other in-sync replica can.
 struct MaintenanceChanged {
   std::set<BrokerId> brokers;  // all brokers in maintenance
+};
+
+// The set of retired brokers has changed. These are the decommissioned brokers, and those that the
+// balancer's mode `auto` has given up. The deletion of a topic does not wait for them.
+struct RetiredBrokersChanged {
+  std::set<BrokerId> brokers;  // all retired brokers
 };
 
 // ---- Requests from brokers and clients. Each response is a field of Effects.
@@ -253,10 +265,10 @@ using ControllerEvent =
     std::variant<ControllerElected, BrokersChanged, TopicsChanged, TopicChanged,
                  TopicDeletionsRequested, PartitionStatesRepaired, PreferredElectionRequested,
                  ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
-                 MaintenanceChanged, ControlledShutdownRequested, AlterPartitionRequested,
-                 ReassignmentsRequested, ElectionsRequested, LeaderAndIsrAnswered,
-                 StopReplicaAnswered, LeaderImbalanceCheckDue, LogInquiryHalfOver,
-                 UncleanElectionsAllowed, WritesFinished>;
+                 MaintenanceChanged, RetiredBrokersChanged, ControlledShutdownRequested,
+                 AlterPartitionRequested, ReassignmentsRequested, ElectionsRequested,
+                 LeaderAndIsrAnswered, StopReplicaAnswered, LeaderImbalanceCheckDue,
+                 LogInquiryHalfOver, UncleanElectionsAllowed, WritesFinished>;
 
 // Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
 // abbreviated.

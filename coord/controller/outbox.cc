@@ -129,7 +129,7 @@ void Outbox::tell_replicas(const TopicPartition& tp, const Replicas& fresh,
 }
 
 void Outbox::leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new) {
-  leader_and_isr_[to][tp] |= is_new;
+  if (!has_older_log(picture_, to, tp)) leader_and_isr_[to][tp] |= is_new;
 }
 
 void Outbox::forgotten(const std::string& topic, const TopicPicture& picture) {
@@ -149,11 +149,12 @@ void Outbox::forgotten(const std::string& topic, const TopicPicture& picture) {
 }
 
 void Outbox::stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch leader_epoch,
-                          bool remove) {
+                          bool remove, const TopicId& topic_id) {
   StopReplicaSend::Partition& partition = stop_replica_[to][tp];
   partition.tp = tp;
   partition.leader_epoch = leader_epoch;
   partition.remove |= remove;
+  partition.topic_id = topic_id;
   if (remove) leader_and_isr_[to].erase(tp);
 }
 

@@ -34,7 +34,7 @@ class Outbox {
   // a follower first.
   void tell_replicas(const TopicPartition& tp, const Replicas& fresh = {},
                      BrokerId leader_before = kNoLeader);
-  // Queues the state of one partition for one of its replicas.
+  // Queues the state of one partition for one of its replicas, unless has_older_log() is true.
   void leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new);
   // Queues the partition's state for the metadata caches of all brokers.
   void metadata(const TopicPartition& tp) { metadata_.insert(tp); }
@@ -53,7 +53,8 @@ class Outbox {
   // replicas. Their logs are not deleted.
   void forgotten(const std::string& topic, const TopicPicture& picture);
   // Queues StopReplica. A replica that is being removed gets no other request.
-  void stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch leader_epoch, bool remove);
+  void stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch leader_epoch, bool remove,
+                    const TopicId& topic_id = {});
 
   // Returns the requests that need not wait for the end of the event: the live brokers, and the
   // full metadata for brokers that have none.

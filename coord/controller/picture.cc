@@ -48,6 +48,10 @@ const std::set<TopicPartition>* Picture::offline_dirs(BrokerId id) const {
   return found == offline_dirs_.end() ? nullptr : &found->second;
 }
 
+bool Picture::is_present(BrokerId id, const TopicPartition& tp) const {
+  return brokers_.contains(id) && !is_dir_offline(id, tp) && !has_older_log(*this, id, tp);
+}
+
 Replicas Picture::filtered(const TopicPartition& tp, const PartitionPicture& partition,
                            bool eligible_only) const {
   Replicas found;
@@ -125,6 +129,13 @@ std::optional<Replicas> Picture::take_unreadable(const TopicPartition& tp) {
   auto taken = unreadable_.extract(tp);
   if (!taken) return std::nullopt;
   return std::move(taken.mapped());
+}
+
+bool has_older_log(const Picture& picture, BrokerId id, const TopicPartition& tp) {
+  const TopicId* of_log = picture.removed_logs.topic_id(id, tp);
+  if (of_log == nullptr) return false;
+  const TopicPicture* topic = picture.topic(tp.topic);
+  return topic != nullptr && topic->id != *of_log;
 }
 
 Error unreadable_state(const TopicPartition& tp) {

@@ -11,6 +11,7 @@
 
 #include "coord/controller/election.h"
 #include "coord/controller/events.h"
+#include "coord/controller/removed_logs.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -57,8 +58,8 @@ class Picture {
   const std::map<TopicPartition, Replicas>& unreadable() const { return unreadable_; }
   bool is_unreadable(const TopicPartition& tp) const { return unreadable_.contains(tp); }
 
-  // Returns the replicas (assigned, in the ISR or leader) whose broker is registered and whose log
-  // directory is online.
+  // Returns the replicas (assigned, in the ISR or leader) whose broker is registered, whose log
+  // directory is online, and that do not wait for the deletion of an older log.
   Replicas present(const TopicPartition& tp, const PartitionPicture& partition) const {
     return filtered(tp, partition, false);
   }
@@ -66,11 +67,9 @@ class Picture {
   Replicas online(const TopicPartition& tp, const PartitionPicture& partition) const {
     return filtered(tp, partition, true);
   }
-  bool is_present(BrokerId id, const TopicPartition& tp) const {
-    return brokers_.contains(id) && !is_dir_offline(id, tp);
-  }
+  bool is_present(BrokerId id, const TopicPartition& tp) const;
   bool is_online(BrokerId id, const TopicPartition& tp) const {
-    return is_eligible(id) && !is_dir_offline(id, tp);
+    return is_present(id, tp) && !is_shutting_down(id);
   }
   const std::set<TopicPartition>* offline_dirs(BrokerId id) const;
 
@@ -96,6 +95,8 @@ class Picture {
   // meantime, or nullopt if the partition was not unreadable.
   std::optional<Replicas> take_unreadable(const TopicPartition& tp);
 
+  RemovedLogs removed_logs;
+
  private:
   Replicas filtered(const TopicPartition& tp, const PartitionPicture& partition,
                     bool eligible_only) const;
@@ -110,6 +111,9 @@ class Picture {
   std::set<std::string> deleting_;
   std::map<TopicPartition, Replicas> unreadable_;
 };
+
+// Returns true if the broker has yet to delete the log of an earlier topic of the same name.
+bool has_older_log(const Picture& picture, BrokerId id, const TopicPartition& tp);
 
 // UNKNOWN_SERVER_ERROR, for requests about a partition that is_unreadable.
 Error unreadable_state(const TopicPartition& tp);

@@ -2,34 +2,154 @@
 
 namespace quokka {
 
+void RemovedReplicas::load(const RecordedRemovals& recorded) {
+  for (const auto& [broker, replicas] : recorded)
+    for (const auto& [tp, replica] : replicas) {
+      const Removal& removal =
+          removals_[broker][tp] = {replica, Step::pending, true, is_assigned(broker, tp)};
+      if (is_obsolete(broker, tp, removal))
+        forget(broker, tp);
+      else
+        picture_.removed_logs.put(broker, tp, replica.topic_id);
+    }
+}
+
 void RemovedReplicas::remove(const TopicPartition& tp, const Replicas& replicas) {
+  const LeaderEpoch leader_epoch = picture_.partition(tp)->state->leader_epoch;
   for (BrokerId id : replicas) {
+    Removal* removal = add(id, tp, leader_epoch);
+    if (removal == nullptr) continue;
+    outbox_.stop_replica(id, tp, leader_epoch, true);
     // A broker that is shutting down may stop before it handles this request, and a response to an
     // earlier StopReplica may still arrive.
-    unconfirmed_[id][tp] = picture_.is_eligible(id);
-    outbox_.stop_replica(id, tp, picture_.partition(tp)->state->leader_epoch, true);
+    if (picture_.is_eligible(id)) removal->step = Step::requested;
+    if (!picture_.is_eligible(id) || removal->is_recorded) record(id, tp, *removal);
   }
 }
 
-void RemovedReplicas::on_broker_started(BrokerId broker) {
-  const auto found = unconfirmed_.find(broker);
-  if (found == unconfirmed_.end()) return;
-  std::erase_if(found->second, [&](const auto& each) {
-    const PartitionPicture* partition = picture_.partition(each.first);
-    // Keep a replica that a later reassignment has added back.
-    return partition != nullptr && contains(partition->assignment.replicas, broker);
-  });
-  for (auto& [tp, is_confirmed_by_answer] : found->second) {
-    is_confirmed_by_answer = true;
-    outbox_.stop_replica(broker, tp, kEpochDuringDelete, true);
+void RemovedReplicas::remove_later(BrokerId broker, const TopicPartition& tp) {
+  if (Removal* removal = add(broker, tp, kEpochDuringDelete)) record(broker, tp, *removal);
+}
+
+RemovedReplicas::Removal* RemovedReplicas::add(BrokerId broker, const TopicPartition& tp,
+                                               LeaderEpoch leader_epoch) {
+  if (has_older_log(picture_, broker, tp)) return nullptr;
+  Removal& removal = removals_[broker][tp];
+  removal = {{picture_.topic(tp.topic)->id, leader_epoch}, Step::pending, removal.is_recorded};
+  picture_.removed_logs.put(broker, tp, removal.replica.topic_id);
+  return &removal;
+}
+
+void RemovedReplicas::record(BrokerId broker, const TopicPartition& tp, Removal& removal) {
+  removal.is_recorded = true;
+  changed_.emplace(broker, tp.topic);
+}
+
+void RemovedReplicas::on_brokers_failed(const std::set<BrokerId>& brokers) {
+  for (auto& [broker, removals] : removals_) {
+    if (!brokers.contains(broker)) continue;
+    for (auto& [tp, removal] : removals) {
+      removal.step = Step::pending;
+      picture_.removed_logs.put(broker, tp, removal.replica.topic_id);
+      if (!removal.is_recorded) record(broker, tp, removal);
+    }
   }
 }
 
-void RemovedReplicas::on_stopped(BrokerId broker, const TopicPartition& tp) {
-  const auto found = unconfirmed_.find(broker);
-  if (found == unconfirmed_.end()) return;
-  const auto replica = found->second.find(tp);
-  if (replica != found->second.end() && replica->second) found->second.erase(replica);
+void RemovedReplicas::on_stop_replica_answered(BrokerId broker, const TopicPartition& tp,
+                                               ErrorCode error) {
+  const auto removals = removals_.find(broker);
+  if (removals == removals_.end()) return;
+  const auto found = removals->second.find(tp);
+  if (found == removals->second.end() || found->second.step != Step::requested) return;
+  // FENCED_LEADER_EPOCH means that the broker has been a replica again since the removal.
+  if (error == ErrorCode::NONE || error == ErrorCode::FENCED_LEADER_EPOCH)
+    return forget(broker, tp);
+  if (!found->second.is_recorded) record(broker, tp, found->second);
+  if (error != ErrorCode::KAFKA_STORAGE_ERROR) return;
+  // The broker cannot serve the old log, and it may have another directory for a new one.
+  found->second.step = Step::storage_error;
+  release(broker, tp);
+}
+
+void RemovedReplicas::advance() {
+  std::vector<std::pair<BrokerId, TopicPartition>> obsolete;
+  for (auto& [broker, removals] : removals_) {
+    if (!picture_.is_eligible(broker)) continue;
+    for (auto& [tp, removal] : removals) {
+      if (removal.step == Step::requested) continue;
+      if (is_obsolete(broker, tp, removal)) {
+        obsolete.emplace_back(broker, tp);
+      } else if (removal.step == Step::pending && !may_have_last_copy(broker, tp, removal)) {
+        removal.step = Step::requested;
+        outbox_.stop_replica(broker, tp, removal.replica.leader_epoch, true,
+                             removal.replica.topic_id);
+      }
+    }
+  }
+  for (const auto& [broker, tp] : obsolete) forget(broker, tp);
+}
+
+bool RemovedReplicas::is_assigned(BrokerId broker, const TopicPartition& tp) const {
+  const PartitionPicture* partition = picture_.partition(tp);
+  return partition != nullptr && contains(partition->assignment.replicas, broker);
+}
+
+bool RemovedReplicas::is_obsolete(BrokerId broker, const TopicPartition& tp,
+                                  const Removal& removal) const {
+  const TopicPicture* topic = picture_.topic(tp.topic);
+  if (topic == nullptr) return false;
+  if (topic->id == removal.replica.topic_id) {
+    // The deletion was withdrawn, or a reassignment has added the replica back.
+    return removal.replica.leader_epoch == kEpochDuringDelete ? !picture_.is_deleting(tp.topic)
+                                                              : is_assigned(broker, tp);
+  }
+  if (!is_assigned(broker, tp)) return false;
+  if (removal.step == Step::storage_error) return true;
+  // The broker has had records of the newer topic, so its log is no longer the removed one.
+  const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
+  return state && (contains(state->isr, broker) || contains(state->eligibility.eligible, broker) ||
+                   contains(state->eligibility.last_known, broker));
+}
+
+// Kafka and earlier releases ignore the topic id in StopReplica. If the log may belong to the newer
+// topic, they get the request only while a leader has that topic's records.
+bool RemovedReplicas::may_have_last_copy(BrokerId broker, const TopicPartition& tp,
+                                         const Removal& removal) const {
+  if (!removal.may_be_replaced || picture_.broker(broker)->has_eligibility ||
+      !is_assigned(broker, tp) || picture_.is_deleting(tp.topic))
+    return false;
+  const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
+  return picture_.is_unreadable(tp) || (state && !picture_.is_present(state->leader, tp));
+}
+
+void RemovedReplicas::release(BrokerId broker, const TopicPartition& tp) {
+  const bool has_waited = has_older_log(picture_, broker, tp) && is_assigned(broker, tp);
+  picture_.removed_logs.erase(broker, tp);
+  if (!has_waited) return;
+  released_.push_back(tp);
+  outbox_.metadata(tp);
+  if (!picture_.is_deleting(tp.topic)) outbox_.leader_and_isr(broker, tp, false);
+}
+
+void RemovedReplicas::forget(BrokerId broker, const TopicPartition& tp) {
+  release(broker, tp);
+  std::map<TopicPartition, Removal>& removals = removals_.at(broker);
+  if (removals.extract(tp).mapped().is_recorded) changed_.emplace(broker, tp.topic);
+  if (removals.empty()) removals_.erase(broker);
+}
+
+std::vector<RemovalRecordWrite> RemovedReplicas::take_writes() {
+  std::vector<RemovalRecordWrite> writes;
+  for (const auto& [broker, topic] : std::exchange(changed_, {})) {
+    writes.push_back({broker, topic, {}});
+    const auto removals = removals_.find(broker);
+    if (removals == removals_.end()) continue;
+    for (auto at = removals->second.lower_bound({topic, PartitionIndex(0)});
+         at != removals->second.end() && at->first.topic == topic; ++at)
+      if (at->second.is_recorded) writes.back().record[at->first.partition] = at->second.replica;
+  }
+  return writes;
 }
 
 }  // namespace quokka

@@ -1,11 +1,19 @@
-// Tracks the replicas that a reassignment has removed, until their broker confirms that it has
-// deleted the log. A broker that was offline gets the StopReplica request again when it starts.
-// This state is lost in a controller failover.
+// Tracks the replicas that a reassignment or a topic deletion has removed, until their broker
+// confirms that it has deleted the log. If the broker cannot confirm that now, the removal is
+// recorded in ZooKeeper, and any later controller sends StopReplica when the broker returns.
 //
-// ControllerCore owns it.
+// Until then, the broker's replica of a new topic with the same name counts as offline. The old log
+// therefore cannot pass for the new one, even if it has no topic id or the broker is Kafka.
+//
+// ControllerCore owns it, and performs the writes that take_writes() returns before a removed
+// replica disappears from its topic's znode.
 #pragma once
 
 #include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "coord/controller/outbox.h"
 #include "coord/controller/picture.h"
@@ -15,19 +23,56 @@ namespace quokka {
 class RemovedReplicas {
  public:
   // Both arguments must outlive this object.
-  RemovedReplicas(const Picture& picture, Outbox& outbox) : picture_(picture), outbox_(outbox) {}
+  RemovedReplicas(Picture& picture, Outbox& outbox) : picture_(picture), outbox_(outbox) {}
 
-  // Queues StopReplica requests that delete these replicas of the partition.
+  // Adopts the records of earlier controllers. The picture must be complete.
+  void load(const RecordedRemovals& recorded);
+  // Queues StopReplica requests that delete these replicas, which a reassignment has removed.
   void remove(const TopicPartition& tp, const Replicas& replicas);
-  void on_broker_started(BrokerId broker);
-  // Called when the broker has responded to a StopReplica for the partition.
-  void on_stopped(BrokerId broker, const TopicPartition& tp);
+  // Takes over a replica of a topic whose deletion no longer waits for the broker.
+  void remove_later(BrokerId broker, const TopicPartition& tp);
+
+  void on_brokers_failed(const std::set<BrokerId>& brokers);
+  void on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
+  // Queues StopReplica requests for the brokers that have returned, and drops obsolete removals.
+  void advance();
+
+  std::vector<RemovalRecordWrite> take_writes();
+  bool has_writes() const { return !changed_.empty(); }
+  // Returns the partitions with a replica that no longer waits for the deletion of an older log.
+  std::vector<TopicPartition> take_released() { return std::exchange(released_, {}); }
 
  private:
-  const Picture& picture_;
+  enum class Step {
+    pending,
+    requested,      // the next StopReplica response for the partition is the result
+    storage_error,  // the log directory has failed, so the request is repeated after a restart
+  };
+  struct Removal {
+    znodes::RemovedReplica replica;
+    Step step = Step::pending;
+    bool is_recorded = false;
+    // The broker had a replica of a newer topic when this controller was elected. A controller that
+    // ignores the records may have let it replace the log.
+    bool may_be_replaced = false;
+  };
+
+  // Returns nullptr if the broker still has to delete the log of an earlier topic of this name.
+  Removal* add(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch);
+  void record(BrokerId broker, const TopicPartition& tp, Removal& removal);
+  void release(BrokerId broker, const TopicPartition& tp);
+  void forget(BrokerId broker, const TopicPartition& tp);
+  bool is_assigned(BrokerId broker, const TopicPartition& tp) const;
+  bool is_obsolete(BrokerId broker, const TopicPartition& tp, const Removal& removal) const;
+  bool may_have_last_copy(BrokerId broker, const TopicPartition& tp, const Removal& removal) const;
+
+  Picture& picture_;
   Outbox& outbox_;
-  // For each broker and partition, whether the next StopReplica response confirms the removal.
-  std::map<BrokerId, std::map<TopicPartition, bool>> unconfirmed_;
+  std::map<BrokerId, std::map<TopicPartition, Removal>> removals_;
+
+  // The state of the current event. These fields are empty between events.
+  std::set<std::pair<BrokerId, std::string>> changed_;  // the records to write, by broker and topic
+  std::vector<TopicPartition> released_;
 };
 
 }  // namespace quokka

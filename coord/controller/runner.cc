@@ -17,6 +17,7 @@ void ControllerRunner::on_brokers_dealt_with(Function<void(Duration)> told) { sh
 std::optional<ControllerRunner::Term> ControllerRunner::term() const { return shell_->term(); }
 void ControllerRunner::on_event_over(Task task) { shell_->notify_events_through(std::move(task)); }
 void ControllerRunner::set_maintenance(std::set<BrokerId> brokers) { shell_->set_maintenance(std::move(brokers)); }
+void ControllerRunner::set_retired(std::set<BrokerId> brokers) { shell_->set_retired(std::move(brokers)); }
 
 // Everything below comes from any thread and goes on on the loop.
 

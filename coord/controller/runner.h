@@ -88,6 +88,8 @@ class ControllerRunner {
   void on_event_over(Task task);
   // May be called at any time; a later controller of this broker starts with the last value.
   void set_maintenance(std::set<BrokerId> brokers);
+  // The same for the brokers that topic deletions do not wait for (RetiredBrokersChanged).
+  void set_retired(std::set<BrokerId> brokers);
 
   // ---- For request handlers, from any thread. Answers come on the controller's loop, exactly once; NOT_CONTROLLER when this broker is not the
   // controller, or ceases to be.

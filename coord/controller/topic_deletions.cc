@@ -48,6 +48,17 @@ void TopicDeletions::on_brokers_failed(const std::set<BrokerId>& brokers) {
         if (brokers.contains(id) && removal == Removal::requested) removal = Removal::waiting;
 }
 
+void TopicDeletions::skip_retired() {
+  if (retired_.empty()) return;
+  for (auto& [topic, deletion] : deletions_)
+    for (auto& [tp, replicas] : deletion)
+      for (auto& [id, removal] : replicas) {
+        if (removal != Removal::waiting || !retired_.contains(id)) continue;
+        removed_.remove_later(id, tp);
+        removal = Removal::done;
+      }
+}
+
 std::vector<std::string> TopicDeletions::finished() const {
   const auto is_done = [](const auto& replica) { return replica.second == Removal::done; };
   std::vector<std::string> topics;

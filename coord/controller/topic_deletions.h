@@ -1,6 +1,7 @@
 // Tracks the topics that are being deleted, and which of their replicas are gone. Brokers get a
 // StopReplica request that deletes their replicas; offline brokers get it when they return. Once
-// all replicas of a topic are gone, its znodes can be removed.
+// all replicas of a topic are gone, its znodes can be removed. A retired broker is not awaited:
+// RemovedReplicas takes over the replicas that it cannot delete now.
 //
 // ControllerCore owns it, and first makes the topic's partitions leaderless.
 #pragma once
@@ -8,17 +9,22 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coord/controller/outbox.h"
 #include "coord/controller/picture.h"
+#include "coord/controller/removed_replicas.h"
 
 namespace quokka {
 
 class TopicDeletions {
  public:
-  // Both arguments must outlive this object.
-  TopicDeletions(Picture& picture, Outbox& outbox) : picture_(picture), outbox_(outbox) {}
+  // All arguments must outlive this object.
+  TopicDeletions(Picture& picture, Outbox& outbox, RemovedReplicas& removed)
+      : picture_(picture), outbox_(outbox), removed_(removed) {}
+
+  void set_retired(std::set<BrokerId> brokers) { retired_ = std::move(brokers); }
 
   // The topic must be known. Picture::is_deleting returns true for it from now on.
   void begin(const std::string& topic);
@@ -32,6 +38,8 @@ class TopicDeletions {
   // Called when the replica's log directory has failed.
   void on_replica_offline(BrokerId broker, const TopicPartition& tp);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
+  // Stops waiting for retired brokers. Call it after remove_replicas for all marked partitions.
+  void skip_retired();
 
   // Returns the topics whose replicas have all been deleted.
   std::vector<std::string> finished() const;
@@ -45,6 +53,8 @@ class TopicDeletions {
 
   Picture& picture_;
   Outbox& outbox_;
+  RemovedReplicas& removed_;
+  std::set<BrokerId> retired_;
   std::map<std::string, Deletion> deletions_;
 };
 

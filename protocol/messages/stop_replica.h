@@ -25,6 +25,7 @@ struct StopReplicaRequest {
       PartitionIndex partition_index;
       LeaderEpoch leader_epoch;
       bool delete_partition = false;
+      Uuid topic_id = {};  // an extension: if it is not zero, a log with another topic id is left alone
     };
     std::string_view topic_name;
     Array<StopReplicaPartitionState> partition_states;
@@ -51,6 +52,7 @@ inline void fields(Codec& c, StopReplicaRequest::StopReplicaTopicState::StopRepl
   c.field(m.partition_index, "partition_index", since(3));
   c.field(m.leader_epoch, "leader_epoch", since(3));
   c.field(m.delete_partition, "delete_partition", since(3));
+  c.tag(m.topic_id, 31, "topic_id", since(3).or_dropped());
 }
 inline void fields(Codec& c, StopReplicaRequest::StopReplicaTopicState& m) {
   c.field(m.topic_name, "topic_name", since(3));

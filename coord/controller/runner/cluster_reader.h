@@ -56,6 +56,8 @@ class ClusterReader : public std::enable_shared_from_this<ClusterReader> {
   void preferred_election(Function<void(bool exists, std::vector<TopicPartition>)> done);
   // /admin/reassign_partitions, empty when it is missing or cannot be understood; leaves a watch for its creation and change.
   void reassignments(Function<void(std::map<TopicPartition, Replicas>)> done);
+  // /cluster/quokka_removed_replicas, without watches (removal_records.cc).
+  void removal_records(Function<void(RecordedRemovals)> done);
 
  private:
   static constexpr size_t kReadsInFlightMax = 1000;
@@ -68,6 +70,7 @@ class ClusterReader : public std::enable_shared_from_this<ClusterReader> {
   struct Batch;
   void get_all(std::vector<std::string> paths, Watch watch, Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each, Task all);
   void get_next(const std::shared_ptr<Batch>& batch);
+  void add_removal_records(std::vector<BrokerId> brokers, const std::shared_ptr<RecordedRemovals>& found, Function<void(RecordedRemovals)> done);
   // False: the reading has ended.
   bool check(ZkOutcome outcome, const std::string& path);
 

@@ -151,7 +151,7 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
     }
     // A replica may be removed without a new leader epoch. Older brokers obey that only if the request has no epoch.
     const bool omits_epoch = partition.remove && partition.leader_epoch.value >= 0 && !versions.stops_replica_at_same_epoch;
-    partitions.back().push_back({partition.tp.partition, omits_epoch ? LeaderEpoch(-1) : partition.leader_epoch, partition.remove});
+    partitions.back().push_back({partition.tp.partition, omits_epoch ? LeaderEpoch(-1) : partition.leader_epoch, partition.remove, partition.topic_id});
   }
   std::vector<Message::StopReplicaTopicState> topics(names.size());
   for (size_t i = 0; i < names.size(); ++i) {
@@ -192,10 +192,9 @@ ControlAnswer parse_control_answer(int16_t api_key, const InterBrokerVersions& v
     auto message = decode<StopReplicaResponse>(body, versions.stop_replica, arena);
     if (!message) return answer;
     answer.error = message->error_code;
-    for (const auto& partition : message->partition_errors) {
-      std::string name(partition.topic_name);
-      if (picture.topic(name) != nullptr) answer.partitions[{std::move(name), partition.partition_index}] = partition.error_code;
-    }
+    // A broker that returns also deletes logs of topics that no longer exist.
+    for (const auto& partition : message->partition_errors)
+      answer.partitions[{std::string(partition.topic_name), partition.partition_index}] = partition.error_code;
   } else if (api_key == kUpdateMetadataKey) {
     auto message = decode<UpdateMetadataResponse>(body, versions.update_metadata, arena);
     if (!message) return answer;

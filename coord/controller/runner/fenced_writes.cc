@@ -72,6 +72,7 @@ void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, con
   ++self->under_way_;  // until all have begun
   self->write_states(effects.state_writes);
   self->write_topics(effects.assignment_writes, effects.topic_repairs);
+  for (const RemovalRecordWrite& write : effects.removal_records) self->write_removal_record(write);
   self->reassignment_removals_ = effects.reassignment_removals;
   if (!self->reassignment_removals_.empty()) self->edit_reassignments();
   for (const TopicRemoval& removal : effects.topic_removals)

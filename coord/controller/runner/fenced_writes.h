@@ -51,6 +51,10 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void edit_reassignments();
   void edit(const std::string& path, Function<std::optional<ZkOp>(const std::string& data, int32_t version)> change);
 
+  // These two are in removal_records.cc.
+  void write_removal_record(const RemovalRecordWrite& write);
+  void set_or_create(const std::string& path, const std::string& data);
+
   // In a cluster with remote storage, these record the deletion before they remove the topic.
   void begin_removal(const std::string& topic, const TopicId& id);
   void record_deletion(const std::string& topic, const TopicId& id);

@@ -34,6 +34,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void notify_events_through(Task task) { event_over_ = std::move(task); }
   std::optional<Term> term() const;
   void set_maintenance(std::set<BrokerId> brokers);
+  void set_retired(std::set<BrokerId> brokers);
   Loop& loop() { return ports_.loop; }
 
   void alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered);
@@ -178,6 +179,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   Function<void(Duration)> brokers_dealt_with_;
   Task event_over_;
   std::set<BrokerId> maintenance_;
+  std::set<BrokerId> retired_;
   bool running_ = false;
   bool registered_ = false;  // in this session: may stand for election
 

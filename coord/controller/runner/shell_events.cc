@@ -284,7 +284,14 @@ void ControllerRunner::Shell::log_effects(const Effects& effects) {
         "Ignoring and removing the request {} to delete topic {}: the topic does not exist, its znode cannot be parsed, or "
         "delete.topic.enable is false",
         znodes::delete_topic_path(topic), topic);
-  for (const TopicRemoval& removal : effects.topic_removals) log_info("Deleting the znodes of topic {}: all its replicas are deleted", removal.topic);
+  for (const RemovalRecordWrite& write : effects.removal_records)
+    if (write.record.empty())
+      log_info("Broker {} has no logs of removed replicas of topic {} left to delete", write.broker, write.topic);
+    else
+      log_info("Recording the removed replicas of topic {} on broker {}, which deletes their logs when it returns. Number of replicas: {}", write.topic,
+               write.broker, write.record.size());
+  for (const TopicRemoval& removal : effects.topic_removals)
+    log_info("Deleting the znodes of topic {}: all its replicas are deleted or recorded as removed", removal.topic);
 }
 
 void ControllerRunner::Shell::log_election_by_logs(const StateWrite& write, const ReplicaLogs& logs) const {
@@ -333,7 +340,8 @@ void ControllerRunner::Shell::log_waiting_deletions() {
     std::string brokers;
     for (BrokerId id : core_->deletion_waits_for(topic)) brokers += " " + std::to_string(id.value);
     if (brokers.empty()) continue;
-    log_warn("The deletion of topic {} waits for brokers that have replicas of it and are offline:{}", topic, brokers);
+    log_warn("The deletion of topic {} waits for brokers that have replicas of it and are offline:{}. Start them, or run quokka decommission for those that will not return",
+             topic, brokers);
     deletions_logged_.insert(topic);
   }
 }

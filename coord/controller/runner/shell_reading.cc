@@ -61,9 +61,17 @@ void ControllerRunner::Shell::read_everything() {
                     }));
   reader_->children(std::string(znodes::kDeleteTopics),
                     in_term([reading](Shell&, std::vector<std::string> names) { reading->elected.deletions.insert(names.begin(), names.end()); }));
-  reader_->brokers(in_term([reading](Shell& self, ClusterReader::Brokers brokers) {
+  // These two reads run side by side, because each takes more than one round trip.
+  auto read_on = [reading, pending = std::make_shared<int>(2)](Shell& self) {
+    if (--*pending == 0) self.read_topics_and_states(reading);
+  };
+  reader_->removal_records(in_term([reading, read_on](Shell& self, RecordedRemovals removals) {
+    reading->elected.removals = std::move(removals);
+    read_on(self);
+  }));
+  reader_->brokers(in_term([reading, read_on](Shell& self, ClusterReader::Brokers brokers) {
     reading->elected.brokers = std::move(brokers.found);
-    self.read_topics_and_states(reading);
+    read_on(self);
   }));
 }
 
@@ -194,6 +202,7 @@ void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
   log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, reading->elected.brokers.size(),
            reading->elected.topics.size(), reading->elected.states.size());
   reading->elected.maintenance = maintenance_;
+  reading->elected.retired = retired_;
   reading->elected.now = ports_.loop.now();
   const std::vector<LiveBroker> brokers = reading->elected.brokers;
   Effects effects = decide(std::move(reading->elected));

@@ -166,6 +166,12 @@ void ControllerRunner::Shell::set_maintenance(std::set<BrokerId> brokers) {
   post(MaintenanceChanged{maintenance_});
 }
 
+void ControllerRunner::Shell::set_retired(std::set<BrokerId> brokers) {
+  if (brokers == retired_) return;
+  retired_ = std::move(brokers);
+  post(RetiredBrokersChanged{retired_});
+}
+
 ControllerCounts ControllerRunner::Shell::counts() {
   if (core_ && !counts_) counts_ = core_->counts();
   ControllerCounts counts = counts_.value_or(ControllerCounts());

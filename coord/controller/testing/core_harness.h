@@ -37,6 +37,8 @@ class CoreHarness {
   std::set<std::string> deletions;
   std::vector<TopicPartition> preferred_election;
   std::map<TopicPartition, Replicas> reassignments;  // /admin/reassign_partitions
+  std::set<BrokerId> retired;
+  RecordedRemovals removals;
   std::set<std::string> unclean_topics;
   std::set<BrokerId> with_eligibility;  // the other brokers are Apache Kafka or earlier releases
   // Brokers answer where the logs of partitions without leader end, as these say; -1 if they do not.
@@ -85,6 +87,8 @@ class CoreHarness {
     elected.deletions = deletions;
     elected.preferred_election = preferred_election;
     elected.reassignments = reassignments;
+    elected.retired = retired;
+    elected.removals = removals;
     elected.now = now;
     handle(elected);
   }
@@ -165,6 +169,13 @@ class CoreHarness {
       if (topic == topics.end()) continue;
       topic->second.id = repair.id;
       for (const auto& [index, assignment] : repair.moving) topic->second.partitions[index] = assignment;
+    }
+    for (const RemovalRecordWrite& write : effects.removal_records) {
+      if (dies()) return {};
+      lines.push_back("record " + std::to_string(write.record.size()) + " removed replicas of " + write.topic + " on " + std::to_string(write.broker.value));
+      std::erase_if(removals[write.broker], [&](const auto& each) { return each.first.topic == write.topic; });
+      for (const auto& [index, replica] : write.record) removals[write.broker][{write.topic, index}] = replica;
+      if (removals[write.broker].empty()) removals.erase(write.broker);
     }
     for (const StateWrite& write : effects.state_writes) {
       if (dies()) return {};

@@ -1,0 +1,56 @@
+#include "coord/znodes/removed_replica.h"
+
+#include <optional>
+
+#include "coord/znodes/json.h"
+#include "coord/znodes/paths.h"
+#include "protocol/base/text_parts.h"
+
+namespace quokka::znodes {
+
+std::string removal_records_path(BrokerId broker) {
+  return child_path(kRemovedReplicas, std::to_string(broker.value));
+}
+
+std::string removal_record_path(BrokerId broker, std::string_view topic) {
+  return child_path(removal_records_path(broker), topic);
+}
+
+std::string encode_removal_record(const RemovalRecord& record) {
+  std::map<TopicId, std::map<PartitionIndex, LeaderEpoch>> by_id;
+  for (const auto& [index, replica] : record) by_id[replica.topic_id][index] = replica.leader_epoch;
+  JsonWriter json;
+  json.open().field("version", 1).open("topic_ids");
+  for (const auto& [id, epochs] : by_id) {
+    json.open(id.str());
+    for (const auto& [index, epoch] : epochs) json.field(std::to_string(index.value), epoch.value);
+    json.close();
+  }
+  return json.close().close().take();
+}
+
+Result<RemovalRecord> parse_removal_record(std::string_view path, std::string_view text) {
+  JsonReader reader(path, text);
+  reader.integer(reader.root(), "version", 1, 1);
+  RemovalRecord record;
+  for (const auto& [id_text, partitions] : reader.fields(reader.root(), "topic_ids")) {
+    const auto id = Uuid::parse(id_text);
+    const auto* epochs = std::get_if<JsonValue::Object>(&partitions.value);
+    if (!id || epochs == nullptr) {
+      reader.fail("topic_ids", "'" + id_text + "' is not a topic id with partitions");
+      break;
+    }
+    for (const auto& [name, value] : *epochs) {
+      const std::optional<int32_t> index = number_in<int32_t>(name);
+      const auto* epoch = std::get_if<int64_t>(&value.value);
+      if (!index || *index < 0 || epoch == nullptr || *epoch < -2 || *epoch > INT32_MAX)
+        reader.fail("topic_ids", "'" + name + "' is not a partition with a leader epoch");
+      else
+        record[PartitionIndex(*index)] = {*id, LeaderEpoch(static_cast<int32_t>(*epoch))};
+    }
+  }
+  if (!reader.ok()) return reader.error();
+  return record;
+}
+
+}  // namespace quokka::znodes
