@@ -243,6 +243,8 @@ Result<BalancerCore::Effects> BalancerCore::on_command(const BalanceCommand& com
   Result<BalanceIntentions> changed = after_command(intentions_, command, picture);
   if (!changed) return changed.error();
   intentions_ = *std::move(changed);
+  // The response must not report the finished moves of an earlier command.
+  if (executor_.is_idle()) executor_.reset_totals();
   Effects effects;
   if (brokers_.update(picture, now)) outdate_plan();
   switch (command.action) {

@@ -65,6 +65,24 @@ TEST(BalancerCore, B1B4TheThrottleIsSetOnceAndGoesAwayByItself) {
   EXPECT_EQ(h.cluster.core->counts().preferred_replica_imbalance, 0u);
 }
 
+TEST(BalancerCore, ACommandDoesNotReportTheMovesOfAnEarlierOne) {
+  Growing h;
+  ASSERT_TRUE(h.command({}).ok());
+  h.run(10);
+  EXPECT_GT(h.report().progress.moves_done, 0);
+  ASSERT_TRUE(h.command({}).ok());
+  EXPECT_EQ(h.report().progress.moves_done, 0);
+}
+
+TEST(BalancerCore, ADecommissionDoesNotWaitForADeletion) {
+  Even h;
+  h.kill_broker(3);
+  h.cluster.handle(TopicDeletionsRequested{{"t"}});
+  ASSERT_TRUE(h.command(decommission(4)).ok());
+  EXPECT_EQ(h.report().progress.partitions_blocked, 0);
+  EXPECT_TRUE(h.broker_report(4).may_stop);
+}
+
 TEST(BalancerCore, B5TheNextMoveStartsWhenOneEnds) {
   Growing h;
   ASSERT_TRUE(h.command({}).ok());

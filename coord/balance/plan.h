@@ -67,7 +67,7 @@ enum class Obstacle : uint8_t {
   min_insync_replicas,
   manual_move,
   cancelled,
-  deleting,
+  deleting,  // only in the reports of earlier releases
 };
 std::string_view name(Obstacle obstacle);  // "too-few-brokers"
 

@@ -31,7 +31,10 @@ Brokers brokers_of(const BalancerCore& core, const Picture& picture) {
   for (BrokerId id : intentions.maintenance) brokers[id].is_in_maintenance = true;
   for (const auto& [name, topic] : picture.topics())
     for (const auto& [index, partition] : topic.partitions) {
-      for (BrokerId id : partition.assignment.replicas) ++brokers[id].now.replicas;
+      // A deletion does not need a decommissioned broker.
+      for (BrokerId id : partition.assignment.replicas)
+        if (!picture.is_deleting(name) || !intentions.decommissioned.contains(id))
+          ++brokers[id].now.replicas;
       if (partition.state && partition.state->leader.value >= 0)
         ++brokers[partition.state->leader].now.leaders;
     }

@@ -111,8 +111,7 @@ TEST(FailureModesTest, B16LeavesHeldPartitionsAndExcludedTopicsAlone) {
     cluster.add_partition({0}).hold = hold;
   EXPECT_EQ(summary(plan_moves(cluster, kAllGoals)), "");
   cluster.brokers[0].is_decommissioned = true;
-  EXPECT_EQ(summary(plan_moves(cluster, kAllGoals)),
-            "0:1 1:1 0:manual-move 1:cancelled 2:deleting");
+  EXPECT_EQ(summary(plan_moves(cluster, kAllGoals)), "0:1 1:1 0:manual-move 1:cancelled");
 }
 
 TEST(FailureModesTest, B18OfflinePartitionsDoNotStopADecommission) {

@@ -60,8 +60,7 @@ std::string Obstacles::message(uint32_t p, const Report& report) const {
       return "An operator cancelled or the controller rejected its last move; the balancer tries "
              "again within 5 minutes.";
     case Obstacle::deleting:
-      return "Its topic is being deleted. The deletion completes when the brokers of all its "
-             "replicas are online.";
+      return "Its topic is being deleted.";
   }
   return {};
 }
@@ -107,7 +106,8 @@ std::string Obstacles::no_leader(uint32_t p) const {
   if (replicas.size() == 1)
     return fmt::format(
         "Its only replica, on broker {}, is offline, so there is nothing to copy from. Bring that "
-        "broker and its log directory back online, or delete the topic.",
+        "broker and its log directory back online, or delete the topic. `quokka explain` shows how "
+        "to start the partition empty.",
         replicas.front().broker.value);
   return "It has no leader to copy from. Bring a broker with an in-sync replica back online, or "
          "accept the loss of records with kafka-leader-election.sh --election-type unclean.";

@@ -58,7 +58,9 @@ class RequiredMoves {
   }
 
   std::optional<MoveReason> reason_to_move(uint32_t p) const {
-    if (layout_.target(p).empty()) return std::nullopt;
+    // A deletion does not wait for the brokers that replicas would have to leave.
+    if (layout_.target(p).empty() || layout_.partition(p).hold == PartitionHold::deleting)
+      return std::nullopt;
     MoveReason first = MoveReason::balance;
     if (wanted_factor(p) != layout_.target(p).size()) first = MoveReason::replication_factor;
     for (const Slot& slot : layout_.target(p))
@@ -70,7 +72,6 @@ class RequiredMoves {
     const PartitionHold hold = layout_.partition(p).hold;
     if (hold == PartitionHold::manual_move) return Obstacle::manual_move;
     if (hold == PartitionHold::cancelled) return Obstacle::cancelled;
-    if (hold == PartitionHold::deleting) return Obstacle::deleting;
     if (layout_.load().partitions[p].leader.value < 0) return Obstacle::no_leader;
     return std::nullopt;
   }
