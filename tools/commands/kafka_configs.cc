@@ -268,17 +268,21 @@ class ConfigsTool {
   template <class Response, class Request>
   Result<Answer<Response>> call_for(const std::string& name, const Request& request) {
     const bool is_of_broker = !name.empty() && type_.starts_with("broker");
-    if (is_of_broker)
-      if (const auto metadata =
-              client_.persist([&] { return client_.metadata(std::vector<std::string>(), false); });
-          !metadata)
-        return metadata.error();
-    return client_.persist([&]() -> Result<Answer<Response>> {
+    auto answer = client_.persist([&]() -> Result<Answer<Response>> {
+      // The broker may be restarting, so every attempt looks it up again.
+      if (is_of_broker)
+        if (const auto metadata = client_.metadata(std::vector<std::string>(), false); !metadata)
+          return metadata.error();
       const Result<BlockingConnection*> broker =
           is_of_broker ? client_.broker(BrokerId(*number_in<int32_t>(name))) : client_.any_broker();
       if (!broker) return broker.error();
       return (*broker)->template call<Response>(request, client_.settings().request_timeout);
     });
+    if (answer || answer.code() != ErrorCode::BROKER_NOT_AVAILABLE || type_ != "brokers")
+      return answer;
+    return Error{answer.code(), answer.error().message +
+                                    ". For a broker that is not running, use --zookeeper in place "
+                                    "of --bootstrap-server"};
   }
 
   // Names the entity if the broker gives no reason.

@@ -8,10 +8,10 @@
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/describe_log_dirs.h"
-#include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/list_partition_reassignments.h"
 #include "tools/cli/client_tool.h"
 #include "tools/cli/tool_properties.h"
+#include "tools/commands/own_configs.h"
 #include "tools/commands/reassignment_plan.h"
 #include "tools/commands/reassignment_proposal.h"
 #include "tools/commands/tools.h"
@@ -122,7 +122,19 @@ const char* plural(size_t count) { return count == 1 ? "" : "s"; }
 
 struct OngoingMove {
   std::vector<BrokerId> replicas, adding, removing;
+
+  std::vector<BrokerId> target() const {
+    std::vector<BrokerId> kept = replicas;
+    std::erase_if(kept, [&](BrokerId id) { return std::ranges::count(removing, id) > 0; });
+    return kept;
+  }
 };
+using OngoingMoves = std::map<TopicPartition, OngoingMove>;
+
+struct Directories {
+  std::string current, future;
+};
+using ReplicaDirectories = std::map<Replica, Directories>;
 
 class ReassignTool {
  public:
@@ -145,7 +157,7 @@ class ReassignTool {
 
  private:
   // Returns the reassignments in progress in the whole cluster.
-  Result<std::map<TopicPartition, OngoingMove>> ongoing() {
+  Result<OngoingMoves> ongoing() {
     ListPartitionReassignmentsRequest request;
     request.timeout_ms = client_.settings().request_timeout_ms();
     request.topics = std::nullopt;
@@ -158,7 +170,7 @@ class ReassignTool {
             outcome_of(answer->message.error_code, answer->message.error_message, "");
         !listed)
       return listed.error();
-    std::map<TopicPartition, OngoingMove> moves;
+    OngoingMoves moves;
     const auto copy = [](const Array<BrokerId>& brokers) {
       return std::vector<BrokerId>(brokers.begin(), brokers.end());
     };
@@ -277,12 +289,79 @@ class ReassignTool {
           return invalid_request("Unknown broker id " + std::to_string(broker.value));
     }
     std::erase_if(*now, [&](const auto& each) { return !plan.replicas.contains(each.first); });
+    const Result<ReplicaDirectories> directories = directories_of(plan.directories);
+    if (!directories) return directories.error();
     std::cout << "Current partition replica assignment\n\n"
               << text_of(*now)
               << "\n\nSave this to use as the --reassignment-json-file option during rollback\n"
               << std::flush;
-    if (const Status throttled = throttle(plan, *moves, *now); !throttled) return throttled;
+    Status started = throttle(plan, *moves, *now);
+    if (started) started = start_moves(plan);
+    if (started) return started;
+    Status undone = undo_reassignments(plan, *moves, *now);
+    if (undone) undone = undo_directory_moves(plan, *directories);
+    // The throttles stay if moves may still be running.
+    if (undone) undone = undo_throttles();
+    if (!undone)
+      warn("the command could not undo its first steps: " + undone.error().message +
+           ". Run it with --cancel in place of --execute");
+    return started;
+  }
 
+  // Gives the partitions of the plan the targets that they had before the command.
+  Status undo_reassignments(const ReassignmentPlan& plan, const OngoingMoves& moves_before,
+                            const ReplicaAssignments& replicas_before) {
+    const Result<OngoingMoves> moves = ongoing();
+    if (!moves) return moves.error();
+    const Result<ReplicaAssignments> now = current(topics_of(plan.replicas), true);
+    if (!now) return now.error();
+    std::map<TopicPartition, std::optional<std::vector<BrokerId>>> back;
+    std::vector<std::string> reverted, completed;
+    for (const auto& [partition, replicas] : plan.replicas) {
+      const auto move = moves->find(partition), before = moves_before.find(partition);
+      const bool was_moving = before != moves_before.end();
+      if (replicas == (was_moving ? before->second.target() : replicas_before.at(partition)))
+        continue;
+      if (move != moves->end() && move->second.target() == replicas) {
+        back[partition] = was_moving ? std::optional(before->second.target()) : std::nullopt;
+        reverted.push_back(partition.str());
+      } else if (move == moves->end() && now->contains(partition) &&
+                 now->at(partition) == replicas) {
+        completed.push_back(partition.str());
+      }
+    }
+    if (!completed.empty())
+      std::cout << "Already completed, and not reverted: " << joined(completed, ",") << "\n";
+    if (back.empty()) return {};
+    if (Status done = reassign(back, "Error reverting partition reassignments for:"); !done)
+      return done;
+    std::cout << "Reverted the partition reassignment" << plural(reverted.size()) << " for "
+              << joined(reverted, ",") << "\n";
+    return {};
+  }
+
+  Status undo_directory_moves(const ReassignmentPlan& plan, const ReplicaDirectories& before) {
+    const Result<ReplicaDirectories> now = directories_of(plan.directories);
+    if (!now) return now.error();
+    std::map<Replica, std::string> back;
+    for (const auto& [replica, directory] : plan.directories) {
+      const auto at = now->find(replica), earlier = before.find(replica);
+      if (at == now->end() || earlier == before.end() || at->second.future != directory ||
+          earlier->second.future == directory)
+        continue;
+      back[replica] = earlier->second.future.empty() ? at->second.current : earlier->second.future;
+    }
+    return move_directories(back);
+  }
+
+  Status undo_throttles() {
+    if (throttles_.empty()) return {};
+    Status reverted = throttles_.revert();
+    if (reverted) std::cout << "Reverted the throttles that this command had set.\n";
+    return reverted;
+  }
+
+  Status start_moves(const ReassignmentPlan& plan) {
     std::map<TopicPartition, std::optional<std::vector<BrokerId>>> wanted;
     for (const auto& [partition, replicas] : plan.replicas) wanted[partition] = replicas;
     if (const Status started = reassign(wanted, "Error reassigning partition(s):"); !started)
@@ -295,7 +374,7 @@ class ReassignTool {
     return move_directories(plan.directories);
   }
 
-  Status throttle(const ReassignmentPlan& plan, const std::map<TopicPartition, OngoingMove>& moves,
+  Status throttle(const ReassignmentPlan& plan, const OngoingMoves& moves,
                   const ReplicaAssignments& now) {
     const auto rate_in = [this](const char* option) {
       const std::optional<int64_t> given = options_.number(option);
@@ -316,8 +395,8 @@ class ReassignTool {
       }
       const Moves all = moves_of(std::move(under_way), plan.replicas, now);
       for (const auto& [topic, replicas] : throttled_replicas(all))
-        if (const Status set = set_configs(
-                kTopic, topic,
+        if (Status set = set_throttle(
+                ConfigOwner::of(topic),
                 {{kLeaderReplicas, replicas.leaders}, {kFollowerReplicas, replicas.followers}});
             !set)
           return set;
@@ -327,8 +406,8 @@ class ReassignTool {
         involved.insert(move.destinations.begin(), move.destinations.end());
       }
       for (const BrokerId broker : involved)
-        if (const Status set = set_configs(
-                kBroker, std::to_string(broker.value),
+        if (Status set = set_throttle(
+                ConfigOwner::of(broker),
                 {{kRates[0], std::to_string(*rate)}, {kRates[1], std::to_string(*rate)}});
             !set)
           return set;
@@ -338,8 +417,8 @@ class ReassignTool {
       std::set<BrokerId> involved;
       for (const auto& [replica, directory] : plan.directories) involved.insert(replica.broker);
       for (const BrokerId broker : involved)
-        if (const Status set = set_configs(kBroker, std::to_string(broker.value),
-                                           {{kDirectoryRate, std::to_string(*directory_rate)}});
+        if (Status set = set_throttle(ConfigOwner::of(broker),
+                                      {{kDirectoryRate, std::to_string(*directory_rate)}});
             !set)
           return set;
       std::cout << "The replica-alter-dir throttle limit was set to " << *directory_rate
@@ -348,30 +427,14 @@ class ReassignTool {
     return {};
   }
 
-  static constexpr int8_t kTopic = 2, kBroker = 4;
-  using Changes = std::map<std::string, std::optional<std::string>>;  // nullopt deletes
-
-  Status set_configs(int8_t type, const std::string& name, const Changes& changes) {
-    constexpr int8_t kSet = 0, kDelete = 1;
-    std::vector<IncrementalAlterConfigsRequest::AlterConfigsResource::AlterableConfig> entries;
-    for (const auto& [key, value] : changes)
-      entries.push_back({key, value ? kSet : kDelete,
-                         value ? std::optional<std::string_view>(*value) : std::nullopt});
-    IncrementalAlterConfigsRequest::AlterConfigsResource resource{type, name, entries};
-    IncrementalAlterConfigsRequest request;
-    request.resources = {&resource, 1};
-    const auto answer = client_.persist([&]() -> Result<Answer<IncrementalAlterConfigsResponse>> {
-      const Result<BlockingConnection*> broker =
-          type == kBroker ? client_.broker(BrokerId(*number_in<int32_t>(name)))
-                          : client_.any_broker();
-      if (!broker) return broker.error();
-      return (*broker)->call<IncrementalAlterConfigsResponse>(request,
-                                                              client_.settings().request_timeout);
-    });
-    if (!answer) return answer.error();
-    const auto& result = answer->message.responses.front();
-    return outcome_of(result.error_code, result.error_message,
-                      (type == kTopic ? "topic " : "broker ") + name);
+  Status set_throttle(const ConfigOwner& owner, const ConfigValues& values) {
+    const Result<bool> changed = throttles_.change(owner, values);
+    if (!changed) return changed.error();
+    if (!*changed)
+      warn(owner.str() +
+           " is not running, so it gets no throttle. If it returns during the "
+           "reassignment, repeat this command with --additional");
+    return {};
   }
 
   // A nullopt replica list cancels the partition's reassignment.
@@ -457,16 +520,17 @@ class ReassignTool {
                       "");
   }
 
-  struct Directories {
-    std::string current, future;
-  };
-
   // Returns the current log directory of each replica, and the target of any move in progress.
-  Result<std::map<Replica, Directories>> directories_of(
-      const std::map<Replica, std::string>& replicas) {
-    std::map<Replica, Directories> found;
+  // The replicas of brokers that are not running are missing.
+  Result<ReplicaDirectories> directories_of(const std::map<Replica, std::string>& replicas) {
+    ReplicaDirectories found;
+    if (replicas.empty()) return found;
+    const Result<std::vector<BrokerRack>> live = brokers();
+    if (!live) return live.error();
     std::set<BrokerId> asked;
-    for (const auto& [replica, directory] : replicas) asked.insert(replica.broker);
+    for (const auto& [replica, directory] : replicas)
+      if (std::ranges::count(*live, replica.broker, &BrokerRack::id) > 0)
+        asked.insert(replica.broker);
     for (const BrokerId id : asked) {
       DescribeLogDirsRequest request;
       request.topics = std::nullopt;
@@ -552,20 +616,21 @@ class ReassignTool {
     std::cout << "Clearing broker-level throttles on broker" << plural(ids.size()) << " "
               << text(ids) << "\n";
     for (const BrokerId broker : ids)
-      if (const Status cleared = set_configs(kBroker, std::to_string(broker.value),
-                                             {{kRates[0], std::nullopt},
-                                              {kRates[1], std::nullopt},
-                                              {kDirectoryRate, std::nullopt}});
+      if (const Result<bool> cleared = change_own_configs(client_, ConfigOwner::of(broker),
+                                                          {{kRates[0], std::nullopt},
+                                                           {kRates[1], std::nullopt},
+                                                           {kDirectoryRate, std::nullopt}});
           !cleared)
-        return cleared;
+        return cleared.error();
     const std::set<std::string> topics = topics_of(plan.replicas);
     std::cout << "Clearing topic-level throttles on topic" << plural(topics.size()) << " "
               << joined(topics, ",") << "\n";
     for (const std::string& topic : topics) {
-      const Status cleared = set_configs(
-          kTopic, topic, {{kLeaderReplicas, std::nullopt}, {kFollowerReplicas, std::nullopt}});
+      const Result<bool> cleared =
+          change_own_configs(client_, ConfigOwner::of(topic),
+                             {{kLeaderReplicas, std::nullopt}, {kFollowerReplicas, std::nullopt}});
       if (!cleared && cleared.code() != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-        return cleared;  // a topic that was deleted in the meantime is not an error
+        return cleared.error();  // a topic that was deleted in the meantime is not an error
     }
     return {};
   }
@@ -603,6 +668,7 @@ class ReassignTool {
 
   const Options& options_;
   BlockingClient& client_;
+  ReversibleConfigChanges throttles_{client_};
 };
 
 Status run(const Options& options, BlockingClient& client) {

@@ -76,15 +76,24 @@ class Verification {
     if (!metadata) return metadata.error();
     const Result<std::set<std::string>> topics = filter.topics_in(metadata->message, false);
     if (!topics) return topics.error();
+    std::set<BrokerId> live, absent;
+    for (const auto& broker : metadata->message.brokers) live.insert(broker.node_id);
     std::vector<TopicPartition> names;
     for (const auto& topic : metadata->message.topics) {
       const std::string topic_name(topic.name.value_or(""));
       if (!topics->contains(topic_name)) continue;
       for (const auto& partition : topic.partitions) {
         names.push_back({topic_name, partition.partition_index});
-        for (const BrokerId replica : partition.replica_nodes)
-          by_broker_[replica].push_back(names.back());
-        partitions_[names.back()].replicas = partition.replica_nodes.size();
+        size_t& compared = partitions_[names.back()].replicas;
+        for (const BrokerId replica : partition.replica_nodes) {
+          if (live.contains(replica)) {
+            by_broker_[replica].push_back(names.back());
+            ++compared;
+          } else if (absent.insert(replica).second) {
+            warn("broker " + std::to_string(replica.value) +
+                 " is not running, so its replicas are not compared");
+          }
+        }
       }
     }
     if (names.empty())

@@ -33,7 +33,7 @@ std::string replica_text(const TieredReplica& replica, std::string_view state) {
 
 // Returns what keeps the replica from finishing, apart from its download, or "".
 std::string obstacle_of(const TieredReplica& replica) {
-  if (!replica.is_reported) return "is offline";
+  if (!replica.is_reported) return "is offline: start that broker, or decommission it";
   if (replica.remote_only_offsets != 0 && !replica.error.empty())
     return "reports: " + replica.error;
   if (replica.is_moving) return "is being moved";
