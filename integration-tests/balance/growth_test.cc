@@ -47,6 +47,9 @@ class BalanceUnderLoad : public testing::Test {
     cluster_.fill("bulk", kBulkPartitions, mib_ * 1024 * 1024 / kBulkPartitions);
     // The search for a group's coordinator creates __consumer_offsets.
     cluster_.tool("kafka-consumer-groups --describe --group billing");
+    cluster_.run(
+        "kafka-topics --create --topic __share_group_state --partitions 1 --replication-factor 1 "
+        "--config min.insync.replicas=1");
     WorkloadOptions options;
     options.bootstrap = bootstrap;
     options.topic = "history";
@@ -119,6 +122,18 @@ class BalanceUnderLoad : public testing::Test {
     for (const auto& [id, bytes] : held) EXPECT_NEAR(bytes, mean, mean / 10) << "broker " << id;
   }
 
+  void raise_min_isr_of_internal_topics() {
+    const std::string command = "replication-factor --internal --to 3 --execute --wait";
+    const std::string remedy =
+        "--alter --entity-type topics --entity-name __share_group_state --add-config "
+        "min.insync.replicas=2";
+    EXPECT_NE(cluster_.run(command).find(remedy), std::string::npos);
+    cluster_.run("kafka-configs " + remedy);
+    EXPECT_TRUE(eventually_slowly(BalancedCluster::kTimeoutMs, [&] {
+      return cluster_.run(command).find("min.insync.replicas") == std::string::npos;
+    }));
+  }
+
   void print_latencies(const History& history) const {
     for (const Phase& phase : phases_) {
       std::vector<int64_t> latencies_ns;
@@ -149,6 +164,7 @@ TEST_F(BalanceUnderLoad, AClusterGrowsLosesABrokerAndShrinks) {
   cluster_.run(
       "kafka-configs --alter --entity-type brokers --entity-default --add-config "
       "min.insync.replicas=2");
+  raise_min_isr_of_internal_topics();
   cluster_.crash_controller();
   settle();
   execute("balance");

@@ -1,19 +1,23 @@
 // balance, decommission, maintenance and replication-factor: send a command to the balancer, print
 // its report, and follow the work. The controller does the work, so it outlasts these tools.
+#include <fmt/core.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <iostream>
 
 #include "coord/balance/balance_json.h"
 #include "coord/causes/problem.h"
+#include "protocol/base/topic_name.h"
 #include "tools/cli/client_tool.h"
 #include "tools/commands/balance/balance_options.h"
 #include "tools/commands/balance/balance_verdict.h"
 #include "tools/commands/balance/balancer_client.h"
 #include "tools/commands/balance/progress_display.h"
 #include "tools/commands/balance/report_text.h"
+#include "tools/commands/own_configs.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {
@@ -91,6 +95,23 @@ Status follow(const BalanceInvocation& invocation, BalanceReport report, Blockin
   return {};
 }
 
+// Brokers create these topics with a min.insync.replicas of their own, which is 1 in a small
+// cluster. Neither more replicas nor a new default for the brokers raises it.
+void warn_of_low_min_isr(const BalanceCommand& command, BlockingClient& client) {
+  if (command.action != BalanceAction::replication_factor || command.replication_factor < 3) return;
+  for (const std::string_view name : {kTransactionStateTopic, kShareGroupStateTopic}) {
+    const std::string topic(name);
+    if (std::ranges::count(command.topic_patterns, topic) == 0) continue;
+    Result<ConfigValues> configs = own_configs(client, ConfigOwner::of(topic));
+    if (!configs || (*configs)["min.insync.replicas"] != "1") continue;
+    warn(fmt::format(
+        "{0} keeps its own min.insync.replicas=1. Once its new replicas are in sync, run "
+        "kafka-configs.sh --alter --entity-type topics --entity-name {0} --add-config "
+        "min.insync.replicas=2",
+        topic));
+  }
+}
+
 Status run(const BalanceInvocation& invocation, BlockingClient& client) {
   const std::optional<BalanceCommand>& command = invocation.command;
   Result<BalanceReport> report =
@@ -98,6 +119,7 @@ Status run(const BalanceInvocation& invocation, BlockingClient& client) {
   if (!report) return report.error();
   const bool executes = command && command->execute;
   const Status accepted = executes ? check_accepted(*report) : Status();
+  if (executes && accepted) warn_of_low_min_isr(*command, client);
   if (invocation.waits && accepted) return follow(invocation, *std::move(report), client);
   print(invocation, *report);
   if (!accepted || !command) return accepted;
