@@ -47,7 +47,9 @@ TEST(PartitionCauses, TellWhyAReplicaIsNotInSync) {
   EXPECT_EQ(gone.subject, "orders-3");
   EXPECT_EQ(gone.since, WallTime{7});
   EXPECT_TRUE(tells(gone.cause, "Broker 3 is not registered in ZooKeeper")) << gone.cause;
-  EXPECT_EQ(gone.advice, "Start broker 3.");
+  EXPECT_EQ(
+      gone.advice,
+      "Start broker 3. If it is lost for good, run `quokka decommission --broker 3 --execute`.");
   EXPECT_TRUE(tells(explain(facts_of({kThree, true, true})).cause,
                     "log directory with the replica on broker 3 has failed"));
   const Problem silent = explain(facts_of({kThree, true, false, Duration::seconds(31), 5}));
@@ -97,9 +99,16 @@ TEST(PartitionCauses, AnOfflinePartitionNeedsItsInSyncReplicas) {
       << problem.advice;
 }
 
+TEST(PartitionCauses, APartitionWithoutLiveReplicasCanStartEmpty) {
+  const PartitionView lost = partition(3, kNoLeader, {kTwo}, {kOne, kTwo, kThree});
+  const Problem problem = explain_offline(kOrders, lost, *view_of({}, {lost}), std::nullopt);
+  EXPECT_TRUE(tells(problem.advice, "move the partition to a live broker")) << problem.advice;
+}
+
 TEST(PartitionCauses, ATopicDeletionNamesTheBrokersThatItWaitsFor) {
   const Problem waits = explain(PendingDeletion{"old", WallTime{1}, {kTwo, kThree}, {kThree}});
   EXPECT_TRUE(tells(waits.cause, "waits for broker 3, not registered")) << waits.cause;
+  EXPECT_TRUE(tells(waits.advice, "quokka decommission --broker 3")) << waits.advice;
   EXPECT_TRUE(tells(waits.cause, "has failed on broker 2")) << waits.cause;
   EXPECT_EQ(explain(PendingDeletion{"old", WallTime{1}, {}, {}}).severity, Severity::notice);
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "coord/causes/broker_causes.h"
+#include "coord/causes/partition_causes.h"
 #include "coord/causes/partition_harm.h"
 
 namespace quokka {
@@ -176,7 +177,7 @@ void describe_incident(RootCause cause, const Damage& damage, const ClusterView&
       incident.cause =
           "ZooKeeper has no registration of " + who +
           ". That happens when a broker is stopped, crashes or cannot reach ZooKeeper.";
-      incident.advice = "Start " + who + ".";
+      incident.advice = start_or_decommission(brokers);
       return;
     case RootCause::broker_silent:
       incident.kind = "broker-silent";

@@ -85,7 +85,7 @@ TEST_F(IncidentsTest, ABrokerThatIsDownIsOneIncidentWithAllConsequences) {
             "under-replicated: views 1/1 clicks 1/2 __consumer_offsets 1/1\n");
   const Incident down = incidents().at(0);
   EXPECT_EQ(down.since, WallTime{7});
-  EXPECT_EQ(down.advice, "Start broker 3.");
+  EXPECT_TRUE(down.advice.starts_with("Start broker 3. If it is lost for good")) << down.advice;
   EXPECT_EQ(down.consequences.at(0).text,
             "1 partition has no leader and cannot be read or written");
   EXPECT_THAT(down.consequences.at(2).text, ::testing::StartsWith("3 partitions are under-"));

@@ -26,7 +26,7 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
     return {capitalized(who) +
                 " is not registered in ZooKeeper: it was stopped, has crashed, or cannot reach "
                 "ZooKeeper.",
-            "Start " + who + "."};
+            start_or_decommission({replica.broker})};
   if (replica.has_failed_disk)
     return {"The log directory with the replica on " + who + " has failed.",
             "Replace the disk of " + who + ", then restart that broker."};
@@ -83,6 +83,15 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
 }
 
 }  // namespace
+
+std::string start_or_decommission(const std::vector<BrokerId>& brokers) {
+  if (brokers.size() != 1)
+    return "Start " + brokers_text(brokers) +
+           ". For those that are lost for good, run `quokka decommission --broker IDS --execute`.";
+  return "Start " + brokers_text(brokers) +
+         ". If it is lost for good, run `quokka decommission --broker " +
+         std::to_string(brokers.front().value) + " --execute`.";
+}
 
 Problem explain(const UnderReplicated& facts) {
   Problem problem;
@@ -174,6 +183,14 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
         name.topic + " --partition " + std::to_string(name.partition.value) +
         " elects one that was not in sync, and records are lost.";
   }
+  const auto is_live = [&](BrokerId id) { return view.is_live(id); };
+  if (!gone.empty() && std::ranges::none_of(partition.replicas, is_live))
+    problem.advice +=
+        " If all replicas are lost for good, move the partition to a live broker with "
+        "kafka-reassign-partitions.sh, and then run kafka-leader-election.sh --election-type "
+        "unclean --topic " +
+        name.topic + " --partition " + std::to_string(name.partition.value) +
+        ". The partition then starts empty.";
   return problem;
 }
 
@@ -186,7 +203,7 @@ Problem explain(const PendingDeletion& facts) {
     problem.cause = "The deletion waits for " + brokers_text(facts.unregistered) +
                     ", not registered in ZooKeeper: the replicas there have to be deleted before "
                     "the name is free.";
-    problem.advice = "Start " + brokers_text(facts.unregistered) + ".";
+    problem.advice = start_or_decommission(facts.unregistered);
   }
   if (!registered.empty()) {
     problem.cause += (problem.cause.empty() ? "" : " ") +

@@ -11,6 +11,9 @@
 
 namespace quokka {
 
+// Returns the advice for brokers that have replicas and are not registered.
+std::string start_or_decommission(const std::vector<BrokerId>& brokers);
+
 // An assigned replica that is not in the ISR. The optional fields come from the leader, and are
 // nullopt if the leader was not queried.
 struct MissingReplica {

@@ -4,6 +4,7 @@
 
 #include <fstream>
 
+#include "coord/causes/partition_causes.h"
 #include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/explanations/explained_cluster.h"
@@ -89,7 +90,7 @@ TEST_F(ExplanationsTest, ABrokerThatWasStopped) {
     EXPECT_NE(refused.cause.find("Producers with acks=all are refused"), std::string::npos);
     EXPECT_TRUE(refused.since);
     EXPECT_EQ(await_problem(cluster(), asked, "under-replicated", "kept-0", cause).advice,
-              "Start broker " + std::to_string(stopped) + ".");
+              start_or_decommission({BrokerId(stopped)}));
     const Problem leaderless =
         await_problem(cluster(), asked, "offline", offline,
                       "on broker " + std::to_string(stopped) + ", not registered");
