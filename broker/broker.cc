@@ -211,10 +211,10 @@ void Broker::Parts::look_at_certificates() {
 void Broker::Parts::sample_history() {
   MetricHistory::MachineUse use{cpu_and_memory()};
   for (const std::string& directory : config.log_dirs) {
-    const Result<int64_t> all = disk.total_bytes(directory), free = disk.free_bytes(directory);
-    if (!all || !free || (use.disk_bytes > 0 && static_cast<double>(*free) >= use.disk_free_bytes)) continue;
-    use.disk_bytes = static_cast<double>(*all);
-    use.disk_free_bytes = static_cast<double>(*free);
+    const Result<DiskSpace> space = disk.space(directory);
+    if (!space || (use.disk_bytes > 0 && static_cast<double>(space->free_bytes) >= use.disk_free_bytes)) continue;
+    use.disk_bytes = static_cast<double>(space->total_bytes);
+    use.disk_free_bytes = static_cast<double>(space->free_bytes);
   }
   node.traffic()->history().sample(coordination.now(), coordination.wall_now(), use);
   coordination.post([this] { coordination.call_after(MetricHistory::kInterval, [this] { pool.run([this] { sample_history(); }); }); });

@@ -57,6 +57,33 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Failed log directories of {{ $labels.instance }}: {{ $value }}"
+      # Only Quokka has the metrics of these two alerts.
+      - alert: KafkaLogDirectoryFull
+        expr: kafka_log_logmanager_logdirectoryfull > 0
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.logDirectory }} of {{ $labels.instance }} is full and rejects records.
+            `quokka explain` shows the largest topics
+      - alert: KafkaLogDirectoryFilling
+        expr: >-
+          (kafka_log_logmanager_logdirectorysecondsuntilfull < 6 * 3600
+          or (kafka_log_logmanager_logdirectorysecondsuntilfull
+          and kafka_log_logmanager_logdirectorynearlyfull > 0))
+          unless kafka_log_logmanager_logdirectoryfull > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.logDirectory }} of {{ $labels.instance }}
+            {{ if lt $value 2592000.0 }}will be full in {{ $value | humanizeDuration }}
+            {{- else }}is nearly full{{ end }}.
+            {{- $growth := "kafka_log_logmanager_logdirectorygrowthrate" }}
+            {{- $selector := "instance=%q,logDirectory=%q" }}
+            {{- $own := printf $selector $labels.instance $labels.logDirectory }}
+            {{- range printf "sort_desc(%s{%s})" $growth $own | query }}
+            {{ .Labels.topic }} grows by {{ .Value | humanize1024 }}B/s.
+            {{- end }}
       - alert: KafkaUnderMinIsr
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
         for: 1m

@@ -301,6 +301,11 @@ UNIT = [
     ("E4", "coord/controller", "EligibleReplicasTest.E4*"),
     ("E5", "broker/replica", "LaggingFollowersTest.E5*"),
     ("E6", "broker/replica", "LaggingFollowersTest.E6*"),
+    # Full disks
+    ("S1", "broker/replica", "FullDiskTest.S1*"),
+    ("S2", "broker/replica", "FullDiskTest.S2*"),
+    ("S3", "broker/replica", "FullDiskTest.S3*"),
+    ("S4", "broker/replica", "FullDiskTest.S4*"),
     # Tiered storage
     ("T1", "broker/remote", "TieringTest.T1A*"),
     ("T3", "broker/remote", "TieringTest.T3*"),

@@ -304,6 +304,8 @@ ConfigDraft draft_broker_config(ConfigSources given, std::set<std::string> rejec
   for (const auto& [name, value] : effective)
     if (name.starts_with(kStoreKeyPrefix) && sources.fixed.contains(name)) config.remote_store[name] = value;
 
+  if (const auto reserve = effective.find("quokka.log.dir.reserve.bytes"); reserve != effective.end())
+    config.quokka_log_dir_reserve_bytes = number_in<int64_t>(reserve->second);
   set_where_given(config, sources);
   leave_buffers_to_kernel(config);
   follow_offsets_topic(config, sources);

@@ -82,6 +82,7 @@ struct BrokerConfig {
   int32_t num_recovery_threads_per_data_dir = 1;
   int64_t log_retention_check_interval_ms = 0;
   int64_t log_flush_scheduler_interval_ms = 0;
+  std::optional<int64_t> quokka_log_dir_reserve_bytes;  // unless set, by the size of the disk
   int32_t quokka_log_sync_interval_ms = 0;
   std::optional<int64_t> log_flush_offset_checkpoint_interval_ms;  // unless set, with every flush
   int64_t log_flush_start_offset_checkpoint_interval_ms = 0;

@@ -1,9 +1,9 @@
 // Turns the response of /api/problems into findings, the most severe first. A finding is
 // {key, severity, title, since_ms, cause, advice, effects}. An effect is {key, severity, text,
 // items, total}: a sentence and a list of the topics or subjects that it applies to.
-import {DISK_FULL_PERCENT, brokerLink, groupLink, name, topicLink, usedPercent} from './cells.js';
+import {brokerLink, groupLink, name, topicLink} from './cells.js';
 import {withQuery} from './requests.js';
-import {bytes, count} from './words.js';
+import {count} from './words.js';
 
 const SEVERITIES = ['error', 'warning', 'notice'];
 
@@ -11,6 +11,8 @@ const TITLES = {
   'client-refused': 'Rejected requests',
   'client-throttled': 'Quota exceeded',
   clock: 'Clock skew',
+  'disk-filling': 'A disk is filling up',
+  'disk-full': 'A disk is full',
   'file-limit': 'Few file descriptors left',
   'group-behind': 'Consumer lag',
   'group-rebalances-often': 'Frequent rebalances',
@@ -96,25 +98,6 @@ function ofProblems(problems) {
   };
 }
 
-function ofFullDisks({cluster, histories}) {
-  return cluster.brokers.flatMap(({broker, is_live: isLive}) => {
-    const {disk_bytes: all, disk_free_bytes: free} = histories.get(broker)?.at(-1) ?? {};
-    if (!isLive || !all || usedPercent(all, free) < DISK_FULL_PERCENT) return [];
-    return {
-      key: `disk ${broker}`,
-      severity: 'warning',
-      title: `A disk of broker ${broker} is ${usedPercent(all, free)} % full`,
-      since_ms: null,
-      cause: `${bytes(free)} of ${bytes(all)} are free.`,
-      advice: [
-        'Lower the retention of large topics, move partitions or enlarge the disk. ',
-        brokerLink(broker, `Broker ${broker}`),
-      ],
-      effects: [],
-    };
-  });
-}
-
 // `known` is the object of known.js.
 export function findingsOf(known) {
   const {incidents, problems} = known.report;
@@ -124,9 +107,6 @@ export function findingsOf(known) {
     if (!alike.has(key)) alike.set(key, []);
     alike.get(key).push(each);
   }
-  return [
-    ...incidents.map(ofIncident),
-    ...ofFullDisks(known),
-    ...[...alike.values()].map(ofProblems),
-  ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  return [...incidents.map(ofIncident), ...[...alike.values()].map(ofProblems)]
+    .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
 }

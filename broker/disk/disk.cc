@@ -30,13 +30,17 @@ Status Disk::rename(const std::string& from, const std::string& to) {
 
 Status Disk::replace_file(const std::string& path, Bytes content) {
   const std::string temporary = path + ".tmp";
+  const auto failed = [&](const Status& status) {
+    if (status.code() == kOutOfSpace) (void)remove(temporary);
+    return status;
+  };
   {
     auto file = open(temporary, Open::create_empty);
     if (!file) return file.error();
-    if (auto status = (*file)->write_at(content, 0); !status) return status;
+    if (auto status = (*file)->write_at(content, 0); !status) return failed(status);
     if (auto status = guard_on("H58 a") ? (*file)->sync() : Status(); !status) return status;
   }
-  if (auto status = rename(temporary, path); !status) return status;
+  if (auto status = rename(temporary, path); !status) return failed(status);
   return guard_on("H58 b") ? sync_directory(parent_directory(path)) : Status();
 }
 

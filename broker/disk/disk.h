@@ -36,7 +36,19 @@ struct DirectoryEntry {
 // disk and may go well later. Kafka's table has no such code; it does not leave the logs.
 inline constexpr ErrorCode kOutOfDescriptors = ErrorCode::THROTTLING_QUOTA_EXCEEDED;
 
-// Any thread. An error is KAFKA_STORAGE_ERROR or kOutOfDescriptors and names the path. Nothing here is durable before the directory that holds the name is synced.
+// The code of a creation, rename or write that found no free block or inode (ENOSPC, EDQUOT). The disk is healthy, and the call may succeed later. An
+// fsync never has this code, because a failed one has lost data whatever the cause. The logs translate it; if it leaks, clients retry.
+inline constexpr ErrorCode kOutOfSpace = ErrorCode::NOT_ENOUGH_REPLICAS;
+
+// The size of a file system, and what an unprivileged process can still use of it.
+struct DiskSpace {
+  int64_t total_bytes = 0;
+  int64_t free_bytes = 0;
+  int64_t total_inodes = 0;  // 0 if the file system has no limit
+  int64_t free_inodes = 0;
+};
+
+// Any thread. An error is KAFKA_STORAGE_ERROR, kOutOfSpace or kOutOfDescriptors and names the path. Nothing here is durable before the directory that holds the name is synced.
 class Disk {
  public:
   enum class Open {
@@ -75,9 +87,8 @@ class Disk {
   virtual Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) = 0;
   // Equal for two names of one directory, by a symbolic link for instance.
   virtual Result<std::string> identity(const std::string& directory) = 0;
-  virtual Result<int64_t> free_bytes(const std::string& directory) = 0;
   // Of the file system that holds it.
-  virtual Result<int64_t> total_bytes(const std::string& directory) = 0;
+  virtual Result<DiskSpace> space(const std::string& directory) = 0;
   // The number of file descriptors that the process may have (RLIMIT_NOFILE).
   virtual int64_t open_files_max() const = 0;
 

@@ -207,7 +207,7 @@ TEST_F(PosixDiskTest, DirectoriesListRenameAndGo) {
   EXPECT_FALSE(disk_.rename(root_ + "/x", root_ + "/v").ok());
   ASSERT_TRUE(disk_.remove_tree(root_ + "/w").ok());
   EXPECT_FALSE(*disk_.exists(root_ + "/w"));
-  EXPECT_GT(*disk_.free_bytes(root_), 0);
+  EXPECT_GT(disk_.space(root_)->free_bytes, 0);
 }
 
 TEST_F(PosixDiskTest, ListMarksSymbolicLinks) {

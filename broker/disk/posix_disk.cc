@@ -1,4 +1,4 @@
-// File names are passed to the kernel as they are; errors become KAFKA_STORAGE_ERROR, or kOutOfDescriptors, with path and reason.
+// File names are passed to the kernel as they are; errors become KAFKA_STORAGE_ERROR, kOutOfSpace or kOutOfDescriptors, with path and reason.
 #include "broker/disk/posix_disk.h"
 
 #include <dirent.h>
@@ -31,9 +31,16 @@ Error storage_error(const std::string& path, const char* what, int number) {
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, std::string(what) + " " + path + ": " + std::strerror(number)};
 }
 
+// Of calls that need a block or an inode.
+Error allocation_error(const std::string& path, const char* what, int number) {
+  Error error = storage_error(path, what, number);
+  if (number == ENOSPC || number == EDQUOT) error.code = kOutOfSpace;
+  return error;
+}
+
 // Of calls that take a descriptor.
 Error open_error(const std::string& path, const char* what, int number) {
-  Error error{ErrorCode::KAFKA_STORAGE_ERROR, std::string(what) + " " + path + ": " + explain_shortage(number)};
+  Error error{allocation_error(path, what, number).code, std::string(what) + " " + path + ": " + explain_shortage(number)};
   if (number == EMFILE || number == ENFILE || number == ENOMEM) error.code = kOutOfDescriptors;
   return error;
 }
@@ -179,7 +186,7 @@ class PosixFile final : public File {
       const ssize_t n = pwrite(fd_, bytes.data() + done, bytes.size() - done, position + static_cast<int64_t>(done));
       if (n < 0) {
         if (errno == EINTR) continue;
-        return storage_error(path_, "cannot write", errno);
+        return allocation_error(path_, "cannot write", errno);
       }
       done += static_cast<size_t>(n);
     }
@@ -204,7 +211,7 @@ class PosixFile final : public File {
       const ssize_t n = pwritev(fd_, vectors.data(), static_cast<int>(count), position);
       if (n < 0) {
         if (errno == EINTR) continue;
-        return storage_error(path_, "cannot write", errno);
+        return allocation_error(path_, "cannot write", errno);
       }
       position += n;
       auto written = static_cast<size_t>(n);
@@ -313,7 +320,7 @@ Result<bool> PosixDisk::exists(const std::string& path) {
 Result<bool> PosixDisk::rename_if_present(const std::string& from, const std::string& to) {
   if (::rename(from.c_str(), to.c_str()) == 0) return true;
   if (errno == ENOENT) return false;
-  return storage_error(from, ("cannot rename to " + to + ":").c_str(), errno);
+  return allocation_error(from, ("cannot rename to " + to + ":").c_str(), errno);
 }
 
 Status PosixDisk::remove(const std::string& path) {
@@ -375,7 +382,7 @@ Status PosixDisk::make_directories(const std::string& path) {
   const int failed = errno;
   struct stat st;
   if (failed == EEXIST && ::stat(path.c_str(), &st) == 0 && S_ISDIR(st.st_mode)) return {};
-  return storage_error(path, "cannot make directory", failed);
+  return allocation_error(path, "cannot make directory", failed);
 }
 
 Status PosixDisk::sync_directory(const std::string& path) {
@@ -409,22 +416,17 @@ Result<std::unique_ptr<FileSystem>> PosixDisk::open_file_system(const std::strin
   return file_system;
 }
 
-Result<int64_t> PosixDisk::free_bytes(const std::string& directory) {
+Result<DiskSpace> PosixDisk::space(const std::string& directory) {
   struct statvfs st;
   if (::statvfs(directory.c_str(), &st) != 0) return storage_error(directory, "cannot ask the free space of", errno);
-  return static_cast<int64_t>(st.f_bavail) * static_cast<int64_t>(st.f_frsize);
+  const auto count = [](uint64_t value) { return static_cast<int64_t>(std::min<uint64_t>(value, INT64_MAX)); };
+  return DiskSpace{count(st.f_blocks * st.f_frsize), count(st.f_bavail * st.f_frsize), count(st.f_files), count(st.f_favail)};
 }
 
 int64_t PosixDisk::open_files_max() const {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return INT32_MAX;
   return static_cast<int64_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
-}
-
-Result<int64_t> PosixDisk::total_bytes(const std::string& directory) {
-  struct statvfs st;
-  if (::statvfs(directory.c_str(), &st) != 0) return storage_error(directory, "cannot ask the size of", errno);
-  return static_cast<int64_t>(st.f_blocks) * static_cast<int64_t>(st.f_frsize);
 }
 
 }  // namespace quokka

@@ -19,8 +19,7 @@ class PosixDisk final : public Disk {
   Result<std::unique_ptr<FileSystem>> open_file_system(const std::string& directory) override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
   Result<std::string> identity(const std::string& directory) override;
-  Result<int64_t> free_bytes(const std::string& directory) override;
-  Result<int64_t> total_bytes(const std::string& directory) override;
+  Result<DiskSpace> space(const std::string& directory) override;
   int64_t open_files_max() const override;
 };
 

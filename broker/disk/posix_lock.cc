@@ -105,14 +105,15 @@ class PosixLock final : public DirectoryLock {
     if (!still_leads_to(directory, directory_))
       return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                    directory + " is no longer the directory that this broker opened: it was unmounted, moved or replaced"};
-    if (still_leads_to(path_, file_)) return {};
+    const bool had_file = file_.get() >= 0;
+    if (had_file && still_leads_to(path_, file_)) return {};
     Descriptor file = lock_file(path_);
     if (file.get() < 0 && errno == EAGAIN)
       return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                    path_ + " was deleted, and another process has created and locked it: stop the other broker on this directory"};
     if (file.get() < 0) return {};  // on a full disk for instance: next time
     file_ = std::move(file);
-    log_warn("Lock file {} was deleted and is created again. Do not delete it: it keeps other brokers from using this log directory", path_);
+    if (had_file) log_warn("Lock file {} was deleted and is created again. Do not delete it: it keeps other brokers from using this log directory", path_);
     return {};
   }
 
@@ -142,7 +143,9 @@ Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) 
   if (guard_on("H33 f") && !is_locked && errno == EWOULDBLOCK) return std::unique_ptr<DirectoryLock>();
   Descriptor file = lock_file(path);
   if (file.get() < 0 && errno == EAGAIN) return std::unique_ptr<DirectoryLock>();
-  if (file.get() < 0) return lock_error(path, "cannot lock", errno);
+  // On a full disk the lock on the directory has to do, until renew() can create the file.
+  const bool can_wait = is_locked && (errno == ENOSPC || errno == EDQUOT);
+  if (file.get() < 0 && !can_wait) return lock_error(path, "cannot lock", errno);
   // Some network file systems have no locks on directories: .lock has to do.
   std::string place = is_locked ? place_of(directory.get()) : std::string();
   return std::unique_ptr<DirectoryLock>(std::make_unique<PosixLock>(path, std::move(file), std::move(directory), std::move(place)));

@@ -13,6 +13,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/replica/replica_space.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/gathering.h"
 #include "broker/txn/transaction_coordinator.h"
@@ -135,6 +136,7 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
   answer.high_watermark = end.high_watermark;
   answer.integrity = static_cast<int8_t>(partition->log()->integrity.load());
   answer.min_insync_replicas = partition->config()->min_insync_replicas;
+  answer.space_level = static_cast<int8_t>(replica_level(name, partition->log()->health()->space().level()));
 }
 
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence) {

@@ -411,7 +411,9 @@ void Produce::on_appended(size_t index, const Partition::Append& append, Duratio
   appending_time_ = appending_time_ + took;
   Outcome& outcome = outcomes_[index];
   if (const Result<Partition::Appended>& appended = append.result; !appended) {
-    fail_at(outcome, appended.code(), outcome.permitted_at);
+    // Clients of versions below 4 do not know KAFKA_STORAGE_ERROR, and would not retry.
+    fail_at(outcome, append.lacks_space && version_ < 4 ? ErrorCode::NOT_LEADER_OR_FOLLOWER : appended.code(), outcome.permitted_at);
+    if (append.lacks_space) outcome.message = appended.error().message;
   } else {
     outcome.base_offset = appended->result.base_offset;
     outcome.log_append_time = appended->result.log_append_time;

@@ -50,6 +50,7 @@ PartitionView partition_of(const State& state) {
   view.recovering = state.is_recovering;
   view.eligibility = {{state.elr.begin(), state.elr.end()}, {state.last_known_elr.begin(), state.last_known_elr.end()}};
   for (const auto& log : state.logs) view.logs.push_back({log.broker, log.last_epoch, log.end, static_cast<LogIntegrity>(log.integrity)});
+  for (const auto& full : state.full_replicas) view.full_replicas.push_back({full.broker, static_cast<SpaceLevel>(full.space_level)});
   return view;
 }
 

@@ -1,6 +1,7 @@
 // The subsystem that explains what is wrong with the cluster.
 #pragma once
 
+#include "broker/insight/disk_monitor.h"
 #include "broker/insight/insight.h"
 #include "broker/insight/tiering_monitor.h"
 #include "broker/subsystem/node_context.h"
@@ -20,10 +21,12 @@ class DiagnosisSubsystem final : public Subsystem {
   void tick() override {
     insight_.tick();
     tiering_.tick();
+    disks_.tick();
   }
 
  private:
   TieringMonitor tiering_;
+  DiskMonitor disks_;
   Insight insight_;
 };
 

@@ -7,6 +7,7 @@
 #include "broker/group/consumer/classic_words.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/group/view_topics.h"
+#include "broker/insight/disk_monitor.h"
 #include "broker/insight/group_facts.h"
 #include "broker/insight/log_facts.h"
 #include "broker/insight/tiering_monitor.h"
@@ -123,11 +124,17 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
       if (auto failed = quokka::explain(LogDirectoryFacts{self_, each->path(), each->offline()}))
         found.problems.push_back(*std::move(failed));
   }
+  std::set<std::string> directories;  // those with a replica of the topic in the question
   for (const PartitionPtr& partition : ports_.replicas.all()) {
     if (question.topic && !question.includes(partition->name())) continue;
+    if (question.topic) directories.insert(partition->log()->health()->path());
     if (auto missing = missing_replicas_of(*partition))
       found.problems.push_back(*std::move(missing));
     look_at_log(*partition, question.topic.has_value(), found);
+  }
+  for (const DiskFacts& disk : ports_.disks.facts()) {
+    if (question.topic && !directories.contains(disk.path)) continue;
+    if (auto problem = quokka::explain(disk)) found.problems.push_back(*std::move(problem));
   }
   return found;
 }
@@ -150,6 +157,8 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
                            now - each.last_fetch.value_or(each.since), std::nullopt};
     if (each.log_end.value >= 0)
       missing.records_behind = std::max<int64_t>(state.log_end - each.log_end, 0);
+    missing.has_full_disk =
+        seen != nullptr && level_of(seen->full_replicas, each.id) != SpaceLevel::ample;
     facts.missing.push_back(missing);
     left.push_back(each.since);
   }

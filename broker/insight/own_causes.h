@@ -22,6 +22,7 @@ namespace quokka {
 
 class ClientQuotas;
 class ControllerRunner;
+class DiskMonitor;
 class GroupCoordinator;
 class LogCleaner;
 class LogDirectories;
@@ -49,6 +50,7 @@ class OwnCauses {
     ClientQuotas& quotas;
     const Refusals& refusals;
     const TieringMonitor& tiering;
+    const DiskMonitor& disks;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
   OwnCauses(BrokerId self, const Ports& ports, const UnreadRecords::Ports& lookups,

@@ -56,10 +56,15 @@ Status CheckpointFile::write(const std::function<OffsetCheckpoint()>& collect) {
 
 Status CheckpointFile::replace(uint64_t turn, const std::string& content) {
   const std::string temporary = path_ + "." + std::to_string(turn) + ".tmp";
+  // Each attempt has another name, so the leftovers would use up the inodes of a full disk.
+  const auto failed = [&](const Status& status) {
+    if (status.code() == kOutOfSpace) (void)disk_.remove(temporary);
+    return status;
+  };
   {
     auto file = disk_.open(temporary, Disk::Open::create_empty);
     if (!file) return file.error();
-    if (auto status = (*file)->write_at(bytes_of(content), 0); !status) return status;
+    if (auto status = (*file)->write_at(bytes_of(content), 0); !status) return failed(status);
     if (auto status = (*file)->sync(); !status) return status;
   }
   {
@@ -67,7 +72,7 @@ Status CheckpointFile::replace(uint64_t turn, const std::string& content) {
     if (written_.turn > turn) {
       if (auto status = disk_.remove(temporary); !status) return status;
     } else {
-      if (auto status = disk_.rename(temporary, path_); !status) return status;
+      if (auto status = disk_.rename(temporary, path_); !status) return failed(status);
       written_ = {turn, content, false};
     }
   }

@@ -9,7 +9,8 @@ namespace quokka {
 DirectoryUpkeep::DirectoryUpkeep(Disk& disk, LogScheduler& scheduler, LogTable& logs,
                                  LogDirectory& directory, Settings settings,
                                  std::function<void()> on_failure)
-    : scheduler_(scheduler),
+    : disk_(disk),
+      scheduler_(scheduler),
       logs_(logs),
       directory_(directory),
       recovery_points_(settings.recovery_points),
@@ -54,8 +55,10 @@ void DirectoryUpkeep::tend_descriptors() {
   if (directory_.offline()) return;
   directory_.renew_lock();
   if (directory_.offline()) return on_failure_();
-  if (!wants_descriptors_.exchange(false)) return;
-  // This closes the sealed segments that have not been read since the last shortage.
+  if (wants_descriptors_.exchange(false)) close_idle_segments();
+}
+
+void DirectoryUpkeep::close_idle_segments() {
   for (const PartitionLogPtr& each : logs_.all_in(directory_)) {
     std::shared_ptr<const SegmentList> segments;
     {
@@ -66,23 +69,43 @@ void DirectoryUpkeep::tend_descriptors() {
   }
 }
 
+void DirectoryUpkeep::tend_space() {
+  if (directory_.offline()) return;
+  DirectorySpace& space = directory_.health()->space();
+  space.probe(disk_);
+  if (!is_full()) return;
+  directory_.removals().remove_all(disk_);
+  remove_expired(scheduler_.wall_now());
+  directory_.removals().remove_all(disk_);
+  space.measure(disk_);
+}
+
 void DirectoryUpkeep::write_checkpoint(Checkpoint which) {
   if (directory_.offline() || !logs_.write_checkpoint(directory_, which)) on_failure_();
 }
 
 void DirectoryUpkeep::apply_retention(WallTime now) {
-  const std::vector<PartitionLogPtr> logs = logs_.all_in(directory_);
-  bool has_risen = false;
-  for (const PartitionLogPtr& each : logs) {
+  remove_expired(now);
+  close_idle_segments();
+}
+
+void DirectoryUpkeep::remove_expired(WallTime now) {
+  std::vector<PartitionLogPtr> logs;
+  for (const PartitionLogPtr& each : logs_.all_in(directory_)) {
     if (directory_.offline()) return on_failure_();
-    has_risen = raise_log_start(each, now) || has_risen;
+    if (raise_log_start(each, now)) logs.push_back(each);
   }
-  if (has_risen && !logs_.write_checkpoint(directory_, Checkpoint::log_start)) return on_failure_();
-  for (const PartitionLogPtr& each : logs) remove_expired_segments(each, now);
+  if (logs.empty()) return;
+  if (logs_.write_checkpoint(directory_, Checkpoint::log_start)) {
+    for (const PartitionLogPtr& each : logs) remove_expired_segments(each, now, true);
+  } else if (is_full()) {
+    for (const PartitionLogPtr& each : logs)
+      while (remove_expired_segments(each, now, false)) continue;
+  }
   if (directory_.offline()) on_failure_();
 }
 
-bool DirectoryUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) {
+bool DirectoryUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) const {
   std::shared_ptr<const SegmentList> segments;
   LogConfigPtr config;
   {
@@ -97,20 +120,23 @@ bool DirectoryUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) 
     const auto largest = segment->largest_timestamp();
     if (!largest || (*largest >= 0 && now.ms - *largest <= config->retention_ms)) break;
   }
-  for (const SegmentPtr& segment : *segments) segment->drop_if_idle();
   MutexLock lock(*log->mutex);
+  // As in Kafka, DeleteRecords leaves the active segment, unless its space is needed.
+  if (is_full()) (void)log->log->retention().roll_if_unreadable(now);
   return log->log->retention().raise_log_start_past_expired(now);
 }
 
-void DirectoryUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now) {
+bool DirectoryUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTime now,
+                                              bool is_checkpointed) {
   RemovedSegments removed;
   Offset log_start;
   LogConfigPtr config;
   {
     MutexLock lock(*log->mutex);
     config = log->log->config();
-    if (auto applied = log->log->retention().apply(now); applied.ok())
-      removed = *std::move(applied);
+    LogRetention& retention = log->log->retention();
+    auto applied = is_checkpointed ? retention.apply(now) : retention.remove_oldest_in_order(now);
+    if (applied) removed = *std::move(applied);
     log_start = log->log->log_start();
   }
   if (removed.segments > 0)
@@ -120,6 +146,7 @@ void DirectoryUpkeep::remove_expired_segments(const PartitionLogPtr& log, WallTi
         removed.segments, log->partition, removed.bytes, log_start);
   if (!removed.paths.empty())
     logs_.remove_later(std::move(removed.paths), Duration::millis(config->file_delete_delay_ms));
+  return removed.segments > 0;
 }
 
 void DirectoryUpkeep::expire_producers() {

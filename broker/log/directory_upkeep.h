@@ -38,15 +38,24 @@ class DirectoryUpkeep {
   void flush_due();
   // Renews the lock file, and closes idle segments after want_descriptors().
   void tend_descriptors();
+  // Measures the free space. Below the reserve, it also applies retention and removes deleted files
+  // without their usual delays.
+  void tend_space();
   void write_checkpoint(Checkpoint which);
   void apply_retention(WallTime now);
   void expire_producers();
 
  private:
-  // Returns whether the log start offset rose.
-  static bool raise_log_start(const PartitionLogPtr& log, WallTime now);
-  void remove_expired_segments(const PartitionLogPtr& log, WallTime now);
+  // Closes the sealed segments that have not been read since the last call.
+  void close_idle_segments();
+  void remove_expired(WallTime now);
+  // Returns whether the log has segments to remove.
+  bool raise_log_start(const PartitionLogPtr& log, WallTime now) const;
+  // Returns whether it has removed any.
+  bool remove_expired_segments(const PartitionLogPtr& log, WallTime now, bool is_checkpointed);
+  bool is_full() const { return directory_.health()->space().level() != SpaceLevel::ample; }
 
+  Disk& disk_;
   LogScheduler& scheduler_;
   LogTable& logs_;
   LogDirectory& directory_;

@@ -21,6 +21,9 @@ Status Flush::write_file(const std::string& path, Bytes content) const {
     if (*bytes == 0) return {};
     if (auto status = (*file)->truncate(0); !status) return status;
   } else if (auto status = (*file)->write_at(content, 0); !status) {
+    // An empty index is rebuilt, but part of one could pass for the whole.
+    if (status.code() == kOutOfSpace)
+      if (auto emptied = (*file)->truncate(0); !emptied) return emptied;
     return status;
   }
   if (unsynced_ == nullptr) return (*file)->sync();

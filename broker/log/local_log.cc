@@ -138,12 +138,17 @@ Status LocalLog::rename_deleted(const Segment& segment, RemovedSegments& removed
   segment.lazy_file()->retire();
   for (const std::string_view suffix : {".log", ".index", ".timeindex", ".txnindex", ".snapshot"}) {
     if (suffix == ".snapshot" && !with_snapshot) continue;
-    const std::string path = segment.path(suffix);
     // A concurrent flush may write the indexes of a removed segment. It deletes them again.
-    const auto renamed = files_.disk().rename_if_present(path, path + ".deleted");
-    if (!renamed) return renamed.error();
-    if (*renamed) removed.paths.push_back(path + ".deleted");
+    if (auto status = rename_deleted(segment.path(suffix), removed); !status) return status;
   }
+  return {};
+}
+
+Status LocalLog::rename_deleted(const std::string& path, RemovedSegments& removed) {
+  const auto renamed = files_.disk().rename_if_present(path, path + ".deleted");
+  if (renamed.code() == kOutOfSpace) return files_.disk().remove(path);
+  if (!renamed) return renamed.error();
+  if (*renamed) removed.paths.push_back(path + ".deleted");
   return {};
 }
 

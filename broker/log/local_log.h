@@ -84,6 +84,9 @@ class LocalLog {
   // Adds the suffix .deleted to the files of the segment. Readers that have them open continue.
   Status rename_deleted(const Segment& segment, RemovedSegments& removed,
                         bool with_snapshot = true);
+  // The same for one file, if it exists. A full disk may have no room for the longer name, and the
+  // file is then deleted at once.
+  Status rename_deleted(const std::string& path, RemovedSegments& removed);
   // Deletes the producer snapshots above `end`, written or pending. -1 deletes all of them.
   Status remove_snapshots_above(Offset end);
 

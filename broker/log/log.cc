@@ -33,6 +33,8 @@ void Log::set_config(LogConfigPtr config) {
 
 Status Log::refuse_append() const {
   if (has_ended_appends_) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + files_.partition().str() + " is closed, because the broker stops"};
+  if (truncation_.awaits_sync() && !files_.fenced())
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the truncation of " + files_.partition().str() + " is not durable yet"};
   return files_.refuse_if_fenced();
 }
 
@@ -141,9 +143,15 @@ Status Log::write(AppendRun& run, WallTime now) {
 
 Status Log::write_parts(std::span<const Bytes> parts, WallTime now) {
   if (!guard_on("H44")) note_batch(*BatchCursor(parts.front()).next(), {});
-  const auto write_to_file = [parts, &file = *local_.active().file(), at = local_.active().bytes()] { return file.write_parts_at(parts, at); };
+  const auto write_to_file = [this, parts, &file = *local_.active().file(), at = local_.active().bytes()] {
+    const Status status = file.write_parts_at(parts, at);
+    int64_t bytes = 0;
+    for (const Bytes part : parts) bytes += std::ssize(part);
+    files_.health()->space().on_appended(files_.disk(), bytes);
+    return status;
+  };
   if (auto status = files_.while_blocking(write_to_file); !status)
-    return guard_on("H61 a") ? files_.refuse(status.error()) : status.error();
+    return guard_on("H61 a") ? undo_write(status.error()) : status.error();
   // From here on nothing can fail: the end moves with the bytes, and producer state and epochs with it.
   local_.changes().on_active_changed();
   std::optional<BatchView> batch;
@@ -157,6 +165,20 @@ Status Log::write_parts(std::span<const Bytes> parts, WallTime now) {
   if (batch) note_batch(*batch, {});
   local_.active().set_modified(now);
   return {};
+}
+
+// A write that fills the disk can leave whole batches beyond the log end. Other batches will get their offsets in the same leader epoch, so no replica
+// would notice if a power failure brought them back. Their removal must therefore be durable before the next append.
+Error Log::undo_write(const Error& error) {
+  if (error.code != kOutOfSpace || !guard_on("S2")) return files_.refuse(error);
+  const Status undone = files_.while_blocking([&file = *local_.active().file(), end = local_.active().bytes()]() -> Status {
+    const Result<int64_t> size = file.size();
+    if (!size) return size.error();
+    if (*size == end) return {};
+    const Status truncated = file.truncate(end);
+    return truncated ? file.sync() : truncated;
+  });
+  return undone ? files_.refuse(error) : files_.fail(undone.error());
 }
 
 void Log::note_batch(const BatchView& batch, LeaderEpoch behind) {

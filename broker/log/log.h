@@ -149,6 +149,7 @@ class Log {
   // Begins a new segment if this one has no room for the run and the batch. Returns whether it did.
   Result<bool> make_room(const BatchView& batch, Offset base, Offset last, WallTime now, AppendRun& run);
   Status write_parts(std::span<const Bytes> parts, WallTime now);
+  Error undo_write(const Error& error);
   // `behind`: the epoch of the next batch of the same append; -1 if there is none.
   void note_batch(const BatchView& batch, LeaderEpoch behind);
 

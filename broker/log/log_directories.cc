@@ -130,6 +130,8 @@ void LogDirectories::load(std::function<LogConfigPtr(const std::string& topic)> 
   auto loader = std::make_shared<DirectoryLoader>(ports, std::move(settings), std::move(progress),
                                                   std::move(done));
   scheduler_.run([this, loader = std::move(loader)] {
+    for (LogDirectory& directory : directories_)
+      if (!directory.offline()) directory.health()->space().measure(disk_);
     logs_.remove_replaced_logs();
     loader->start();
   });
@@ -155,6 +157,10 @@ void LogDirectories::start_timers(LogDirectory& directory) {
     every(interval, [&upkeep, which] { upkeep.write_checkpoint(which); });
   };
   every(Duration::seconds(1), [&upkeep] { upkeep.tend_descriptors(); });
+  every(Duration::seconds(1), [this, &upkeep] {
+    upkeep.tend_space();
+    upkeep_.retry_truncations(upkeep.directory());
+  });
   // One timer serves both intervals, because the background flushes must not overlap.
   const Duration interval = settings_.flush_interval;
   const int64_t checks = (interval.us - 1) / settings_.flush_check_interval.us + 1;
@@ -171,6 +177,10 @@ void LogDirectories::start_timers(LogDirectory& directory) {
   scheduler_.run_every(upkeep.pool(), settings_.initial_delay, settings_.retention_interval,
                        [this, &upkeep] { upkeep.apply_retention(scheduler_.wall_now()); });
   every(settings_.producer_expiry_interval, [&upkeep] { upkeep.expire_producers(); });
+}
+
+void LogDirectories::set_reserve(std::optional<int64_t> bytes) {
+  for (LogDirectory& directory : directories_) directory.health()->space().set_reserve(bytes);
 }
 
 std::vector<DirectoryHealthPtr> LogDirectories::directories() const {
@@ -191,8 +201,10 @@ std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
     view.path = directory.path();
     view.offline = directory.offline();
     if (!view.offline) {
-      if (const auto free = disk_.free_bytes(view.path); free.ok()) view.free_bytes = *free;
-      if (const auto total = disk_.total_bytes(view.path); total.ok()) view.total_bytes = *total;
+      if (const auto space = disk_.space(view.path)) {
+        view.free_bytes = space->free_bytes;
+        view.total_bytes = space->total_bytes;
+      }
       for (const PartitionLogPtr& log : logs_.all_in(directory)) {
         StateLock lock(*log->mutex);
         view.partitions.push_back(

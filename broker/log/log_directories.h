@@ -110,6 +110,8 @@ class LogDirectories {
   void start(Function<void(const Failed&)> on_offline);
 
   // --- Any thread.
+  // Sets quokka.log.dir.reserve.bytes.
+  void set_reserve(std::optional<int64_t> bytes);
   LogTable& logs() { return logs_; }
   LogUpkeep& upkeep() { return upkeep_; }
   LogMoves& moves() { return moves_; }

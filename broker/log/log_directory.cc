@@ -31,9 +31,8 @@ LogDirectory::LogDirectory(Disk& disk, const std::string& path)
                     {disk, path, kPurgedEnds, CheckpointFile::WhenEmpty::leave_out}}} {}
 
 void LogDirectory::on_error(const Error& error) {
-  if (error.code != kOutOfDescriptors) return health_->fail(error.message);
-  health_->want_descriptors();
-  log_error_every(Duration::seconds(10), "{}", error.message);
+  if (!health_->note_shortage(error)) return health_->fail(error.message);
+  if (error.code == kOutOfDescriptors) log_error_every(Duration::seconds(10), "{}", error.message);
 }
 
 Status LogDirectory::open() {
@@ -138,6 +137,7 @@ Result<std::vector<std::string>> LogDirectory::begin_loading(
 
 // Matches "<name>.tmp" and "<name>.<number>.tmp".
 bool LogDirectory::is_unfinished(std::string_view name) {
+  if (name == DirectorySpace::kProbeFile) return true;
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);
   if (name == kCleanShutdownMark || name == "meta.properties") return true;

@@ -13,6 +13,7 @@
 #include "broker/log/checkpoint_file.h"
 #include "broker/log/checkpoints.h"
 #include "broker/log/directory_health.h"
+#include "broker/log/pending_removals.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -40,12 +41,14 @@ class LogDirectory {
   const std::string& path() const { return health_->path(); }
   const DirectoryHealthPtr& health() const { return health_; }
   bool offline() const { return health_->offline(); }
-  // Handles a failed operation in this directory. The directory goes offline, unless the process
-  // merely ran out of file descriptors.
+  // Handles a failed operation in this directory. The directory goes offline, unless the disk is
+  // merely full or the process ran out of file descriptors.
   void on_error(const Error& error);
   // Returns true once after the directory went offline, so that one caller reports it.
   bool take_failure() { return offline() && !reported_.exchange(true); }
   CheckpointFile& checkpoint(Checkpoint which) { return checkpoints_[static_cast<size_t>(which)]; }
+
+  PendingRemovals& removals() { return removals_; }
 
   // --- Start-up, on one thread, in this order.
   // Creates and locks the directory and reads meta.properties. A directory that cannot be read or
@@ -91,6 +94,7 @@ class LogDirectory {
   std::array<CheckpointFile, kCheckpointKinds> checkpoints_;  // indexed by Checkpoint
   std::atomic<bool> reported_{false};                         // the failure has been reported
   std::atomic<bool> loaded_{false};
+  PendingRemovals removals_;
 
   // Written at start-up by one thread, constant while logs are loaded and afterwards.
   MetaProperties meta_;

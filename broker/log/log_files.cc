@@ -24,8 +24,7 @@ Error LogFiles::fail(const Error& error) {
 }
 
 Error LogFiles::refuse(const Error& error) {
-  if (error.code != kOutOfDescriptors) return fail(error);
-  health_->want_descriptors();
+  if (!health_->note_shortage(error)) return fail(error);
   return {ErrorCode::KAFKA_STORAGE_ERROR, error.message};
 }
 

@@ -23,6 +23,7 @@ namespace quokka {
 // the whole log directory is offline (DirectoryHealth) until the broker restarts. An operation that
 // runs out of file descriptors (kOutOfDescriptors) before it has changed anything also fails with
 // KAFKA_STORAGE_ERROR, but may be retried. If that happens halfway, only this log is fenced.
+// An operation that finds the disk full (kOutOfSpace) may be retried too, unless it fails halfway.
 class LogFiles {
  public:
   LogFiles(Disk& disk, TopicPartition partition, DirectoryHealthPtr health,
@@ -55,8 +56,8 @@ class LogFiles {
   // Fences the log and takes its log directory offline, because the state of the files is unknown.
   // Returns the error for the caller.
   Error fail(const Error& error);
-  // Like fail(), for an operation that has not changed anything yet. Running out of file
-  // descriptors then fails only that operation.
+  // Like fail(), for an operation that has not changed anything yet. Running out of space or
+  // file descriptors then fails only that operation.
   Error refuse(const Error& error);
 
  private:

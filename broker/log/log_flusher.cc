@@ -25,6 +25,7 @@ std::optional<Flush> LogFlusher::begin_flush() {
 
 void LogFlusher::end_flush(Flush flush, const Status& status) {
   const std::optional<Offset> cut = local_.changes().end_flush();
+  lacks_space_ = status.code() == kOutOfSpace;
   // If the log was truncated meanwhile, the flush may have written snapshots of batches that are
   // gone.
   for (const PendingFile& snapshot : flush.snapshots_) {
@@ -37,12 +38,11 @@ void LogFlusher::end_flush(Flush flush, const Status& status) {
       local_.changes().set_recovery_point(std::max(local_.changes().recovery_point(), flush.end_));
     return;
   }
-  if (status.code() != kOutOfDescriptors) {
+  if (!files_.health()->note_shortage(status.error())) {
     (void)files_.fail(status.error());
     return;
   }
   // No fsync has failed, so the next flush may try again.
-  files_.health()->want_descriptors();
   if (flush.epochs_) epochs_.restore_checkpoint();
   local_.changes().restore(std::move(flush), /*with_snapshots=*/!cut);
 }

@@ -31,10 +31,13 @@ class LogFlusher {
   // True if more than batches is due: a roll, leader epochs or partition.metadata.
   bool has_changed_files() const { return local_.changes().has_files() || epochs_.changed(); }
 
+  // True if the last flush found the disk full. Only the periodic flushes should try again.
+  bool lacks_space() const { return lacks_space_; }
+
   // Returns nullopt if nothing has changed, a flush is in progress or the log is fenced.
   std::optional<Flush> begin_flush();
   // Takes the result of Flush::run. Raises the recovery point, or fences the log if an fsync has
-  // failed. If the flush ran out of file descriptors, the next one tries again.
+  // failed. If the flush ran out of space or file descriptors, the next one tries again.
   void end_flush(Flush flush, const Status& status);
 
   // Pool. Writes and fsyncs everything, including the indexes and a producer snapshot, so that
@@ -52,6 +55,7 @@ class LogFlusher {
   LogEpochs& epochs_;
   const ProducerStates& producers_;
   const LogTopic& topic_;
+  bool lacks_space_ = false;
 };
 
 }  // namespace quokka

@@ -11,7 +11,7 @@ namespace quokka {
 namespace {
 
 constexpr Duration kIoPauseMax = Duration::seconds(1);  // then the rate is checked again
-constexpr Duration kLater = Duration::millis(500);      // the wait for the cleaner to finish
+constexpr Duration kLater = Duration::millis(500);      // the wait for the cleaner, or for space
 constexpr Duration kAfterFailure = Duration::seconds(30);
 constexpr int kLastSteps = 16;
 
@@ -52,6 +52,8 @@ Status LogMoves::move(const PartitionLogPtr& log, const std::string& directory) 
                    log->partition.str() + " is not moved while log directory " + each.path() +
                        " is offline: correct the cause, or take it out of log.dirs, and restart "
                        "this broker"};
+  if (wanted->health()->space().level() != SpaceLevel::ample)
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "log directory " + directory + " is full"};
   auto future = ports_.logs.create_future(log, *wanted);
   if (!future) return future.error();
   log_info("Moving {} from {} to {}", log->partition, log->health()->path(), directory);
@@ -180,6 +182,7 @@ void LogMoves::collect(MetricSink& sink) const {
 // --- One move
 
 Result<LogMoves::Outcome> LogMoves::work(Move& move) {
+  if (move.future->health->space().level() != SpaceLevel::ample) return Outcome::later;
   const auto copied = move.copying.step(ports_.scheduler.wall_now());
   if (!copied) return copied.error();
   if (*copied == LogCopy::Outcome::truncated)
@@ -224,7 +227,7 @@ Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
 // Does the slow parts of the replacement in advance, while the original is still being flushed.
 Status LogMoves::prepare(Move& move) {
   if (auto status = move.copying.flush(); !status) return status;
-  if (std::exchange(move.is_prepared, true)) return {};
+  if (move.is_prepared) return {};
   std::string original;
   {
     MutexLock lock(*move.original->mutex);
@@ -245,6 +248,7 @@ Status LogMoves::prepare(Move& move) {
     if (status = ports_.logs.write_checkpoint(ports_.logs.directory_of(move.future->health), which);
         !status)
       return status;
+  move.is_prepared = true;
   return {};
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/base/guard.h"
+
 namespace quokka {
 
 size_t LogRetention::expired_segments(WallTime now) const {
@@ -48,7 +50,40 @@ bool LogRetention::raise_log_start_past_expired(WallTime now) {
   if (count == 0) return false;
   const Offset start =
       count < local_.segment_count() ? local_.list()[count]->base_offset() : local_.end_offset();
-  return start > offsets_.log_start() && raise_log_start(start).ok();
+  return raise_log_start(start).ok();
+}
+
+Status LogRetention::roll_if_unreadable(WallTime now) {
+  if (auto status = files_.refuse_if_fenced(); !status) return status;
+  if (local_.active().bytes() == 0 || offsets_.log_start() < local_.end_offset()) return {};
+  // The new segment needs an inode. The leader epochs of a log without records are dispensable, and
+  // the next flush writes them again, because the log start offset has risen.
+  if (const auto space = files_.disk().space(files_.directory());
+      space && space->total_inodes > 0 && space->free_inodes == 0)
+    if (auto status = files_.disk().remove(files_.path_of("leader-epoch-checkpoint")); !status)
+      return files_.refuse(status.error());
+  return local_.roll_at(local_.end_offset(), producers_, now);
+}
+
+Result<RemovedSegments> LogRetention::remove_oldest_in_order(WallTime now) {
+  if (auto status = files_.refuse_if_fenced(); !status) return status.error();
+  if (compaction_.replacing()) return RemovedSegments();
+  if (local_.segment_count() == 1)
+    if (auto status = roll_if_unreadable(now); !status) return status.error();
+  if (local_.segment_count() == 1 || local_.list()[1]->base_offset() > offsets_.log_start())
+    return RemovedSegments();
+  const auto sync_names = [this] {
+    return files_.while_blocking([this] {
+      return guard_on("S4") ? files_.disk().sync_directory(files_.directory()) : Status();
+    });
+  };
+  if (auto status = sync_names(); !status) return files_.refuse(status.error());
+  const SegmentPtr oldest = local_.list().front();
+  oldest->lazy_file()->retire();
+  if (auto status = files_.disk().remove(oldest->path(".log")); !status)
+    return files_.fail(status.error());
+  if (auto status = sync_names(); !status) return files_.fail(status.error());
+  return local_.remove_oldest(1);
 }
 
 Result<RemovedSegments> LogRetention::apply(WallTime now) {

@@ -29,13 +29,21 @@ class LogRetention {
   // Serves DeleteRecords, and lets a follower adopt the leader's log start offset. Fails with
   // OFFSET_OUT_OF_RANGE above the high watermark. The next apply() removes the segments.
   Status raise_log_start(Offset offset) { return offsets_.raise_log_start(offset); }
-  // Raises the log start offset past the segments that apply() would remove, and returns whether it
-  // rose. Once it is checkpointed, a power failure cannot bring back only some of these segments.
+  // Raises the log start offset past the segments that apply() would remove, and returns whether
+  // there are any. Once it is checkpointed, a power failure cannot bring back only some of these
+  // segments.
   bool raise_log_start_past_expired(WallTime now);
   // Removes the segments below the log start offset and, with cleanup.policy=delete, those beyond
   // retention.ms or retention.bytes. Records at or above the high watermark always stay. The files
   // are only renamed; the caller removes them.
   Result<RemovedSegments> apply(WallTime now);
+  // For a full disk, on which the log start offset may be impossible to checkpoint. Removes the
+  // oldest segment if it is below that offset, even if it is the active one. It fsyncs the
+  // directory between its steps, so that a power failure leaves no gap and no segment without its
+  // indexes.
+  Result<RemovedSegments> remove_oldest_in_order(WallTime now);
+  // Rolls the active segment if all its records are below the log start offset.
+  Status roll_if_unreadable(WallTime now);
   // Forgets the producers that were idle for producer.id.expiration.ms.
   void expire_producers(WallTime now) { producers_.expire(now); }
 

@@ -55,21 +55,26 @@ bool run_flushes(Disk& disk, const LogDirectory& directory,
   return all_good;
 }
 
-// Assigns new logs to the online directories, or to the `wanted` one only.
+// Assigns new logs to the online directories, preferably those that are not full, or to the
+// `wanted` one only.
 class Placement {
  public:
   Placement(Disk& disk, std::deque<LogDirectory>& directories,
             const std::optional<std::string>& wanted) {
+    const auto has_room = [](const LogDirectory& each) {
+      return !each.offline() && each.health()->space().level() == SpaceLevel::ample;
+    };
+    const bool needs_room = !wanted && std::ranges::any_of(directories, has_room);
     for (LogDirectory& directory : directories) {
       if (directory.offline() || (wanted && directory.path() != *wanted)) continue;
-      const Result<int64_t> free = disk.free_bytes(directory.path());
-      const Result<int64_t> total = free ? disk.total_bytes(directory.path()) : free;
-      if (!total) {
-        directory.health()->fail(total.error().message);
+      if (needs_room && !has_room(directory)) continue;
+      const Result<DiskSpace> space = disk.space(directory.path());
+      if (!space) {
+        directory.health()->fail(space.error().message);
         continue;
       }
       candidates_.push_back(&directory);
-      loads_.push_back({0, *free, *total});
+      loads_.push_back({0, space->free_bytes, space->total_bytes});
     }
   }
 
@@ -160,20 +165,19 @@ std::optional<PartitionMetadata> LogTable::offline_topic(const TopicPartition& p
 
 void LogTable::remove_later(std::vector<std::string> paths, Duration delay) {
   if (paths.empty()) return;
-  Serial& removals = removals_in(paths.front());
-  scheduler_.run_after(delay, [&disk = disk_, &removals, paths = std::move(paths)]() mutable {
-    removals.run([&disk, paths = std::move(paths)] {
-      for (const std::string& path : paths)
-        (void)(path.ends_with("-delete") ? disk.remove_tree(path) : disk.remove(path));
-    });
+  const auto found = std::ranges::find_if(directories_, [&](const LogDirectory& each) {
+    return paths.front().starts_with(each.path() + "/");
+  });
+  LogDirectory& directory = found == directories_.end() ? directories_.front() : *found;
+  const PendingRemovals::Id id = directory.removals().add(std::move(paths));
+  scheduler_.run_after(delay, [&disk = disk_, &queue = removals_in(directory), &directory, id] {
+    queue.run([&disk, &directory, id] { directory.removals().remove(disk, id); });
   });
 }
 
-Serial& LogTable::removals_in(const std::string& path) {
-  const auto directory = std::ranges::find_if(
-      directories_, [&](const LogDirectory& each) { return path.starts_with(each.path() + "/"); });
+Serial& LogTable::removals_in(const LogDirectory& directory) {
   MutexLock lock(mutex_);
-  return removals_.try_emplace(directory - directories_.begin(), scheduler_.pool()).first->second;
+  return removals_.try_emplace(directory.path(), scheduler_.pool()).first->second;
 }
 
 Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
@@ -200,11 +204,9 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
   }
   const auto directory = prepared != nullptr ? prepared : choose(wanted);
   if (!directory) return directory.error();
-  auto log =
-      create_in(**directory, partition.str(), partition, std::move(config), prepared != nullptr);
+  auto log = create_in(**directory, partition.str(), partition, std::move(config), topic,
+                       prepared != nullptr);
   if (!log) return log.error();
-  if (topic)
-    if (auto status = (*log)->topic().set(*topic); !status) return status.error();
   if (auto status = note_offline_directories(**log); !status) return status.error();
   auto created = std::make_shared<PartitionLog>(*std::move(log));
   MutexLock lock(mutex_);
@@ -324,14 +326,22 @@ Result<LogDirectory*> LogTable::choose(const std::optional<std::string>& wanted)
 
 Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const std::string& name,
                                                  const TopicPartition& partition,
-                                                 LogConfigPtr config, bool is_prepared) {
+                                                 LogConfigPtr config,
+                                                 const std::optional<PartitionMetadata>& topic,
+                                                 bool is_prepared) {
   const std::string path = directory.path() + "/" + name;
-  const auto failed = [&](const Error& error) {
-    directory.on_error(error);
-    return Error{ErrorCode::KAFKA_STORAGE_ERROR, error.message};
-  };
   // A directory that somebody else has made may be a link to another file system.
   const Result<bool> existed = is_prepared ? Result<bool>(false) : disk_.exists(path);
+  // A start on the full disk could not complete a half-created log, and would leave it offline.
+  const auto abandoned = [&](const Error& error) {
+    if (existed && !*existed && directory.health()->space().level() == SpaceLevel::critical)
+      (void)disk_.remove_tree(path);
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, error.message};
+  };
+  const auto failed = [&](const Error& error) {
+    directory.on_error(error);
+    return abandoned(error);
+  };
   if (auto status = is_prepared ? Status() : disk_.make_directories(path); !status) {
     // If something else has that name, the disk is not at fault.
     if (const auto taken = disk_.exists(path); taken && *taken)
@@ -340,7 +350,8 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
   }
   if (auto status = is_prepared ? Status() : disk_.sync_directory(directory.path()); !status)
     return failed(status.error());
-  if (auto status = forget_in_checkpoints(directory, partition); !status) return status.error();
+  if (auto status = forget_in_checkpoints(directory, partition); !status)
+    return abandoned(status.error());
   Log::Opening opening;
   opening.directory = path;
   opening.partition = partition;
@@ -352,6 +363,8 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
   opening.jitter_draw = random_.next();
   auto log = open_log(disk_, std::move(opening));
   if (!log) return failed(log.error());
+  if (topic)
+    if (auto status = (*log)->topic().set(*topic); !status) return abandoned(status.error());
   return log;
 }
 
@@ -424,7 +437,13 @@ Result<std::string> LogTable::rename_offline(const OfflineLog& log, DirectoryNam
 
 Status LogTable::rename_marked(LogPlace& place, const TopicPartition& partition,
                                const std::string& after, int64_t delete_delay_ms) {
-  if (auto status = place.rename(disk_, after); !status) return status;
+  const Status renamed = place.rename(disk_, after);
+  if (renamed.code() == kOutOfSpace && after.ends_with("-delete")) {
+    log_info("Deleting the log of {} at once: the disk has no room to rename it", partition);
+    const Status removed = disk_.remove_tree(place.directory());
+    return removed ? disk_.sync_directory(parent_directory(after)) : removed;
+  }
+  if (!renamed) return renamed;
   if (auto status = disk_.sync_directory(parent_directory(after)); !status) return status;
   if (!after.ends_with("-delete")) return {};
   log_info("Deleted the log of {}: its directory was renamed to {} and will be removed in {} ms",
@@ -437,6 +456,9 @@ Result<std::string> LogTable::keep_records(const PartitionLogPtr& log, Offset fr
   const std::string path =
       log->health()->path() + "/" +
       marked_directory_name(log->partition, draw_unique(), DirectoryName::Kind::stray);
+  if (log->health()->space().level() == SpaceLevel::critical)
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "log directory " + log->health()->path() +
+                                                     " has no room for a copy of the records"};
   const Status copied = copy_records(disk_, log, from, path);
   if (copied) return path;
   // The caller retries, and a partial copy from every attempt would fill the disk.

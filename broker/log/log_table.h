@@ -88,8 +88,8 @@ class LogTable {
   // The topic that an OfflineLog belongs to, if it is known.
   std::optional<PartitionMetadata> offline_topic(const TopicPartition& partition) const
       EXCLUDES(mutex_);
-  // Removes files, and whole directories whose name ends in -delete, after the delay. If the broker
-  // stops earlier, they are removed after its next start.
+  // Removes files, and whole directories whose name ends in -delete, after the delay or when the
+  // disk is full. If the broker stops earlier, they are removed after its next start.
   void remove_later(std::vector<std::string> paths, Duration delay);
 
   // --- Pool. These functions block on disk I/O and take the partition lock themselves.
@@ -155,9 +155,9 @@ class LogTable {
   void add_offline(OfflineLog log) EXCLUDES(mutex_);
 
  private:
-  // Returns the removal queue of the log directory that contains `path`. Removals run one at a
-  // time, so that a hung disk blocks only one pool thread with them.
-  Serial& removals_in(const std::string& path) EXCLUDES(mutex_);
+  // Returns the removal queue of the log directory. Removals run one at a time, so that a hung disk
+  // blocks only one pool thread with them.
+  Serial& removals_in(const LogDirectory& directory) EXCLUDES(mutex_);
   // Returns logs_ for modification, and invalidates the list that all() caches.
   std::map<TopicPartition, PartitionLogPtr>& changing_logs() REQUIRES(mutex_) {
     listed_.reset();
@@ -174,6 +174,7 @@ class LogTable {
   LogDirectory* take_prepared(const TopicPartition& partition) EXCLUDES(mutex_);
   Result<std::unique_ptr<Log>> create_in(LogDirectory& directory, const std::string& name,
                                          const TopicPartition& partition, LogConfigPtr config,
+                                         const std::optional<PartitionMetadata>& topic,
                                          bool is_prepared = false);
   // Makes the future log the current one. Returns nullptr if there is no suitable future log.
   Result<PartitionLogPtr> adopt_future(const TopicPartition& partition,
@@ -207,7 +208,7 @@ class LogTable {
   std::map<TopicPartition, OfflineLog> offline_logs_ GUARDED_BY(mutex_);
   // The logs that prepare() has set up and create() has not used yet.
   std::map<TopicPartition, LogDirectory*> prepared_ GUARDED_BY(mutex_);
-  std::map<ptrdiff_t, Serial> removals_ GUARDED_BY(mutex_);  // by index in `directories_`
+  std::map<std::string, Serial> removals_ GUARDED_BY(mutex_);  // by log directory
 };
 
 }  // namespace quokka

@@ -41,10 +41,8 @@ Result<FutureLogPtr> LogTable::create_future(const PartitionLogPtr& original,
     config = original->log->config();
     topic = original->log->topic().metadata();
   }
-  auto log = create_in(directory, name, partition, std::move(config));
+  auto log = create_in(directory, name, partition, std::move(config), topic);
   if (!log) return log.error();
-  if (topic)
-    if (auto status = (*log)->topic().set(*topic); !status) return status.error();
   auto future = std::make_shared<FutureLog>(*std::move(log));
   MutexLock lock(mutex_);
   future_logs_[partition] = future;

@@ -49,12 +49,12 @@ Result<RemovedSegments> LogTiering::remove_uploaded(const SegmentPtr& oldest) {
   if (log_.local_.list().front() != oldest || log_.compaction_.replacing())
     return RemovedSegments();
   oldest->lazy_file()->retire();
-  const std::string path = oldest->path(".log");
-  if (const Status status = log_.files_.disk().rename(path, path + ".deleted"); !status)
+  RemovedSegments removed{{}, 1, oldest->seal()->bytes};
+  if (const Status status = log_.local_.rename_deleted(oldest->path(".log"), removed); !status)
     return log_.files_.fail(status.error());
   oldest->mark_removed();
   log_.local_.replace(0, 1, nullptr);
-  return RemovedSegments{{path + ".deleted"}, 1, oldest->seal()->bytes};
+  return removed;
 }
 
 Status LogTiering::finish_removal(const Segment& removed, Status synced, RemovedSegments& files) {

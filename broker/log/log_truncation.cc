@@ -93,6 +93,10 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
   if (auto status = files_.refuse_if_fenced(); !status) return status;
   if (auto spare = files_.disk().open(local_.list().back()->path(".log"), Disk::Open::read); !spare)
     return files_.refuse(spare.error());
+  // The old segment stays open until the new one exists, so its removal frees no inode in time.
+  if (const auto space = files_.disk().space(files_.directory());
+      space && space->total_inodes > 0 && space->free_inodes == 0)
+    return files_.refuse({kOutOfSpace, files_.directory() + ": no inode is free"});
   if (auto status = compaction_.settle_replacement(); !status) return status;
   note_truncation(Offset(-1));
   while (local_.segment_count() > 1)

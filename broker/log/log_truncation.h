@@ -1,6 +1,8 @@
 // Removes records from the end of a log.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -42,6 +44,16 @@ class LogTruncation {
   // truncation, nullopt if there was none. A copy of the log (LogCopy) follows it.
   std::optional<Offset> take_truncation() { return std::exchange(truncated_to_, std::nullopt); }
 
+  // While LogUpkeep::finish_truncation has failed and not succeeded since, appends are rejected,
+  // because a power failure could bring truncated records back under new ones. An attempt reads
+  // failed_syncs() when it begins, and passes that number to on_synced().
+  bool awaits_sync() const { return failed_syncs_ > repeated_syncs_; }
+  uint64_t failed_syncs() const { return failed_syncs_; }
+  void on_sync_failed() { ++failed_syncs_; }
+  void on_synced(uint64_t failed_before) {
+    repeated_syncs_ = std::max(repeated_syncs_, failed_before);
+  }
+
  private:
   // Opens the files that a truncation to `offset` needs, and checks that one more descriptor is
   // available, so that the truncation does not run out of descriptors halfway.
@@ -57,6 +69,8 @@ class LogTruncation {
   ProducerRecovery& producers_;
   LogCompaction& compaction_;
   std::optional<Offset> truncated_to_;
+  uint64_t failed_syncs_ = 0;
+  uint64_t repeated_syncs_ = 0;
 };
 
 }  // namespace quokka

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/log/directory_upkeep.h"
+#include "protocol/base/guard.h"
 
 namespace quokka {
 
@@ -67,14 +68,24 @@ void LogUpkeep::release_flushes(const PartitionLogPtr& log) {
 }
 
 Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
-  const auto failed = [&log](const Error& error) {
-    // Fence the log, because a power failure could bring truncated records back under new ones.
+  uint64_t failed_before = 0;
+  {
     MutexLock lock(*log->mutex);
-    log->log->fence();
-    return error;
-  };
+    failed_before = log->log->truncation().failed_syncs();
+  }
+  const Status status = sync_truncation(log);
+  MutexLock lock(*log->mutex);
+  if (status)
+    log->log->truncation().on_synced(failed_before);
+  else if (guard_on("S3"))
+    log->log->truncation().on_sync_failed();
+  if (!status) log->health()->want_truncations_synced();
+  return status;
+}
+
+Status LogUpkeep::sync_truncation(const PartitionLogPtr& log) {
   while (true) {
-    if (auto flushed = flush(log); !flushed) return failed(flushed.error());
+    if (auto flushed = flush(log); !flushed) return flushed.error();
     MutexLock lock(*log->mutex);
     if (log->log->flusher().fully_flushed()) break;
     if (log->log->files().fenced())
@@ -83,22 +94,24 @@ Status LogUpkeep::finish_truncation(const PartitionLogPtr& log) {
     // Another thread is flushing the log, or is moving it to another log directory.
     if (log->log->flusher().flushing() || log->flushes_held) log->await_flush_event();
   }
-  if (auto status =
-          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::recovery_point);
-      !status)
-    return failed(status.error());
   // A truncation can lower the log start offset, and a stale one would hide records after a crash.
-  if (auto status =
-          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::log_start);
-      !status)
-    return failed(status.error());
   // The records that will be appended at the truncated offsets must count as dirty.
-  if (auto status = checkpoint_first_dirty(log); !status) return failed(status.error());
-  if (auto status =
-          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::purged_end);
-      !status)
-    return failed(status.error());
+  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::log_start,
+                                 Checkpoint::first_dirty, Checkpoint::purged_end})
+    if (auto status = logs_.write_checkpoint(logs_.directory_of(log->health()), which); !status)
+      return status;
   return {};
+}
+
+void LogUpkeep::retry_truncations(const LogDirectory& directory) {
+  if (directory.offline() || !directory.health()->take_wants_truncations_synced()) return;
+  for (const PartitionLogPtr& log : logs_.all_in(directory)) {
+    {
+      MutexLock lock(*log->mutex);
+      if (!log->log->truncation().awaits_sync() || log->log->files().fenced()) continue;
+    }
+    if (!finish_truncation(log)) return;
+  }
 }
 
 Status LogUpkeep::record_purge(const PartitionLogPtr& log, Offset end) {

@@ -53,20 +53,23 @@ class LogUpkeep {
   // --- One log. Pool. These functions block on disk I/O and take the partition lock themselves.
   // Flushes the log and returns its recovery point. That is the log end offset at the time of the
   // call, or less if another flush was in progress. KAFKA_STORAGE_ERROR means that the log
-  // directory is now offline.
+  // directory is now offline, or lacks space or file descriptors.
   Result<Offset> flush(const PartitionLogPtr& log);
   // hold_flushes() waits for the flush in progress and blocks new ones. release_flushes() allows
   // them again, flushes the log and calls its on_flushed callback.
   void hold_flushes(const PartitionLogPtr& log);
   void release_flushes(const PartitionLogPtr& log);
   // Must be called after truncate_to or truncate_fully_and_start_at, before the next append. The
-  // leader epochs and the recovery point are durable when this returns.
+  // leader epochs and the recovery point are durable when this returns. After a failure, the log
+  // rejects appends until retry_truncations() has succeeded.
   Status finish_truncation(const PartitionLogPtr& log);
   // Durably writes the first dirty offsets of all logs that share this log's directory.
   Status checkpoint_first_dirty(const PartitionLogPtr& log);
   // Durably raises PurgedRecords::end(). It must succeed before the log lacks those records.
   Status record_purge(const PartitionLogPtr& log, Offset end);
 
+  // Pool. Finishes the truncations that failed for lack of space or file descriptors.
+  void retry_truncations(const LogDirectory& directory);
   // Pool. Closes segment files in all directories if one of them ran out of file descriptors.
   void give_back_descriptors();
 
@@ -76,6 +79,8 @@ class LogUpkeep {
   void apply_retention(WallTime now);
 
  private:
+  Status sync_truncation(const PartitionLogPtr& log);
+
   Disk& disk_;
   LogScheduler& scheduler_;
   LogTable& logs_;

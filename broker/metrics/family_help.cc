@@ -28,7 +28,7 @@ constexpr FamilyHelp kHelp[] = {
     {"kafka_log_LogCleaner", "The last cleaning of compacted logs. DeadThreadCount is always 0, because an error ends no thread"},
     {"kafka_log_LogCleanerManager", "Logs that wait for compaction, and those that cannot be compacted"},
     {"kafka_log_LogFlushStats", "Flushes of logs to disk, and their times in ms"},
-    {"kafka_log_LogManager", "Log directories that failed"},
+    {"kafka_log_LogManager", "Log directories that failed or are full, their free space in bytes, and their growth in bytes a second"},
     {"kafka_log_remote_RemoteLogManager",
      "Tiered storage: 1 if the store is available, partitions that fail, bytes in the read cache, "
      "and seconds until a log directory is full while uploads are behind"},

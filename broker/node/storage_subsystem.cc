@@ -111,6 +111,7 @@ void StorageSubsystem::load(StepDone done) {
   is_loading_ = true;
   // A dynamic config may have changed the number since the constructor ran.
   directories_.set_recovery_threads(context_.config().num_recovery_threads_per_data_dir);
+  directories_.set_reserve(context_.config().quokka_log_dir_reserve_bytes);
   directories_.load(
       [this](const std::string& topic) { return context_.topic_configs().settings_of(topic); },
       log_load_progress,
@@ -156,7 +157,26 @@ void StorageSubsystem::start() {
   if (cleaner_) cleaner_->start();
 }
 
+// The space level of a replica changes with that of its directory, and when the replica moves to
+// another directory.
+void StorageSubsystem::tick() {
+  if (context_.is_stopping()) return;
+  const std::vector<DirectoryHealthPtr> directories = directories_.directories();
+  uint64_t changes = 0;
+  size_t logs = 0;
+  for (const DirectoryHealthPtr& each : directories) {
+    changes += each->space().changes();
+    if (directories.size() > 1 && each->space().level() != SpaceLevel::ample)
+      logs += directories_.logs().all_in(directories_.logs().directory_of(each)).size();
+  }
+  if (changes == space_changes_ && logs == logs_on_full_disks_) return;
+  space_changes_ = changes;
+  logs_on_full_disks_ = logs;
+  notify_controller();
+}
+
 void StorageSubsystem::reconfigure(const BrokerConfig& config) {
+  directories_.set_reserve(config.quokka_log_dir_reserve_bytes);
   if (cleaner_) cleaner_->reconfigure(cleaner_settings(config));
   directories_.moves().set_rate(config.replica_alter_log_dirs_io_max_bytes_per_second);
 }
@@ -183,7 +203,8 @@ void StorageSubsystem::notify_controller() {
         if (outcome == ZkOutcome::connection_loss) return notify_controller();
         if (outcome != ZkOutcome::ok)
           log_warn(
-              "The controller was not told of the failed log directory: {}. If its partitions do "
+              "The controller was not told of a failed or full log directory: {}. If its "
+              "partitions do "
               "not fail over, restart this broker",
               outcome);
       });

@@ -11,7 +11,8 @@
 namespace quokka {
 
 // Owns the log directories and the log cleaner. When a directory fails, it notifies the other
-// subsystems and the controller. The node owns it and calls it on the coordination loop.
+// subsystems and the controller. The controller also learns when a directory is full. The node owns
+// it and calls it on the coordination loop.
 class StorageSubsystem final : public Subsystem {
  public:
   // `all` receives on_replicas_offline().
@@ -34,6 +35,7 @@ class StorageSubsystem final : public Subsystem {
   const LogCleaner* cleaner() const { return cleaner_.get(); }
 
   void start() override;
+  void tick() override;
   void reconfigure(const BrokerConfig& config) override;
   void stop(Task done) override;
   // Called after all subsystems have stopped. Flushes the logs and marks the shutdown as clean.
@@ -51,6 +53,9 @@ class StorageSubsystem final : public Subsystem {
   LogDirectories::Identity identity_;
   std::unique_ptr<LogCleaner> cleaner_;
   bool is_loading_ = false;
+  // The state of the last notification of the controller, see tick().
+  uint64_t space_changes_ = 0;
+  size_t logs_on_full_disks_ = 0;
 };
 
 }  // namespace quokka

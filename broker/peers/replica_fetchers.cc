@@ -11,6 +11,7 @@
 #include "broker/peers/leader_offsets.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/quota/byte_rate.h"
+#include "broker/replica/replica_space.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/client/typed_call.h"
@@ -26,6 +27,7 @@ constexpr Duration kRegistrationPause = Duration::millis(100);
 // The leader reports a new high watermark only with its next response. If no more records follow, this bounds how long a follower that becomes the
 // leader may lack it: below min.insync.replicas it could not advance the high watermark itself, and would hide acknowledged records.
 constexpr Duration kWaitAfterRecordsMax = Duration::millis(20);
+constexpr Duration kFullDiskPause = Duration::seconds(2);  // a follower on a full disk still fetches, to follow the leader's log start offset
 constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is looked at, since retention may have moved the start of its log
 
 }  // namespace
@@ -97,6 +99,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
     bool in_session = false;
     bool caught_up = false;   // with the leader's high watermark, by the last answer that brought something
     bool answered = false;
+    bool sent_paused = false;  // the session asks for a single byte, see is_paused()
     FetchFrom sent;  // as the session has it
   };
   using Response = FetchResponse::FetchableTopicResponse::PartitionData;
@@ -163,6 +166,7 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   bool is_throttled_new_replica(const Followed& followed) const {
     return ports_.throttle.has_limit() && followed.partition->standing(settings_.self).is_adding;
   }
+  bool is_paused(const Followed& followed, const FetchFrom& from) const { return lacks_room(*followed.partition, settings_.self, from.space, ports_.view); }
   bool await_sync(Followed& followed);  // false: there is nothing to wait for
   template <class Truncation>
   void truncate(const TopicPartition& name, Followed& followed, Truncation truncation);
@@ -305,7 +309,8 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
     // A partition that is behind is looked at each time while there is a throttle, which may hold it back at any time.
     at = !followed.caught_up && ports_.throttle.has_limit() ? std::next(at) : changed_.erase(at);
     any = true;
-    const bool same = followed.in_session && followed.sent.offset == from->offset && followed.sent.leader_epoch == from->leader_epoch &&
+    const bool paused = is_paused(followed, *from), was_paused = std::exchange(followed.sent_paused, paused);
+    const bool same = followed.in_session && paused == was_paused && followed.sent.offset == from->offset && followed.sent.leader_epoch == from->leader_epoch &&
                       followed.sent.last_fetched_epoch == from->last_fetched_epoch && followed.sent.log_start == from->log_start;
     forgotten_.erase({name, followed.partition->topic_id()});
     if (!guard_on("H28 d")) std::erase_if(forgotten_, [&gone = name](const auto& each) { return each.first == gone; });
@@ -325,7 +330,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
     wish.fetch_offset = from->offset;
     wish.last_fetched_epoch = from->last_fetched_epoch;
     wish.log_start_offset = from->log_start;
-    wish.partition_max_bytes = settings_.partition_bytes_max;
+    wish.partition_max_bytes = paused ? 1 : settings_.partition_bytes_max;
     topic_partitions_.back().push_back(wish);
   }
   for (size_t i = 0; i < topics_.size(); ++i) topics_[i].partitions = topic_partitions_[i];
@@ -455,6 +460,7 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
       followed.truncating = true;
       return guard_on("H21 e") ? ask_bounds(name, followed.turn, sent_under) : rest(followed);
     case ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE:
+      if (is_paused(followed, *now_from)) return rest(followed, kFullDiskPause);
       followed.truncating = true;
       return skip_remote_records(name, followed.turn, sent_under);
     default: {
@@ -483,6 +489,11 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     });
   }
   const Bytes records = data.records.bytes.value_or(Bytes());
+  if (!records.empty() && is_paused(followed, *now_from)) {
+    (void)followed.partition->follower().append_fetched(sent_under, {}, data.high_watermark, data.log_start_offset);
+    followed.caught_up = false;
+    return rest(followed, kFullDiskPause);
+  }
   if (!records.empty() && followed.partition->follower().begin_before_the_end(records)) {
     log_info_every(Duration::seconds(10),
                    "Truncating {} to the start of a batch: the leader has one batch around offset {}, where this replica's log ends", name,

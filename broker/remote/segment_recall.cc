@@ -55,13 +55,13 @@ class SegmentDownload {
   }
 
   Status check_room() const {
-    const Result<int64_t> free = files_.disk().free_bytes(files_.directory());
-    if (!free) return free.error();
-    const Result<int64_t> total = files_.disk().total_bytes(files_.directory());
-    if (!total) return total.error();
-    if (*free - segment_.bytes >= *total / 20) return {};
+    const Result<DiskSpace> space = files_.disk().space(files_.directory());
+    if (!space) return space.error();
+    const int64_t reserve = files_.health()->space().status().reserve_bytes;
+    if (space->free_bytes - segment_.bytes >= std::max(space->total_bytes / 20, reserve)) return {};
     return Error{ErrorCode::KAFKA_STORAGE_ERROR,
-                 "the recall would leave less than 5 % of " + files_.health()->path() +
+                 "the recall would leave less than 5 % or the reserve of " +
+                     files_.health()->path() +
                      " free. Add disk space, or lower the topic's retention"};
   }
 

@@ -15,6 +15,7 @@ inline bool is_unsynced(const Log& log) {
 [[nodiscard]] inline bool claim_flush(PartitionLog& held) REQUIRES(*held.mutex) {
   const Log& log = *held.log;
   if (held.flush_wanted || held.log->flusher().flushing() || log.files().fenced() ||
+      held.log->flusher().lacks_space() ||
       log.local().unflushed_messages() < log.config()->flush_messages)
     return false;
   held.flush_wanted = true;

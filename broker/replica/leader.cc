@@ -32,6 +32,7 @@ Leader::Leader(const Start& start, Settings settings, MonoTime now)
 }
 
 void Leader::remember_brokers(const Leader& before) {
+  full_ = before.full_;
   for (auto& [id, follower] : followers_) {
     const auto known = before.followers_.find(id);
     if (known == before.followers_.end()) continue;
@@ -72,7 +73,7 @@ std::optional<Offset> Leader::advance_high_watermark(MonoTime now) {
   if (guard_on("E2") && committed_.has_eligible) return std::nullopt;
   Offset smallest = settings_.durable && guard_on("durable leader") ? std::min(synced_end_, log_end_) : log_end_;
   for (const auto& [id, follower] : followers_) {
-    const bool counts = in_maximal_isr(id) || (is_eligible(follower, now) && is_caught_up(follower, now));
+    const bool counts = in_maximal_isr(id) || (is_eligible(id, follower, now) && is_caught_up(follower, now));
     if (guard_on("H16 a") && counts) smallest = std::min(smallest, follower.log_end);
   }
   if (smallest <= high_watermark_) return std::nullopt;
@@ -97,10 +98,30 @@ std::optional<IsrProposal> Leader::end_eligibility() {
   return propose(committed_.isr, std::nullopt);
 }
 
+std::optional<IsrProposal> Leader::adjust_isr() {
+  if (full_.empty() || pending_) return end_eligibility();
+  const auto with_room = std::ranges::count_if(committed_.isr, [&](BrokerId id) { return !is_fuller(id); });
+  std::vector<BrokerId> isr = committed_.isr;
+  std::erase_if(isr, [&](BrokerId id) { return is_fuller(id) && is_replica(id) && std::max(followers_.at(id).log_end, high_watermark_) < log_end_; });
+  return isr.size() < committed_.isr.size() && with_room >= effective_min_isr() ? propose(std::move(isr), std::nullopt) : end_eligibility();
+}
+
+bool Leader::followers_lack_space() const {
+  if (full_.empty()) return false;
+  const auto full = std::ranges::count_if(committed_.isr, [&](BrokerId id) { return id != self_ && level_of(full_, id) != SpaceLevel::ample; });
+  return full > 0 && std::ssize(committed_.isr) - full < effective_min_isr();
+}
+
+Leader::Effects Leader::on_full_replicas(FullReplicas full, MonoTime now) {
+  if (full == full_) return {};
+  full_ = std::move(full);
+  return {adjust_isr(), advance_high_watermark(now)};
+}
+
 Leader::Effects Leader::on_appended(Offset log_end, MonoTime now) {
   QUOKKA_CHECK_GE(log_end, log_end_);
   log_end_ = log_end;
-  return {end_eligibility(), advance_high_watermark(now)};
+  return {adjust_isr(), advance_high_watermark(now)};
 }
 
 Leader::Effects Leader::on_synced(Offset synced_end, MonoTime now) {
@@ -131,7 +152,7 @@ Leader::Effects Leader::on_follower_fetch(const FollowerFetch& fetch, MonoTime n
   const bool has_all_committed =
       (fetch.fetch_offset >= high_watermark_ || !guard_on("H4 a")) && (fetch.fetch_offset >= epoch_start_ || !guard_on("H4 b"));
   const bool may_propose = !pending_ || !guard_on("H11 b");
-  if (may_propose && !in_isr(fetch.follower) && is_eligible(follower, now) && has_all_committed) {
+  if (may_propose && !in_isr(fetch.follower) && is_eligible(fetch.follower, follower, now) && has_all_committed) {
     std::vector<BrokerId> isr = committed_.isr;
     isr.push_back(fetch.follower);
     const size_t joining = isr.size() - 1;
@@ -155,7 +176,7 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       committed_ = *answer;
       note_absent(now);
       pending_.reset();
-      effects.propose = end_eligibility();
+      effects.propose = adjust_isr();
       effects.high_watermark = advance_high_watermark(now);
       break;
     case ProposalOutcome::not_applied:
@@ -184,7 +205,7 @@ Leader::Effects Leader::on_tick(MonoTime now) {
       const auto follower = followers_.find(id);
       if (id == self_ || (follower != followers_.end() && is_caught_up(follower->second, now))) isr.push_back(id);
     }
-    effects.propose = isr.size() < committed_.isr.size() ? propose(std::move(isr), std::nullopt) : end_eligibility();
+    effects.propose = isr.size() < committed_.isr.size() ? propose(std::move(isr), std::nullopt) : adjust_isr();
   }
   effects.high_watermark = advance_high_watermark(now);  // a replica that was about to join may have stopped counting
   return effects;
@@ -192,7 +213,7 @@ Leader::Effects Leader::on_tick(MonoTime now) {
 
 Leader::Effects Leader::on_settings(Settings settings, MonoTime now) {
   settings_ = settings;
-  return {end_eligibility(), advance_high_watermark(now)};  // fewer in-sync replicas may be enough now
+  return {adjust_isr(), advance_high_watermark(now)};  // fewer in-sync replicas may be enough now
 }
 
 Leader::Effects Leader::on_live_brokers(const std::vector<BrokerId>& live, MonoTime now) {

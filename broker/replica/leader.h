@@ -10,6 +10,7 @@
 
 #include "protocol/base/guard.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/space_level.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
@@ -102,6 +103,9 @@ class Leader {
   Effects on_settings(Settings settings, MonoTime now);
   // The brokers that are registered, ascending. A replica on another one neither joins nor holds the high watermark back (KAFKA-15021).
   Effects on_live_brokers(const std::vector<BrokerId>& live, MonoTime now);
+  // The replicas on full disks, as the controller has published them. A follower that has less room than the leader leaves the ISR as soon as it
+  // lacks a record, and stays out, unless min.insync.replicas needs it.
+  Effects on_full_replicas(FullReplicas full, MonoTime now);
   // Retention or DeleteRecords moved the log's start past the high watermark (H20).
   Effects on_log_start(Offset log_start);
 
@@ -114,6 +118,9 @@ class Leader {
   bool had_enough_replicas() const;
   // One less, and there are too few.
   bool has_just_enough_replicas() const { return static_cast<int32_t>(committed_.isr.size()) == effective_min_isr(); }
+  // True if only followers with full disks can commit new records.
+  bool followers_lack_space() const;
+  bool is_fuller(BrokerId follower) const { return level_of(full_, follower) > level_of(full_, self_); }
   // True if `replica` is assigned; its fetches count.
   bool is_replica(BrokerId replica) const { return followers_.contains(replica); }
   // The smallest log start among this log (`log_start`) and the live followers: what DeleteRecords waits for.
@@ -153,12 +160,16 @@ class Leader {
   // How long a replica that the controller refused is left alone, unless it begins another life before.
   static constexpr Duration kRefusalPause = Duration::seconds(1);
 
-  static bool is_eligible(const Follower& follower, MonoTime now) { return (follower.live || !guard_on("H16 b")) && now >= follower.refused_until; }
+  bool is_eligible(BrokerId id, const Follower& follower, MonoTime now) const {
+    return (follower.live || !guard_on("H16 b")) && now >= follower.refused_until && !(is_fuller(id) && has_enough_replicas());
+  }
   bool in_isr(BrokerId id) const;
   bool in_maximal_isr(BrokerId id) const;
   void note_absent(MonoTime now);
   bool is_caught_up(const Follower& follower, MonoTime now) const;
   std::optional<Offset> advance_high_watermark(MonoTime now);
+  // Removes full followers, or else ends the eligibility of other replicas.
+  std::optional<IsrProposal> adjust_isr();
   std::optional<IsrProposal> end_eligibility();
   std::optional<IsrProposal> propose(std::vector<BrokerId> isr, std::optional<size_t> joining);
 
@@ -168,6 +179,7 @@ class Leader {
   CommittedPartitionState committed_;
   std::optional<IsrProposal> pending_;      // at most one in flight
   std::map<BrokerId, Follower> followers_;  // the assigned ones but self
+  FullReplicas full_;
   Offset epoch_start_;
   Offset log_end_;
   Offset synced_end_;

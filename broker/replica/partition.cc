@@ -196,6 +196,15 @@ void Partition::on_live_brokers(const std::vector<BrokerId>& live) {
   perform(std::move(after));
 }
 
+void Partition::on_full_replicas(const FullReplicas& full) {
+  Afterwards after;
+  {
+    StateLock lock(*log_->mutex);
+    if (leading_) collect(leading_->on_full_replicas(full, surroundings_.clock.now()), after);
+  }
+  perform(std::move(after));
+}
+
 LogConfigPtr Partition::config() const {
   StateLock lock(*log_->mutex);
   return log_->log->config();
@@ -227,6 +236,13 @@ Status Partition::check_appendable(bool for_all) const {
   if (!for_all || leading_->has_enough_replicas()) return {};
   return Error{ErrorCode::NOT_ENOUGH_REPLICAS, "the in-sync replicas of " + name_.str() + " are fewer than min.insync.replicas " +
                                                    std::to_string(log_->log->config()->min_insync_replicas)};
+}
+
+Status Partition::check_space() const {
+  const bool is_full = log_->log->files().health()->space().level() != SpaceLevel::ample;
+  if (!is_full && !leading_->followers_lack_space()) return {};
+  return Error{ErrorCode::KAFKA_STORAGE_ERROR, std::string(is_full ? "The disk of the leader of " : "The disks of the followers of ") + name_.str() +
+                                                   (is_full ? " is" : " are") + " full. Records are accepted again when there is free space."};
 }
 
 void Partition::remember_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) {
@@ -269,9 +285,13 @@ void Partition::append_together(std::span<Append* const> appends) {
       if (each->marker_ticket != 0 && has_valid_ticket(*each)) marker_tickets_.erase(each->batch.view().producer_id());
     if (const Status written = log.write(run, now); !written) {
       // Of several batches the first ones may be complete on the disk, and clients take KAFKA_STORAGE_ERROR for "not written".
-      const ErrorCode code = appends.size() > 1 ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : written.code();
-      for (Append* const each : appends)
-        if (each->result && each->result->result.last_offset >= log.log_end()) each->result = Error{code, written.error().message};
+      // A log that is not fenced has removed them again.
+      const ErrorCode code = appends.size() > 1 && log.files().fenced() ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : written.code();
+      for (Append* const each : appends) {
+        if (!each->result || each->result->result.last_offset < log.log_end()) continue;
+        each->result = Error{code, written.error().message};
+        if (each->origin == AppendOrigin::CLIENT) remember_refusal(idempotent_batch(each->batch.view()), code);
+      }
     }
     if (!leading_) {
       // stop() does not wait for a write. These batches end like those that it found parked.
@@ -308,12 +328,17 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
   // The set may have shrunk since the permit; whoever waits for all must not find the record in the log then.
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;
   Status status = leader_epoch_ == append.permitted ? check_appendable(guard_on("H18 c") && for_all) : not_leader(name_);
+  if (status && append.origin == AppendOrigin::CLIENT) {
+    status = check_space();
+    append.lacks_space = !status;
+  }
   if (!status) {
     remember_refusal(idempotent, status.code());
     return status.error();
   }
   if (status = check_refused(idempotent); !status) return status.error();
   Result<AppendResult> result = log_->log->add_as_leader(append.batch, leader_epoch_, append.origin, now, append.guard, run);
+  if (result.code() == ErrorCode::KAFKA_STORAGE_ERROR) remember_refusal(idempotent, result.code());
   if (!result) return result.error();
   return Appended{*std::move(result), false};
 }

@@ -101,6 +101,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Standing standing(BrokerId replica) const EXCLUDES(*log_->mutex);
   // The registered brokers, ascending, as this broker was told last.
   void on_live_brokers(const std::vector<BrokerId>& live) EXCLUDES(*log_->mutex);
+  // See Leader::on_full_replicas.
+  void on_full_replicas(const FullReplicas& full) EXCLUDES(*log_->mutex);
   LogConfigPtr config() const EXCLUDES(*log_->mutex);
 
   // --- Produce.
@@ -134,6 +136,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     TransactionGuard guard{};
     Result<Appended> result{Error{}};
     uint64_t marker_ticket = 0;  // from queue_marker(); 0 for other batches
+    bool lacks_space = false;    // the error in `result` is a full disk, and its message is meant for the client
   };
   // Called when a transaction marker is queued for appending. If another marker of the producer is appended first, this one fails with
   // REQUEST_TIMED_OUT: the other may be its retry on another connection, after which this one would end the producer's next transaction.
@@ -261,6 +264,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Leader::Settings leader_settings(const LogConfig& config) const;
   // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS if `for_all`.
   Status check_appendable(bool for_all) const REQUIRES(*log_->mutex);
+  // KAFKA_STORAGE_ERROR if the records of clients must wait for disk space.
+  Status check_space() const REQUIRES(*log_->mutex);
   void remember_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) REQUIRES(*log_->mutex);
   // Returns an error if an earlier batch of this producer was refused and has not come again.
   Status check_refused(const std::optional<ProducerBatch>& batch) REQUIRES(*log_->mutex);

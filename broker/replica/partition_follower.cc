@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "broker/replica/group_commit.h"
+#include "broker/replica/replica_space.h"
 #include "coord/controller/election.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -80,9 +81,12 @@ std::optional<FetchFrom> PartitionFollower::fetch_from() const {
   // Records that were copied from the leader in this epoch need no comparison with its log. The
   // comparison could even fail: if ZooKeeper was rebuilt, the older epochs there may not ascend.
   const bool is_copy = guard_on("H21 f") && following_->end_is_leaders() && last != leader_epoch;
-  return FetchFrom{leader_epoch, log.log_end(), forgot_epochs || is_copy ? LeaderEpoch() : last,
+  return FetchFrom{leader_epoch,
+                   log.log_end(),
+                   forgot_epochs || is_copy ? LeaderEpoch() : last,
                    log.log_start(),
-                   (last.value < 0 || forgot_epochs) && log.log_end() > log.high_watermark()};
+                   (last.value < 0 || forgot_epochs) && log.log_end() > log.high_watermark(),
+                   replica_level(name_, log.files().health()->space().level())};
 }
 
 bool PartitionFollower::await_sync(AckCallback done) {
@@ -323,9 +327,10 @@ void PartitionFollower::keep_outdated_log() {
     bytes = log_->log->local().size_bytes();
     disk = &log_->log->files().disk();
   }
-  const Result<int64_t> room = disk->free_bytes(log_->health()->path());
+  const Result<DiskSpace> space = disk->space(log_->health()->path());
+  const int64_t reserve = log_->health()->space().status().reserve_bytes;
   const Result<std::string> path =
-      room && *room / 2 > bytes
+      space && (space->free_bytes - reserve) / 2 > bytes
           ? directories_.logs().keep_records(log_, Offset(0))
           : Error{ErrorCode::KAFKA_STORAGE_ERROR, "the disk has too little free space"};
   if (!path) {

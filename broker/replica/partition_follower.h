@@ -27,6 +27,7 @@ struct FetchFrom {
   // The log has uncommitted records and no leader epochs that can be compared. Call
   // truncate_without_epochs before the first fetch.
   bool has_no_epochs = false;
+  SpaceLevel space = SpaceLevel::ample;  // see replica_level()
 };
 
 // `sent_under` is the leader epoch of the fetch request. If the role has changed since then, a

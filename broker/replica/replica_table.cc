@@ -312,6 +312,7 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
       if (state.leader.value < 0 || std::ranges::count(state.isr, surroundings_.self) == 0) continue;
       const PartitionPtr partition = find(topic.name, state.index);
       if (partition && partition->leader_epoch() == state.leader_epoch) partition->follower().on_in_sync();
+      if (partition && state.leader == surroundings_.self) partition->on_full_replicas(state.full_replicas);
     }
   }
 }

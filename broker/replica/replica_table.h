@@ -63,7 +63,7 @@ class ReplicaTable {
   // INCONSISTENT_TOPIC_ID (a late word about a topic that is no longer there), UNKNOWN_TOPIC_OR_PARTITION (not assigned here), KAFKA_STORAGE_ERROR. A
   // log with another topic id is kept if the topic is the same, and set aside as a stray if it was deleted and created again (H28; KAFKA-14616).
   std::vector<ErrorCode> become(const std::vector<RoleChange>& changes);
-  // UpdateMetadata, from which a follower learns that it has joined the ISR.
+  // UpdateMetadata, from which a follower learns that it has joined the ISR, and a leader which replicas are on full disks.
   void on_states(const std::vector<TopicView>& topics);
   // StopReplica. `leader_epoch` -1 is none given, -2 that of a topic which is deleted or gone. Errors: FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
   ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log);

@@ -64,7 +64,7 @@ class LeaderChanges {
   LeaderChanges(const Picture& picture, const std::set<BrokerId>& in_maintenance, Brokers& brokers,
                 BalanceReport& report)
       : picture_(picture),
-        maintenance_(picture, in_maintenance),
+        maintenance_(picture, no_full_disks_, in_maintenance),
         brokers_(brokers),
         report_(report) {}
 
@@ -115,6 +115,7 @@ class LeaderChanges {
   }
 
   const Picture& picture_;
+  const FullDisks no_full_disks_{};
   const Maintenance maintenance_;
   Brokers& brokers_;
   BalanceReport& report_;

@@ -30,6 +30,9 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
   if (replica.has_failed_disk)
     return {"The log directory with the replica on " + who + " has failed.",
             "Replace the disk of " + who + ", then restart that broker."};
+  if (replica.has_full_disk)
+    return {"The disk with the replica on " + who + " is full, so replication to it is paused.",
+            "Free space on " + who + ". The replica then catches up without a restart."};
   if (!replica.silence)
     return {capitalized(who) + " is registered but not in sync. The leader, " + whom +
                 ", has not reported the cause.",
@@ -127,6 +130,7 @@ std::vector<MissingReplica> missing_replicas(const ClusterView& view,
     const bool is_registered = view.is_live(id);
     missing.push_back(
         {id, is_registered, is_registered && contains(partition.offline_replicas, id)});
+    missing.back().has_full_disk = level_of(partition.full_replicas, id) != SpaceLevel::ample;
   }
   return missing;
 }

@@ -22,6 +22,7 @@ struct MissingReplica {
   bool has_failed_disk = false;       // the broker reported the replica's log directory as offline
   std::optional<Duration> silence{};  // time since its last fetch, or since this leader's election
   std::optional<int64_t> records_behind{};  // nullopt: it has not fetched from this leader
+  bool has_full_disk = false;
 };
 
 // A partition that has a leader and out-of-sync replicas.

@@ -1,5 +1,7 @@
 #include "coord/causes/problem.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <ctime>
 #include <set>
@@ -117,6 +119,13 @@ std::string duration_text(Duration duration) {
   if (seconds < 2 * hour) return std::to_string(seconds / minute) + " min";
   if (seconds < 2 * day) return std::to_string(seconds / hour) + " h";
   return std::to_string(seconds / day) + " days";
+}
+
+std::string size_text(int64_t bytes) {
+  if (bytes < (10 << 10)) return fmt::format("{} bytes", bytes);
+  if (bytes < (10 << 20)) return fmt::format("{} KiB", bytes >> 10);
+  if (bytes < (int64_t{10} << 30)) return fmt::format("{} MiB", bytes >> 20);
+  return fmt::format("{} GiB", bytes >> 30);
 }
 
 std::string time_text(WallTime time) {

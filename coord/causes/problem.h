@@ -77,6 +77,8 @@ std::string brokers_text(const std::vector<BrokerId>& brokers);
 std::string list_text(const std::vector<std::string>& words, size_t shown_max = 10);
 // "45 s", "12 min", "5 h", "3 days".
 std::string duration_text(Duration duration);
+// "512 bytes", "20 KiB", "300 MiB", "12 GiB".
+std::string size_text(int64_t bytes);
 // "2026-11-21T11:50:00Z"
 std::string time_text(WallTime time);
 

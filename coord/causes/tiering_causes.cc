@@ -11,13 +11,6 @@ namespace {
 constexpr Duration kGrowthWindow = Duration::seconds(300);
 constexpr double kFullSoonSeconds = 6 * 3600, kFullLaterSeconds = 7 * 24 * 3600;
 
-std::string size_text(int64_t bytes) {
-  if (bytes < (10 << 10)) return fmt::format("{} bytes", bytes);
-  if (bytes < (10 << 20)) return fmt::format("{} KiB", bytes >> 10);
-  if (bytes < (int64_t{10} << 30)) return fmt::format("{} MiB", bytes >> 20);
-  return fmt::format("{} GiB", bytes >> 30);
-}
-
 std::string sentence(const Error& error) {
   return error.message.ends_with('.') ? error.message : error.message + ".";
 }

@@ -97,6 +97,7 @@ void ControllerCore::mark_on(const std::set<BrokerId>& brokers) {
 void ControllerCore::stop_brokers(const std::set<BrokerId>& gone) {
   for (BrokerId id : gone) {
     picture_.remove_broker(id);
+    full_disks_.forget_broker(id);
     announce_to_.erase(id);
   }
   mark_on(gone);
@@ -177,6 +178,10 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
     if (picture_.partition(tp) == nullptr) continue;
     eligible_.on_log(tp.topic, answer.log);
     if (inquiries_.on_log(event.broker, tp, answer.log)) mark(tp);
+    if (full_disks_.set(tp, event.broker, answer.space)) {
+      outbox_.metadata(tp);
+      mark(tp);
+    }
     const std::set<TopicPartition>* offline = picture_.offline_dirs(event.broker);
     const bool was_offline = offline != nullptr && offline->contains(tp);
     const bool is_offline = answer.error == ErrorCode::KAFKA_STORAGE_ERROR;
@@ -275,6 +280,7 @@ void ControllerCore::forget_topic(const std::string& name) {
   outbox_.forgotten(name, *topic);
   inquiries_.end_all_of(name);
   eligible_.forget_topic(name);
+  full_disks_.forget_topic(name);
   reassignments_.forget_topic(name);
   std::erase_if(marked_, [&](const TopicPartition& tp) { return tp.topic == name; });
   deletions_.end(name);

@@ -17,7 +17,8 @@
 // - RemovedReplicas tracks the logs that these two leave behind, until their brokers delete them.
 // - RequestedElections runs the elections that clients, tools or the leader imbalance check
 //   request.
-// - Maintenance keeps leaderships away from the brokers that an operator has named.
+// - Maintenance keeps leaderships away from the brokers that an operator has named, and from
+//   the replicas that FullDisks lists.
 //
 // Only one thread at a time may call it.
 #pragma once
@@ -174,13 +175,14 @@ class ControllerCore {
   ControllerConfig config_;
   ControllerEpoch epoch_;
   Picture picture_;
-  Outbox outbox_{picture_, config_.id};
+  FullDisks full_disks_;
+  Outbox outbox_{picture_, full_disks_, config_.id};
   LogInquiries inquiries_{picture_, outbox_};
   EligibleReplicas eligible_{picture_, inquiries_, config_.min_insync_replicas};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_};
-  Maintenance maintenance_{picture_};
+  Maintenance maintenance_{picture_, full_disks_};
   RequestedElections elections_{picture_, inquiries_, maintenance_};
   MonoTime next_imbalance_check_;
   size_t unclean_leader_elections_ = 0;

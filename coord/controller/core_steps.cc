@@ -277,6 +277,7 @@ Effects ControllerCore::on(const WritesFinished& event) {
   for (const std::string& topic : std::exchange(removing_, {})) {
     inquiries_.end_all_of(topic);
     eligible_.forget_topic(topic);
+    full_disks_.forget_topic(topic);
     deletions_.end(topic);
     picture_.remove_topic(topic);
   }
@@ -310,9 +311,9 @@ std::optional<StateChange> ControllerCore::describe_change(const Proposal& propo
     describe_compared_logs(*before, inquiries_.ranked_logs(proposal.tp), change);
   switch (proposal.cause) {
     case Cause::marked:
-      if (maintenance_.brokers().contains(before->leader) && before->isr == after.isr &&
-          after.leader.value >= 0)
-        change.cause = "broker " + std::to_string(before->leader.value) + " is in maintenance";
+      if (const auto why = maintenance_.why_avoided(proposal.tp, before->leader, after.leader);
+          why && before->isr == after.isr && after.leader.value >= 0)
+        change.cause = "broker " + std::to_string(before->leader.value) + " " + *why;
       else
         change.cause = availability_cause(change, picture_, restarted_, inquiry);
       break;

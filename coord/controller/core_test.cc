@@ -83,6 +83,24 @@ TEST(ControllerCore, ABrokerInMaintenanceLeadsOnlyWhileNoOtherReplicaCan) {
   EXPECT_EQ(cluster.at(0).leader, BrokerId(1));
 }
 
+TEST(ControllerCore, TheInSyncReplicaWithTheMostRoomLeads) {
+  Cluster cluster;
+  const TopicPartition first{"t", PartitionIndex(0)};
+  const auto report = [&](int broker, SpaceLevel level) {
+    const BrokerId id(broker);
+    cluster.handle(LeaderAndIsrAnswered{id, cluster.registered.at(id), {{first, {ErrorCode::STALE_CONTROLLER_EPOCH, {}, level}}}});
+    return cluster.at(0).leader.value;
+  };
+  EXPECT_EQ(report(2, SpaceLevel::low), 1);
+  EXPECT_EQ(report(1, SpaceLevel::low), 3);
+  EXPECT_EQ(cluster.state_changes.back().cause, "broker 1 has a full log directory");
+  cluster.handle(ElectionsRequested{ElectionType::preferred, {first}});
+  EXPECT_EQ(cluster.answered->at(first).error, ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE);
+  EXPECT_EQ(report(3, SpaceLevel::low), 3);
+  EXPECT_EQ(report(3, SpaceLevel::critical), 1);
+  EXPECT_EQ(report(2, SpaceLevel::ample), 2);
+}
+
 TEST(ControllerCore, AReassignmentThatExpectsAnotherAssignmentIsRejected) {
   Cluster cluster;
   const TopicPartition first{"t", PartitionIndex(0)};

@@ -122,8 +122,8 @@ struct UncleanElectionEnabled {
   std::optional<std::string> topic;  // nullopt: for all topics that do not set it themselves
 };
 
-// Log directories of these brokers have failed. Their next LeaderAndIsr responses show which
-// replicas are offline.
+// Log directories of these brokers have failed, are full or have room again. Their next
+// LeaderAndIsr responses show which replicas are affected.
 struct LogDirsFailed {
   std::set<BrokerId> brokers;
 };
@@ -206,10 +206,12 @@ struct ElectionsRequested {
 
 // One partition of a LeaderAndIsr or StopReplica response.
 struct ReplicaAnswer {
-  ReplicaAnswer(ErrorCode its_error = ErrorCode::NONE, ReplicaLog its_log = {})
-      : error(its_error), log(its_log) {}
+  ReplicaAnswer(ErrorCode its_error = ErrorCode::NONE, ReplicaLog its_log = {},
+                SpaceLevel its_space = SpaceLevel::ample)
+      : error(its_error), log(its_log), space(its_space) {}
   ErrorCode error;
-  ReplicaLog log;  // only in LeaderAndIsr responses, and not from Apache Kafka brokers
+  ReplicaLog log;    // only in LeaderAndIsr responses, and not from Apache Kafka brokers
+  SpaceLevel space;  // the same
 };
 using ReplicaAnswers = std::map<TopicPartition, ReplicaAnswer>;
 

@@ -1,28 +1,34 @@
-// Keeps leaderships away from brokers in maintenance. The controller applies it to the result of
-// every election, so that the election rules need not know about maintenance.
+// Keeps leaderships away from brokers in maintenance and from full disks. The controller applies it
+// to the result of every election, so that the election rules need not know about either.
 //
 // ControllerCore owns it.
 #pragma once
 
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
+#include "coord/controller/full_disks.h"
 #include "coord/controller/picture.h"
 
 namespace quokka {
 
 class Maintenance {
  public:
-  // The picture must outlive this object.
-  explicit Maintenance(const Picture& picture, std::set<BrokerId> brokers = {})
-      : picture_(picture), brokers_(std::move(brokers)) {}
+  // The references must outlive this object.
+  Maintenance(const Picture& picture, const FullDisks& full_disks, std::set<BrokerId> brokers = {})
+      : picture_(picture), full_disks_(full_disks), brokers_(std::move(brokers)) {}
 
   const std::set<BrokerId>& brokers() const { return brokers_; }
   void set_brokers(std::set<BrokerId> brokers) { brokers_ = std::move(brokers); }
 
-  // If the leader of `state` is in maintenance, returns the first replica that is online, in the
-  // ISR of `state`, and not in maintenance. The partition must exist.
+  // Returns a clause such as "is in maintenance" if `broker` should not lead instead of `other`.
+  std::optional<std::string> why_avoided(const TopicPartition& tp, BrokerId broker,
+                                         BrokerId other) const;
+  // Returns the best replica that is online and in the ISR of `state`, if it is better than the
+  // leader. Free space counts more than maintenance, because a leader without it rejects records.
+  // The partition must exist.
   std::optional<BrokerId> substitute_leader(const TopicPartition& tp,
                                             const LeaderAndIsr& state) const;
   // Gives a proposed state its substitute leader, if there is one, in a new leader epoch.
@@ -30,6 +36,7 @@ class Maintenance {
 
  private:
   const Picture& picture_;
+  const FullDisks& full_disks_;
   std::set<BrokerId> brokers_;
 };
 

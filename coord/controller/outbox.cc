@@ -91,6 +91,7 @@ PartitionView Outbox::partition_view(const TopicPartition& tp,
   view.isr = state->isr;
   view.recovering = state->recovering;
   view.eligibility = state->eligibility;
+  view.full_replicas = full_disks_.of(tp);
   if (const auto logs = published_logs_.find(tp); logs != published_logs_.end())
     view.logs = logs->second;
   view.replicas = partition.assignment.replicas;

@@ -13,16 +13,17 @@
 #include <vector>
 
 #include "coord/controller/effects.h"
+#include "coord/controller/full_disks.h"
 #include "coord/controller/picture.h"
 
 namespace quokka {
 
 class Outbox {
  public:
-  // `picture` must outlive this object. Requests carry the picture's state at the time at which
-  // they are built.
-  Outbox(const Picture& picture, BrokerId controller)
-      : picture_(picture), controller_(controller) {}
+  // The references must outlive this object. Requests carry the picture's state at the time at
+  // which they are built.
+  Outbox(const Picture& picture, const FullDisks& full_disks, BrokerId controller)
+      : picture_(picture), full_disks_(full_disks), controller_(controller) {}
 
   // Queues the list of live brokers for one broker.
   void live_brokers_to(BrokerId to) { live_brokers_to_.insert(to); }
@@ -72,6 +73,7 @@ class Outbox {
   PartitionView partition_view(const TopicPartition& tp, const PartitionPicture& partition) const;
 
   const Picture& picture_;
+  const FullDisks& full_disks_;
   const BrokerId controller_;
   std::set<BrokerId> live_brokers_to_;
   std::set<BrokerId> everything_to_;

@@ -70,9 +70,11 @@ Result<LeaderAndIsr> RequestedElections::elect(const TopicPartition& tp, Electio
   if (type == ElectionType::preferred) {
     if (partition->state && !replicas.empty() && partition->state->leader == replicas.front())
       return not_needed;
-    if (!replicas.empty() && maintenance_.brokers().contains(replicas.front()))
-      return Error{ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE,
-                   "The preferred leader of " + tp.str() + " is in maintenance."};
+    const BrokerId leader = partition->state ? partition->state->leader : kNoLeader;
+    if (!replicas.empty())
+      if (const auto why = maintenance_.why_avoided(tp, replicas.front(), leader))
+        return Error{ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE,
+                     "The preferred leader of " + tp.str() + " " + *why + "."};
     if (partition->state)
       if (auto elected = elect_preferred(*partition->state, replicas, online))
         return *std::move(elected);

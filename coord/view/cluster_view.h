@@ -13,6 +13,7 @@
 #include "coord/view/eligibility.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/space_level.h"
 #include "protocol/base/uuid.h"
 
 namespace quokka {
@@ -56,6 +57,7 @@ struct PartitionView {
   Eligibility eligibility{};
   // Set while only an unclean election can bring the partition online. That election would choose the first entry.
   std::vector<ReportedLog> logs{};
+  FullReplicas full_replicas{};  // known from Quokka's controllers only
 
   bool operator==(const PartitionView&) const = default;
 };

@@ -121,6 +121,13 @@ class AlertsTest : public PrometheusTest {
     tool.start(command, cluster->directory() + "/tool.log");
     tool.wait(kAlertTimeoutMs);
   }
+  static void set_reserve(int broker, double share_of_free) {
+    const auto free = static_cast<double>(std::filesystem::space(cluster->directory()).available);
+    output_of({program_directory() + "/quokka-tools", "kafka-configs", "--bootstrap-server",
+               cluster->bootstrap(), "--alter", "--broker", std::to_string(broker), "--add-config",
+               "quokka.log.dir.reserve.bytes=" +
+                   std::to_string(static_cast<int64_t>(free * share_of_free))});
+  }
   static void restart(int broker) {
     cluster->stop_broker(broker);
     cluster->start_all_brokers();
@@ -380,6 +387,22 @@ TEST_F(AlertsTest, KafkaLogDirectoryOfflineWhenADiskFails) {
   cluster->stop_broker(1);
   std::filesystem::remove(second_directory());
   std::filesystem::rename(second_directory() + "-away", second_directory());
+}
+
+TEST_F(AlertsTest, KafkaLogDirectoryFullWhenTheReserveIsReached) {
+  set_reserve(2, 1.5);
+  expect_alert("KafkaLogDirectoryFull", " of " + instance(2) + " is full and rejects records");
+  set_reserve(2, 0);
+}
+
+TEST_F(AlertsTest, KafkaLogDirectoryFillingWhenATopicGrowsNearTheReserve) {
+  set_reserve(2, 0.7);
+  KafkaProducer producer(cluster->bootstrap());
+  producer.send("orders", 0, std::string(100'000, 'x'));
+  producer.flush_all_delivered();
+  expect_alert("KafkaLogDirectoryFilling",
+               " of " + instance(2) + " (is nearly full|will be full in .*)\\..* orders grows by ");
+  set_reserve(2, 0);
 }
 
 TEST_F(AlertsTest, KafkaUncleanablePartitionsWhenASegmentIsDamaged) {

@@ -227,16 +227,14 @@ TEST_F(DashboardTest, PutsErrorsFirstAndWarnsOfAFullDisk) {
   open(1);
   EXPECT_EQ(call("findings", R"(
     const problem = (kind, severity, subject) => ({kind, severity, subject, cause: '', advice: ''});
-    const disk = (free) => [{disk_bytes: 100, disk_free_bytes: free}];
     return m.findingsOf({
-      cluster: {brokers: [{broker: 1, is_live: true}, {broker: 2, is_live: true}]},
-      histories: new Map([[1, disk(6)], [2, disk(3)]]),
       report: {incidents: [], problems: [
         problem('group-behind', 'notice', 'group a'), problem('group-behind', 'notice', 'group b'),
         {...problem('offline', 'error', 't-1'), is_part_of_incident: true},
+        problem('disk-filling', 'warning', 'broker 2'),
         problem('transaction-hanging', 'error', 't-0')]},
     }).map(({title}) => title))"),
-            R"(["Hanging transaction: t-0","A disk of broker 2 is 97 % full",)"
+            R"(["Hanging transaction: t-0","A disk is filling up: broker 2",)"
             R"("Consumer lag: group a and 1 more"])");
 }
 

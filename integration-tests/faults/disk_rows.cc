@@ -72,19 +72,17 @@ void DiskFull::run(Scene& scene) {
   for (int id : full) disk(id).fill();
   for (int id : full) {
     Child& broker = scene.cluster().broker(id);
-    const bool noticed = eventually(30'000, [&] { return !broker.runs() || broker.output().find("No space left") != std::string::npos; });
+    const bool noticed = eventually(30'000, [&] { return broker.output().find("Rejecting records") != std::string::npos; });
     scene.require(noticed, fmt::format("broker {} does not notice that its disk is full", id));
     if (noticed) scene.took_effect(fmt::format("the disk of broker {} is full", id));
   }
-  if (where_ != Where::everywhere) scene.require(scene.workload().wait_for_every_partition(Scene::heal_timeout_ms), "the others do not serve");
+  if (where_ != Where::everywhere) scene.require(scene.workload().wait_for_every_partition(Scene::failover_ms), "the others do not serve");
+  scene.cluster().kill_broker(full.front());
+  scene.start_again(full.front());
+  scene.run_on(2000);
   for (int id : full) disk(id).make_room();
-  // The only log directory is offline: that ends a broker, with an error.
-  for (int id : full) {
-    const int status = scene.cluster().broker(id).wait(20'000);
-    scene.require(status == 1, fmt::format("broker {} has no log directory left, its status is {}", id, status));
-    if (status < 0) scene.cluster().kill_broker(id);
-  }
-  scene.cluster().start_all_brokers();
+  for (int id : full) scene.require(scene.cluster().broker(id).runs(), fmt::format("broker {} has stopped", id));
+  scene.require(eventually(Scene::heal_timeout_ms, [&] { return scene.all_in_sync(); }), "the replicas do not come back in sync");
 }
 
 void PowerLoss::prepare(SceneOptions& options) {

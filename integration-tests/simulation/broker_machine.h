@@ -58,6 +58,8 @@ class BrokerMachine {
   // The operation that comes after `operations` more of that name fails, once. Whoever looks on is not counted. With `drops` a sync that fails takes along
   // what it should have written.
   void fail_disk(const std::string& operation, int64_t operations, bool drops);
+  // See MemoryDisk::set_room. It lasts through restarts.
+  void set_room(const std::string& directory, int64_t bytes, int64_t files) { disk_.set_room(directory, bytes, files); }
   void heal_disk() { disk_fault_.clear(); }
   // For so long the page cache is empty and cold reads hang. The first few time out, and the pool
   // rejects the others. No effect while down.

@@ -36,6 +36,7 @@ Properties properties_of(int id, bool has_two_disks, bool is_automatic) {
       {"controlled.shutdown.retry.backoff.ms", "2000"},
       {"leader.imbalance.check.interval.seconds", "20"},
       {"log.retention.ms", "-1"},
+      {"quokka.log.dir.reserve.bytes", "40000"},
       {"transaction.state.log.num.partitions", "2"},
       {"offsets.topic.num.partitions", "2"},
       {"group.initial.rebalance.delay.ms", "500"},
@@ -74,6 +75,7 @@ const char* name(Fault fault) {
     case Fault::change_topics: return "change_topics";
     case Fault::reads_hang: return "reads_hang";
     case Fault::command_balancer: return "command_balancer";
+    case Fault::disk_full: return "disk_full";
   }
   return "";
 }
@@ -294,6 +296,24 @@ bool World::fail_last_in_sync() {
   return true;
 }
 
+void World::fill_disks() {
+  Draw& draw = agenda_.draw;
+  const bool fills_all = draw.one_in(4);
+  const int one = any_broker();
+  for (const auto& each : brokers_) {
+    if (!fills_all && each->id() != one) continue;
+    const std::string& directory = kDirectories[has_two_disks_ && draw.one_in(2) ? 1 : 0];
+    const int64_t bytes = draw.one_in(3) ? 0 : draw.between(0, 60'000);
+    const int64_t files = draw.one_in(3) ? draw.between(0, 4) : 1'000'000;
+    trace(fmt::format("{} of {} has room for {} bytes and {} files", directory, each->host(), bytes, files));
+    each->set_room(directory, bytes, files);
+    agenda_.after(draw.span(Duration::millis(200), Duration::seconds(20)), [this, id = each->id(), directory] {
+      trace(directory + " of " + broker(id).host() + " has room again");
+      broker(id).set_room(directory, -1, 0);
+    });
+  }
+}
+
 void World::restart_later(int id, Duration least, Duration most) {
   agenda_.after(agenda_.draw.span(least, most), [this, id] { broker(id).start(); });
 }
@@ -311,6 +331,7 @@ bool World::cause(Fault fault) {
     case Fault::disk_loss:
     case Fault::graceful_stop: return end_broker(fault);
     case Fault::last_in_sync_fails: return fail_last_in_sync();
+    case Fault::disk_full: return fill_disks(), true;
     case Fault::reassign:
     case Fault::elect_preferred:
     case Fault::command_balancer:
@@ -471,6 +492,7 @@ void World::heal() {
   if (store_) store_->heal();
   for (auto& each : brokers_) {
     each->heal_disk();
+    for (const std::string& directory : kDirectories) each->set_room(directory, -1, 0);
     each->lose_zookeeper_writes(0, false);
     each->reconnect_session();
   }

@@ -47,8 +47,9 @@ enum class Fault {
   change_topics,       // others than the one that is written to
   reads_hang,          // cold reads of one broker time out or are rejected
   command_balancer,    // balance, decommission, maintenance, pause, and their opposites
+  disk_full,           // of one broker or of all: another program leaves few or no bytes and inodes for a while
 };
-inline constexpr size_t kFaults = 24;
+inline constexpr size_t kFaults = 25;
 const char* name(Fault fault);
 
 struct RunSettings {
@@ -116,6 +117,7 @@ class World {
   void cut_for(const std::vector<std::pair<std::string, std::string>>& ways, Duration span);
   bool lose_data(int broker, bool is_whole_disk);
   bool fail_last_in_sync();
+  void fill_disks();
   // True if all topics have flush.messages=1, the internal ones too.
   bool is_all_durable() const { return shape_.durable && !transactions_ && !group_ && !table_; }
   void restart_later(int broker, Duration least, Duration most);

@@ -6,7 +6,8 @@
 // Not in Kafka: tag 31 of a broker is the registration that the controller has dealt with, that of a partition whether its leader is recovering: with
 // these the next controller need not read every state. Tag 31 of the request marks one that lists all topics. (Kafka accepts `type` FULL only from KRaft.)
 // If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
-// Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas.
+// Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas. Tag 27 lists its replicas on
+// full disks.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -24,6 +25,10 @@ struct UpdateMetadataRequest {
     Offset end;
     int8_t integrity = 0;
   };
+  struct UpdateMetadataFullReplica {
+    BrokerId broker{0};
+    int8_t space_level = 0;
+  };
   struct UpdateMetadataPartitionState {
     std::string_view topic_name;
     PartitionIndex partition_index;
@@ -38,6 +43,7 @@ struct UpdateMetadataRequest {
     Array<UpdateMetadataReplicaLog> logs{};
     Array<BrokerId> elr{};
     Array<BrokerId> last_known_elr{};
+    Array<UpdateMetadataFullReplica> full_replicas{};
   };
   struct UpdateMetadataTopicState {
     std::string_view topic_name;
@@ -75,6 +81,10 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataReplicaLog& m)
   c.field(m.end, "end");
   c.field(m.integrity, "integrity");
 }
+inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataFullReplica& m) {
+  c.field(m.broker, "broker");
+  c.field(m.space_level, "space_level");
+}
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState& m) {
   c.field(m.topic_name, "topic_name", until(4).or_dropped());
   c.field(m.partition_index, "partition_index");
@@ -88,6 +98,7 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState
   c.tag(m.logs, 24, "logs", since(6).or_dropped());
   c.tag(m.elr, 25, "elr", since(6).or_dropped());
   c.tag(m.last_known_elr, 26, "last_known_elr", since(6).or_dropped());
+  c.tag(m.full_replicas, 27, "full_replicas", since(6).or_dropped());
   c.tag(m.is_recovering, 31, "is_recovering", since(6).or_dropped());
 }
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataTopicState& m) {

@@ -80,6 +80,11 @@ constexpr ConfigKey kQuokkaRows[] = {
      "broker, once no broker has joined for 10 seconds. It changes only the defaults of "
      "offsets.topic.replication.factor, transaction.state.log.replication.factor and "
      "transaction.state.log.min.isr."},
+    {"quokka.log.dir.reserve.bytes", int64, nullptr, cluster_wide, at_least(0),
+     at_once(COMPUTED(BrokerConfig, quokka_log_dir_reserve_bytes)),
+     "Free space below which a log directory rejects the records of clients and pauses "
+     "replication. Unless set, it is 1 % of the disk, at least 256 MiB and at most 4 GiB, but no "
+     "more than an eighth of the disk."},
     {"quokka.log.sync.interval.ms", int32, "1000", read_only, between(100, 300000), at_start(FIELD(BrokerConfig, quokka_log_sync_interval_ms)),
      "How often new records are fsynced in the background. A longer interval saves disk "
      "operations, but a power failure loses more records and crash recovery reads more. "

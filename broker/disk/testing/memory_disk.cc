@@ -66,6 +66,7 @@ void apply_name_change(const NameChange& change, Names& durable) {
   if (!change.name.empty()) durable[path] = change.node;
 }
 
+Error no_space(const std::string& path) { return Error{kOutOfSpace, path + ": No space left on device"}; }
 Error missing(const std::string& path) { return Error{ErrorCode::KAFKA_STORAGE_ERROR, path + ": no such file or directory"}; }
 
 }  // namespace
@@ -80,6 +81,7 @@ struct MemoryDisk::State {
   std::map<std::string, int64_t> locks GUARDED_BY(mutex);
   int64_t life GUARDED_BY(mutex) = 0;  // rises at every power loss or kill
   std::map<std::string, int64_t> free_bytes GUARDED_BY(mutex);
+  std::map<std::string, DiskSpace> capacities GUARDED_BY(mutex);  // only the totals are set
   std::optional<std::string> elsewhere GUARDED_BY(mutex);  // see mount_elsewhere()
   std::function<bool(const Operation&)> fails GUARDED_BY(mutex);
   bool out_of_descriptors GUARDED_BY(mutex) = false;
@@ -103,6 +105,28 @@ struct MemoryDisk::State {
     return {};
   }
 
+  DiskSpace less_usage(const std::string& directory, DiskSpace space) const REQUIRES(mutex) {
+    space.free_bytes = space.total_bytes;
+    space.free_inodes = space.total_inodes;
+    for (auto at = names.upper_bound(directory + '/'); at != names.end() && is_below(at->first, directory); ++at) {
+      space.free_bytes -= std::ssize(at->second->content.cached());
+      --space.free_inodes;
+    }
+    return space;
+  }
+  // nullopt if set_room() has not limited the file system of `path`.
+  std::optional<DiskSpace> room_for(const std::string& path) const REQUIRES(mutex) {
+    for (const auto& [directory, capacity] : capacities) {
+      if (path != directory && !is_below(path, directory)) continue;
+      const DiskSpace left = less_usage(directory, capacity);
+      return DiskSpace{left.total_bytes, std::max<int64_t>(left.free_bytes, 0), left.total_inodes, std::max<int64_t>(left.free_inodes, 0)};
+    }
+    return std::nullopt;
+  }
+  bool lacks_inode(const std::string& path) const REQUIRES(mutex) {
+    const auto room = room_for(path);
+    return room && room->free_inodes == 0 && !names.contains(path);
+  }
   void note_name(const std::string& path, const NodePtr& node, bool is_removed = false) REQUIRES(mutex) {
     const auto directory = names.find(parent_directory(path));
     if (directory != names.end()) unsynced_names.push_back({directory->second, node, is_removed ? "" : path.substr(path.rfind('/') + 1)});
@@ -216,7 +240,12 @@ class MemoryFile final : public File {
   Status write_at(Bytes bytes, int64_t position) override {
     MutexLock lock(state_->mutex);
     auto status = state_->ask("write", path_);
-    const size_t count = status.ok() ? bytes.size() : bytes.size() / 2;
+    size_t count = status.ok() ? bytes.size() : bytes.size() / 2;
+    if (const auto room = state_->room_for(path_); room && status) {
+      const int64_t fits = room->free_bytes + std::ssize(node_->content.cached()) - position;
+      count = std::min(count, static_cast<size_t>(std::max<int64_t>(fits, 0)));
+      if (count < bytes.size()) status = no_space(path_);
+    }
     node_->content.write(static_cast<size_t>(position), text_of(bytes.first(count)));
     node_->modified_ms = state_->now();
     return status;
@@ -343,6 +372,13 @@ void MemoryDisk::set_free_bytes(const std::string& directory, int64_t bytes) {
   state_->free_bytes[directory] = bytes;
 }
 
+void MemoryDisk::set_room(const std::string& directory, int64_t bytes, int64_t files) {
+  MutexLock lock(state_->mutex);
+  if (bytes < 0) return static_cast<void>(state_->capacities.erase(directory));
+  const DiskSpace used = state_->less_usage(directory, {});
+  state_->capacities[directory] = {bytes - used.free_bytes, 0, files - used.free_inodes, 0};
+}
+
 void MemoryDisk::set_wall_clock(std::function<int64_t()> now_ms) {
   MutexLock lock(state_->mutex);
   state_->now_ms = std::move(now_ms);
@@ -355,6 +391,7 @@ Result<std::shared_ptr<File>> MemoryDisk::open(const std::string& path, Open mod
   if (found == state_->names.end()) {
     if (mode == Open::read || mode == Open::read_write) return missing(path);
     if (state_->names.find(parent_directory(path)) == state_->names.end()) return missing(path);
+    if (state_->lacks_inode(path)) return no_space(path);
     found = state_->names.emplace(path, std::make_shared<Node>()).first;
     found->second->modified_ms = state_->now();
     state_->note_name(path, found->second);
@@ -417,6 +454,7 @@ Result<std::vector<DirectoryEntry>> MemoryDisk::list(const std::string& director
 Status MemoryDisk::make_directories(const std::string& path) {
   MutexLock lock(state_->mutex);
   if (auto status = state_->ask("make_directories", path); !status) return status;
+  if (state_->lacks_inode(path)) return no_space(path);
   for (std::string at = path; at != "/" && at != "."; at = parent_directory(at)) {
     NodePtr& node = state_->names[at];
     if (!node) {
@@ -465,17 +503,15 @@ Result<std::unique_ptr<DirectoryLock>> MemoryDisk::lock(const std::string& path)
   if (auto status = state_->ask("lock", path); !status) return status.error();
   if (state_->locks.count(path) != 0) return std::unique_ptr<DirectoryLock>();
   state_->locks[path] = state_->life;
-  NodePtr& node = state_->names[path];
-  if (!node) node = std::make_shared<Node>();
+  if (!state_->lacks_inode(path)) state_->names.try_emplace(path, std::make_shared<Node>());
   return std::unique_ptr<DirectoryLock>(std::make_unique<MemoryLock>(state_, path, state_->life));
 }
 
-Result<int64_t> MemoryDisk::free_bytes(const std::string& directory) {
+Result<DiskSpace> MemoryDisk::space(const std::string& directory) {
   MutexLock lock(state_->mutex);
+  if (const auto room = state_->room_for(directory)) return *room;
   const auto found = state_->free_bytes.find(directory);
-  return found == state_->free_bytes.end() ? int64_t{1} << 40 : found->second;
+  return DiskSpace{int64_t{1} << 41, found == state_->free_bytes.end() ? int64_t{1} << 40 : found->second};
 }
-
-Result<int64_t> MemoryDisk::total_bytes(const std::string&) { return int64_t{1} << 41; }
 
 }  // namespace quokka

@@ -59,7 +59,11 @@ class MemoryDisk final : public Disk {
   void mount_elsewhere(const std::string& directory);
   // From now on open_file_system() fails, and sync_all_after() syncs only the paths that its work names, as on a FUSE file system.
   void disable_file_system_sync();
+  // Changes only what space() reports.
   void set_free_bytes(const std::string& directory, int64_t bytes);
+  // The directory becomes a file system with room for so many more bytes and files. Beyond that, operations fail with kOutOfSpace, and a write
+  // leaves the bytes that fit. Negative `bytes` remove the limit.
+  void set_room(const std::string& directory, int64_t bytes, int64_t files = 1'000'000);
   void set_wall_clock(std::function<int64_t()> now_ms);
 
   Result<std::shared_ptr<File>> open(const std::string& path, Open mode) override;
@@ -74,8 +78,7 @@ class MemoryDisk final : public Disk {
   Result<std::unique_ptr<FileSystem>> open_file_system(const std::string& directory) override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
   Result<std::string> identity(const std::string& directory) override { return directory; }  // there are no links
-  Result<int64_t> free_bytes(const std::string& directory) override;
-  Result<int64_t> total_bytes(const std::string& directory) override;
+  Result<DiskSpace> space(const std::string& directory) override;
   int64_t open_files_max() const override;
 
   struct State;  // shared with the files

@@ -35,6 +35,7 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
 
   std::vector<std::vector<Message::UpdateMetadataPartitionState>> partitions(update.topics.size());
   std::vector<std::vector<Message::UpdateMetadataReplicaLog>> logs;
+  std::vector<std::vector<Message::UpdateMetadataFullReplica>> full_replicas;
   std::vector<Message::UpdateMetadataTopicState> topics(update.topics.size());
   for (size_t i = 0; i < update.topics.size(); ++i) {
     const TopicView& topic = update.topics[i];
@@ -55,6 +56,11 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
         auto& reported = logs.emplace_back();
         for (const ReportedLog& log : view.logs) reported.push_back({log.broker, log.last_epoch, log.end, static_cast<int8_t>(log.integrity)});
         state.logs = reported;
+      }
+      if (!view.full_replicas.empty()) {
+        auto& full = full_replicas.emplace_back();
+        for (const FullReplica& each : view.full_replicas) full.push_back({each.broker, static_cast<int8_t>(each.level)});
+        state.full_replicas = full;
       }
       partitions[i].push_back(state);
     }
@@ -187,7 +193,8 @@ ControlAnswer parse_control_answer(int16_t api_key, const InterBrokerVersions& v
         for (const auto& partition : topic.partition_errors)
           answer.partitions[{*name, partition.partition_index}] = {partition.error_code,
                                                                    {partition.newest_epoch, partition.last_epoch, partition.log_end, partition.high_watermark,
-                                                                    static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas}};
+                                                                    static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas},
+                                                                   static_cast<SpaceLevel>(partition.space_level)};
   } else if (api_key == kStopReplicaKey) {
     auto message = decode<StopReplicaResponse>(body, versions.stop_replica, arena);
     if (!message) return answer;
