@@ -58,7 +58,7 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
     ErrorCode error = response.error_code;
     const TopicPartition name{std::string(stop.topic), stop.partition};
     if (error == ErrorCode::NONE && !parts.replicas.has_other_log(name, stop.topic_id, stop.leader_epoch)) {
-      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove);
+      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove, !stop.topic_id.is_zero());
       if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);
       if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.shares, stop.topic, stop.partition, stop.leader_epoch);
     }

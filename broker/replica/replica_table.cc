@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "broker/replica/under_replication.h"
+#include "coord/controller/effects.h"
+#include "coord/controller/election.h"
 #include "coord/state_change/observed_changes.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -11,7 +13,12 @@
 namespace quokka {
 
 namespace {
-constexpr LeaderEpoch kEpochDuringDelete{-2};
+// Returns true if the log has records and the partition was offline between its last record and the removal of the replica.
+bool precedes_outage(const PartitionLogPtr& log, LeaderEpoch removed_in) {
+  if (!log || removed_in.value < 0) return false;
+  MutexLock lock(*log->mutex);
+  return log->log->log_end() > log->log->log_start() && removed_in.value - log->log->epochs().latest().value > kEpochsSkippedAfterOutage;
+}
 }
 
 ReplicaTable::ReplicaTable(BrokerId self, Duration replica_lag_max, Ports ports, ConfigOf config_of)
@@ -317,7 +324,7 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
   }
 }
 
-ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log) {
+ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, bool was_away) {
   if (is_offline(name)) {
     if (remove_log) erase(name);
     if (!remove_log || !surroundings_.directories.logs().is_offline(name)) return ErrorCode::KAFKA_STORAGE_ERROR;
@@ -335,7 +342,12 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (!remove_log) return ErrorCode::NONE;
   surroundings_.directories.logs().give_up_future(name);
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
-  return surroundings_.directories.logs().remove(name).code();
+  if (!was_away || !precedes_outage(surroundings_.directories.logs().find(name), leader_epoch)) return surroundings_.directories.logs().remove(name).code();
+  const Result<std::string> path = surroundings_.directories.logs().set_aside_stray(name);
+  if (path)
+    log_warn("The log of {} was set aside as {}: the replica was moved away while this broker was down, and the partition was offline meanwhile, so the "
+             "new replicas may lack records. {}", name, *path, kHowToReadStray);
+  return path.code();
 }
 
 bool ReplicaTable::has_other_log(const TopicPartition& name, const TopicId& topic_id, LeaderEpoch leader_epoch) const {

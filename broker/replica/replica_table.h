@@ -66,7 +66,9 @@ class ReplicaTable {
   // UpdateMetadata, from which a follower learns that it has joined the ISR, and a leader which replicas are on full disks.
   void on_states(const std::vector<TopicView>& topics);
   // StopReplica. `leader_epoch` -1 is none given, -2 that of a topic which is deleted or gone. Errors: FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
-  ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log);
+  // `was_away`: the replica was removed while this broker was down. If the partition has been offline since the log's last record, an unclean election
+  // may have left it as the only copy of some records, so it is set aside as a stray instead.
+  ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log, bool was_away = false);
   // Returns true if a StopReplica that names a topic id does not mean the log that this broker has: the log belongs to another topic, or has records
   // from after the removal in `leader_epoch`. A recorded removal can be that old, for example in a restored ZooKeeper.
   bool has_other_log(const TopicPartition& partition, const TopicId& topic_id, LeaderEpoch leader_epoch) const;

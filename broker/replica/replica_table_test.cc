@@ -117,6 +117,18 @@ TEST(ReplicaTableStop, ARecordedRemovalMeansOnlyTheLogThatWasRemoved) {
   EXPECT_TRUE(broker.table->has_other_log(kPartition, TopicId{7, 7}, LeaderEpoch(-2)));
 }
 
+TEST(ReplicaTableStop, ALogThatMayBeTheOnlyCopyIsSetAside) {
+  for (const bool was_offline : {false, true}) {
+    ReplicasOnMemory broker;
+    ASSERT_EQ(broker.become(kOne, 5, {kOne}, true), ErrorCode::NONE);
+    ASSERT_TRUE(broker.produce().ok());
+    broker.run();
+    broker.restart(false);
+    EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(was_offline ? 110 : 6), true, true), ErrorCode::NONE);
+    EXPECT_EQ(broker.strays(), was_offline ? 1u : 0u);
+  }
+}
+
 TEST(ReplicaMetrics, RequestsThatWait) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}, true), ErrorCode::NONE);
