@@ -35,7 +35,7 @@ constexpr ConfigKey kKraftRows[] = {
     {"controller.quorum.voters", list, "", read_only, any_value, kraft_only,
      "Voters of the controller quorum, as id@host:port."},
     {"eligible.leader.replicas.enable", boolean, "false", read_only, any_value, kraft_only,
-     "Whether eligible leader replicas (KIP-966) are tracked."},
+     "Whether KRaft tracks eligible leader replicas (KIP-966). Quokka always does."},
     {"initial.broker.registration.timeout.ms", int32, "60000", read_only, any_value, kraft_only,
      "Timeout of a broker's registration with the KRaft controller."},
     {"log.dir.failure.timeout.ms", int64, "30000", read_only, at_least(1), kraft_only,
