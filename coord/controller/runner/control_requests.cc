@@ -140,7 +140,9 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, Cont
   return {send.to, send.to_epoch, ControlRequest{kLeaderAndIsrKey, version, encoded(message, version), nullptr}};
 }
 
-AddressedRequest request(const StopReplicaSend& send, BrokerId controller, ControllerEpoch epoch, const InterBrokerVersions& versions) {
+AddressedRequest request(const StopReplicaSend& send, BrokerId controller, ControllerEpoch epoch, const Picture& picture, const InterBrokerVersions& versions) {
+  const LiveBroker* receiver = picture.broker(send.to);
+  const bool stops_at_same_epoch = versions.stops_replica_at_same_epoch || (receiver != nullptr && receiver->has_eligibility);
   const int16_t version = versions.stop_replica;
   using Message = StopReplicaRequest;
   Message message;
@@ -156,7 +158,7 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
       partitions.emplace_back();
     }
     // A replica may be removed without a new leader epoch. Older brokers obey that only if the request has no epoch.
-    const bool omits_epoch = partition.remove && partition.leader_epoch.value >= 0 && !versions.stops_replica_at_same_epoch;
+    const bool omits_epoch = partition.remove && partition.leader_epoch.value >= 0 && !stops_at_same_epoch;
     partitions.back().push_back({partition.tp.partition, omits_epoch ? LeaderEpoch(-1) : partition.leader_epoch, partition.remove, partition.topic_id});
   }
   std::vector<Message::StopReplicaTopicState> topics(names.size());
@@ -177,7 +179,7 @@ std::vector<AddressedRequest> control_requests(const Send& send, BrokerId contro
   if (const auto* leader_and_isr = std::get_if<LeaderAndIsrSend>(&send))
     made.push_back(request(*leader_and_isr, controller, epoch, picture, inter_broker_listener, versions.leader_and_isr));
   else
-    made.push_back(request(std::get<StopReplicaSend>(send), controller, epoch, versions));
+    made.push_back(request(std::get<StopReplicaSend>(send), controller, epoch, picture, versions));
   return made;
 }
 
