@@ -384,6 +384,21 @@ TEST(Cleaning, ADamagedBatchIsTheReasonAndNothingChanges) {
   EXPECT_FALSE(life.partition->health()->offline());
 }
 
+TEST(Cleaning, ItDoesNotUseUpTheReserve) {
+  MemoryDisk disk;
+  CompactedLife life(disk);
+  put_many(life, 30, 30);
+  life.seal();
+  const auto names = life.names();
+  disk.set_room("/a", 100);
+  auto cleaning = life.begin_cleaning();
+  Result<State> state = State::going_on;
+  while (state && *state == State::going_on) state = cleaning->step();
+  ASSERT_FALSE(state.ok());
+  EXPECT_NE(state.error().message.find("no room for a compacted copy"), std::string::npos) << state.error().message;
+  EXPECT_EQ(life.names(), names);
+}
+
 // What clients have in the page cache stays there, and what only the cleaning read or wrote does not come to lie in it.
 TEST(Cleaning, ThePageCacheOfClientsIsLeftAlone) {
   for (const bool cold : {false, true}) {

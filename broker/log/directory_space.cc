@@ -12,6 +12,8 @@ constexpr int64_t kReserveUsualMin = int64_t{256} << 20;
 constexpr int64_t kReserveMax = int64_t{4} << 30;
 constexpr int64_t kReserveInodesMax = 4096;
 constexpr size_t kProbeBytes = 256 << 10;
+constexpr int32_t kSkippedProbesMax = 15;
+constexpr int32_t kRelapseProbes = 5;
 constexpr int64_t kUnmeasuredBytesMin = 64 << 10;
 
 // A level ends a quarter of the reserve above the point at which it begins, so that it does not
@@ -42,6 +44,13 @@ void DirectorySpace::set_reserve(std::optional<int64_t> bytes) {
 
 void DirectorySpace::on_failed_write(const Error& error) {
   MutexLock lock(mutex_);
+  // A quota may leave room for the probe but not for the write. Each change of the level costs
+  // elections, so the probes wait longer after every relapse.
+  if (status_.failed_write.empty()) {
+    backoff_probes_ =
+        relapse_probes_ > 0 ? std::min(2 * backoff_probes_ + 1, kSkippedProbesMax) : 0;
+    skipped_probes_ = 0;
+  }
   status_.failed_write = error.message;
   update_level();
 }
@@ -57,7 +66,12 @@ void DirectorySpace::measure(Disk& disk) {
 
 void DirectorySpace::probe(Disk& disk) {
   measure(disk);
-  if (status().failed_write.empty()) return;
+  {
+    MutexLock lock(mutex_);
+    relapse_probes_ = std::max(relapse_probes_ - 1, 0);
+    if (status_.failed_write.empty()) return;
+    if (skipped_probes_ < backoff_probes_) return void(++skipped_probes_);
+  }
   const std::string path = path_ + "/" + std::string(kProbeFile);
   bool is_writable = false;
   if (const auto file = disk.open(path, Disk::Open::create_empty)) {
@@ -67,6 +81,7 @@ void DirectorySpace::probe(Disk& disk) {
   if (!is_writable) return;
   MutexLock lock(mutex_);
   status_.failed_write.clear();
+  relapse_probes_ = kRelapseProbes;
   update_level();
 }
 
@@ -106,9 +121,9 @@ void DirectorySpace::log_change() const {
     cause = std::to_string(disk.free_bytes) + " bytes are free, and its reserve is " +
             std::to_string(status_.reserve_bytes);
   log_error(
-      "Rejecting records{}: log directory {} is full: {}. Lower the retention of large topics, "
+      "Rejecting records: log directory {} is full: {}. Lower the retention of large topics, "
       "delete records or topics, or enlarge the disk. Writes resume without a restart",
-      status_.level == SpaceLevel::critical ? " and pausing all replication" : "", path_, cause);
+      path_, cause);
 }
 
 }  // namespace quokka

@@ -67,6 +67,9 @@ class DirectorySpace {
   mutable Mutex mutex_;  // Only the logger's lock is taken under it.
   std::optional<int64_t> configured_reserve_ GUARDED_BY(mutex_);
   SpaceStatus status_ GUARDED_BY(mutex_);
+  int32_t relapse_probes_ GUARDED_BY(mutex_) = 0;  // above 0 if writes have only just resumed
+  int32_t backoff_probes_ GUARDED_BY(mutex_) = 0;  // how many to skip after the failed write
+  int32_t skipped_probes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quokka

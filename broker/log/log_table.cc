@@ -408,14 +408,19 @@ Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryNa
   const std::string path =
       log->health()->path() + "/" + marked_directory_name(log->partition, draw_unique(), kind);
   std::shared_ptr<LogPlace> place;
-  int64_t delete_delay_ms = 0;
+  LogConfigPtr config;
+  std::optional<PartitionMetadata> topic;
   {
     MutexLock lock(*log->mutex);
     place = log->log->files().place();
-    delete_delay_ms = log->log->config()->file_delete_delay_ms;
+    config = log->log->config();
+    topic = log->log->topic().metadata();
   }
-  const Status status = rename_marked(*place, log->partition, path, delete_delay_ms);
+  const Status status = rename_marked(*place, log->partition, path, config->file_delete_delay_ms);
   if (status.ok()) return path;
+  // The directory stays online, so the log must stay known until a later rename succeeds.
+  if (status.code() == kOutOfSpace && place->directory() != path)
+    add_offline({log->partition, {place->directory()}, status.error().message, config, topic});
   directory_of(log->health()).on_error(status.error());
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
 }

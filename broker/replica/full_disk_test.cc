@@ -135,6 +135,20 @@ TEST_F(FullDiskTest, WritesResumeOnlyWhenAWriteSucceedsAgain) {
   EXPECT_EQ(batches().size(), 3u);
 }
 
+TEST_F(FullDiskTest, WritesThatFailAgainAtOnceResumeLater) {
+  broker_.directories->set_reserve(0);
+  const auto seconds_until_resumed = [&] {
+    health().space().on_failed_write({kOutOfSpace, "Disk quota exceeded"});
+    int seconds = 0;
+    for (; health().space().level() != SpaceLevel::ample; ++seconds) pass_seconds(1);
+    return seconds;
+  };
+  const int first = seconds_until_resumed();
+  EXPECT_GT(seconds_until_resumed(), first);
+  pass_seconds(60);
+  EXPECT_EQ(seconds_until_resumed(), first);
+}
+
 TEST_F(FullDiskTest, ADurableTopicDoesNotRepeatAFailedFlushAtOnce) {
   LogConfig config = *broker_.config;
   config.flush_messages = 1;
@@ -234,6 +248,12 @@ TEST_F(FullDiskTest, AReplicaThatCouldNotBeCreatedIsCreatedLater) {
   EXPECT_EQ(produce(), ErrorCode::NONE);
 }
 
+TEST_F(FullDiskTest, AReplicaThatCouldNotBeCreatedDoesNotBlockItsDeletion) {
+  broker_.disk.set_room("/data", 0, 2);
+  EXPECT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(broker_.table->stop(testing::kPartition, LeaderEpoch(-2), true), ErrorCode::NONE);
+}
+
 TEST_F(FullDiskTest, AFullFollowerLeavesTheIsrWithTheFirstRecordThatItLacks) {
   lead({kOne, kTwo, kThree}, 2);
   broker_.partition()->on_full_replicas({{kThree}});
@@ -269,6 +289,9 @@ TEST(ReplicaSpaceTest, AFollowerUsesTheReserveOnlyWhileThePartitionNeedsIt) {
   EXPECT_TRUE(may_replicate(kThree, SpaceLevel::low, &partition, 3));
   partition.full_replicas = {{kOne}};
   EXPECT_TRUE(may_replicate(kThree, SpaceLevel::low, &partition, 2));
+  partition.full_replicas = {{kTwo, SpaceLevel::critical}, {kThree, SpaceLevel::critical}};
+  EXPECT_TRUE(may_replicate(kTwo, SpaceLevel::critical, &partition, 2)) << "the leader knows";
+  EXPECT_FALSE(may_replicate(kThree, SpaceLevel::critical, &partition, 3));
   EXPECT_EQ(replica_level({"__consumer_offsets", {}}, SpaceLevel::low), SpaceLevel::ample);
   EXPECT_EQ(replica_level({"orders", {}}, SpaceLevel::low), SpaceLevel::low);
 }

@@ -15,9 +15,11 @@ SpaceLevel replica_level(const TopicPartition& partition, SpaceLevel directory) 
 bool may_replicate(BrokerId self, SpaceLevel level, const PartitionView* partition,
                    int32_t min_insync_replicas) {
   if (level == SpaceLevel::ample) return true;
-  if (level == SpaceLevel::critical || partition == nullptr) return false;
-  return std::ranges::count(partition->isr, self) > 0 ||
-         std::ssize(partition->isr) < min_insync_replicas ||
+  if (partition == nullptr) return false;
+  const bool is_in_sync = std::ranges::count(partition->isr, self) > 0;
+  if (level == SpaceLevel::critical)
+    return is_in_sync && level_of(partition->full_replicas, self) != SpaceLevel::ample;
+  return is_in_sync || std::ssize(partition->isr) < min_insync_replicas ||
          level_of(partition->full_replicas, partition->leader) >= level;
 }
 

@@ -326,8 +326,11 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
 
 ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, bool was_away) {
   if (is_offline(name)) {
-    if (remove_log) erase(name);
-    if (!remove_log || !surroundings_.directories.logs().is_offline(name)) return ErrorCode::KAFKA_STORAGE_ERROR;
+    // Without an offline directory, the log is damaged or was never created.
+    const bool may_be_on_failed_disk = surroundings_.directories.any_offline() && !surroundings_.directories.logs().is_offline(name);
+    // A topic deletion asks again, and must get the same response until the disk is replaced.
+    if (remove_log && (!may_be_on_failed_disk || leader_epoch != kEpochDuringDelete || was_away)) erase(name);
+    if (!remove_log || may_be_on_failed_disk) return ErrorCode::KAFKA_STORAGE_ERROR;
   }
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
     const bool unconditional = guard_on("H27 b") && (leader_epoch == kEpochDuringDelete || leader_epoch.value == -1);

@@ -18,7 +18,10 @@ void TopicDeletions::remove_replicas(const TopicPartition& tp) {
   std::map<BrokerId, Removal>& replicas = deletions_[tp.topic][tp];
   for (BrokerId id : picture_.partition(tp)->assignment.replicas) {
     Removal& removal = replicas[id];
-    if (removal != Removal::waiting || !picture_.is_online(id, tp)) continue;
+    // A replica is also offline if a full disk had no room to create it. Only its broker can tell.
+    const bool may_have_no_log = picture_.is_eligible(id) && picture_.broker(id)->has_eligibility &&
+                                 !has_older_log(picture_, id, tp);
+    if (removal != Removal::waiting || !(picture_.is_online(id, tp) || may_have_no_log)) continue;
     removal = Removal::requested;
     outbox_.stop_replica(id, tp, kEpochDuringDelete, true);
   }
