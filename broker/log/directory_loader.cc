@@ -196,10 +196,12 @@ Log::Recovery DirectoryLoader::load(LogDirectory& directory, const ToLoad& found
   }
   if (log) {
     const bool is_intact =
-        directory.was_clean() &&
+        directory.is_current() &&
         directory.checkpoint(Checkpoint::intact_end).stored_offset(partition) == (*log)->log_end();
     const auto loaded = std::make_shared<PartitionLog>(*std::move(log));
     if (is_intact) loaded->integrity = LogIntegrity::intact;
+    if (const auto marked = ports_.disk.exists(path + "/" + kRecreatedMark); marked && *marked)
+      loaded->integrity = LogIntegrity::recreated;
     ports_.logs.add(loaded);
     return recovery;
   }

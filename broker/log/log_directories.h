@@ -103,6 +103,10 @@ class LogDirectories {
   void set_recovery_threads(int32_t per_directory) {
     settings_.recovery_threads_per_directory = per_directory;
   }
+  // Loop. See LogDirectory::set_start_count.
+  void set_start_count(int32_t count) {
+    for (LogDirectory& directory : directories_) directory.set_start_count(count);
+  }
   // Loop. Loads every log on the pool. `progress` and `done` run on the loop.
   void load(std::function<LogConfigPtr(const std::string& topic)> config_of,
             DirectoryLoader::OnProgress progress, DirectoryLoader::OnLoaded done);

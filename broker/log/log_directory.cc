@@ -16,6 +16,7 @@ constexpr std::string_view kLogStarts = "log-start-offset-checkpoint";
 constexpr std::string_view kFirstDirtyOffsets = "cleaner-offset-checkpoint";
 constexpr std::string_view kIntactEnds = "quokka-intact-offset-checkpoint";
 constexpr std::string_view kPurgedEnds = "quokka-purged-offset-checkpoint";
+constexpr char kStartCount[] = "quokka-start-count";
 
 }  // namespace
 
@@ -111,11 +112,20 @@ Status LogDirectory::bind_identity(const std::string& cluster_id, BrokerId broke
   return {};
 }
 
+// The stored count is too high after ZooKeeper was restored, which says nothing about the disk.
+bool LogDirectory::has_previous_start_count() const {
+  if (!start_count_) return true;
+  const auto text = disk_.read_file(path() + "/" + kStartCount);
+  const auto stored = text ? number_in<int32_t>(trimmed(text->value_or(""))) : std::nullopt;
+  return stored && *stored >= *start_count_ - 1;
+}
+
 Result<std::vector<std::string>> LogDirectory::begin_loading(
     const std::vector<DirectoryEntry>& entries) {
   was_clean_ = std::any_of(entries.begin(), entries.end(), [](const auto& entry) {
     return entry.name == kCleanShutdownMark && !entry.is_directory;
   });
+  is_current_ = was_clean_ && has_previous_start_count();
   if (was_clean_) {
     if (auto status =
             guard_on("H59 a") ? disk_.remove(path() + "/" + kCleanShutdownMark) : Status();
@@ -140,7 +150,7 @@ bool LogDirectory::is_unfinished(std::string_view name) {
   if (name == DirectorySpace::kProbeFile) return true;
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);
-  if (name == kCleanShutdownMark || name == "meta.properties") return true;
+  if (name == kCleanShutdownMark || name == "meta.properties" || name == kStartCount) return true;
   const auto names = {kRecoveryPoints,    kHighWatermarks, kLogStarts,
                       kFirstDirtyOffsets, kIntactEnds,     kPurgedEnds};
   return std::any_of(names.begin(), names.end(), [&](std::string_view checkpoint) {
@@ -160,6 +170,9 @@ void LogDirectory::renew_lock() {
 }
 
 void LogDirectory::mark_clean_shutdown() {
+  if (start_count_ && (loaded_ || is_current_))
+    (void)disk_.replace_file(path() + "/" + kStartCount,
+                             bytes_of(std::to_string(*start_count_) + "\n"));
   (void)disk_.replace_file(path() + "/" + kCleanShutdownMark, bytes_of(kCleanShutdownContent));
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,11 +66,15 @@ class LogDirectory {
   // Rejects ids that differ from those in meta.properties, and writes the file unless it already
   // has both ids.
   Status bind_identity(const std::string& cluster_id, BrokerId broker_id, WallTime now);
+  // ZooKeeper counts the starts of the broker, and a clean shutdown stores the count here.
+  void set_start_count(int32_t count) { start_count_ = count; }
   // Reads the checkpoints and removes the clean shutdown marker, because a crash during loading
   // must not look like a clean shutdown. Returns a message for each damaged checkpoint; the logs
   // are loaded without it.
   Result<std::vector<std::string>> begin_loading(const std::vector<DirectoryEntry>& entries);
   bool was_clean() const { return was_clean_; }  // the last shutdown was clean
+  // The clean shutdown ended the broker's previous run, and not an earlier one as in a snapshot.
+  bool is_current() const { return is_current_; }
   void finish_loading() { loaded_ = true; }
 
   // Returns true if `name` is a temporary file left by an interrupted atomic write, for example of
@@ -88,6 +93,7 @@ class LogDirectory {
 
  private:
   Status read_identity(std::string_view text);
+  bool has_previous_start_count() const;
 
   Disk& disk_;
   const DirectoryHealthPtr health_;
@@ -101,6 +107,8 @@ class LogDirectory {
   bool has_unowned_logs_ = false;
   bool is_empty_ = false;
   bool was_clean_ = false;
+  bool is_current_ = false;
+  std::optional<int32_t> start_count_;
 
   Mutex mutex_;
   std::unique_ptr<DirectoryLock> lock_ GUARDED_BY(mutex_);

@@ -14,6 +14,9 @@
 
 namespace quokka {
 
+// An empty file in the directory of a log. It preserves LogIntegrity::recreated across restarts.
+inline constexpr char kRecreatedMark[] = "quokka-recreated";
+
 class PartitionLog {
  public:
   explicit PartitionLog(std::shared_ptr<Log> opened)

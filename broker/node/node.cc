@@ -86,6 +86,7 @@ void Node::run_start(StepDone started) {
           [this](StepDone done) { configs_.load(std::move(done)); },
           [this](StepDone done) { protocol_version_.settle(std::move(done)); },
           [this](StepDone done) { security_.load(std::move(done)); },
+          [this](StepDone done) { storage_.count_start(std::move(done)); },
           [this](StepDone done) {
             report_broker_state(metrics(), BrokerState::recovery);
             storage_.load(std::move(done));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/control/control_requests.h"
+#include "coord/registration/cluster_setup.h"
 #include "coord/registration/sole_replicas.h"
 #include "coord/znodes/admin.h"
 #include "coord/znodes/paths.h"
@@ -105,6 +106,15 @@ void StorageSubsystem::bind_identity(const std::string& cluster_id, StepDone don
   context_.on_pool(
       [this, cluster_id] { return directories_.bind_identity(cluster_id, context_.self()); },
       std::move(done));
+}
+
+void StorageSubsystem::count_start(StepDone done) {
+  count_broker_start(context_.services().get<ZookeeperSession>(), context_.self(),
+                     [this, done = std::move(done)](Result<int32_t> count) mutable {
+                       if (!count) return done(count.error());
+                       directories_.set_start_count(*count);
+                       done({});
+                     });
 }
 
 void StorageSubsystem::load(StepDone done) {

@@ -26,6 +26,8 @@ class StorageSubsystem final : public Subsystem {
   void detect_missing_disks(StepDone done);
   // Writes meta.properties where it is missing.
   void bind_identity(const std::string& cluster_id, StepDone done);
+  // Counts this start in ZooKeeper, which reveals a disk that was restored from a snapshot.
+  void count_start(StepDone done);
   // Needs the topic configs. Loads and recovers all logs, and creates the cleaner.
   void load(StepDone done);
 

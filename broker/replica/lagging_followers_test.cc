@@ -69,6 +69,38 @@ TEST(LaggingFollowersTest, TheOutdatedLogStaysUntilTheReplicaIsInSync) {
   EXPECT_EQ(broker.strays(), 0u);
 }
 
+TEST(LaggingFollowersTest, TheOutdatedLogStaysIfTheLeaderFailsDuringTheCopy) {
+  for (const auto& [leader, epoch] : {std::pair(kOne, 1), std::pair(kThree, 102)}) {
+    testing::ReplicasOnMemory broker;
+    ASSERT_EQ(broker.become(kTwo, 0, {kTwo, kOne}), ErrorCode::NONE);
+    PartitionFollower& follower = broker.partition()->follower();
+    ASSERT_TRUE(follower
+                    .append_fetched(LeaderEpoch(0), testing::leader_batches(0, 10, 0), Offset(10),
+                                    Offset(0))
+                    .ok());
+    ASSERT_TRUE(follower.copy_again(LeaderEpoch(0)).ok());
+    ASSERT_EQ(broker.become(leader, epoch, {kOne, kThree}), ErrorCode::NONE);
+    EXPECT_EQ(broker.strays(), 1u) << "leader " << leader.value;
+  }
+}
+
+TEST(LaggingFollowersTest, AnInSyncReplicaForgetsPurgesBeyondItsLog) {
+  testing::ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::NONE);
+  PartitionFollower& follower = broker.partition()->follower();
+  ASSERT_TRUE(follower
+                  .append_fetched(LeaderEpoch(1), testing::leader_batches(0, 10, 0), Offset(10),
+                                  Offset(0), Offset(1000))
+                  .ok());
+  ASSERT_EQ(broker.become(kThree, 2, {kThree, kOne}), ErrorCode::NONE);
+  ASSERT_TRUE(
+      follower
+          .append_fetched(LeaderEpoch(2), testing::leader_batches(10, 5, 2), Offset(10), Offset(0))
+          .ok());
+  ASSERT_TRUE(follower.truncate_diverging(LeaderEpoch(2), {LeaderEpoch(2), Offset(12)}).ok());
+  EXPECT_EQ(broker.log_end(), Offset(12));
+}
+
 TEST(LaggingFollowersTest, ATruncationIntoTheCompactedPartEmptiesTheLog) {
   testing::ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::NONE);

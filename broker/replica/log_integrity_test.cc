@@ -36,11 +36,28 @@ TEST(EligibilityTest, ACleanShutdownDoesNotMakeUpForAnEarlierCrash) {
     return broker.partition()->log()->integrity.load();
   };
   EXPECT_EQ(integrity_after_restart(true), LogIntegrity::recreated);
+  EXPECT_EQ(integrity_after_restart(false), LogIntegrity::recreated);
+  EXPECT_EQ(integrity_after_restart(true), LogIntegrity::recreated);
   ASSERT_EQ(broker.become(kTwo, 6, {kTwo, kOne}), ErrorCode::NONE);
   EXPECT_EQ(integrity_after_restart(true), LogIntegrity::intact);
   EXPECT_EQ(integrity_after_restart(true), LogIntegrity::intact);
   EXPECT_EQ(integrity_after_restart(false), LogIntegrity::unverified);
   EXPECT_EQ(integrity_after_restart(true), LogIntegrity::unverified);
+}
+
+TEST(EligibilityTest, ADiskFromASnapshotIsNotIntact) {
+  testing::ReplicasOnMemory broker;
+  broker.start_count = 0;
+  broker.restart(false);
+  ASSERT_EQ(broker.become(kOne, 1, {kOne}), ErrorCode::NONE);
+  const auto integrity_after_runs_without_this_disk = [&](int32_t runs) {
+    broker.directories->close();
+    *broker.start_count += runs;
+    broker.restart(false);
+    return broker.directories->logs().find(testing::kPartition)->integrity.load();
+  };
+  EXPECT_EQ(integrity_after_runs_without_this_disk(0), LogIntegrity::intact);
+  EXPECT_EQ(integrity_after_runs_without_this_disk(1), LogIntegrity::unverified);
 }
 
 TEST(EligibilityTest, AFormerLeaderKeepsTheRecordsThatItTookAlone) {

@@ -56,6 +56,7 @@ Result<bool> Partition::take_role(const PartitionRole& role) {
   attach();
   Result<bool> changed = role.leader == surroundings_.self ? make_leader(role) : make_follower(role);
   if (changed && role.leader.value >= 0 && std::ranges::count(role.isr, surroundings_.self) > 0) follower_.on_in_sync();
+  if (changed && role.leader.value < 0) follower_.on_offline();
   return changed;
 }
 

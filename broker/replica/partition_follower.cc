@@ -97,15 +97,58 @@ bool PartitionFollower::await_sync(AckCallback done) {
 }
 
 void PartitionFollower::on_in_sync() {
+  Disk* disk = nullptr;
+  std::shared_ptr<const LogPlace> place;
+  {
+    StateLock lock(*log_->mutex);
+    Log& log = *log_->log;
+    // A higher offset was learned from an earlier leader, whose records this log does not have.
+    log.compaction().purged().limit_to(log.log_end());
+    disk = &log.files().disk();
+    place = log.files().place();
+  }
   if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
+  const std::string mark = place->directory() + "/" + kRecreatedMark;
+  if (const auto marked = disk->exists(mark); marked && *marked && disk->remove(mark))
+    (void)disk->sync_directory(place->directory());
+  end_outdated_log();
+}
+
+void PartitionFollower::on_offline() {
+  if (log_->integrity != LogIntegrity::recreated) return;
+  Disk* disk = nullptr;
+  std::shared_ptr<const LogPlace> place;
+  {
+    StateLock lock(*log_->mutex);
+    disk = &log_->log->files().disk();
+    place = log_->log->files().place();
+  }
+  const std::string mark = place->directory() + "/" + kRecreatedMark;
+  if (const auto marked = disk->exists(mark); marked && *marked) return;
+  const auto file = disk->open(mark, Disk::Open::create_empty);
+  if (const Status status = file ? disk->sync_directory(place->directory()) : file.error(); !status)
+    log_warn("Cannot record that the log of {} was created again: {}", name_,
+             status.error().message);
+}
+
+void PartitionFollower::end_outdated_log() {
   std::string outdated;
+  bool is_replaced = false;
   Disk* disk = nullptr;
   {
     StateLock lock(*log_->mutex);
     outdated = std::exchange(outdated_log_, {});
+    is_replaced = following_ && following_->leader_epoch().value - outdated_in_.value <=
+                                    kEpochsSkippedAfterOutage;
     disk = &log_->log->files().disk();
   }
   if (outdated.empty()) return;
+  if (!is_replaced) {
+    return log_warn(
+        "Keeping the outdated log of {} in {}: the leader failed during the new copy, so the "
+        "partition may lack some of its records. {}",
+        name_, outdated, kHowToReadStray);
+  }
   const std::string deleted =
       parent_directory(outdated) + "/" +
       marked_directory_name(name_, Uuid{0, static_cast<uint64_t>(clock_.wall_now().ms)},
@@ -298,6 +341,7 @@ Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncati
     const WallTime now = clock_.wall_now();
     Status status;
     if (effects.truncate_fully_and_start_at) {
+      if (committed_records_cut(effects, log)) log_->integrity = LogIntegrity::recreated;
       status =
           log.truncation().truncate_fully_and_start_at(*effects.truncate_fully_and_start_at, now);
     } else if (effects.truncate_to) {
@@ -308,29 +352,44 @@ Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncati
   return directories_.upkeep().finish_truncation(log_);
 }
 
+template <class Truncation>
+Status PartitionFollower::truncate_uncompacted(LeaderEpoch sent_under, Truncation decide) {
+  const auto widened = [&](const Follower& follower, const Log& log) {
+    return whole_if_compacted(decide(follower, log), log);
+  };
+  // The leader has the records before the cut, so they need no copy if the disk is short of room.
+  const Status kept = has_room_for_copy() ? keep_committed(widened) : keep_committed(decide);
+  return kept ? truncate_without_copy(sent_under, widened) : kept;
+}
+
 Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) {
-  return truncate(sent_under, [&](const Follower& follower, const Log& log) {
-    return whole_if_compacted(
-        follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
-                                       log.reader().end_of_epoch(leader.epoch)}),
-        log);
+  return truncate_uncompacted(sent_under, [&](const Follower& follower, const Log& log) {
+    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
+                                          log.reader().end_of_epoch(leader.epoch)});
   });
 }
 
-// The leader may fail for good during the new copy, and the old log is then all that is left.
-void PartitionFollower::keep_outdated_log() {
+bool PartitionFollower::has_room_for_copy() const {
   int64_t bytes = 0;
   Disk* disk = nullptr;
   {
     StateLock lock(*log_->mutex);
-    if (!outdated_log_.empty()) return;  // the log is an unfinished new copy
     bytes = log_->log->local().size_bytes();
     disk = &log_->log->files().disk();
   }
   const Result<DiskSpace> space = disk->space(log_->health()->path());
   const int64_t reserve = log_->health()->space().status().reserve_bytes;
+  return space && (space->free_bytes - reserve) / 2 > bytes;
+}
+
+// The leader may fail for good during the new copy, and the old log is then all that is left.
+void PartitionFollower::keep_outdated_log(LeaderEpoch sent_under) {
+  {
+    StateLock lock(*log_->mutex);
+    if (!outdated_log_.empty()) return;  // the log is an unfinished new copy
+  }
   const Result<std::string> path =
-      space && (space->free_bytes - reserve) / 2 > bytes
+      has_room_for_copy()
           ? directories_.logs().keep_records(log_, Offset(0))
           : Error{ErrorCode::KAFKA_STORAGE_ERROR, "the disk has too little free space"};
   if (!path) {
@@ -343,6 +402,7 @@ void PartitionFollower::keep_outdated_log() {
       name_, *path);
   StateLock lock(*log_->mutex);
   outdated_log_ = *path;
+  outdated_in_ = sent_under;
 }
 
 Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
@@ -351,7 +411,7 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
       "may have removed later tombstones or transaction markers. This happens when a replica is "
       "away for longer than delete.retention.ms",
       name_, log_end());
-  keep_outdated_log();
+  keep_outdated_log(sent_under);
   return truncate_without_copy(sent_under, [&](const Follower&, const Log&) {
     log_->integrity = LogIntegrity::recreated;
     return Follower::Effects{std::nullopt, Offset(0)};
@@ -360,11 +420,9 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
 
 Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start,
                                                 Offset leader_end) {
-  return truncate(sent_under, [&](const Follower& follower, const Log& log) {
-    return whole_if_compacted(
-        follower.on_out_of_range(leader_start, leader_end,
-                                 {log.log_start(), log.log_end(), log.high_watermark(), {}}),
-        log);
+  return truncate_uncompacted(sent_under, [&](const Follower& follower, const Log& log) {
+    return follower.on_out_of_range(leader_start, leader_end,
+                                    {log.log_start(), log.log_end(), log.high_watermark(), {}});
   });
 }
 

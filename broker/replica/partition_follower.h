@@ -60,6 +60,9 @@ class PartitionFollower {
 
   // Pool. The controller reports this replica in the ISR of a leader, so its log lacks nothing.
   void on_in_sync() EXCLUDES(*log_->mutex);
+  // Pool. The partition has no leader. A restart must not make a recreated log look like the
+  // original, which an election would trust more.
+  void on_offline() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
   // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing
@@ -100,7 +103,12 @@ class PartitionFollower {
   Status truncate(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
   template <class Truncation>
   Status truncate_without_copy(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
-  void keep_outdated_log() EXCLUDES(*log_->mutex);
+  // Like truncate(), but it empties the log instead of cutting into its compacted part.
+  template <class Truncation>
+  Status truncate_uncompacted(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
+  bool has_room_for_copy() const EXCLUDES(*log_->mutex);
+  void keep_outdated_log(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
+  void end_outdated_log() EXCLUDES(*log_->mutex);
 
   const TopicPartition& name_;
   const PartitionLogPtr& log_;
@@ -111,6 +119,7 @@ class PartitionFollower {
   std::optional<Follower>& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);
   std::string outdated_log_ GUARDED_BY(*log_->mutex);  // the stray directory of copy_again()
+  LeaderEpoch outdated_in_ GUARDED_BY(*log_->mutex);   // the leader epoch in which it was made
 };
 
 }  // namespace quokka

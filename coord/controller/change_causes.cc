@@ -47,8 +47,11 @@ void describe_compared_logs(const LeaderAndIsr& before, const std::vector<Report
   // A replica from outside the ISR and the ELR wins only if all their members have lost records.
   const bool was_holder =
       contains(before.isr, winner.broker) || contains(before.eligibility.eligible, winner.broker);
+  const auto is_longer = [&](const ReportedLog& log) { return log.end > winner.end; };
+  const bool may_lack_tail = winner.integrity == LogIntegrity::unverified &&
+                             (logs.size() == 1 || std::ranges::any_of(logs, is_longer));
   change.names_loss = change.kind == StateChange::Kind::unclean_election || !was_holder ||
-                      winner.integrity == LogIntegrity::recreated;
+                      winner.integrity == LogIntegrity::recreated || may_lack_tail;
   if (change.names_loss)
     change.details +=
         " Records from offset " + std::to_string(winner.end.value) + " on may be lost.";

@@ -52,7 +52,7 @@ class EligibleReplicas {
 
 // Prepares a stored state for the controller of `epoch`. Every controller of this release rewrites
 // the states that have an ELR. An older one has thus outlived a controller of Kafka or an earlier
-// release, or comes from a backup of ZooKeeper, and records may have been committed since.
+// release, and records may have been committed since.
 LeaderAndIsr without_unproven_eligibility(LeaderAndIsr state, ControllerEpoch epoch);
 
 }  // namespace quokka

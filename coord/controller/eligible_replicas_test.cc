@@ -109,6 +109,25 @@ TEST_F(EligibleReplicasTest, ALowerMinIsrEndsTheEligibility) {
   EXPECT_EQ(leader(), -1);
 }
 
+TEST_F(EligibleReplicasTest, ALowerMinIsrDuringTheOutageMakesNoCrashedReplicaTrusted) {
+  fail({3, 2, 1});
+  min_isr_ = 1;
+  start(1, 50, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(2, 100);
+  time_out();
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(EligibleReplicasTest, TheElectionOfALoneCrashedReplicaNamesThePossibleLoss) {
+  lower_min_isr_and_fail_all();
+  start(1, 50, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), 1);
+  EXPECT_THAT(state_changes.back().details, ::testing::HasSubstr("from offset 50 on may be lost"));
+}
+
 TEST_F(EligibleReplicasTest, LogsAreComparedWithAMinIsrOfOne) {
   lower_min_isr_and_fail_all();
   start(1, 50, LogIntegrity::unverified);

@@ -39,6 +39,9 @@ bool LogComparison::is_conclusive() const {
     needed = std::max(needed, log.min_insync_replicas);
     if (log.end.value >= 0 && log.integrity != LogIntegrity::recreated) ++compared;
   }
+  // The ISR was below the minimum when the ELR formed, even if the config was lowered since then.
+  if (needed > 0 && !state_.eligibility.eligible.empty())
+    needed = std::max(needed, static_cast<int32_t>(state_.isr.size()) + 1);
   return (needed > 0 && compared >= needed) ||
          (compared > 0 && difference(candidates_, responders_).empty());
 }

@@ -45,6 +45,22 @@ void create_cluster_id(ZookeeperSession& session, Random& random, Function<void(
                  });
 }
 
+// Uses the version of a znode as a counter. A write whose response was lost only leaves a gap.
+void next_version(ZookeeperSession& session, const std::string& path, Function<void(Result<int32_t>)> done) {
+  session.set(path, "", kAnyVersion, [&session, path, d = std::move(done)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
+    switch (outcome) {
+      case ZkOutcome::ok: return d(stat.version);
+      case ZkOutcome::connection_loss: return next_version(session, path, std::move(d));
+      case ZkOutcome::no_node:
+        return ensure_path(session, path, [&session, path, d2 = std::move(d)](Status status) mutable {
+          if (!status.ok()) return d2(status.error());
+          next_version(session, path, std::move(d2));
+        });
+      default: return d(zookeeper_error("write", path, outcome));
+    }
+  });
+}
+
 }  // namespace
 
 void ensure_persistent_paths(ZookeeperSession& session, Function<void(Status)> done) { ensure_paths_from(session, 0, std::move(done)); }
@@ -59,21 +75,14 @@ void obtain_cluster_id(ZookeeperSession& session, Random& random, Function<void(
 }
 
 void generate_broker_id(ZookeeperSession& session, int32_t reserved_broker_id_max, Function<void(Result<BrokerId>)> done) {
-  const std::string path(znodes::kBrokerSequence);
-  // Each write is another version. One whose answer was lost only leaves a gap.
-  session.set(path, "", kAnyVersion,
-              [&session, reserved_broker_id_max, path, d = std::move(done)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
-                switch (outcome) {
-                  case ZkOutcome::ok: return d(BrokerId(stat.version + reserved_broker_id_max));
-                  case ZkOutcome::connection_loss: return generate_broker_id(session, reserved_broker_id_max, std::move(d));
-                  case ZkOutcome::no_node:
-                    return ensure_path(session, path, [&session, reserved_broker_id_max, d2 = std::move(d)](Status status) mutable {
-                      if (!status.ok()) return d2(status.error());
-                      generate_broker_id(session, reserved_broker_id_max, std::move(d2));
-                    });
-                  default: return d(zookeeper_error("write", path, outcome));
-                }
-              });
+  next_version(session, std::string(znodes::kBrokerSequence), [reserved_broker_id_max, d = std::move(done)](Result<int32_t> version) mutable {
+    if (!version) return d(version.error());
+    d(BrokerId(*version + reserved_broker_id_max));
+  });
+}
+
+void count_broker_start(ZookeeperSession& session, BrokerId broker, Function<void(Result<int32_t>)> done) {
+  next_version(session, "/cluster/quokka_starts/" + std::to_string(broker.value), std::move(done));
 }
 
 }  // namespace quokka

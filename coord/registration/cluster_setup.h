@@ -24,4 +24,7 @@ void obtain_cluster_id(ZookeeperSession& session, Random& random, Function<void(
 // For broker.id.generation.enable: above reserved.broker.max.id and never given before.
 void generate_broker_id(ZookeeperSession& session, int32_t reserved_broker_id_max, Function<void(Result<BrokerId>)> done);
 
+// Returns a number above that of the broker's previous start. It is higher by exactly 1 unless a response was lost.
+void count_broker_start(ZookeeperSession& session, BrokerId broker, Function<void(Result<int32_t>)> done);
+
 }  // namespace quokka

@@ -160,6 +160,15 @@ TEST_F(ClusterSetup, BrokerIdsAreDrawnAboveTheReserved) {
   EXPECT_EQ(server.data("/brokers/seqid"), "");
 }
 
+TEST_F(ClusterSetup, EachBrokerCountsItsOwnStarts) {
+  std::vector<int32_t> counts;
+  for (const int32_t id : {1, 1, 2}) {
+    count_broker_start(zk, BrokerId(id), [&](Result<int32_t> count) { counts.push_back(count.value()); });
+    loop.run_ready();
+  }
+  EXPECT_EQ(counts, (std::vector<int32_t>{1, 2, 1}));
+}
+
 TEST_F(RegistrationTest, SoleReplicasAreInSyncWithoutAnotherBrokerThatRuns) {
   server.put("/brokers/topics/t",
              R"({"version":2,"partitions":{"0":[1,2],"1":[1,2],"2":[2],"3":[1,2],"4":[1]},"adding_replicas":{},"removing_replicas":{}})");

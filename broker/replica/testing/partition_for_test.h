@@ -135,6 +135,7 @@ class ReplicasOnMemory {
   LogConfigPtr config;
   TopicId topic_id{1, 2};
   int64_t topic_created = -1;  // as under a controller of Kafka
+  std::optional<int32_t> start_count;  // in ZooKeeper
   BrokerEpoch registration{1};
   std::vector<ErrorCode> acks;
   std::unique_ptr<LogDirectories> directories;
@@ -145,6 +146,7 @@ class ReplicasOnMemory {
   void start() {
     directories = std::make_unique<LogDirectories>(disk, pool, loop, random, settings_);
     ASSERT_TRUE(directories->open().ok());
+    if (start_count) directories->set_start_count(++*start_count);
     bool loaded = false;
     directories->load([this](const std::string&) { return config; }, [](const LogDirectories::Progress&) {},
                       [&](Result<LogDirectories::LoadReport> report) { loaded = report.ok(); });
