@@ -23,11 +23,9 @@ uint64_t keys_max(const CleaningPlan& plan) {
   return keys;
 }
 
-// Compaction frees space, so it may use the reserve. It leaves half of it, or half of what is free, to markers and offset commits.
-int64_t room_for_copy(Disk& disk, DirectoryHealth& directory) {
+SpaceStatus measured_space(Disk& disk, DirectoryHealth& directory) {
   directory.space().measure(disk);
-  const SpaceStatus space = directory.space().status();
-  return space.disk.total_bytes == 0 ? INT64_MAX : space.disk.free_bytes - std::min(space.reserve_bytes, space.disk.free_bytes) / 2;
+  return directory.space().status();
 }
 
 }  // namespace
@@ -198,7 +196,9 @@ Result<bool> Cleaning::begin_group() {
   auto file = disk_.open(copy.segment->path(".log.cleaned"), Disk::Open::create_empty);
   if (!file) return file.error();
   copy.file = *file;
-  copy.bytes_max = room_for_copy(disk_, *plan_.log->health());
+  // Compaction frees space, so it may use the reserve. It leaves half of that, or of what is free, to markers and offset commits.
+  const SpaceStatus space = measured_space(disk_, *plan_.log->health());
+  copy.free_bytes_min = std::min(space.reserve_bytes, space.disk.free_bytes) / 2;
   copy.indexes.reset(copy.segment, *file, 0, copy.segment->base_offset(), {});
   copy_ = std::move(copy);
   return true;
@@ -221,7 +221,8 @@ Status Cleaning::copy_batch(const BatchView& batch) {
 Status Cleaning::flush_copy() {
   if (copy_->buffer.empty()) return {};
   const auto bytes = static_cast<int64_t>(copy_->buffer.size());
-  if (copy_->bytes + bytes > copy_->bytes_max) return Error{kOutOfSpace, "the disk has no room for a compacted copy of " + copy_->segment->path(".log")};
+  if (const DiskSpace now = measured_space(disk_, *plan_.log->health()).disk; now.total_bytes > 0 && now.free_bytes - bytes < copy_->free_bytes_min)
+    return Error{kOutOfSpace, "the disk has no room for a compacted copy of " + copy_->segment->path(".log")};
   if (auto status = copy_->file->write_at(copy_->buffer, copy_->bytes); !status) return status;
   copy_->file->start_writeback(copy_->bytes, bytes);
   copy_->bytes += bytes;

@@ -89,7 +89,7 @@ class Cleaning {
     ActiveSegment indexes;
     std::vector<uint8_t> buffer;
     int64_t bytes = 0;  // in the file
-    int64_t bytes_max = 0;
+    int64_t free_bytes_min = 0;  // what it leaves free on the disk
     std::vector<AbortedEntry> aborted;
     size_t windows = 0, cold_windows = 0;  // of the sources
   };

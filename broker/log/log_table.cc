@@ -419,7 +419,8 @@ Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryNa
   const Status status = rename_marked(*place, log->partition, path, config->file_delete_delay_ms);
   if (status.ok()) return path;
   // The directory stays online, so the log must stay known until a later rename succeeds.
-  if (status.code() == kOutOfSpace && place->directory() != path)
+  const Result<bool> is_left = disk_.exists(place->directory());
+  if (status.code() == kOutOfSpace && place->directory() != path && is_left && *is_left)
     add_offline({log->partition, {place->directory()}, status.error().message, config, topic});
   directory_of(log->health()).on_error(status.error());
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};

@@ -108,9 +108,9 @@ void PartitionFollower::on_in_sync() {
     place = log.files().place();
   }
   if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
+  // The removal needs no fsync, because a stale mark only makes an election more careful.
   const std::string mark = place->directory() + "/" + kRecreatedMark;
-  if (const auto marked = disk->exists(mark); marked && *marked && disk->remove(mark))
-    (void)disk->sync_directory(place->directory());
+  if (const auto marked = disk->exists(mark); marked && *marked) (void)disk->remove(mark);
   end_outdated_log();
 }
 

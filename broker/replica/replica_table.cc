@@ -14,8 +14,10 @@ namespace quokka {
 
 namespace {
 // Returns true if the log has records and the partition was offline between its last record and the removal of the replica.
+// That may also be true of a log that is not loaded (nullptr).
 bool precedes_outage(const PartitionLogPtr& log, LeaderEpoch removed_in) {
-  if (!log || removed_in.value < 0) return false;
+  if (removed_in.value < 0) return false;
+  if (!log) return true;
   MutexLock lock(*log->mutex);
   return log->log->log_end() > log->log->log_start() && removed_in.value - log->log->epochs().latest().value > kEpochsSkippedAfterOutage;
 }

@@ -129,6 +129,17 @@ TEST(ReplicaTableStop, ALogThatMayBeTheOnlyCopyIsSetAside) {
   }
 }
 
+TEST(ReplicaTableStop, ALogThatIsNotLoadedIsSetAsideToo) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 5, {kOne}, true), ErrorCode::NONE);
+  ASSERT_TRUE(broker.produce().ok());
+  broker.run();
+  broker.restart(false);
+  broker.directories->logs().add_offline({kPartition, {}, "no room to rename it", broker.config, {}});
+  EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(110), true, true), ErrorCode::NONE);
+  EXPECT_EQ(broker.strays(), 1u);
+}
+
 TEST(ReplicaMetrics, RequestsThatWait) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}, true), ErrorCode::NONE);

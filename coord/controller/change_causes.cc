@@ -44,13 +44,15 @@ void describe_compared_logs(const LeaderAndIsr& before, const std::vector<Report
   if (logs.empty() || logs.front().end.value < 0) return;
   const ReportedLog& winner = logs.front();
   change.details += " " + describe_logs(logs);
-  // A replica from outside the ISR and the ELR wins only if all their members have lost records.
-  const bool was_holder =
-      contains(before.isr, winner.broker) || contains(before.eligibility.eligible, winner.broker);
   const auto is_longer = [&](const ReportedLog& log) { return log.end > winner.end; };
-  const bool may_lack_tail = winner.integrity == LogIntegrity::unverified &&
-                             (logs.size() == 1 || std::ranges::any_of(logs, is_longer));
-  change.names_loss = change.kind == StateChange::Kind::unclean_election || !was_holder ||
+  const auto is_holder = [&](const ReportedLog& log) {
+    return contains(before.isr, log.broker) || contains(before.eligibility.eligible, log.broker);
+  };
+  const bool may_lack_tail =
+      winner.integrity == LogIntegrity::unverified &&
+      (std::ranges::count_if(logs, is_holder) == 1 || std::ranges::any_of(logs, is_longer));
+  // A replica from outside the ISR and the ELR wins only if all their members have lost records.
+  change.names_loss = change.kind == StateChange::Kind::unclean_election || !is_holder(winner) ||
                       winner.integrity == LogIntegrity::recreated || may_lack_tail;
   if (change.names_loss)
     change.details +=

@@ -120,6 +120,18 @@ TEST_F(EligibleReplicasTest, ALowerMinIsrDuringTheOutageMakesNoCrashedReplicaTru
   EXPECT_EQ(leader(), 2);
 }
 
+TEST_F(EligibleReplicasTest, OneCrashedReplicaOfAnIsrThatFailedTogetherWaitsForAnother) {
+  min_isr_ = 1;
+  for (const int32_t id : {1, 2, 3}) registered.erase(BrokerId(id));
+  handle(BrokersChanged{live_brokers()});
+  start(1, 50, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(2, 100, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), 2);
+}
+
 TEST_F(EligibleReplicasTest, TheElectionOfALoneCrashedReplicaNamesThePossibleLoss) {
   lower_min_isr_and_fail_all();
   start(1, 50, LogIntegrity::unverified);

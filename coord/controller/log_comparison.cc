@@ -39,9 +39,12 @@ bool LogComparison::is_conclusive() const {
     needed = std::max(needed, log.min_insync_replicas);
     if (log.end.value >= 0 && log.integrity != LogIntegrity::recreated) ++compared;
   }
-  // The ISR was below the minimum when the ELR formed, even if the config was lowered since then.
-  if (needed > 0 && !state_.eligibility.eligible.empty())
-    needed = std::max(needed, static_cast<int32_t>(state_.isr.size()) + 1);
+  // The config may have been lowered during the outage. The ISR was below it when the ELR formed,
+  // and a crashed replica never suffices while another one is known to have had every record.
+  if (needed > 0 && holders_.size() > 1) {
+    const size_t below = state_.eligibility.eligible.empty() ? 1 : state_.isr.size();
+    needed = std::max(needed, static_cast<int32_t>(below) + 1);
+  }
   return (needed > 0 && compared >= needed) ||
          (compared > 0 && difference(candidates_, responders_).empty());
 }

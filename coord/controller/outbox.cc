@@ -91,7 +91,9 @@ PartitionView Outbox::partition_view(const TopicPartition& tp,
   view.isr = state->isr;
   view.recovering = state->recovering;
   view.eligibility = state->eligibility;
-  view.full_replicas = full_disks_.of(tp);
+  // A listed follower relies on its leader to stop the producers, which older releases do not do.
+  if (const LiveBroker* leader = picture_.broker(view.leader); !leader || leader->has_eligibility)
+    view.full_replicas = full_disks_.of(tp);
   if (const auto logs = published_logs_.find(tp); logs != published_logs_.end())
     view.logs = logs->second;
   view.replicas = partition.assignment.replicas;
