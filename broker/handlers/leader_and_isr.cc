@@ -38,7 +38,14 @@ struct Parts {
   TransactionCoordinator& transactions;
   ShareCoordinator& shares;
   ControlRequests& control;
+  LogDirectories& directories;
 };
+
+// Returns true if a replica without a log is missing because a disk is full, and not because one has failed.
+bool lacks_room_for(const Parts& parts, const TopicPartition& name, ErrorCode error) {
+  if (error != ErrorCode::KAFKA_STORAGE_ERROR || parts.directories.any_offline() || parts.directories.logs().is_offline(name)) return false;
+  return std::ranges::any_of(parts.directories.directories(), [](const DirectoryHealthPtr& each) { return each->space().level() != SpaceLevel::ample; });
+}
 
 using State = LeaderAndIsrRequest::LeaderAndIsrPartitionState;
 using PartitionError = LeaderAndIsrResponse::LeaderAndIsrPartitionError;
@@ -89,8 +96,8 @@ std::vector<ErrorCode> apply(const Parts& parts, const std::vector<ReplicaTable:
     errors[places[i]] = outcome[i];
     if (outcome[i] == ErrorCode::NONE) tell_coordinators(parts.groups, parts.transactions, parts.shares, parts.identity.id, good[i]);
     if (outcome[i] != ErrorCode::NONE && outcome[i] != ErrorCode::STALE_CONTROLLER_EPOCH)
-      log_error("Error while processing a LeaderAndIsr request: {} cannot take the role the controller gives it: {}", good[i].partition,
-                name(outcome[i]));
+      log_error("Error while processing a LeaderAndIsr request: {} cannot take the role the controller gives it: {}{}", good[i].partition,
+                name(outcome[i]), lacks_room_for(parts, good[i].partition, outcome[i]) ? ". The disk is full; the log is created when there is room" : "");
   }
   return errors;
 }
@@ -128,6 +135,7 @@ void read_configs(const Parts& parts, const std::set<std::string>& topics, std::
 
 void describe_log(const Parts& parts, const TopicPartition& name, PartitionError& answer) {
   const PartitionPtr partition = parts.replicas.find(name.topic, name.partition);
+  if (!partition && lacks_room_for(parts, name, answer.error_code)) answer.space_level = static_cast<int8_t>(SpaceLevel::critical);
   if (!partition) return;
   const Partition::State end = partition->state();
   answer.newest_epoch = end.newest_epoch;
@@ -167,8 +175,8 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
 
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,
             Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, Pool& pool, TransactionCoordinator& transactions,
-            ShareCoordinator& shares, ControlRequests& control) {
-  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, shares, control};
+            ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories) {
+  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, shares, control, directories};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     std::set<std::string> unknown;

@@ -350,8 +350,8 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (!was_away || !precedes_outage(surroundings_.directories.logs().find(name), leader_epoch)) return surroundings_.directories.logs().remove(name).code();
   const Result<std::string> path = surroundings_.directories.logs().set_aside_stray(name);
   if (path)
-    log_warn("The log of {} was set aside as {}: the replica was moved away while this broker was down, and the partition was offline meanwhile, so the "
-             "new replicas may lack records. {}", name, *path, kHowToReadStray);
+    log_warn("The log of {} was set aside as {}: the replica was moved away while this broker was down, and the partition has been offline "
+             "since the log's last record. If an election was unclean then, the new replicas may lack records. {}", name, *path, kHowToReadStray);
   return path.code();
 }
 

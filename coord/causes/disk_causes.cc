@@ -43,6 +43,29 @@ std::string space_text(const DiskFacts& facts) {
   return text;
 }
 
+// Returns the size of the files that are not logs if they outweigh the logs, and otherwise 0.
+int64_t foreign_bytes(const DiskFacts& facts) {
+  const int64_t others = facts.total_bytes - facts.free_bytes - facts.usage.log_bytes;
+  return others > facts.usage.log_bytes ? others : 0;
+}
+
+std::string advice_text(const DiskFacts& facts) {
+  std::string text;
+  if (facts.free_inodes) text += "To free inodes, delete other files or whole topics. ";
+  if (foreign_bytes(facts) > 0)
+    text +=
+        "Delete the other files first. They may include directories whose names end in -stray, "
+        "which keep discarded records until you delete them. ";
+  text +=
+      "Lower retention.ms of large topics, or local.retention.ms of tiered ones. "
+      "retention.bytes and kafka-delete-records.sh free only whole segments. You can also "
+      "delete topics, move partitions with `quokka balance`, or enlarge the disk.";
+  return text +
+         (facts.level == SpaceLevel::ample
+              ? " Retention runs every log.retention.check.interval.ms until the disk is full."
+              : " Writes resume without a restart. Do not remove segments by hand.");
+}
+
 std::string usage_text(const DiskFacts& facts) {
   const DiskUsage& usage = facts.usage;
   std::string text;
@@ -50,8 +73,7 @@ std::string usage_text(const DiskFacts& facts) {
     text += " The topics that grow fastest are " + ranking_text(usage.growing, "/s") + ".";
   if (!usage.largest.empty())
     text += " The largest topics are " + ranking_text(usage.largest, "") + ".";
-  const int64_t others = facts.total_bytes - facts.free_bytes - usage.log_bytes;
-  if (!usage.largest.empty() && others > usage.log_bytes)
+  if (const int64_t others = foreign_bytes(facts); others > 0)
     text += " Most of the disk, " + size_text(others) + ", is used by other files than logs.";
   return text;
 }
@@ -117,17 +139,12 @@ std::optional<Problem> explain(const DiskFacts& facts) {
     cause += " is nearly full. ";
   }
   cause += disk_causes::space_text(facts) + disk_causes::usage_text(facts);
-  std::string advice =
-      "Lower retention.ms or retention.bytes of large topics, or local.retention.ms of tiered "
-      "ones. You can also delete records or topics, move partitions with `quokka balance`, or "
-      "enlarge the disk.";
-  if (is_full) advice += " Writes resume without a restart. Do not remove segments by hand.";
   return Problem{is_full ? "disk-full" : "disk-filling",
                  is_full ? Severity::error : Severity::warning,
                  brokers_text({facts.broker}),
                  std::nullopt,
                  cause,
-                 advice};
+                 disk_causes::advice_text(facts)};
 }
 
 }  // namespace quokka

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "coord/causes/partition_causes.h"
+
 #include <functional>
 
 namespace quokka {
@@ -49,6 +51,14 @@ TEST_F(DiskCausesTest, AFullDiskIsAnErrorAndNamesOtherFiles) {
   const Problem problem = explain(facts).value();
   EXPECT_EQ(problem.severity, Severity::error);
   EXPECT_THAT(problem.cause, ::testing::HasSubstr("909 GiB, is used by other files"));
+  EXPECT_THAT(problem.advice, ::testing::StartsWith("Delete the other files first."));
+}
+
+TEST_F(DiskCausesTest, ALogThatFoundNoRoomIsNotBlamedOnAFailedDisk) {
+  MissingReplica replica{BrokerId(2), true, true};
+  replica.has_full_disk = true;
+  const UnderReplicated facts{{"t", PartitionIndex(0)}, BrokerId(1), 1, 1, false, {}, {replica}};
+  EXPECT_THAT(explain(facts).advice, ::testing::StartsWith("Free space on broker 2."));
 }
 
 }  // namespace

@@ -27,12 +27,12 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
                 " is not registered in ZooKeeper: it was stopped, has crashed, or cannot reach "
                 "ZooKeeper.",
             start_or_decommission({replica.broker})};
-  if (replica.has_failed_disk)
-    return {"The log directory with the replica on " + who + " has failed.",
-            "Replace the disk of " + who + ", then restart that broker."};
   if (replica.has_full_disk)
     return {"The disk with the replica on " + who + " is full, so replication to it is paused.",
             "Free space on " + who + ". The replica then catches up without a restart."};
+  if (replica.has_failed_disk)
+    return {"The log directory with the replica on " + who + " has failed.",
+            "Replace the disk of " + who + ", then restart that broker."};
   if (!replica.silence)
     return {capitalized(who) + " is registered but not in sync. The leader, " + whom +
                 ", has not reported the cause.",
@@ -74,7 +74,8 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
   if (problem.advice.empty())
     problem.advice = "Start or repair " + needed + ".";
   else if (std::erase_if(holders, is_named); !holders.empty())
-    problem.advice += " The records may also be on " + brokers_text(holders) + ".";
+    problem.advice +=
+        " You can also start " + brokers_text(holders) + ", which may have all records.";
   problem.advice +=
       " If the data of " + needed +
       " is lost for good, kafka-leader-election.sh --election-type unclean --topic " + name.topic +
@@ -137,12 +138,12 @@ std::vector<MissingReplica> missing_replicas(const ClusterView& view,
 
 Problem explain_offline(const TopicPartition& name, const PartitionView& partition,
                         const ClusterView& view, std::optional<WallTime> since) {
-  std::vector<BrokerId> gone, failed, behind;
+  std::vector<BrokerId> gone, failed, full, behind;
   for (const BrokerId id : partition.replicas) {
     const bool is_in_sync = contains(partition.isr, id);
     if (is_in_sync && !view.is_live(id)) gone.push_back(id);
     if (is_in_sync && view.is_live(id) && contains(partition.offline_replicas, id))
-      failed.push_back(id);
+      (level_of(partition.full_replicas, id) == SpaceLevel::ample ? failed : full).push_back(id);
     if (!is_in_sync && view.is_live(id) && !contains(partition.offline_replicas, id))
       behind.push_back(id);
   }
@@ -162,6 +163,12 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
         " The log directory with the in-sync replica has failed on " + brokers_text(failed) + ".";
     problem.advice += (problem.advice.empty() ? "" : " ") +
                       ("Repair the disk of " + brokers_text(failed) + ", then restart.");
+  }
+  if (!full.empty()) {
+    problem.cause += " The disk of " + brokers_text(full) + " has no room to create its log.";
+    problem.advice += (problem.advice.empty() ? "" : " ") +
+                      ("Free space on " + brokers_text(full) + ". No restart is needed.");
+    if (gone.empty() && failed.empty()) return problem;
   }
   if (!partition.logs.empty()) {
     explain_election_cost(name, partition, problem);
