@@ -52,7 +52,11 @@ TEST_F(PartitionMetricsTest, AFailedReplicaKeepsItsSizeUntilItIsDeleted) {
   EXPECT_EQ(page().find("name=\"Size\""), page().rfind("name=\"Size\""));
   EXPECT_THAT(page(), HasSubstr(sample("ReplicasCount", 0)));
 
-  (void)broker_.table->stop(kPartition, LeaderEpoch(-2), true);
+  // A topic deletion waits for the disk, but a reassignment takes the replica away.
+  for (int attempt = 0; attempt < 2; ++attempt)
+    EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(-2), true),
+              ErrorCode::KAFKA_STORAGE_ERROR);
+  (void)broker_.table->stop(kPartition, LeaderEpoch(1), true);
   EXPECT_THAT(page(), ::testing::Not(HasSubstr("partition=")));
 }
 

@@ -104,6 +104,7 @@ TEST(InvariantsTest, EveryPlanObeysTheRules) {
     for (const PartitionLoad& partition : cluster.partitions)
       for (const ReplicaLoad& replica : partition.replicas)
         EXPECT_TRUE(!cluster.brokers[replica.broker.value].is_decommissioned ||
+                    partition.hold == PartitionHold::deleting ||
                     blocked.contains({cluster.topics[partition.topic].name, partition.index}));
   }
 }
