@@ -12,7 +12,8 @@ Writes into FOLDER, testdata/<commit of the release>, what a release promises:
   adds dynamic configs, quotas, credentials, ACLs and a move between log directories, for
   stored_state.cc, with three more files in `stopped/` and `killed/`: `broker.properties`
   (the configs that the broker needs to read them), `described.txt` (commands and what they
-  printed) and `token.txt` (id and HMAC of a delegation token).
+  printed) and `token.txt` (id and HMAC of a delegation token). Version 3 adds remote objects in
+  `remote/`, share state, group configs and the balancer's znodes.
 
 TREE is a checkout of the release in which `make` has run. Needs confluent-kafka for Python, and
 the integration tests of this tree, built. VARIANT names the build of both trees if it is not the
@@ -45,11 +46,15 @@ TOPICS = {
     "compacted": (1, ["cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01", *SMALL_SEGMENTS]),
     "lines": (2, FOR_EVER),
     "transactions": (2, FOR_EVER),
+    "tiered": (
+        1,
+        [*FOR_EVER, *SMALL_SEGMENTS, "remote.storage.enable=true", "local.retention.ms=1"],
+    ),
 }
 FIRST_TIMESTAMP_MS = 1_700_000_000_000
 UPDATES = 100  # of the compacted topic, in each round
 TIMEOUT_S = 60
-FORMAT_VERSION = 2
+FORMAT_VERSION = 3
 VARIANT = os.environ.get("VARIANT", "release")
 LOG_DIRS = ["broker-1/data", "broker-1/data-2"]
 CENTURY_MS = 100 * 365 * 24 * 3600 * 1000
@@ -81,6 +86,7 @@ DYNAMIC_CONFIGS = [
     ("--user bob --client reports", "consumer_byte_rate=1000"),
     ("--user-defaults", "controller_mutation_rate=1000"),
     ("--ip 192.0.2.1", "connection_creation_rate=5"),
+    ("--entity-type groups --entity-name workers", "share.auto.offset.reset=earliest"),
 ]
 ACLS = [
     "--allow-principal User:alice --operation Read --operation Write --topic codecs",
@@ -98,6 +104,9 @@ DESCRIPTIONS = [
     "kafka-configs.sh --describe --entity-type clients",
     "kafka-configs.sh --describe --entity-type users --entity-type clients",
     "kafka-configs.sh --describe --entity-type ips",
+    "kafka-configs.sh --describe --entity-type groups --entity-name workers",
+    "kafka-share-groups.sh --describe --group workers",
+    "kafka-get-offsets.sh --topic tiered --time earliest",
 ]
 
 
@@ -122,6 +131,7 @@ class Cluster:
         self.sasl_bootstrap = f"127.0.0.1:{free_port()}"
         broker = directory / "broker-1"
         broker.mkdir()
+        (directory / "remote").mkdir()
         settings = {
             "broker.id": 1,
             "listeners": f"PLAINTEXT://{self.bootstrap},SASL_PLAINTEXT://{self.sasl_bootstrap}",
@@ -136,6 +146,12 @@ class Cluster:
             "transaction.state.log.min.isr": 1,
             "group.initial.rebalance.delay.ms": 0,
             "log.cleaner.backoff.ms": 200,
+            "share.coordinator.state.topic.num.partitions": 2,
+            "share.coordinator.state.topic.replication.factor": 1,
+            "share.coordinator.state.topic.min.isr": 1,
+            "remote.log.storage.system.enable": "true",
+            "quokka.remote.storage.url": f"file://{directory}/remote",
+            "remote.log.manager.task.interval.ms": 200,
         }
         (broker / "server.properties").write_text(properties_text(settings | SECURITY))
 
@@ -154,7 +170,7 @@ class Cluster:
 
     def tool(self, command: str, *more: str) -> str:
         script, *words = command.split()
-        return self.run(script, "--bootstrap-server", self.bootstrap, *words, *more)
+        return self.run(script, *words, *more, "--bootstrap-server", self.bootstrap)
 
     def start(self) -> None:
         ports = ["--zookeeper-port", str(self.zookeeper_port)]
@@ -205,12 +221,13 @@ def write_records(cluster: Cluster, round_name: str) -> None:
         producer.flush(TIMEOUT_S)
     producer = cluster.producer(linger_ms=0, batch_num_messages=5)
     for i in range(UPDATES):
-        producer.produce(
-            "segments",
-            f"{round_name} {i} " + "y" * 50,
-            partition=0,
-            timestamp=FIRST_TIMESTAMP_MS + 1000 * i,
-        )
+        for topic in ("segments", "tiered"):
+            producer.produce(
+                topic,
+                f"{round_name} {i} " + "y" * 50,
+                partition=0,
+                timestamp=FIRST_TIMESTAMP_MS + 1000 * i,
+            )
         # The last update of every seventh key deletes it.
         value = None if i >= 80 and i % 7 == 0 else f"{round_name} {i} " + "z" * 50
         producer.produce(
@@ -313,6 +330,16 @@ def wait_for_compaction(cluster: Cluster) -> None:
             raise TimeoutError("compacted is not compacted")
 
 
+def wait_for_tiering(cluster: Cluster) -> None:
+    """Waits until some records are only in the remote store."""
+    deadline = time.monotonic() + TIMEOUT_S
+    while cluster.tool("kafka-get-offsets.sh --topic tiered --time earliest-local").endswith(
+        ":0\n"
+    ):
+        if time.monotonic() > deadline:
+            raise TimeoutError("tiered still has all records locally")
+
+
 def delete_records(cluster: Cluster, before: TopicPartition) -> None:
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
     for deleted in admin.delete_records([before]).values():
@@ -386,12 +413,13 @@ def begin_move(cluster: Cluster) -> None:
             }
         )
     )
-    cluster.tool(
-        "kafka-reassign-partitions.sh --execute --replica-alter-log-dirs-throttle 1",
-        "--reassignment-json-file",
-        str(plan),
-    )
+    # The log is so small that it would have moved before a throttle of the same command applies.
+    cluster.tool(f"kafka-configs.sh --alter --broker 1 --add-config {MOVE_RATE}=1")
     deadline = time.monotonic() + TIMEOUT_S
+    while f"{MOVE_RATE}=1 " not in cluster.tool("kafka-configs.sh --describe --broker 1"):
+        if time.monotonic() > deadline:
+            raise TimeoutError("the broker does not apply the throttle")
+    cluster.tool("kafka-reassign-partitions.sh --execute --reassignment-json-file", str(plan))
     while moved_bytes(cluster) == 0:
         if time.monotonic() > deadline:
             raise TimeoutError("the move of segments-0 does not begin, or has ended already")
@@ -415,7 +443,7 @@ def pack(directory: Path, archive: Path) -> None:
         gzip.GzipFile("", "wb", mtime=0, fileobj=file) as packed,
         tarfile.open(fileobj=packed, mode="w") as tar,
     ):
-        for data in (*LOG_DIRS, "zookeeper-1/data"):
+        for data in (*LOG_DIRS, "remote", "zookeeper-1/data"):
             for path in sorted((directory / data).rglob("*")):
                 entry = anonymous(tar.gettarinfo(path, str(path.relative_to(directory))))
                 content = path.read_bytes() if path.is_file() else b""
@@ -474,7 +502,9 @@ def write_round(cluster: Cluster, name: str, offset: int) -> Producer:
     write_records(cluster, name)
     commit_offsets(cluster, "classic", offset)
     commit_offsets(cluster, "consumer", offset, group_protocol="consumer")
+    cluster.tool("kafka-console-share-consumer.sh --topic lines --group workers --max-messages 7")
     wait_for_compaction(cluster)
+    wait_for_tiering(cluster)
     return write_transactions(cluster, name)
 
 
@@ -494,6 +524,7 @@ def main() -> None:
             first = write_round(cluster, "first", 5)
             delete_records(cluster, TopicPartition("segments", 0, 30))
             token = create_token(cluster)
+            cluster.tool("quokka.sh balance --pause --execute")
             begin_move(cluster)
             save(cluster, folder / "stopped", 5, token)
             cluster.start()

@@ -18,14 +18,17 @@ namespace fs = std::filesystem;
 
 constexpr int kPatienceMs = 60'000;
 
-BrokerKeys keys_of_format_2(const std::string& directory, const LocalCluster& cluster,
-                            int sasl_port) {
+BrokerKeys stored_keys(const std::string& directory, const LocalCluster& cluster, int sasl_port) {
   const Properties stored =
       parse_properties(text_of_file(directory + "/broker.properties")).value();
   BrokerKeys keys(stored.begin(), stored.end());
   keys["log.dirs"] = cluster.data_directory(1) + "," + cluster.data_directory(1) + "-2";
   keys["listeners"] = "PLAINTEXT://" + cluster.address(1) +
                       ",SASL_PLAINTEXT://127.0.0.1:" + std::to_string(sasl_port);
+  if (fixture_format(directory) >= 3) {
+    keys["remote.log.storage.system.enable"] = "true";
+    keys["quokka.remote.storage.url"] = "file://" + cluster.directory() + "/remote";
+  }
   return keys;
 }
 
@@ -59,7 +62,7 @@ std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory,
   cluster->start_zookeeper(1);
   cluster->wait_for_zookeeper(1);
   cluster->start_broker(1, fixture_format(directory) >= 2
-                               ? keys_of_format_2(directory, *cluster, sasl_port)
+                               ? stored_keys(directory, *cluster, sasl_port)
                                : BrokerKeys());
   cluster->wait_until_ready(1);
   return cluster;

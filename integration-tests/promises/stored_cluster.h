@@ -17,7 +17,8 @@ int fixture_format(const std::string& directory);
 
 // A ZooKeeper server and a broker, both with the number 1, on a copy of such a directory. Returns
 // when the broker is ready. From format 2 on, the broker has the log directories data and data-2,
-// and a SASL_PLAINTEXT listener on `sasl_port` besides the plaintext one.
+// and a SASL_PLAINTEXT listener on `sasl_port` besides the plaintext one. From format 3 on, it
+// has a remote store.
 std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port);
 
 // Runs a script or program and returns its output. QUOKKA_BIN is set to the programs under test.

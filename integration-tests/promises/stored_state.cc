@@ -60,6 +60,8 @@ void StoredState::expect_same_descriptions() const {
     if (line->starts_with("$ "))
       described.append(*line).append("\n").append(run_tool(std::string(line->substr(2))));
   EXPECT_EQ(described, stored);
+  if (fixture_format(fixture_) < 3) return;
+  EXPECT_THAT(run_tool("quokka.sh balance --status"), testing::HasSubstr("The balancer is paused"));
 }
 
 void StoredState::expect_credentials_and_acls() const {
