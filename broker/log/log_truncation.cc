@@ -7,6 +7,17 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+// A full truncation cannot be undone halfway. The old segment stays open until the new one exists,
+// so its removal frees nothing in time.
+bool has_room_to_restart(const DiskSpace& space, bool writes_state) {
+  constexpr int64_t kStateInodes = 8, kStateBytes = 1 << 20;
+  if (space.total_inodes > 0 && space.free_inodes < (writes_state ? kStateInodes : 1)) return false;
+  return !writes_state || space.total_bytes == 0 || space.free_bytes >= kStateBytes;
+}
+
+}  // namespace
 
 Status LogTruncation::truncate_to(Offset offset, WallTime now) {
   if (auto status = files_.refuse_if_fenced(); !status) return status;
@@ -93,10 +104,9 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
   if (auto status = files_.refuse_if_fenced(); !status) return status;
   if (auto spare = files_.disk().open(local_.list().back()->path(".log"), Disk::Open::read); !spare)
     return files_.refuse(spare.error());
-  // The old segment stays open until the new one exists, so its removal frees no inode in time.
   if (const auto space = files_.disk().space(files_.directory());
-      space && space->total_inodes > 0 && space->free_inodes == 0)
-    return files_.refuse({kOutOfSpace, files_.directory() + ": no inode is free"});
+      space && !has_room_to_restart(*space, write_state != nullptr))
+    return files_.refuse({kOutOfSpace, files_.directory() + ": no room for a new segment"});
   if (auto status = compaction_.settle_replacement(); !status) return status;
   note_truncation(Offset(-1));
   while (local_.segment_count() > 1)
