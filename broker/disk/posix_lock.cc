@@ -143,7 +143,7 @@ Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) 
   if (guard_on("H33 f") && !is_locked && errno == EWOULDBLOCK) return std::unique_ptr<DirectoryLock>();
   Descriptor file = lock_file(path);
   if (file.get() < 0 && errno == EAGAIN) return std::unique_ptr<DirectoryLock>();
-  // On a full disk the lock on the directory has to do, until renew() can create the file.
+  // A full disk has no room for .lock. Only the directory is locked then, and renew() creates the file later.
   const bool can_wait = is_locked && (errno == ENOSPC || errno == EDQUOT);
   if (file.get() < 0 && !can_wait) return lock_error(path, "cannot lock", errno);
   // Some network file systems have no locks on directories: .lock has to do.

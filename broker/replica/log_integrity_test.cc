@@ -45,6 +45,17 @@ TEST(EligibilityTest, ACleanShutdownDoesNotMakeUpForAnEarlierCrash) {
   EXPECT_EQ(integrity_after_restart(true), LogIntegrity::unverified);
 }
 
+TEST(EligibilityTest, APowerFailureDoesNotMakeAReplicaInSyncLookRecreated) {
+  testing::ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kNoLeader, 5, {kOne}), ErrorCode::NONE);
+  ASSERT_EQ(broker.become(kTwo, 6, {kTwo}), ErrorCode::NONE);
+  ASSERT_TRUE(broker.directories->upkeep().flush(broker.partition()->log()));
+  broker.partition()->follower().on_in_sync();
+  broker.restart(true);
+  ASSERT_EQ(broker.become(kNoLeader, 7, {kOne}), ErrorCode::NONE);
+  EXPECT_EQ(broker.partition()->log()->integrity, LogIntegrity::unverified);
+}
+
 TEST(EligibilityTest, ADiskFromASnapshotIsNotIntact) {
   testing::ReplicasOnMemory broker;
   broker.start_count = 0;

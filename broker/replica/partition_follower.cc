@@ -108,9 +108,10 @@ void PartitionFollower::on_in_sync() {
     place = log.files().place();
   }
   if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
-  // The removal needs no fsync, because a stale mark only makes an election more careful.
+  // If a power failure brought the mark back, an election could prefer a log that lacks records.
   const std::string mark = place->directory() + "/" + kRecreatedMark;
-  if (const auto marked = disk->exists(mark); marked && *marked) (void)disk->remove(mark);
+  if (const auto marked = disk->exists(mark); marked && *marked && disk->remove(mark))
+    (void)disk->sync_directory(place->directory());
   end_outdated_log();
 }
 

@@ -168,7 +168,7 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
     problem.cause += " The disk of " + brokers_text(full) + " has no room to create its log.";
     problem.advice += (problem.advice.empty() ? "" : " ") +
                       ("Free space on " + brokers_text(full) + ". No restart is needed.");
-    if (gone.empty() && failed.empty()) return problem;
+    if (gone.empty() && failed.empty() && partition.logs.empty()) return problem;
   }
   if (!partition.logs.empty()) {
     explain_election_cost(name, partition, problem);
