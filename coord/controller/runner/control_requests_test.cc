@@ -8,10 +8,10 @@
 namespace quokka {
 namespace {
 
-int32_t epoch_in_stop_replica(bool remove, const InterBrokerVersions& versions) {
+int32_t epoch_in_stop_replica(bool remove, const InterBrokerVersions& versions,
+                              const Picture& picture = {}) {
   const StopReplicaSend send{
       BrokerId(2), BrokerEpoch(1), {{{"t", PartitionIndex(0)}, LeaderEpoch(5), remove}}};
-  const Picture picture;
   const std::vector<AddressedRequest> made =
       control_requests(send, BrokerId(1), ControllerEpoch(1), picture, "PLAINTEXT", versions);
   const std::string& body = made.at(0).request.head;
@@ -26,6 +26,13 @@ TEST(ControlRequests, ARemovalHasNoLeaderEpochForBrokersThatNeedAHigherOne) {
   versions.stops_replica_at_same_epoch = false;
   EXPECT_EQ(epoch_in_stop_replica(true, versions), -1);
   EXPECT_EQ(epoch_in_stop_replica(false, versions), 5);
+
+  // Quokka needs the epoch to see whether its log predates an outage.
+  Picture picture;
+  LiveBroker quokka{{BrokerId(2), {}, std::nullopt}, BrokerEpoch(1)};
+  quokka.has_eligibility = true;
+  picture.put_broker(quokka);
+  EXPECT_EQ(epoch_in_stop_replica(true, versions, picture), 5);
 }
 
 }  // namespace
