@@ -25,16 +25,38 @@ RemotePrefix remote_prefix_of(const Log& log) {
 }
 
 Status LogTiering::restart_after(const RemotePrefix& prefix, WallTime now) {
-  const auto write = [this](const std::string& name, const std::string& content) {
-    return log_.files_.disk().replace_file(log_.files_.path_of(name), bytes_of(content));
+  LogFiles& files = log_.files_;
+  Disk& disk = files.disk();
+  if (Status status = files.refuse_if_fenced(); !status) return status;
+  // No batch can restore this state after a crash. It is written before any segment is removed, so
+  // that a full disk leaves the log as it was.
+  const std::pair<std::string, std::string> state[] = {
+      {files.path_of("leader-epoch-checkpoint"), prefix.epochs.encode()},
+      {files.path_of(segment_file_name(prefix.end, ".snapshot")),
+       encode_producer_snapshot(prefix.producers)}};
+  const auto write = [&]() -> Status {
+    for (const auto& [path, content] : state) {
+      const auto file = disk.open(path + ".tmp", Disk::Open::create_empty);
+      Status written = file ? (*file)->write_at(bytes_of(content), 0) : file.error();
+      if (written) written = (*file)->sync();
+      if (!written) return files.refuse(written.error());
+    }
+    return {};
   };
-  // No batch can restore this state after a crash.
-  Status status = log_.truncation_.truncate_fully_and_start_at(prefix.end, now, [&] {
-    if (Status epochs = write("leader-epoch-checkpoint", prefix.epochs.encode()); !epochs)
-      return epochs;
-    return write(segment_file_name(prefix.end, ".snapshot"),
-                 encode_producer_snapshot(prefix.producers));
-  });
+  const auto install = [&] {
+    Status installed;
+    for (const auto& [path, content] : state) {
+      if (installed) installed = disk.rename(path + ".tmp", path);
+      if (installed) installed = disk.sync_directory(files.directory());
+    }
+    return installed;
+  };
+  Status status = write();
+  if (status) status = log_.truncation_.truncate_fully_and_start_at(prefix.end, now, install);
+  if (!status && !files.fenced()) {
+    for (const auto& [path, content] : state) (void)disk.remove(path + ".tmp");
+    return status;
+  }
   // Even a log that has failed is checkpointed, and a log start offset that is too high would
   // delete the remote records.
   log_.offsets_.load_log_start(std::min(prefix.log_start, log_.log_start()));

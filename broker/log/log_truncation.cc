@@ -10,11 +10,9 @@ namespace quokka {
 namespace {
 
 // A full truncation cannot be undone halfway. The old segment stays open until the new one exists,
-// so its removal frees nothing in time.
-bool has_room_to_restart(const DiskSpace& space, bool writes_state) {
-  constexpr int64_t kStateInodes = 8, kStateBytes = 1 << 20;
-  if (space.total_inodes > 0 && space.free_inodes < (writes_state ? kStateInodes : 1)) return false;
-  return !writes_state || space.total_bytes == 0 || space.free_bytes >= kStateBytes;
+// so its removal frees no inode in time.
+bool has_room_to_restart(const DiskSpace& space) {
+  return space.total_inodes == 0 || space.free_inodes > 0;
 }
 
 }  // namespace
@@ -105,7 +103,7 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
   if (auto spare = files_.disk().open(local_.list().back()->path(".log"), Disk::Open::read); !spare)
     return files_.refuse(spare.error());
   if (const auto space = files_.disk().space(files_.directory());
-      space && !has_room_to_restart(*space, write_state != nullptr))
+      space && !has_room_to_restart(*space))
     return files_.refuse({kOutOfSpace, files_.directory() + ": no room for a new segment"});
   if (auto status = compaction_.settle_replacement(); !status) return status;
   note_truncation(Offset(-1));

@@ -164,6 +164,21 @@ TEST_F(TieringTest, T9ANewReplicaGetsTheProducerStateWithoutSnapshotsOrTheStore)
   EXPECT_TRUE(b.append(to_append(batch_of(idempotent)))->result.duplicate);
 }
 
+TEST_F(TieringTest, AFollowerWithoutRoomForTheProducerStateKeepsItsLog) {
+  produce(2);
+  a.produce(7);
+  a.settle();
+  RemotePrefix prefix = remote_prefix_of(*a.on.partition()->log()->log);
+  for (int id = 0; id < 50'000; ++id) prefix.producers.emplace_back().producer_id = ProducerId(id);
+  const std::string directory = b.tiered().status().log_directory;
+  b.on.disk.set_room(directory, 1'500'000);
+  EXPECT_FALSE(b.on.partition()->follower().restart_after(LeaderEpoch(0), prefix));
+  EXPECT_FALSE(b.on.directories->any_offline());
+  EXPECT_EQ(b.consume().size(), 2U);
+  b.on.disk.set_room(directory, 1'000'000'000);
+  EXPECT_TRUE(b.on.partition()->follower().restart_after(LeaderEpoch(0), prefix));
+}
+
 TEST_F(TieringTest, T11TheStatusNamesWhatBlocksUploads) {
   a.produce(1, {.producer_id = ProducerId(7),
                 .producer_epoch = ProducerEpoch(0),
