@@ -107,7 +107,8 @@ Status LogLoader::make_order() {
       names.swaps.emplace_back(*replaced);
     } else if (const auto deleted = without(entry.name, ".deleted"); deleted && is_file_of_a_log(*deleted)) {
       recovery_.marked_deleted.push_back(path(entry.name));
-    } else if (const auto written = without(entry.name, ".tmp"); written && is_replaced_file(*written)) {
+    } else if (const auto written = without(entry.name, ".tmp");
+               written && (is_replaced_file(*written) || parse_segment_file_name(*written, ".snapshot"))) {
       if (auto status = disk_.remove(path(entry.name)); !status) return status;
       changed = true;
     }

@@ -10,9 +10,12 @@ namespace quokka {
 namespace {
 
 // A full truncation cannot be undone halfway. The old segment stays open until the new one exists,
-// so its removal frees no inode in time.
-bool has_room_to_restart(const DiskSpace& space) {
-  return space.total_inodes == 0 || space.free_inodes > 0;
+// so its removal frees nothing in time. A log that has just written its state may have used the
+// last blocks, and some file systems need a few more to rename and create files.
+bool has_room_to_restart(const DiskSpace& space, bool has_written_state) {
+  constexpr int64_t kSpareBytes = 1 << 20;
+  if (space.total_inodes > 0 && space.free_inodes == 0) return false;
+  return !has_written_state || space.total_bytes == 0 || space.free_bytes >= kSpareBytes;
 }
 
 }  // namespace
@@ -103,7 +106,7 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
   if (auto spare = files_.disk().open(local_.list().back()->path(".log"), Disk::Open::read); !spare)
     return files_.refuse(spare.error());
   if (const auto space = files_.disk().space(files_.directory());
-      space && !has_room_to_restart(*space))
+      space && !has_room_to_restart(*space, write_state != nullptr))
     return files_.refuse({kOutOfSpace, files_.directory() + ": no room for a new segment"});
   if (auto status = compaction_.settle_replacement(); !status) return status;
   note_truncation(Offset(-1));

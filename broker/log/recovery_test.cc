@@ -416,6 +416,7 @@ TEST(Recovery, LeftOversAreClearedAwayAndWhatIsNotOursStays) {
   on.write_file("00000000000000000999.index", "no log of that name");
   on.write_file("00000000000000000000.log.deleted", "x");
   on.write_file("leader-epoch-checkpoint.tmp", "x");
+  on.write_file("00000000000000000900.snapshot.tmp", "x");
   on.write_file("00000000000000000005.snapshot", encode_producer_snapshot({}));
   const std::vector<std::string> others = {"notes.tmp",
                                            "00000000000000000000.log.tmp",
@@ -429,7 +430,7 @@ TEST(Recovery, LeftOversAreClearedAwayAndWhatIsNotOursStays) {
   on.open(false);
   expect_same(state_of(on), before, "left-overs");
   for (const std::string& name : others) EXPECT_EQ(on.file(name), "a person's") << name;
-  for (const char* name : {"leader-epoch-checkpoint.tmp", "00000000000000000999.index", "00000000000000000005.snapshot"})
+  for (const char* name : {"leader-epoch-checkpoint.tmp", "00000000000000000900.snapshot.tmp", "00000000000000000999.index", "00000000000000000005.snapshot"})
     EXPECT_EQ(on.file(name), "(none)") << name;
   EXPECT_EQ(on.file("00000000000000000000.log.deleted"), "x") << "it goes after file.delete.delay.ms";
   EXPECT_EQ(on.recovery.marked_deleted, std::vector<std::string>{on.directory + "/00000000000000000000.log.deleted"});

@@ -110,8 +110,13 @@ void PartitionFollower::on_in_sync() {
   if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
   // If a power failure brought the mark back, an election could prefer a log that lacks records.
   const std::string mark = place->directory() + "/" + kRecreatedMark;
-  if (const auto marked = disk->exists(mark); marked && *marked && disk->remove(mark))
-    (void)disk->sync_directory(place->directory());
+  if (const auto marked = disk->exists(mark); !marked || *marked) {
+    Status status = disk->remove(mark);
+    if (status) status = disk->sync_directory(place->directory());
+    if (!status)
+      log_warn("Cannot remove {}, so the next start may distrust this complete log: {}", mark,
+               status.error().message);
+  }
   end_outdated_log();
 }
 
