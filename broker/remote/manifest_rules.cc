@@ -5,25 +5,6 @@
 #include "protocol/base/guard.h"
 
 namespace quokka::manifest_rules {
-namespace {
-
-RemotePage summarize(const RemoteName& name, const RemoteSegments& segments, Offset start) {
-  RemotePage page{name};
-  for (const RemoteSegment& segment : segments) {
-    if (segment.end <= start) continue;
-    ++page.segments;
-    page.bytes += segment.bytes;
-    page.max_timestamp = std::max(page.max_timestamp, segment.max_timestamp);
-  }
-  return page;
-}
-
-void drop_segments_below_start(Manifest& manifest) {
-  std::erase_if(manifest.segments,
-                [&](const RemoteSegment& segment) { return segment.end <= manifest.start; });
-}
-
-}  // namespace
 
 Offset common_end(const Manifest& manifest, Epochs epochs, Offset log_end) {
   const Offset end = std::min(manifest.end, log_end);
@@ -47,79 +28,10 @@ Offset uploaded_end(const Manifest& manifest, Epochs epochs, Offset log_start,
   return common_end(manifest, epochs, high_watermark);
 }
 
-void append(Manifest& manifest, const RemoteSegment& segment, Epochs epochs) {
-  QUOKKA_CHECK(manifest.empty() || segment.name.base == manifest.end, "the segment does not join");
-  QUOKKA_CHECK(segment.end > manifest.end, "the segment adds no offsets");
-  for (size_t i = 0; i < epochs.size() && epochs[i].start < segment.end; ++i) {
-    if (i + 1 < epochs.size() && epochs[i + 1].start <= manifest.end) continue;
-    if (!manifest.epochs.empty() && epochs[i].epoch <= manifest.epochs.back().epoch) continue;
-    manifest.epochs.push_back({epochs[i].epoch, std::max(epochs[i].start, manifest.end)});
-  }
-  manifest.segments.push_back(segment);
-  manifest.end = segment.end;
-}
-
-Status truncate(Manifest& manifest, Offset end, const PageReader& pages) {
-  if (end >= manifest.end) return {};
-  end = std::max(end, manifest.start);
-  std::erase_if(manifest.pages, [&](const RemotePage& page) {
-    return std::max(page.name.base, manifest.start) >= end;
-  });
-  if (!manifest.pages.empty() && manifest.pages.back().name.end > end) {
-    const auto last = pages(manifest.pages.back().name);
-    if (!last) return last.error();
-    manifest.segments = **last;
-    manifest.pages.pop_back();
-  }
-  std::erase_if(manifest.segments,
-                [&](const RemoteSegment& segment) { return segment.name.base >= end; });
-  if (!manifest.segments.empty()) manifest.segments.back().end = end;
-  drop_segments_below_start(manifest);
-  std::erase_if(manifest.epochs, [&](const RemoteEpoch& epoch) { return epoch.start >= end; });
-  manifest.end = end;
-  return {};
-}
-
-Status set_start(Manifest& manifest, Offset start, const PageReader& pages) {
-  if (!manifest.empty()) start = std::max(start, manifest.start);
-  const bool has_moved = std::exchange(manifest.start, start) != start;
-  std::erase_if(manifest.pages, [&](const RemotePage& page) { return page.name.end <= start; });
-  if (has_moved && !manifest.pages.empty()) {
-    RemotePage& first = manifest.pages.front();
-    const auto segments = pages(first.name);
-    if (!segments) return segments.error();
-    first = summarize(first.name, **segments, start);
-  }
-  drop_segments_below_start(manifest);
-
-  std::vector<RemoteEpoch>& epochs = manifest.epochs;
-  const auto above = std::ranges::upper_bound(epochs, start, {}, &RemoteEpoch::start);
-  if (above != epochs.begin()) epochs.erase(epochs.begin(), std::prev(above))->start = start;
-  if (manifest.empty()) {
-    manifest.end = start;
-    epochs.clear();
-  }
-  for (SupersededManifest& old : manifest.superseded) old.start = std::max(old.start, start);
-  std::erase_if(manifest.superseded,
-                [](const SupersededManifest& old) { return old.start >= old.name.end; });
-  return {};
-}
-
-RemoteSegments spill(Manifest& manifest, uint64_t nonce) {
-  QUOKKA_CHECK_LE(kInlineSegmentsMax, manifest.segments.size());
-  const auto end = manifest.segments.begin() + kPageSegments;
-  RemoteSegments page(manifest.segments.begin(), end);
-  manifest.segments.erase(manifest.segments.begin(), end);
-  const RemoteName name{page.front().name.base, page.back().end, manifest.leader_epoch, nonce};
-  manifest.pages.push_back(summarize(name, page, manifest.start));
-  return page;
-}
-
-RemoteName supersede(Manifest& manifest, const Manifest& old, uint64_t nonce) {
-  std::vector<SupersededManifest>& list = manifest.superseded;
-  if (list.size() >= kSupersededMax) list.erase(list.begin());
-  list.push_back({{old.start, old.end, manifest.leader_epoch, nonce}, old.start});
-  return list.back().name;
+std::vector<RemoteEpoch> remote_epochs(Epochs epochs) {
+  std::vector<RemoteEpoch> converted;
+  for (const EpochStart& entry : epochs) converted.push_back({entry.epoch, entry.start});
+  return converted;
 }
 
 Result<Offset> retained_start(const Manifest& manifest, Retention retention,

@@ -1,23 +1,17 @@
-// The pure rules of tiered storage: how a manifest changes, which remote records belong to a
-// replica's log, and what may be deleted in either tier. ManifestWriter and TieredPartition perform
-// their results. After an error from the PageReader, a changed manifest must be discarded.
+// The pure rules that compare a manifest with a replica's log, and those of retention.
+// ManifestWriter and TieredPartition perform their results.
 #pragma once
 
 #include <optional>
 #include <span>
 
 #include "broker/epochs/leader_epochs.h"
-#include "coord/remote/manifest.h"
+#include "coord/remote/manifest_edits.h"
 #include "protocol/base/time.h"
 
 namespace quokka::manifest_rules {
 
 using Epochs = std::span<const EpochStart>;
-
-// A manifest moves its oldest kPageSegments to a page when it lists kInlineSegmentsMax itself.
-inline constexpr size_t kPageSegments = 128, kInlineSegmentsMax = 160;
-// Beyond it, the objects of the oldest superseded manifest only wait for retention.
-inline constexpr size_t kSupersededMax = 100;
 
 // The offset below which the remote log and a replica's log have the same records. As in
 // replication, that is the end of their latest common leader epoch. It is below manifest.end for a
@@ -28,16 +22,7 @@ Offset common_end(const Manifest& manifest, Epochs epochs, Offset log_end);
 Offset uploaded_end(const Manifest& manifest, Epochs epochs, Offset log_start,
                     Offset high_watermark);
 
-// Adds a segment that begins at manifest.end. The first one may begin below that.
-void append(Manifest& manifest, const RemoteSegment& segment, Epochs epochs);
-// Removes the records at and above `end`.
-Status truncate(Manifest& manifest, Offset end, const PageReader& pages);
-// Raises the log start offset. An empty manifest takes any `start`, even a lower one.
-Status set_start(Manifest& manifest, Offset start, const PageReader& pages);
-// Moves the oldest segments to a new last page and returns them. The manifest must be full.
-RemoteSegments spill(Manifest& manifest, uint64_t nonce);
-// Records that a copy of `old` keeps its objects, and returns the name for that copy.
-RemoteName supersede(Manifest& manifest, const Manifest& old, uint64_t nonce);
+std::vector<RemoteEpoch> remote_epochs(Epochs epochs);
 
 // A negative limit means that there is none.
 struct Retention {

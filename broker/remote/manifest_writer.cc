@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/remote/boundary_segment.h"
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/object_remover.h"
 #include "broker/remote/segment_upload.h"
@@ -31,13 +32,17 @@ bool expects_remote_records(const TierFacts& facts) {
 
 }  // namespace
 
-Result<StoredManifest> read_manifest_as_leader(TierContext& context, const std::string& folder,
+Result<StoredManifest> read_manifest_as_leader(TierContext& context, const Partition& partition,
                                                LeaderEpoch epoch) {
+  const std::string folder =
+      remote_layout::partition_folder(partition.name(), partition.topic_id());
   if (const Status status = context.identity.check(); !status) return status.error();
   Result<StoredManifest> stored = read_manifest(context.store, folder);
   if (!stored) return stored;
   const std::string url = object_url(context.store, remote_layout::manifest_key(folder));
   if (guard_on("T23") && stored->manifest.leader_epoch > epoch) {
+    if (context.request_leader_epoch)
+      context.request_leader_epoch(partition.name(), epoch, stored->manifest.leader_epoch);
     return Error{ErrorCode::UNKNOWN_LEADER_EPOCH,
                  fmt::format("{} was written in leader epoch {}, but this broker leads in epoch {}",
                              url, stored->manifest.leader_epoch.value, epoch.value)};
@@ -75,7 +80,7 @@ PageReader ManifestWriter::pages() {
 }
 
 Status ManifestWriter::load() {
-  Result<StoredManifest> stored = read_manifest_as_leader(context_, folder_, epoch_);
+  Result<StoredManifest> stored = read_manifest_as_leader(context_, partition_, epoch_);
   if (!stored) return stored.error();
   manifest_ = std::make_shared<const Manifest>(std::move(stored->manifest));
   version_ = stored->version;
@@ -83,7 +88,7 @@ Status ManifestWriter::load() {
 }
 
 Status ManifestWriter::commit(Manifest next) {
-  if (Status leading = PartitionTier(partition_).check_leading(epoch_); !leading) return leading;
+  if (Status leading = PartitionTier(partition_).check_elected(epoch_); !leading) return leading;
   next.sequence = manifest_->sequence + 1;
   next.leader_epoch = epoch_;
   const std::string key = remote_layout::manifest_key(folder_), content = encode_manifest(next);
@@ -112,6 +117,25 @@ Status ManifestWriter::put_document(const RemoteName& name, std::string_view suf
                             body_of(bytes_of(content)));
 }
 
+Result<std::optional<RemotePrefix>> ManifestWriter::resume(const TierFacts& facts) {
+  if (Status status = load(); !status) return status.error();
+  if (manifest_->end <= facts.log_end) return std::optional<RemotePrefix>();
+  const auto boundary = upload_boundary_segment(context_, folder_, *manifest_, epoch_);
+  if (!boundary) return boundary.error();
+  if (*boundary) {
+    Manifest next = *manifest_;
+    const RemoteEpoch own{epoch_, next.end};
+    manifest_edits::append(next, **boundary, {&own, 1});
+    if (Status status = commit(std::move(next)); !status) return status.error();
+  }
+  RemotePrefix remote{std::max(manifest_->start, facts.log_start), manifest_->end, {}, {}};
+  for (const RemoteEpoch& entry : manifest_->epochs) remote.epochs.assign(entry.epoch, entry.start);
+  remote.epochs.truncate_from_start(remote.log_start);
+  log_info("Restoring {} from remote storage: its local log continues at offset {}",
+           partition_.name(), remote.end);
+  return std::optional(std::move(remote));
+}
+
 Status ManifestWriter::claim() {
   if (Status status = load(); !status) return status;
   // The log is examined after the manifest, so that it has all records that the manifest can list.
@@ -130,7 +154,7 @@ Status ManifestWriter::claim() {
   next.leader_epoch = epoch_;
   Status status = reconcile(facts, next);
   const Offset start = next.empty() ? facts.local_start : next.start;
-  if (status) status = manifest_rules::set_start(next, start, pages());
+  if (status) status = manifest_edits::set_start(next, start, pages());
   if (status) status = commit(std::move(next));
   has_abandoned_ = true;
   has_expired_ = !manifest_->pages.empty();
@@ -152,7 +176,7 @@ Status ManifestWriter::clean_up() {
 Status ManifestWriter::reconcile(const TierFacts& facts, Manifest& next) {
   const auto keep_common = [&](Manifest& manifest) {
     const Offset end = manifest_rules::common_end(manifest, facts.epochs, facts.log_end);
-    return manifest_rules::truncate(manifest, end, pages());
+    return manifest_edits::truncate(manifest, end, pages());
   };
   const auto reach = [&](const Manifest& manifest) {
     return manifest.empty() ? facts.log_start : std::max(facts.log_start, manifest.end);
@@ -164,7 +188,7 @@ Status ManifestWriter::reconcile(const TierFacts& facts, Manifest& next) {
     Result<Manifest> old = read_superseded_manifest(context_.store, folder_, entry.name);
     if (old.code() == kMissingObject) continue;  // an operator has deleted it
     if (!old) return old.error();
-    if (Status status = manifest_rules::set_start(*old, entry.start, pages()); !status)
+    if (Status status = manifest_edits::set_start(*old, entry.start, pages()); !status)
       return status;
     if (Status status = keep_common(*old); !status) return status;
     if (reach(*old) <= reach(next)) continue;
@@ -174,7 +198,8 @@ Status ManifestWriter::reconcile(const TierFacts& facts, Manifest& next) {
     is_changed = true;
   }
   if (!is_changed || manifest_->empty()) return {};
-  const RemoteName name = manifest_rules::supersede(next, *manifest_, context_.random.next());
+  const RemoteName name = manifest_edits::supersede(
+      next, *manifest_, manifest_->end, context_.random.next(), context_.loop.wall_now());
   log_error(
       "The remote log of {} diverges from the leader's log, as after an unclean leader "
       "election. It ended at offset {}, and continues from offset {} now. The other records "
@@ -220,7 +245,7 @@ Status ManifestWriter::expire(const TierFacts& facts) {
 
   const ManifestPtr before = manifest_;
   Manifest next = *before;
-  Status status = manifest_rules::set_start(next, start, pages());
+  Status status = manifest_edits::set_start(next, start, pages());
   if (status) status = context_.identity.check();
   if (status) status = commit(std::move(next));
   if (status) status = tier.raise_log_start(epoch_, start);
@@ -239,17 +264,17 @@ Status ManifestWriter::upload(const TierFacts& facts) {
   if (Status status = context_.identity.check(); !status) return status;
   is_valid_ = false;  // until the commit, so that a new writer removes a failed upload
   Manifest next = *manifest_;
-  if (next.segments.size() >= manifest_rules::kInlineSegmentsMax) {
+  if (next.segments.size() >= manifest_edits::kInlineSegmentsMax) {
     // This is the last chance to recognize the late uploads of former leaders in that range.
     // Those that it misses stay until their retention ends.
     (void)sweep_abandoned();
     const std::string page =
-        encode_manifest_page(manifest_rules::spill(next, context_.random.next()));
+        encode_manifest_page(manifest_edits::spill(next, context_.random.next()));
     if (Status status = put_document(next.pages.back().name, remote_layout::kPage, page); !status)
       return status;
   }
   const Result<RemoteSegment> segment = upload_segment(context_, partition_, facts, next);
-  if (segment) manifest_rules::append(next, *segment, facts.epochs);
+  if (segment) manifest_edits::append(next, *segment, manifest_rules::remote_epochs(facts.epochs));
   Status status = segment ? commit(std::move(next)) : segment.error();
   if (status.code() != ErrorCode::FENCED_LEADER_EPOCH)
     context_.copies.count(status.ok(), status ? segment->bytes : 0);

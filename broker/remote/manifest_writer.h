@@ -21,6 +21,8 @@ class ManifestWriter {
  public:
   ManifestWriter(TierContext& context, Partition& partition, LeaderEpoch epoch);
 
+  // For a deferred leader. Returns the records after which its log must continue, if there are any.
+  Result<std::optional<RemotePrefix>> resume(const TierFacts& facts);
   // Exactly one of these two comes first. claim() makes the manifest agree with the leader's log,
   // and fences earlier writers. purge() deletes all segments.
   Status claim();
@@ -63,7 +65,7 @@ class ManifestWriter {
 
 // Checks the identity of the store, and reads the manifest for the leader of `epoch`. It fails if a
 // later leader has written it, or if it is missing although the partition has objects.
-Result<StoredManifest> read_manifest_as_leader(TierContext& context, const std::string& folder,
+Result<StoredManifest> read_manifest_as_leader(TierContext& context, const Partition& partition,
                                                LeaderEpoch epoch);
 
 }  // namespace quokka

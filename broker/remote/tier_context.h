@@ -62,6 +62,10 @@ struct TierContext {
   TierMeters copies, fetches, deletions;
   // Returns nullopt while the topic's partitions or configs are not known.
   std::function<std::optional<RemoteTopic>(const TopicId&)> describe_topic;
+  // Asks the controller for a leader epoch above `above`, if this broker still leads in `current`.
+  // It does not wait, and is called again at every retry. It may be empty.
+  std::function<void(const TopicPartition&, LeaderEpoch current, LeaderEpoch above)>
+      request_leader_epoch{};
 };
 
 }  // namespace quokka

@@ -64,22 +64,10 @@ Status TieredPartition::keep_up_with_store(TierFacts& facts) {
   return led ? deleted : led;
 }
 
-// Producer state is not restored. The markers of open transactions are lost, and a new cluster
-// assigns the same producer ids again.
 Status TieredPartition::resume_leading(const TierFacts& facts) {
-  const auto stored = read_manifest_as_leader(context_, folder_, facts.leader_epoch);
-  if (!stored) return stored.error();
-  const Manifest& manifest = stored->manifest;
-  std::optional<RemotePrefix> remote;
-  if (manifest.end > facts.log_end) {
-    remote = {std::max(manifest.start, facts.log_start), manifest.end, {}, {}};
-    for (const RemoteEpoch& entry : manifest.epochs)
-      remote->epochs.assign(entry.epoch, entry.start);
-    remote->epochs.truncate_from_start(remote->log_start);
-    log_info("Restoring {} from remote storage: its local log is empty, and continues at offset {}",
-             partition_->name(), manifest.end);
-  }
-  return PartitionTier(*partition_).resume_leading(facts.leader_epoch, remote);
+  const auto remote = ManifestWriter(context_, *partition_, facts.leader_epoch).resume(facts);
+  if (!remote) return remote.error();
+  return PartitionTier(*partition_).resume_leading(facts.leader_epoch, *remote);
 }
 
 void TieredPartition::drop_stale_writer(const TierFacts& facts) {

@@ -42,6 +42,12 @@ Status PartitionTier::check_leading(LeaderEpoch epoch) const {
   return partition_.leading_ && partition_.leader_epoch_ == epoch ? Status() : fenced();
 }
 
+Status PartitionTier::check_elected(LeaderEpoch epoch) const {
+  const StateLock lock(*partition_.log_->mutex);
+  const bool is_elected = partition_.leading_ || partition_.deferred_role_;
+  return is_elected && partition_.leader_epoch_ == epoch ? Status() : fenced();
+}
+
 Status PartitionTier::raise_log_start(LeaderEpoch epoch, Offset offset) {
   Partition::Afterwards after;
   {

@@ -34,10 +34,12 @@ class PartitionTier {
  public:
   explicit PartitionTier(Partition& partition) : partition_(partition) {}
 
-  // Any thread may call these four.
+  // Any thread may call these five.
   bool has_work() const;
   TierFacts facts() const;
   Status check_leading(LeaderEpoch epoch) const;
+  // It also accepts a deferred leader.
+  Status check_elected(LeaderEpoch epoch) const;
   // Raises the log start offset, at most to the high watermark.
   Status raise_log_start(LeaderEpoch epoch, Offset offset);
   // Runs on a pool thread. The log continues after `remote`, if that is set.

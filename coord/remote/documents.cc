@@ -81,7 +81,9 @@ void write_segments(JsonWriter& out, const RemoteSegments& segments) {
     out.field("aborted_transactions", segment.aborted_transactions);
     const SegmentChecksums& sums = segment.checksums;
     out.field("log_crc", sums.log).field("index_crc", sums.index);
-    out.field("timeindex_crc", sums.time_index).field("txnindex_crc", sums.txn_index).close();
+    out.field("timeindex_crc", sums.time_index).field("txnindex_crc", sums.txn_index);
+    if (segment.last_batch_crc) out.field("last_batch_crc", *segment.last_batch_crc);
+    out.close();
   }
   out.close_array();
 }
@@ -92,7 +94,7 @@ RemoteSegments read_segments(JsonReader& in, const JsonValue& root) {
     const auto crc = [&](std::string_view key) {
       return static_cast<uint32_t>(in.integer(entry, key, 0, UINT32_MAX));
     };
-    const RemoteSegment segment{
+    RemoteSegment segment{
         read_name(in, entry),
         read_offset(in, entry, "end_offset"),
         in.integer(entry, "bytes", 0, INT32_MAX),
@@ -100,6 +102,7 @@ RemoteSegments read_segments(JsonReader& in, const JsonValue& root) {
         in.integer(entry, "modified_ms", 0, INT64_MAX),
         static_cast<int32_t>(in.integer(entry, "aborted_transactions", 0, INT32_MAX)),
         {crc("log_crc"), crc("index_crc"), crc("timeindex_crc"), crc("txnindex_crc")}};
+    if (in.find(entry, "last_batch_crc") != nullptr) segment.last_batch_crc = crc("last_batch_crc");
     if (segment.end <= segment.name.base || segment.end > segment.name.end)
       in.fail("end_offset", "lies outside its segment");
     if (!segments.empty() && segment.name.base != segments.back().end)
@@ -147,8 +150,19 @@ Manifest read_manifest_fields(JsonReader& in, const JsonValue& root) {
                               in.integer(entry, "max_timestamp", -1, INT64_MAX)});
   }
   manifest.segments = read_segments(in, root);
-  for (const JsonValue& entry : in.array(root, "superseded"))
-    manifest.superseded.push_back({read_name(in, entry), read_offset(in, entry, "start_offset")});
+  for (const JsonValue& entry : in.array(root, "superseded")) {
+    const RemoteName name = read_name(in, entry);
+    manifest.superseded.push_back(
+        {name, read_offset(in, entry, "start_offset"),
+         Offset(in.integer(entry, "kept_from_offset", 0, INT64_MAX, name.end.value)),
+         in.integer(entry, "since_ms", 0, INT64_MAX, 0)});
+  }
+  for (const JsonValue& entry : in.array(root, "unlisted"))
+    manifest.unlisted.push_back(
+        {read_name(in, entry), in.integer(entry, "since_ms", 0, INT64_MAX)});
+  manifest.retention = {in.integer(root, "config_changed_ms", 0, INT64_MAX, 0),
+                        in.integer(root, "retention_ms", -1, INT64_MAX, -1),
+                        in.integer(root, "retention_bytes", -1, INT64_MAX, -1)};
   check_manifest(in, manifest);
   return manifest;
 }
@@ -207,9 +221,26 @@ std::string encode_manifest(const Manifest& manifest) {
   out.open_array("superseded");
   for (const SupersededManifest& entry : manifest.superseded) {
     out.open().field("name", remote_layout::name_text(entry.name));
-    out.field("start_offset", entry.start.value).close();
+    out.field("start_offset", entry.start.value);
+    if (entry.kept_from != entry.name.end) out.field("kept_from_offset", entry.kept_from.value);
+    if (entry.since_ms != 0) out.field("since_ms", entry.since_ms);
+    out.close();
   }
-  return out.close_array().close().take();
+  out.close_array();
+  if (!manifest.unlisted.empty()) {
+    out.open_array("unlisted");
+    for (const UnlistedUpload& entry : manifest.unlisted) {
+      out.open().field("name", remote_layout::name_text(entry.name));
+      out.field("since_ms", entry.since_ms).close();
+    }
+    out.close_array();
+  }
+  if (const RetentionRecord& retention = manifest.retention; retention != RetentionRecord()) {
+    out.field("config_changed_ms", retention.changed_ms);
+    out.field("retention_ms", std::max<int64_t>(-1, retention.ms));
+    out.field("retention_bytes", std::max<int64_t>(-1, retention.bytes));
+  }
+  return out.close().take();
 }
 
 Result<Manifest> parse_manifest(std::string_view where, std::string_view text) {

@@ -45,6 +45,16 @@ TEST(RemoteDocuments, Version1IsReadAndWrittenUnchanged) {
       "00000000000000000000-00000000000000000020-3-00000000000000ab.page.json");
 }
 
+TEST(RemoteDocuments, TheOptionalFieldsSurviveARoundTrip) {
+  Manifest manifest = *parse_manifest("m", kStoredManifest);
+  manifest.segments[0].last_batch_crc = 0;
+  manifest.superseded[0].kept_from = Offset(7);
+  manifest.superseded[0].since_ms = 8;
+  manifest.unlisted = {{manifest.pages[0].name, 9}};
+  manifest.retention = {10, 11, -1};
+  EXPECT_EQ(*parse_manifest("m", encode_manifest(manifest)), manifest);
+}
+
 TEST(RemoteDocuments, ALaterVersionAndContradictionsAreRejected) {
   EXPECT_EQ(parse_changed(R"("version":1)", R"("version":2)").code(),
             ErrorCode::UNSUPPORTED_VERSION);

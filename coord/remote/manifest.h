@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,9 +43,18 @@ struct RemoteSegment {
   // marker is in a later one. The object is absent if there are none.
   int32_t aborted_transactions = 0;
   SegmentChecksums checksums;
+  // The CRC in the header of the last batch of the .log object. It tells two histories apart whose
+  // leader epochs are the same, as after the loss of ZooKeeper. Earlier releases did not store it.
+  std::optional<uint32_t> last_batch_crc{};
 
+  // A gap stands for offsets whose records are missing. It needs no objects, and consumers skip it.
+  bool is_gap() const { return bytes == 0 && modified_ms == 0; }
   bool operator==(const RemoteSegment&) const = default;
 };
+
+inline RemoteSegment gap_segment(Offset base, Offset end) {
+  return {{base, end, LeaderEpoch(0), 0}, end, 0, -1, 0, 0, {}};
+}
 
 using RemoteSegments = std::vector<RemoteSegment>;
 
@@ -66,13 +76,32 @@ struct RemoteEpoch {
   bool operator==(const RemoteEpoch&) const = default;
 };
 
-// The copy of a manifest from before an unclean leader election. Its objects stay until retention
-// passes them.
+// The copy of a manifest whose records have left the log without a request to delete them, as in an
+// unclean leader election. Its objects stay until retention passes them and the grace period ends.
 struct SupersededManifest {
   RemoteName name;
   Offset start;  // Its objects below this offset may be deleted already.
+  // Retention does not delete the objects that end above it. It is name.end after the grace period.
+  Offset kept_from;
+  int64_t since_ms = 0;
 
   bool operator==(const SupersededManifest&) const = default;
+};
+
+// The objects of an upload that no manifest lists. They stay for the grace period.
+struct UnlistedUpload {
+  RemoteName name;
+  int64_t since_ms = 0;  // when a leader first saw them
+
+  bool operator==(const UnlistedUpload&) const = default;
+};
+
+// The retention of a topic at some time. A negative limit means that there is none.
+struct RetentionRecord {
+  int64_t changed_ms = 0;  // the mtime of the topic's config znode; 0 if it is unknown
+  int64_t ms = -1, bytes = -1;
+
+  bool operator==(const RetentionRecord&) const = default;
 };
 
 // The segments of `pages` and then `segments` follow each other without a gap. The first one may
@@ -85,6 +114,8 @@ struct Manifest {
   std::vector<RemotePage> pages;
   RemoteSegments segments;
   std::vector<SupersededManifest> superseded;
+  std::vector<UnlistedUpload> unlisted;
+  RetentionRecord retention;  // the latest that a leader has seen
 
   bool empty() const { return pages.empty() && segments.empty(); }
   int64_t bytes() const;

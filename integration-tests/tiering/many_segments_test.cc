@@ -48,14 +48,15 @@ void write_manifest(const std::string& directory) {
   manifest.leader_epoch = LeaderEpoch(0);
   const std::vector<EpochStart> epochs{{LeaderEpoch(0), Offset(0)}};
   for (int64_t i = 0; i < kSegments; ++i) {
-    if (manifest.segments.size() == manifest_rules::kInlineSegmentsMax) {
-      const std::string page = encode_manifest_page(manifest_rules::spill(manifest, 0));
+    if (manifest.segments.size() == manifest_edits::kInlineSegmentsMax) {
+      const std::string page = encode_manifest_page(manifest_edits::spill(manifest, 0));
       std::ofstream(
           remote_layout::object_key(directory, manifest.pages.back().name, remote_layout::kPage))
           << page;
     }
     const RemoteName name{Offset(i), Offset(i + 1), LeaderEpoch(0), 0};
-    manifest_rules::append(manifest, {name, name.end, 1 << 30, i, i, 0, {}}, epochs);
+    manifest_edits::append(manifest, {name, name.end, 1 << 30, i, i, 0, {}},
+                           manifest_rules::remote_epochs(epochs));
   }
   std::ofstream(remote_layout::manifest_key(directory)) << encode_manifest(manifest);
 }

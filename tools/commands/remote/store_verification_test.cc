@@ -76,7 +76,7 @@ TEST_F(StoreVerification, TheObjectsOfASupersededManifestAreChecked) {
   const RemoteName name{Offset(0), Offset(4), LeaderEpoch(8), 1};
   put(remote_layout::object_key(folder, name, remote_layout::kSuperseded),
       encode_manifest(manifest));
-  manifest.superseded.push_back({name, Offset(0)});
+  manifest.superseded.push_back({name, Offset(0), name.end});
   manifest.segments.pop_back();
   manifest.end = Offset(3);
   commit();
