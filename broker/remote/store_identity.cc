@@ -28,6 +28,11 @@ Result<std::optional<StoreMarker>> StoreIdentity::read_marker() {
 }
 
 Status StoreIdentity::check() {
+  const Status status = check_writable();
+  return status.code() == kStoreFull ? Status() : status;
+}
+
+Status StoreIdentity::check_writable() {
   const std::optional<StoreMarker> expected = [this] {
     const MutexLock lock(mutex_);
     return expected_;

@@ -22,8 +22,12 @@ class StoreIdentity {
 
   // Sets the copy from ZooKeeper.
   void expect(const StoreMarker& marker);
-  // Must succeed before each upload and each deletion in either tier. It always reads the marker.
+  // Must succeed before each deletion in either tier. It always reads the marker. A store that is
+  // too full for the write probe passes, because deletions are the way to make room.
   Status check();
+  // Must succeed before each upload and each write of a manifest. It includes check(), and returns
+  // kStoreFull for as long as the write probe cannot pass for lack of room.
+  Status check_writable();
   // For a cluster that has no copy yet. Returns the marker, which it creates if there is none.
   Result<StoreMarker> establish(Random& random);
 

@@ -17,6 +17,8 @@ struct StoreStatus {
   // if an operator must act.
   std::optional<Error> error;
   Duration failing_for;
+  // The store had no room for the probe's writes. It still serves reads and deletions.
+  std::optional<Error> full = std::nullopt;
 };
 
 struct PartitionTiering {

@@ -208,10 +208,11 @@ Status FileObjectStore::list(const ListQuery& query, const Visitor& visit) {
     ListedObject object{query.folder + name};
     if (is_hidden_name(name) || object.key <= query.start_after) continue;
     if (!object.is_folder()) {
-      const auto bytes = root->file_bytes(object.key);
-      if (!bytes) return failed(bytes.error());
-      if (!*bytes) continue;
-      object.bytes = **bytes;
+      const auto facts = root->file_facts(object.key);
+      if (!facts) return failed(facts.error());
+      if (!*facts) continue;
+      object.bytes = (*facts)->bytes;
+      object.modified_ms = (*facts)->modified_ms;
     }
     if (!visit(object)) break;
   }

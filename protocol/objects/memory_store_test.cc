@@ -41,6 +41,14 @@ TEST(MemoryStore, ADelayedWriteChecksItsConditionWhenItIsApplied) {
   EXPECT_EQ(store.objects(), (std::map<std::string, std::string>{{"a", "early"}, {"b", "late"}}));
 }
 
+TEST(MemoryStore, AFullStoreRejectsOnlyWrites) {
+  MemoryObjectStore store;
+  store.set_full(true);
+  const auto is_full = ::testing::StartsWith(std::string(name(kStoreFull)));
+  EXPECT_THAT(errors_of_all_calls(store, "a"),
+              ::testing::ElementsAre("", "", "", "", "", is_full, is_full));
+}
+
 TEST(MemoryStore, TheFaultChooserMayCallTheStore) {
   MemoryObjectStore store;
   store.set_fault([&store](std::string_view operation, const std::string& key) {

@@ -13,6 +13,10 @@
 
 namespace quokka {
 
+// The code of a write that the store rejects for lack of space or quota. Reads, listings and
+// deletions still work, and smaller writes may.
+inline constexpr ErrorCode kStoreFull = ErrorCode::THROTTLING_QUOTA_EXCEEDED;
+
 // The content of an upload. The store calls `read` with rising positions, once for each byte, and
 // `read` fills the whole buffer. An error from it cancels the upload and is returned unchanged.
 struct ObjectBody {
@@ -36,6 +40,10 @@ struct ListQuery {
 struct ListedObject {
   std::string key;  // The key of a folder ends with '/'.
   int64_t bytes = 0;
+  // The time of the last write by the store's clock, or -1 if it is unknown, as for a folder.
+  int64_t modified_ms = -1;
+  // The storage class is GLACIER or DEEP_ARCHIVE, and there is no restored copy, so reads fail.
+  bool is_archived = false;
 
   bool is_folder() const { return key.ends_with('/'); }
 };
@@ -45,7 +53,7 @@ struct ListedObject {
 //
 // An error names the store, the key and the cause, and never contains a secret. Its code is
 // INVALID_CONFIG if an operator must act (a wrong bucket, region, secret or permission, or a
-// missing directory), and otherwise NETWORK_EXCEPTION. A write that failed may still take effect,
+// missing directory), kStoreFull, or NETWORK_EXCEPTION. A write that failed may still take effect,
 // even later.
 class ObjectStore {
  public:
@@ -79,6 +87,10 @@ class ObjectStore {
   // Discards the unfinished uploads at any depth below `folder` whose key `is_abandoned` accepts.
   virtual Status abort_uploads(const std::string& folder,
                                const std::function<bool(const std::string& key)>& is_abandoned) = 0;
+
+  // The part of probe_store() that depends on the kind of store. It proves that a damaged upload is
+  // rejected and that an upload can be aborted. It may leave any content at `scratch_key`.
+  virtual Status probe_uploads(const std::string& /*scratch_key*/) { return {}; }
 
   // Makes the calls in progress fail soon, and all later ones at once.
   virtual void close() {}

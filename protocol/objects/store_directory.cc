@@ -18,9 +18,10 @@ constexpr int kCreateAttemptsMax = 100;
 
 Error error_of_errno() {
   const int number = errno;
+  if (number == ENOSPC || number == EDQUOT)
+    return {kStoreFull, std::generic_category().message(number)};
   const bool needs_operator = number == EACCES || number == EPERM || number == EROFS ||
-                              number == ENOSPC || number == EDQUOT || number == ENOTDIR ||
-                              number == EISDIR || number == ENAMETOOLONG;
+                              number == ENOTDIR || number == EISDIR || number == ENAMETOOLONG;
   return {needs_operator ? ErrorCode::INVALID_CONFIG : ErrorCode::NETWORK_EXCEPTION,
           std::generic_category().message(number)};
 }
@@ -90,11 +91,13 @@ Result<std::optional<StoreFile>> StoreDirectory::open_file(const std::string& pa
   return std::optional(std::move(file));
 }
 
-Result<std::optional<int64_t>> StoreDirectory::file_bytes(const std::string& path) const {
+Result<std::optional<StoreFileFacts>> StoreDirectory::file_facts(const std::string& path) const {
   struct stat status {};
   if (::fstatat(root_.descriptor(), path.c_str(), &status, 0) != 0 && !errno_means_absent())
     return error_of_errno();
-  return S_ISREG(status.st_mode) ? std::optional<int64_t>(status.st_size) : std::nullopt;
+  if (!S_ISREG(status.st_mode)) return std::optional<StoreFileFacts>();
+  return std::optional(StoreFileFacts{
+      status.st_size, status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000});
 }
 
 Result<std::vector<std::string>> StoreDirectory::names_in(const std::string& folder) const {

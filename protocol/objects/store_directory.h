@@ -28,6 +28,11 @@ class StoreFile {
   int descriptor_;
 };
 
+struct StoreFileFacts {
+  int64_t bytes = 0;
+  int64_t modified_ms = 0;
+};
+
 // The root directory of a store, opened for one call. All paths are resolved relative to its
 // descriptor, so no operation can create the root or continue below an unmounted mount point.
 // A folder is empty or ends with '/'.
@@ -37,7 +42,7 @@ class StoreDirectory {
 
   // Returns nullopt if there is no such regular file.
   Result<std::optional<StoreFile>> open_file(const std::string& path) const;
-  Result<std::optional<int64_t>> file_bytes(const std::string& path) const;
+  Result<std::optional<StoreFileFacts>> file_facts(const std::string& path) const;
   // The unsorted names in a folder, with '/' after those of folders. An absent folder is empty.
   Result<std::vector<std::string>> names_in(const std::string& folder) const;
 

@@ -1,7 +1,6 @@
 #include "protocol/objects/s3/credential_source.h"
 
 #include <boost/json/parse.hpp>
-#include <ctime>
 
 #include "protocol/base/text_parts.h"
 #include "protocol/objects/s3/s3_error.h"
@@ -16,10 +15,9 @@ Result<ExpiringKeys> role_keys(AwsKeys keys, const std::string& expiration) {
   if (keys.access_key_id.empty() || keys.secret_access_key.empty())
     return malformed_response("contains no keys");
   if (expiration.empty()) return ExpiringKeys{std::move(keys)};
-  std::tm utc{};
-  if (::strptime(expiration.c_str(), "%Y-%m-%dT%H:%M:%S", &utc) == nullptr)
-    return malformed_response("has an invalid expiration time");
-  return ExpiringKeys{std::move(keys), WallTime{::timegm(&utc) * 1000}};
+  const std::optional<WallTime> expires_at = aws_time_in(expiration);
+  if (!expires_at) return malformed_response("has an invalid expiration time");
+  return ExpiringKeys{std::move(keys), expires_at};
 }
 
 Result<std::string> credential_body(HttpPool& pool, PooledRequest request, std::string_view token) {

@@ -41,7 +41,7 @@ class S3Client {
   // because SHA-256 would cost several times the CPU.
   PooledRequest with_checksum(std::string method, Bytes body) const;
 
-  // An error contains only the cause. Its code is INVALID_CONFIG or NETWORK_EXCEPTION.
+  // An error contains only the cause. Its code is INVALID_CONFIG, kStoreFull or NETWORK_EXCEPTION.
   Result<S3Response> send(const S3Request& request);
   void close() { pool_.close(); }
 

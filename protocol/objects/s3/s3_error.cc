@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/objects/object_store.h"
+
 namespace quokka {
 namespace {
 
@@ -19,12 +21,22 @@ constexpr std::string_view kTransientCodes[] = {"BadDigest",
                                                 "SlowDown",
                                                 "Throttling"};
 
+// Ceph's gateway sends the first two, and MinIO the others.
+constexpr std::string_view kFullStoreCodes[] = {
+    "InsufficientCapacity", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "XMinioStorageFull"};
+
+bool means_full_store(int status, std::string_view code) {
+  return status == 507 || std::ranges::count(kFullStoreCodes, code) > 0;
+}
+
 constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
     {"AccessDenied", "check the permissions of the access key or role"},
     {"AuthorizationHeaderMalformed", "check quokka.remote.storage.region"},
     {"ExpiredToken", "renew the session token"},
     {"IllegalLocationConstraintException", "check quokka.remote.storage.region"},
     {"InvalidAccessKeyId", "check the access key id"},
+    {"InvalidObjectState",
+     "restore the object, and keep lifecycle rules from archiving this prefix"},
     {"InvalidToken", "check the session token"},
     {"NoSuchBucket", "create the bucket, or check quokka.remote.storage.url"},
     {"NotImplemented",
@@ -59,6 +71,7 @@ std::string without_secrets(std::string text, std::initializer_list<std::string_
 }  // namespace
 
 bool is_transient_s3_error(int status, std::string_view code) {
+  if (means_full_store(status, code)) return false;
   return status == 408 || status == 429 || (status >= 500 && status != 501) ||
          std::ranges::count(kTransientCodes, code) > 0;
 }
@@ -70,6 +83,8 @@ Error s3_error_of(const PooledResponse& response, const XmlElement& error,
   if (!code.empty()) message += " " + code;
   if (const std::string text = error["Message"].text; !text.empty()) message += " (" + text + ")";
   message = without_secrets(std::move(message), secrets).substr(0, kQuotedBytesMax);
+  if (means_full_store(response.status, code))
+    return {kStoreFull, message + "; make room in the store, or raise its quota"};
   const std::string remedy = remedy_for(response, error);
   if (!remedy.empty()) message += "; " + remedy;
   // An upload that another broker has aborted succeeds when it is started again.

@@ -31,6 +31,14 @@ Status check_range(const S3Response& response, int64_t position, int64_t wanted_
                fmt::format("the object ends before byte {}", position + wanted_bytes)};
 }
 
+constexpr const char* kListedAttributesHeader = "x-amz-optional-object-attributes";
+
+bool is_archived_entry(const XmlElement& entry) {
+  const std::string& storage_class = entry["StorageClass"].text;
+  return (storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE") &&
+         entry["RestoreStatus"]["RestoreExpiryDate"].text.empty();
+}
+
 // Merges the objects and the folders of a page. `last_object` carries the check of the order from
 // page to page.
 Result<std::vector<ListedObject>> entries_of_page(const XmlElement& page, const std::string& prefix,
@@ -44,7 +52,9 @@ Result<std::vector<ListedObject>> entries_of_page(const XmlElement& page, const 
     const int64_t bytes = is_object ? number_in(child["Size"].text).value_or(-1) : 0;
     if (bytes < 0 || !whole_key.starts_with(prefix + query.folder))
       return malformed_response("has an invalid entry");
-    ListedObject entry{whole_key.substr(prefix.size()), bytes};
+    ListedObject entry{whole_key.substr(prefix.size()), bytes,
+                       aws_time_in(child["LastModified"].text).value_or(WallTime{-1}).ms,
+                       is_archived_entry(child)};
     // Consoles create an empty object with the folder's own key.
     if (entry.key == query.folder || entry.key <= query.start_after) continue;
     if (!entry.is_folder() && entry.key <= std::exchange(last_object, entry.key))
@@ -154,6 +164,10 @@ Status S3ObjectStore::list(const ListQuery& query, const Visitor& visit) {
   while (true) {
     const Result<S3Response> page = client_.send(request);
     if (!page) return failed(page.error());
+    // Only a store with archived objects is asked for the restored copies, as others may reject it.
+    if (std::ranges::any_of(page->result.children, is_archived_entry) &&
+        request.http.headers.emplace(kListedAttributesHeader, "RestoreStatus").second)
+      continue;
     const auto entries = entries_of_page(page->result, settings.prefix, query, last_object);
     if (!entries) return failed(entries.error());
     for (const ListedObject& entry : *entries) {

@@ -120,6 +120,36 @@ TEST_F(S3StoreTest, NamesWhatAnOperatorMustFixWithoutRetrying) {
   }
 }
 
+TEST_F(S3StoreTest, RecognizesAFullStoreWithoutRetrying) {
+  for (const std::string& response : {error_reply(403, "QuotaExceeded"), http_reply(507, ""),
+                                      error_reply(400, "XMinioAdminBucketQuotaExceeded")}) {
+    EXPECT_EQ(put_text(given({response}), "a", "1").code(), kStoreFull);
+    EXPECT_THAT(server.requests(), SizeIs(1));
+  }
+}
+
+TEST_F(S3StoreTest, ListsTimesAndTheArchivedObjectsThatAreNotRestored) {
+  const auto entry = [](const char* key, const char* storage_class, const std::string& restore) {
+    return "<Contents><Size>1</Size><LastModified>1970-01-01T00:01:00.000Z</LastModified>" +
+           xml_leaf("Key", key) + xml_leaf("StorageClass", storage_class) + "<RestoreStatus>" +
+           restore + "</RestoreStatus></Contents>";
+  };
+  given({result_reply(
+      "ListBucket",
+      xml_leaf("IsTruncated", "false") + entry("p/a", "GLACIER_IR", "") +
+          entry("p/b", "DEEP_ARCHIVE", xml_leaf("IsRestoreInProgress", "true")) +
+          entry("p/c", "GLACIER", xml_leaf("RestoreExpiryDate", "2030-01-01T00:00:00.000Z")))});
+  std::vector<bool> archived;
+  EXPECT_TRUE(store->list({""}, [&](const ListedObject& object) {
+    EXPECT_EQ(object.modified_ms, 60'000);
+    archived.push_back(object.is_archived);
+    return true;
+  }));
+  EXPECT_THAT(archived, ElementsAre(false, true, false));
+  EXPECT_THAT(server.requests(),
+              ElementsAre(Not(HasSubstr("RestoreStatus")), HasSubstr("RestoreStatus")));
+}
+
 TEST_F(S3StoreTest, AWebPageIsNoSuccess) {
   EXPECT_THAT(errors_of_all_calls(given({http_reply(200, "<html>Welcome</html>")}), "a"),
               Each(StartsWith("NETWORK_EXCEPTION")));

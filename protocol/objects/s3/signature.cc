@@ -42,6 +42,12 @@ std::string encoded_query(const QueryMap& query) {
   return joined(pairs, "&");
 }
 
+std::optional<WallTime> aws_time_in(const std::string& text) {
+  std::tm utc{};
+  if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &utc) == nullptr) return std::nullopt;
+  return WallTime{::timegm(&utc) * 1000};
+}
+
 void sign_s3_request(PooledRequest& request, const AwsKeys& keys, const std::string& region,
                      WallTime now) {
   const std::string time = signing_time(now), day = time.substr(0, 8);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,9 @@ using QueryMap = std::map<std::string, std::string>;
 std::string encoded_path(std::string_view path);
 // The canonical form of a query, which also serves as the body of a form.
 std::string encoded_query(const QueryMap& query);
+
+// Parses a time in UTC such as 2026-01-02T03:04:05Z, and drops the fraction of a second.
+std::optional<WallTime> aws_time_in(const std::string& text);
 
 // Adds the headers host, x-amz-date, x-amz-security-token and authorization, and signs all headers.
 // The URL must have a path, and be encoded by the functions above. The body is hashed unless the

@@ -10,12 +10,29 @@ namespace {
 
 Error injected_fault() { return {ErrorCode::NETWORK_EXCEPTION, "the test injected a fault"}; }
 
+Error archived_object() { return invalid_config("the object is archived"); }
+
 }  // namespace
 
 void MemoryObjectStore::set_fault(FaultChooser choose) {
   auto shared = choose ? std::make_shared<FaultChooser>(std::move(choose)) : nullptr;
   const MutexLock lock(mutex_);
   choose_fault_.swap(shared);
+}
+
+void MemoryObjectStore::set_full(bool is_full) {
+  const MutexLock lock(mutex_);
+  is_full_ = is_full;
+}
+
+void MemoryObjectStore::set_archived(const std::string& key, bool is_archived) {
+  const MutexLock lock(mutex_);
+  objects_.at(key).is_archived = is_archived;
+}
+
+void MemoryObjectStore::set_clock(std::function<int64_t()> now_ms) {
+  const MutexLock lock(mutex_);
+  now_ms_ = std::move(now_ms);
 }
 
 void MemoryObjectStore::apply_delayed() {
@@ -26,7 +43,9 @@ void MemoryObjectStore::apply_delayed() {
 
 std::map<std::string, std::string> MemoryObjectStore::objects() const {
   const MutexLock lock(mutex_);
-  return objects_;
+  std::map<std::string, std::string> contents;
+  for (const auto& [key, stored] : objects_) contents.emplace(key, stored.content);
+  return contents;
 }
 
 size_t MemoryObjectStore::calls(std::string_view operation) const {
@@ -40,21 +59,23 @@ Status MemoryObjectStore::put(const std::string& key, const ObjectBody& body) {
   std::string content(static_cast<size_t>(body.bytes), '\0');
   const MutableBytes into(reinterpret_cast<uint8_t*>(content.data()), content.size());
   if (Status filled = into.empty() ? Status() : body.read(0, into); !filled) return filled;
-  const Result<bool> written = write("put", key, [key, text = std::move(content)](Objects& all) {
-    all[key] = text;
-    return true;
-  });
+  const Result<bool> written =
+      write("put", key, [key, stored = stamped(std::move(content))](Objects& all) {
+        all[key] = stored;
+        return true;
+      });
   return written ? Status() : written.error();
 }
 
 Result<std::optional<std::string>> MemoryObjectStore::put_if(const std::string& key, Bytes content,
                                                              const std::string& expected) {
   if (const Status valid = check_object_key(url_, key); !valid) return valid.error();
-  const std::string text(text_of(content));
-  const Result<bool> written = write("put_if", key, [key, text, expected](Objects& all) {
+  const Stored stored = stamped(std::string(text_of(content)));
+  const Result<bool> written = write("put_if", key, [key, stored, expected](Objects& all) {
     const auto found = all.find(key);
-    if ((found == all.end() ? "" : sha256_hex(bytes_of(found->second))) != expected) return false;
-    all[key] = text;
+    if ((found == all.end() ? "" : sha256_hex(bytes_of(found->second.content))) != expected)
+      return false;
+    all[key] = stored;
     return true;
   });
   if (!written) return written.error();
@@ -68,9 +89,11 @@ Result<std::optional<VersionedObject>> MemoryObjectStore::get(const std::string&
   const MutexLock lock(mutex_);
   const auto found = objects_.find(key);
   if (found == objects_.end()) return std::optional<VersionedObject>();
-  if (std::ssize(found->second) > bytes_max)
+  if (found->second.is_archived) return object_error("read", url_, key, archived_object());
+  const std::string& content = found->second.content;
+  if (std::ssize(content) > bytes_max)
     return object_error("read", url_, key, {ErrorCode::CORRUPT_MESSAGE, "the object is too large"});
-  return std::optional(VersionedObject{found->second, sha256_hex(bytes_of(found->second))});
+  return std::optional(VersionedObject{content, sha256_hex(bytes_of(content))});
 }
 
 Result<bool> MemoryObjectStore::read(const std::string& key, int64_t position, MutableBytes into) {
@@ -79,10 +102,12 @@ Result<bool> MemoryObjectStore::read(const std::string& key, int64_t position, M
   const MutexLock lock(mutex_);
   const auto found = objects_.find(key);
   if (found == objects_.end()) return false;
+  if (found->second.is_archived) return object_error("read", url_, key, archived_object());
+  const std::string& content = found->second.content;
   if (into.empty()) return true;
-  if (position < 0 || position > std::ssize(found->second) - std::ssize(into))
+  if (position < 0 || position > std::ssize(content) - std::ssize(into))
     return object_error("read", url_, key, {ErrorCode::CORRUPT_MESSAGE, "the object is too short"});
-  std::copy_n(bytes_of(found->second).begin() + position, into.size(), into.begin());
+  std::copy_n(bytes_of(content).begin() + position, into.size(), into.begin());
   return true;
 }
 
@@ -95,7 +120,9 @@ Status MemoryObjectStore::list(const ListQuery& query, const Visitor& visit) {
     for (auto at = objects_.upper_bound(std::max(query.folder, query.start_after));
          at != objects_.end() && at->first.starts_with(query.folder); ++at) {
       const size_t slash = at->first.find('/', query.folder.size());
-      ListedObject object{at->first, std::ssize(at->second)};
+      const Stored& stored = at->second;
+      ListedObject object{at->first, std::ssize(stored.content), stored.modified_ms,
+                          stored.is_archived};
       if (slash != std::string::npos) object = {at->first.substr(0, slash + 1)};
       if (object.key > (listed.empty() ? query.start_after : listed.back().key))
         listed.push_back(std::move(object));
@@ -125,6 +152,11 @@ Status MemoryObjectStore::abort_uploads(const std::string& folder,
   return begin_read("abort_uploads", folder);
 }
 
+MemoryObjectStore::Stored MemoryObjectStore::stamped(std::string content) const {
+  const MutexLock lock(mutex_);
+  return {std::move(content), now_ms_ ? now_ms_() : 0};
+}
+
 MemoryObjectStore::Fault MemoryObjectStore::begin_call(std::string_view operation,
                                                        const std::string& key) {
   std::shared_ptr<FaultChooser> choose;
@@ -145,6 +177,8 @@ Result<bool> MemoryObjectStore::write(std::string_view operation, const std::str
                                       Change change) {
   const Fault fault = begin_call(operation, key);
   const MutexLock lock(mutex_);
+  if (is_full_ && operation != "remove")
+    return object_error("write", url_, key, {kStoreFull, "the store is full"});
   if (fault == Fault::none) return change(objects_);
   if (fault == Fault::lose_response) change(objects_);
   if (fault == Fault::delay) delayed_.push_back(std::move(change));

@@ -29,6 +29,12 @@ class MemoryObjectStore : public ObjectStore {
   using FaultChooser = std::function<Fault(std::string_view operation, const std::string& key)>;
 
   void set_fault(FaultChooser choose);
+  // While the store is full, put and put_if return kStoreFull. All other calls work.
+  void set_full(bool is_full);
+  // Reads of an archived object fail with INVALID_CONFIG, until it is written again.
+  void set_archived(const std::string& key, bool is_archived = true);
+  // The source of ListedObject::modified_ms, which is 0 without one. It runs under the lock.
+  void set_clock(std::function<int64_t()> now_ms);
   // Applies the delayed writes in the order of their calls.
   void apply_delayed();
   std::map<std::string, std::string> objects() const;
@@ -47,9 +53,15 @@ class MemoryObjectStore : public ObjectStore {
                        const std::function<bool(const std::string& key)>& is_abandoned) override;
 
  private:
-  using Objects = std::map<std::string, std::string>;
+  struct Stored {
+    std::string content;
+    int64_t modified_ms = 0;
+    bool is_archived = false;
+  };
+  using Objects = std::map<std::string, Stored>;
   using Change = std::function<bool(Objects&)>;  // Returns false if its condition fails.
 
+  Stored stamped(std::string content) const;
   Fault begin_call(std::string_view operation, const std::string& key);
   Status begin_read(std::string_view operation, const std::string& key);
   Result<bool> write(std::string_view operation, const std::string& key, Change change);
@@ -57,6 +69,8 @@ class MemoryObjectStore : public ObjectStore {
   const std::string url_ = "memory://store";
   mutable Mutex mutex_;
   Objects objects_ GUARDED_BY(mutex_);
+  bool is_full_ GUARDED_BY(mutex_) = false;
+  std::function<int64_t()> now_ms_ GUARDED_BY(mutex_);
   std::vector<Change> delayed_ GUARDED_BY(mutex_);
   std::map<std::string, size_t, std::less<>> calls_ GUARDED_BY(mutex_);
   // Calls share the function instead of copying it, so a mutable lambda keeps its state.

@@ -148,6 +148,7 @@ TYPED_TEST_P(StoreContract, AVisitorMayDeleteAndStop) {
   this->put_all({"t/1", "t/22", "t/3", "t/4", "t/5", "t/6"});
   EXPECT_TRUE(this->store->list({"t/"}, [this](const ListedObject& object) {
     EXPECT_EQ(object.bytes, std::ssize(object.key));
+    EXPECT_GE(object.modified_ms, 0);
     EXPECT_TRUE(this->store->remove({&object.key, 1}));
     return object.key != "t/5";
   }));
