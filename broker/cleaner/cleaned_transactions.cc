@@ -1,5 +1,7 @@
 #include "broker/cleaner/cleaned_transactions.h"
 
+#include <algorithm>
+
 #include "protocol/records/control_record.h"
 
 namespace quokka {
@@ -37,7 +39,11 @@ bool CleanedTransactions::on_marker(const BatchView& batch) {
   const auto aborted = aborted_.find(batch.producer_id());
   if (aborted == aborted_.end()) return true;
   const bool met = aborted->second.met;
-  if (met) kept_.push_back(aborted->second.entry);
+  // The entry of a recalled segment can name a marker that a restore has replaced with this one.
+  AbortedEntry& entry = aborted->second.entry;
+  entry.last_offset = batch.last_offset();
+  entry.last_stable_offset = std::min(entry.last_stable_offset, batch.next_offset());
+  if (met) kept_.push_back(entry);
   aborted_.erase(aborted);
   return !met;
 }

@@ -6,9 +6,9 @@
 #include <set>
 #include <vector>
 
-#include "broker/log/segment_index.h"
 #include "protocol/base/ids.h"
 #include "protocol/records/record_batch.h"
+#include "protocol/records/segment_index.h"
 
 namespace quokka {
 

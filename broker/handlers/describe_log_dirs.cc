@@ -84,10 +84,20 @@ class Listing {
     return current == ends_.end() ? -1 : current->second - replica.log_end;
   }
 
+  void add_unassigned(const TopicPartition& name, Topic::DescribeLogDirsPartition& described) {
+    const PartitionLogPtr log = parts_.log_directories.logs().find(name);
+    if (!log) return;
+    const StateLock lock(*log->mutex);
+    described.unassigned_topic_id = log->log->topic().id().value_or(TopicId());
+    described.unassigned_last_epoch = log->log->epochs().latest();
+    described.unassigned_log_end = log->log->log_end();
+  }
+
   void add_tiering(const TopicPartition& name, Topic::DescribeLogDirsPartition& described) {
     const std::optional<PartitionTiering> tiering = parts_.tiering->find(name);
     const PartitionPtr partition = parts_.replicas.find(name.topic, name.partition);
-    if (!tiering || !partition) return;
+    if (!partition) return add_unassigned(name, described);
+    if (!tiering) return;
     // After tiering was disabled, the leader reports until it has deleted the remote records.
     const bool is_purging = tiering->is_leader && tiering->remote_bytes != 0;
     if (!partition->config()->remote_storage_enable && !is_purging) return;

@@ -22,7 +22,10 @@ std::optional<TransactionMarker> transaction_marker(const BatchView& batch) {
 }
 
 std::optional<CompletedTransaction> apply_to_producers(const BatchView& batch, ProducerStates& producers) {
-  if (!batch.has_producer_id()) return std::nullopt;
+  if (!batch.has_producer_id()) {
+    if (batch.is_control() && is_producer_reset(batch)) producers.apply_reset(batch.base_offset());
+    return std::nullopt;
+  }
   if (batch.is_control()) {
     const auto marker = transaction_marker(batch);
     return marker ? producers.apply(*marker) : std::nullopt;

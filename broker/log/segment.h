@@ -11,9 +11,9 @@
 #include "broker/disk/disk.h"
 #include "broker/log/log_place.h"
 #include "broker/log/segment_file.h"
-#include "broker/log/segment_index.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "protocol/records/segment_index.h"
 
 namespace quokka {
 

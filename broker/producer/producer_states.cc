@@ -201,6 +201,14 @@ std::optional<CompletedTransaction> ProducerStates::apply(const TransactionMarke
   return CompletedTransaction{marker.producer_id, first, marker.offset, marker.abort, stable};
 }
 
+void ProducerStates::apply_reset(Offset offset) {
+  std::map<Offset, Offset> decided = std::move(decided_unreplicated_);
+  for (const auto& [start, producer] : open_) decided.emplace(start, offset);
+  clear();
+  decided_unreplicated_ = std::move(decided);
+  last_reset_ = offset;
+}
+
 std::optional<Offset> ProducerStates::first_unstable_offset(Offset high_watermark) const {
   std::optional<Offset> first = oldest_open_transaction();
   for (const auto& [start, marker] : decided_unreplicated_) {
@@ -249,6 +257,7 @@ void ProducerStates::clear() {
   open_.clear();
   decided_unreplicated_.clear();
   verifications_.clear();
+  last_reset_.reset();
 }
 
 std::optional<ProducerEntry> ProducerStates::find(ProducerId id) const {
@@ -269,6 +278,7 @@ std::optional<ProducerEntry> ProducerStates::find(ProducerId id) const {
 }
 
 bool ProducerStates::touches(Offset offset) const {
+  if (last_reset_ && *last_reset_ >= offset) return true;
   if (!open_.empty() && open_.rbegin()->first >= offset) return true;
   return std::any_of(producers_.begin(), producers_.end(), [&](const Producer& producer) { return producer.last_touched >= offset; });
 }

@@ -117,6 +117,8 @@ class ProducerStates {
   void apply(const ProducerBatch& batch);
   // nullopt if the producer had nothing open here.
   std::optional<CompletedTransaction> apply(const TransactionMarker& marker);
+  // The log has a producer reset at `offset`. Transactions that are open count as committed there.
+  void apply_reset(Offset offset);
 
   // The offset below which every transaction is decided and the decision is below `high_watermark`; nullopt if there is none undecided.
   std::optional<Offset> first_unstable_offset(Offset high_watermark) const;
@@ -135,7 +137,7 @@ class ProducerStates {
   size_t size() const { return producers_.size(); }
   bool empty() const { return producers_.empty(); }
   std::optional<ProducerEntry> find(ProducerId producer) const;
-  // True if any producer has a batch, marker or open transaction at or above `offset`.
+  // True if any producer has a batch, marker or open transaction at or above `offset`, or was reset there.
   bool touches(Offset offset) const;
 
   // Longest silent first.
@@ -182,6 +184,7 @@ class ProducerStates {
   std::map<Offset, Offset> decided_unreplicated_;  // start -> offset of the marker
   std::map<ProducerId, Verification> verifications_;
   uint64_t next_guard_ = 1;
+  std::optional<Offset> last_reset_;
 };
 
 }  // namespace quokka

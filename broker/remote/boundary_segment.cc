@@ -1,12 +1,54 @@
 #include "broker/remote/boundary_segment.h"
 
+#include <algorithm>
+
+#include "coord/remote/layout.h"
+#include "coord/remote/log_tail.h"
+#include "coord/remote/segment_scan.h"
+#include "protocol/base/crc32c.h"
+#include "protocol/base/log.h"
+
 namespace quokka {
 
-Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& /*context*/,
-                                                             const std::string& /*folder*/,
-                                                             const Manifest& /*manifest*/,
-                                                             LeaderEpoch /*epoch*/) {
-  return std::optional<RemoteSegment>();
+Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& context,
+                                                             const std::string& folder,
+                                                             const Manifest& manifest,
+                                                             LeaderEpoch epoch) {
+  const Result<RemoteLogTail> tail = read_log_tail(context.store, folder, manifest, manifest.end);
+  if (is_damage(tail.code())) {
+    return Error{tail.code(), "the open transactions are unknown, because " + tail.error().message +
+                                  ". Run `quokka remote repair --deep` for the topic"};
+  }
+  if (!tail) return tail.error();
+  if (!tail->may_have_producers) return std::optional<RemoteSegment>();
+
+  const ProducerBoundary boundary =
+      build_producer_boundary(tail->open, manifest.end, epoch, tail->timestamp);
+  const RemoteName name{manifest.end, boundary.end, epoch, context.random.next()};
+  SegmentDescriber describer(name);
+  for (BatchCursor cursor(boundary.batches); const auto batch = cursor.next();)
+    describer.add(*batch, std::ssize(batch->bytes()));
+  SegmentContent content = describer.finish(crc32c(boundary.batches));
+  const std::string aborted = encode_txn_index(boundary.aborted);
+  RemoteSegment& segment = content.scanned.segment;
+  segment.modified_ms = std::max<int64_t>(1, context.loop.wall_now().ms);
+  segment.aborted_transactions = static_cast<int32_t>(boundary.aborted.size());
+  segment.checksums.txn_index = crc32c(bytes_of(aborted));
+
+  const auto put = [&](std::string_view suffix, Bytes bytes) {
+    return context.store.put(remote_layout::object_key(folder, name, suffix), body_of(bytes));
+  };
+  Status status = aborted.empty() ? Status() : put(remote_layout::kTxnIndex, bytes_of(aborted));
+  if (status) status = put(remote_layout::kLog, boundary.batches);
+  if (status) status = put(remote_layout::kIndex, bytes_of(content.index));
+  if (status) status = put(remote_layout::kTimeIndex, bytes_of(content.time_index));
+  if (!status) return status.error();
+  log_info(
+      "Ending the producer state of {} at offset {}. Of the {} transactions that are open there, "
+      "{} "
+      "were aborted and the others committed",
+      object_url(context.store, folder), manifest.end, tail->open.size(), boundary.aborted.size());
+  return std::optional(segment);
 }
 
 }  // namespace quokka

@@ -9,8 +9,8 @@
 
 namespace quokka {
 
-// Uploads a segment that begins at manifest.end, for the leader of `epoch`. The caller adds it to
-// the manifest. Returns nullopt if the log needs none. It blocks.
+// Uploads a segment with a producer boundary at manifest.end, for the leader of `epoch`. The caller
+// adds it to the manifest. Returns nullopt if the log is known to have no producer ids. It blocks.
 Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& context,
                                                              const std::string& folder,
                                                              const Manifest& manifest,

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/log/segment_index.h"
 #include "broker/remote/disk_cache.h"
 #include "coord/remote/manifest.h"
 #include "protocol/objects/object_store.h"
+#include "protocol/records/segment_index.h"
 
 namespace quokka {
 

@@ -6,12 +6,76 @@
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/segment_indexer.h"
 #include "coord/remote/layout.h"
-#include "coord/remote/stored_documents.h"
-#include "protocol/base/crc32c.h"
+#include "coord/remote/log_tail.h"
+#include "coord/remote/recall_room.h"
+#include "coord/remote/segment_stream.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 namespace {
+
+// Fails unless `bytes` more leave the disk with room for the producers.
+Status check_recall_room(const LogFiles& files, int64_t bytes) {
+  const Result<DiskSpace> space = files.disk().space(files.health()->path());
+  if (!space) return space.error();
+  const int64_t kept = std::max(space->total_bytes / 100 * kRecallFreePercentMin,
+                                2 * files.health()->space().status().reserve_bytes);
+  if (space->free_bytes - bytes >= kept) return {};
+  return Error{
+      ErrorCode::KAFKA_STORAGE_ERROR,
+      fmt::format("{}: {} has {} bytes free, must keep {} free, and needs {} more. Add "
+                  "disk space, lower the retention, or delete quokka.remote.recall",
+                  kRecallDoesNotFit, files.health()->path(), space->free_bytes, kept, bytes)};
+}
+
+struct RecallStep {
+  RemoteSegment segment;
+  int64_t bytes_left = 0;  // of that segment and all earlier ones
+};
+
+// Finds the segment that has the offset before `end`.
+Result<RecallStep> next_recall_step(ObjectStore& store, const std::string& folder,
+                                    const Manifest& manifest, Offset end) {
+  RecallStep step;
+  const auto add = [&](const RemoteSegments& segments) {
+    for (const RemoteSegment& segment : segments) {
+      if (segment.end > manifest.start && segment.name.base < end)
+        step = {segment, step.bytes_left + segment.bytes};
+    }
+  };
+  for (const RemotePage& page : manifest.pages) {
+    if (page.name.end < end) {
+      step.bytes_left += page.bytes;
+    } else if (page.name.base < end) {
+      const auto segments = read_manifest_page(store, folder, page.name);
+      if (!segments) return segments.error();
+      add(**segments);
+    }
+  }
+  add(manifest.segments);
+  return step;
+}
+
+// The markers of the transactions that were open before a gap may be lost in it. A replica that
+// copies the recalled log would end those transactions with the next markers of their producers,
+// so the local segment for the gap has a boundary in its last offsets.
+Result<ProducerBoundary> boundary_in_gap(ObjectStore& store, const std::string& folder,
+                                         const Manifest& manifest, Offset base, Offset end) {
+  if (end - base > INT32_MAX) return ProducerBoundary();  // No segment can span it.
+  Result<RemoteLogTail> tail = read_log_tail(store, folder, manifest, base);
+  if (!tail) return tail.error();
+  if (!tail->may_have_producers) return ProducerBoundary();
+  const auto later = std::ranges::lower_bound(manifest.epochs, end, {}, &RemoteEpoch::start);
+  const RemoteEpoch epoch =
+      later == manifest.epochs.begin() ? RemoteEpoch{{}, base} : *std::prev(later);
+  const auto room = static_cast<size_t>(end - std::max(base, epoch.start));
+  std::vector<UnendedTransaction>& open = tail->open;
+  // If the gap is too small for all markers, the reset commits the transactions without one.
+  std::ranges::stable_sort(open, std::greater<>(), &UnendedTransaction::is_aborted);
+  open.resize(std::min(open.size(), room - 1));
+  const Offset first(end.value - std::ssize(open) - 1);
+  return build_producer_boundary(open, first, epoch.epoch, tail->timestamp);
+}
 
 // Writes the files of one segment under temporary names.
 class SegmentDownload {
@@ -21,15 +85,16 @@ class SegmentDownload {
       : store_(store), folder_(std::move(folder)), segment_(segment), files_(files) {}
 
   // Keeps only the records below `end`.
-  Result<Segment::Seal> run(Offset end) {
-    if (const Status room = check_room(); !room) return room.error();
+  Result<Segment::Seal> run(const Manifest& manifest, Offset end) {
     const auto file = files_.disk().open(path(".log"), Disk::Open::create_empty);
     if (!file) return file.error();
-    if (const Status copied = copy_log(**file); !copied) return copied.error();
-    const auto indexed = index_batches(*file, 0, segment_.bytes, segment_.name.base, end);
-    if (!indexed) return indexed.error();
-    const auto aborted = read_remote_index(store_, folder_, segment_, remote_layout::kTxnIndex);
+    const Result<std::string> aborted =
+        segment_.bytes == 0 ? fill_gap(**file, manifest, end) : copy_log(**file);
     if (!aborted) return aborted.error();
+    const Result<int64_t> bytes = (*file)->size();
+    if (!bytes) return bytes.error();
+    const auto indexed = index_batches(*file, 0, *bytes, segment_.name.base, end);
+    if (!indexed) return indexed.error();
 
     Status status = (*file)->truncate(indexed->bytes);
     if (status) status = (*file)->set_modified({segment_.modified_ms});
@@ -47,38 +112,33 @@ class SegmentDownload {
   }
 
  private:
-  static constexpr int64_t kRangeBytes = 16 << 20;
-
   std::string path(std::string_view suffix) const {
     return files_.path_of(segment_file_name(segment_.name.base, suffix))
         .append(LogTiering::kDownloading);
   }
 
-  Status check_room() const {
-    const Result<DiskSpace> space = files_.disk().space(files_.directory());
-    if (!space) return space.error();
-    const int64_t reserve = files_.health()->space().status().reserve_bytes;
-    if (space->free_bytes - segment_.bytes >= std::max(space->total_bytes / 20, reserve)) return {};
-    return Error{ErrorCode::KAFKA_STORAGE_ERROR,
-                 "the recall would leave less than 5 % or the reserve of " +
-                     files_.health()->path() +
-                     " free. Add disk space, or lower the topic's retention"};
+  // These two write the batches, and return the transaction index.
+  Result<std::string> fill_gap(File& file, const Manifest& manifest, Offset end) const {
+    const auto boundary = boundary_in_gap(store_, folder_, manifest, segment_.name.base, end);
+    if (!boundary) return boundary.error();
+    if (const Status written = file.write_at(boundary->batches, 0); !written)
+      return written.error();
+    return encode_txn_index(boundary->aborted);
   }
 
-  Status copy_log(File& file) const {
-    const std::string key = remote_layout::object_key(folder_, segment_.name, remote_layout::kLog);
+  Result<std::string> copy_log(File& file) const {
+    SegmentStream stream(store_, folder_, segment_);
     std::vector<uint8_t> range;
-    uint32_t crc = 0;
-    for (int64_t position = 0; position < segment_.bytes; position += kRangeBytes) {
-      range.resize(static_cast<size_t>(std::min(kRangeBytes, segment_.bytes - position)));
-      const Result<bool> found = store_.read(key, position, range);
-      if (!found) return found.error();
-      if (!*found) return missing_object(store_, key);
-      crc = crc32c_extend(crc, range);
-      if (Status written = file.write_at(range, position); !written) return written;
+    while (stream.left() > 0) {
+      const int64_t position = segment_.bytes - stream.left();
+      // Producers and other recalls use the disk at the same time.
+      Status status = check_recall_room(files_, stream.left());
+      range.resize(static_cast<size_t>(std::min(SegmentStream::kRangeBytes, stream.left())));
+      if (status) status = stream.read(range);
+      if (status) status = file.write_at(range, position);
+      if (!status) return status.error();
     }
-    if (crc == segment_.checksums.log) return {};
-    return Error{ErrorCode::CORRUPT_MESSAGE, object_url(store_, key) + " has a wrong checksum"};
+    return read_remote_index(store_, folder_, segment_, remote_layout::kTxnIndex);
   }
 
   Status write_file(std::string_view suffix, const std::string& content) const {
@@ -105,23 +165,19 @@ Status recall_segment(TierContext& context, const Partition& partition, const Ti
     return Error{kMissingObject,
                  fmt::format("the manifest does not list the records below offset {}", end.value)};
   }
-  RemoteSegment segment;
-  Status status = visit_segments(
-      manifest, Offset(end.value - 1),
-      [&](const RemoteName& page) { return read_manifest_page(context.store, folder, page); },
-      [&](const RemoteSegment& first) {
-        segment = first;
-        return false;
-      });
-  if (!status) return status;
+  const Result<RecallStep> step = next_recall_step(context.store, folder, manifest, end);
+  if (!step) return step.error();
+  const RemoteSegment& segment = step->segment;
 
   PartitionLog& shared = *partition.log();
   const std::shared_ptr<Log> log = [&shared] {
     const StateLock lock(*shared.mutex);
     return shared.log;
   }();
+  Status status = check_recall_room(log->files(), step->bytes_left);
+  if (!status) return status;
   SegmentDownload download(context.store, folder, segment, log->files());
-  if (const Result<Segment::Seal> seal = download.run(end); !seal) {
+  if (const Result<Segment::Seal> seal = download.run(manifest, end); !seal) {
     status = seal.error();
   } else {
     const MutexLock lock(*shared.mutex);

@@ -7,7 +7,7 @@
 namespace quokka {
 
 // Downloads the records just below the replica's first local segment, and makes them its new first
-// segment. It fails instead of leaving less than 5 % of the disk free. It blocks.
+// segment. It fails unless all records that remain to be recalled fit on the disk. It blocks.
 Status recall_segment(TierContext& context, const Partition& partition, const TierFacts& facts,
                       const Manifest& manifest);
 

@@ -121,12 +121,13 @@ StoreConfigs directory_store(const ConfigFiles& files) {
   return {{kStoreUrlKey, "file://" + files.directory()}};
 }
 
+// The producer reset takes one offset.
 void expect_restored(const Site& site, const std::string& output, Values committed) {
-  EXPECT_THAT(output, ::testing::ContainsRegex("\n0 +0 +18 *\n1 +0 +18 *\n"));
+  EXPECT_THAT(output, ::testing::ContainsRegex("\n0 +0 +19 *\n1 +0 +19 *\n"));
   site.expect_values(committed);
   EXPECT_EQ(all_values(site.servers.bootstrap(), "t", 2).size(), 24u);
   site.write(2, committed);
-  site.await_remote_only(24);
+  site.await_remote_only(25);
   site.expect_values(committed);
   EXPECT_THAT(run_tool("remote verify --deep --config " + site.servers.properties_file(1)),
               HasSubstr("Found 0 problems in 1 topic"));

@@ -57,6 +57,10 @@ struct DescribeLogDirsResponse {
         int64_t upload_lag_bytes = -1;
         std::string_view tiering_error{};
         bool is_recalling = false;  // the replica has applied quokka.remote.recall
+        // These are set for a log that no replica uses, so that a restore can assign it again.
+        TopicId unassigned_topic_id{};
+        LeaderEpoch unassigned_last_epoch{};
+        Offset unassigned_log_end{};
       };
       std::string_view name;
       Array<DescribeLogDirsPartition> partitions;
@@ -86,6 +90,9 @@ inline void fields(Codec& c, DescribeLogDirsResponse::DescribeLogDirsResult::Des
   c.field(m.partition_size, "partition_size");
   c.field(m.offset_lag, "offset_lag");
   c.field(m.is_future_key, "is_future_key");
+  c.tag(m.unassigned_topic_id, 20, "unassigned_topic_id", since(2).or_dropped());
+  c.tag(m.unassigned_last_epoch, 21, "unassigned_last_epoch", since(2).or_dropped());
+  c.tag(m.unassigned_log_end, 22, "unassigned_log_end", since(2).or_dropped());
   c.tag(m.is_recalling, 25, "is_recalling", since(2).or_dropped());
   c.tag(m.remote_only_offsets, 26, "remote_only_offsets", since(2).or_dropped());
   c.tag(m.remote_size, 27, "remote_size", since(2).or_dropped());

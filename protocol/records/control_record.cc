@@ -36,4 +36,21 @@ std::optional<EndTransactionMarker> read_end_transaction_marker(const BatchView&
   return EndTransactionMarker{static_cast<ControlRecordType>(type), load_be<int32_t>(record.value->data() + 2)};
 }
 
+std::vector<uint8_t> write_producer_reset(int64_t timestamp_ms) {
+  std::array<uint8_t, 4> key{};
+  const std::array<uint8_t, 2> value{};
+  store_be<int16_t>(key.data() + 2, kProducerResetType);
+  BatchBuilder builder({.is_control = true});
+  builder.add(timestamp_ms, Bytes(key), Bytes(value));
+  return builder.build();
+}
+
+bool is_producer_reset(const BatchView& batch) {
+  if (!batch.is_control() || batch.is_compressed()) return false;
+  RecordCursor cursor(batch, batch.payload());
+  RecordView record;
+  return cursor.next(record) && record.key && record.key->size() >= 4 &&
+         load_be<int16_t>(record.key->data() + 2) == kProducerResetType;
+}
+
 }  // namespace quokka

@@ -2,6 +2,7 @@
 //
 // key   := version:int16 type:int16
 // value := version:int16 coordinator_epoch:int32          (of ABORT and COMMIT)
+//        | version:int16                                  (of a producer reset)
 #pragma once
 
 #include <cstdint>
@@ -31,5 +32,14 @@ std::vector<uint8_t> write_end_transaction_marker(ProducerId producer_id, Produc
 
 // The marker that a control batch holds; nullopt if it is another control record or none that can be read. Markers are never compressed.
 std::optional<EndTransactionMarker> read_end_transaction_marker(const BatchView& batch);
+
+// A producer reset ends the state of all producers in its log, and commits the transactions that
+// are still open. It is an extension of Quokka. Its batch has no producer id, and its type is far
+// from Kafka's, so Kafka's brokers and clients skip it.
+inline constexpr int16_t kProducerResetType = 0x5100;
+
+// The base offset is 0 and the leader epoch is -1 until they are patched.
+std::vector<uint8_t> write_producer_reset(int64_t timestamp_ms);
+bool is_producer_reset(const BatchView& batch);
 
 }  // namespace quokka

@@ -229,6 +229,7 @@ class Dump {
       line += std::string(" endTxnMarker: ") +
               (marker->type == ControlRecordType::COMMIT ? "COMMIT" : "ABORT") +
               " coordinatorEpoch: " + std::to_string(marker->coordinator_epoch);
+    if (is_producer_reset(batch)) line += " controlType: PRODUCER_RESET";
     return line;
   }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "coord/remote/layout.h"
+#include "coord/remote/segment_stream.h"
 #include "tools/commands/balance/report_text.h"
-#include "tools/commands/remote/segment_stream.h"
 #include "tools/commands/remote/store_catalog.h"
 
 namespace quokka {

@@ -6,17 +6,25 @@
 #include <set>
 
 #include "coord/remote/layout.h"
+#include "coord/remote/segment_stream.h"
 #include "protocol/base/untrusted_text.h"
 #include "tools/commands/balance/report_text.h"
-#include "tools/commands/remote/segment_stream.h"
 
 namespace quokka {
 namespace {
 
 constexpr size_t kProblemsShownMax = 20;  // of one partition
 
-bool is_damage(ErrorCode code) {
-  return code == kMissingObject || code == ErrorCode::CORRUPT_MESSAGE;
+// Checks the checksums of a segment's objects, and the CRC and the offsets of each batch.
+Status check_segment_content(ObjectStore& store, const std::string& folder,
+                             const RemoteSegment& segment) {
+  Status status = SegmentStream(store, folder, segment).read_batches([](const auto&, int64_t) {});
+  for (const std::string_view suffix : index_suffixes(segment)) {
+    if (!status) break;
+    if (const auto index = read_remote_index(store, folder, segment, suffix); !index)
+      status = index.error();
+  }
+  return status;
 }
 
 struct PartitionVerdict {

@@ -1,4 +1,4 @@
-#include "broker/log/segment_index.h"
+#include "protocol/records/segment_index.h"
 
 #include <algorithm>
 

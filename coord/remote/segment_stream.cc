@@ -1,4 +1,4 @@
-#include "tools/commands/remote/segment_stream.h"
+#include "coord/remote/segment_stream.h"
 
 #include <fmt/core.h>
 
@@ -6,8 +6,6 @@
 
 #include "coord/remote/layout.h"
 #include "protocol/base/crc32c.h"
-#include "protocol/records/record_batch.h"
-#include "tools/commands/remote/store_catalog.h"
 
 namespace quokka {
 namespace {
@@ -17,7 +15,8 @@ constexpr int64_t kBatchPieceBytes = 16 << 20;
 constexpr size_t kBatchCrcEndBytes = 21;
 
 // Reads the next batch and advances `next` behind it. Returns its defect, or "" if it has none.
-Result<std::string> batch_defect(SegmentStream& stream, Offset& next, std::vector<uint8_t>& piece) {
+Result<std::string> batch_defect(SegmentStream& stream, Offset& next, std::vector<uint8_t>& piece,
+                                 const SegmentStream::BatchVisitor& visit) {
   piece.resize(kLogOverheadBytes);
   if (stream.left() < std::ssize(piece)) return std::string("is incomplete");
   if (const Status status = stream.read(piece); !status) return status.error();
@@ -34,6 +33,7 @@ Result<std::string> batch_defect(SegmentStream& stream, Offset& next, std::vecto
   if (batch.base_offset() < next || batch.next_offset() <= batch.base_offset())
     return std::string("has offsets that do not ascend");
   next = batch.next_offset();
+  visit(batch, length + int64_t{kLogOverheadBytes});
   if (is_whole) return std::string(batch.crc_is_valid() ? "" : "has a wrong CRC");
 
   // An entry of the old message formats that is this large relies on the object's checksum.
@@ -52,9 +52,17 @@ Result<std::string> batch_defect(SegmentStream& stream, Offset& next, std::vecto
 
 SegmentStream::SegmentStream(ObjectStore& store, const std::string& folder,
                              const RemoteSegment& segment)
+    : SegmentStream(store, folder, segment.name, 0, segment.bytes) {
+  expected_crc_ = segment.checksums.log;
+}
+
+SegmentStream::SegmentStream(ObjectStore& store, const std::string& folder, const RemoteName& name,
+                             int64_t from, int64_t to)
     : store_(store),
-      key_(remote_layout::object_key(folder, segment.name, remote_layout::kLog)),
-      segment_(segment) {}
+      name_(name),
+      key_(remote_layout::object_key(folder, name, remote_layout::kLog)),
+      end_(to),
+      downloaded_(from) {}
 
 Status SegmentStream::read(MutableBytes into) {
   QUOKKA_CHECK_LE(std::ssize(into), left());
@@ -69,36 +77,30 @@ Status SegmentStream::read(MutableBytes into) {
 }
 
 Status SegmentStream::download() {
-  range_.resize(static_cast<size_t>(std::min(kRangeBytes, segment_.bytes - downloaded_)));
+  range_.resize(static_cast<size_t>(std::min(kRangeBytes, end_ - downloaded_)));
   const Result<bool> found = store_.read(key_, downloaded_, range_);
   if (!found) return found.error();
   if (!*found) return missing_object(store_, key_);
   downloaded_ += std::ssize(range_);
   crc_ = crc32c_extend(crc_, range_);
-  if (downloaded_ == segment_.bytes && crc_ != segment_.checksums.log)
+  if (downloaded_ == end_ && crc_ != expected_crc_.value_or(crc_))
     return Error{ErrorCode::CORRUPT_MESSAGE, object_url(store_, key_) + " has a wrong checksum"};
   unread_ = range_;
   return {};
 }
 
-Status check_segment_content(ObjectStore& store, const std::string& folder,
-                             const RemoteSegment& segment) {
-  SegmentStream stream(store, folder, segment);
+Status SegmentStream::read_batches(const BatchVisitor& visit) {
   std::vector<uint8_t> piece;
-  for (Offset next = segment.name.base; stream.left() > 0;) {
-    const int64_t position = segment.bytes - stream.left();
-    Result<std::string> defect = batch_defect(stream, next, piece);
+  const Offset end = name_.base + std::min<int64_t>(name_.end - name_.base, int64_t{INT32_MAX} + 1);
+  for (Offset next = name_.base; left() > 0;) {
+    const int64_t position = end_ - left();
+    Result<std::string> defect = batch_defect(*this, next, piece, visit);
     if (!defect) return defect.error();
-    if (defect->empty() && next > segment.name.end) *defect = "has offsets beyond the segment";
+    if (defect->empty() && next > end) *defect = "has offsets beyond the segment";
     if (defect->empty()) continue;
-    const std::string key = remote_layout::object_key(folder, segment.name, remote_layout::kLog);
     return Error{ErrorCode::CORRUPT_MESSAGE,
-                 fmt::format("the batch at position {} of {} {}", position, object_url(store, key),
-                             *defect)};
-  }
-  for (const std::string_view suffix : index_suffixes(segment)) {
-    if (const auto index = read_remote_index(store, folder, segment, suffix); !index)
-      return index.error();
+                 fmt::format("the batch at position {} of {} {}", position,
+                             object_url(store_, key_), *defect)};
   }
   return {};
 }

@@ -1,0 +1,165 @@
+// The producer state of a log that continues after its remote records, or that has a gap.
+#include <gmock/gmock.h>
+
+#include "broker/remote/testing/tiered_broker.h"
+#include "coord/remote/recall_room.h"
+#include "coord/remote/segment_scan.h"
+
+namespace quokka::testing {
+namespace {
+
+struct BoundaryTest : ::testing::Test, TieredCluster {
+  static BatchSpec from(int64_t producer, bool is_transactional, int32_t sequence = 0) {
+    return {.producer_id = ProducerId(producer),
+            .producer_epoch = ProducerEpoch(3),
+            .base_sequence = sequence,
+            .transactional = is_transactional};
+  }
+  void end_transaction(int64_t producer, bool aborts) {
+    ASSERT_TRUE(a.append(marker_to_append(ProducerId(producer), ProducerEpoch(3), aborts)));
+  }
+  // `b` leads with an empty disk and recalls the log. Then `c` copies it, restarts and leads.
+  void restore_recall_and_move() {
+    b.lead(1);
+    b.settle();
+    b.configure(&LogConfig::quokka_remote_recall, true);
+    b.settle();
+    b.restart();
+    b.lead(2);
+    ASSERT_EQ(b.facts().local_start, Offset(0));
+    c.follow(2);
+    c.replicate(b);
+    EXPECT_TRUE(c.on.partition()->log()->log->producers().empty());
+    c.settle();
+    c.restart();
+    c.lead(3);
+    c.query.isolation = Isolation::read_committed;
+    EXPECT_EQ(c.facts().last_stable_offset, b.facts().log_end);
+  }
+  std::vector<AbortedTransaction> aborted_at_start() { return c.fetch(0).records.aborted; }
+
+  TieredBroker c{store, random, tiered_config(100)};
+};
+
+TEST_F(BoundaryTest, ANewProducerWithARestoredIdIsNoDuplicate) {
+  for (int32_t sequence = 0; sequence < 5; ++sequence) a.produce(1, from(7, false, sequence));
+  a.settle();
+  restore_recall_and_move();
+  const auto appended = c.append(to_append(batch_of(from(7, false))));
+  EXPECT_FALSE(appended->result.duplicate);
+  EXPECT_EQ(appended->result.base_offset, Offset(5));
+}
+
+TEST_F(BoundaryTest, TransactionsKeepTheOutcomeOfTheirLostMarkers) {
+  a.produce(1, from(7, true));
+  a.produce(1, from(8, true));
+  a.produce(7);
+  end_transaction(7, true);
+  end_transaction(8, false);
+  a.settle();
+  ASSERT_EQ(manifest().end, Offset(8));
+  restore_recall_and_move();
+  EXPECT_EQ(c.facts().log_end, Offset(11));
+  EXPECT_EQ(aborted_at_start(), (std::vector<AbortedTransaction>{{ProducerId(7), Offset(0)}}));
+
+  // A second loss finds those transactions ended.
+  TieredBroker next{store, random, tiered_config(4)};
+  next.lead(4);
+  next.settle();
+  EXPECT_EQ(next.facts().log_end, Offset(12));
+}
+
+TEST_F(BoundaryTest, ATransactionBeforeTheExaminedTailKeepsItsOutcome) {
+  a.produce(1, from(7, true));
+  a.produce(1, from(8, true));
+  a.produce(79);
+  end_transaction(7, true);
+  end_transaction(8, false);
+  a.settle();
+  restore_recall_and_move();
+  EXPECT_EQ(c.facts().log_end, Offset(82));
+  EXPECT_EQ(aborted_at_start(), (std::vector<AbortedTransaction>{{ProducerId(7), Offset(0)}}));
+}
+
+TEST_F(BoundaryTest, AMarkerInAGapIsNotReplacedByTheNextOneOfItsProducer) {
+  a.produce(1, from(7, true));
+  a.produce(1, from(8, true));
+  a.produce(2);
+  end_transaction(7, true);
+  end_transaction(8, false);
+  a.produce(2);
+  a.produce(1, from(7, true, 1));
+  a.produce(1, from(8, true, 1));
+  end_transaction(7, false);
+  end_transaction(8, true);
+  a.produce(1);
+  a.settle();
+  Manifest holed = manifest();
+  holed.segments[1] = gap_segment(Offset(4), Offset(8));
+  put(remote_layout::manifest_key(folder), encode_manifest(holed));
+  restore_recall_and_move();
+  EXPECT_EQ(aborted_at_start(), (std::vector<AbortedTransaction>{{ProducerId(7), Offset(0)},
+                                                                 {ProducerId(8), Offset(9)}}));
+}
+
+TEST_F(BoundaryTest, ATruncationBelowAResetBringsTheProducersBack) {
+  const auto append = [&](Bytes batches) {
+    ASSERT_TRUE(
+        b.on.partition()->follower().append_fetched(LeaderEpoch(0), batches, Offset(0), Offset(0)));
+  };
+  a.produce(1, from(7, true));
+  b.replicate(a);
+  append(build_producer_boundary({}, Offset(1), LeaderEpoch(0), 1).batches);
+  const ProducerStates& producers = b.on.partition()->log()->log->producers();
+  EXPECT_TRUE(producers.empty());
+  EXPECT_EQ(producers.first_unstable_offset(Offset(1)), Offset(0));
+  a.lead(1);
+  b.follow(1);
+  b.replicate(a);
+  ASSERT_EQ(b.facts().log_end, Offset(1));
+  EXPECT_TRUE(producers.has_open_transaction(ProducerId(7)));
+}
+
+TEST_F(BoundaryTest, AScanRebuildsTheEntryOfEachUpload) {
+  a.configure(&LogConfig::segment_bytes, 20'000);
+  a.produce(1, from(7, true));
+  end_transaction(7, true);
+  for (int i = 0; i < 50; ++i) a.produce(1, {.timestamp = kNow.ms + i, .value_bytes = 1000});
+  a.settle();
+  b.lead(1);
+  b.settle();
+  const Manifest listed = manifest();
+  ASSERT_EQ(listed.segments.size(), 3U);
+  for (RemoteSegment entry : listed.segments) {
+    const ScannedSegment scanned = *scan_segment(store, folder, entry.name);
+    entry.modified_ms = scanned.segment.modified_ms;
+    if (!entry.last_batch_crc) entry.last_batch_crc = scanned.segment.last_batch_crc;
+    EXPECT_EQ(scanned.segment, entry);
+    EXPECT_EQ(scanned.epochs,
+              (std::vector<RemoteEpoch>{{entry.name.leader_epoch, entry.name.base}}));
+  }
+  const RemoteName& first = listed.segments[0].name;
+  for (const auto& [key, content] : store.objects()) {
+    if (remote_layout::parse_name(key) != first) continue;
+    remove(key);
+    EXPECT_EQ(scan_segment(store, folder, first).code(), kMissingObject) << key;
+    put(key, content.substr(0, content.size() - 1));
+    EXPECT_EQ(scan_segment(store, folder, first).code(), ErrorCode::CORRUPT_MESSAGE) << key;
+    put(key, content);
+  }
+}
+
+TEST_F(BoundaryTest, ARecallThatCannotFinishDownloadsNothing) {
+  a.configure(&LogConfig::segment_bytes, 110'000);
+  a.produce(11, {.value_bytes = 100'000});
+  a.settle();
+  a.configure(&LogConfig::quokka_remote_recall, true);
+  const std::string directory = a.tiered().status().log_directory;
+  const int64_t kept = a.on.disk.space(directory)->total_bytes / 100 * kRecallFreePercentMin;
+  a.on.disk.set_free_bytes(directory, kept + 900'000);
+  EXPECT_THAT(a.work().error().message, ::testing::StartsWith(std::string(kRecallDoesNotFit)));
+  EXPECT_EQ(a.facts().local_start, Offset(10));
+}
+
+}  // namespace
+}  // namespace quokka::testing
