@@ -61,7 +61,10 @@ bool is_tiered(const Properties& overrides) {
 Status check_tiering_settings(const Properties& settings, const ConfigSources& broker) {
   if (!has_tiering(broker)) return check_without_tiering(settings);
   if (!is_tiered(settings)) {
-    if (!is_switched_on(settings, kRecallKey)) return {};
+    // In its last step, a recall turns tiering off for the replicas that have all records.
+    if (!is_switched_on(settings, kRecallKey) ||
+        is_switched_on(settings, "remote.log.delete.on.disable"))
+      return {};
     return invalid_config("quokka.remote.recall=true needs remote.storage.enable=true.");
   }
   if (has_compaction(settings.at("cleanup.policy"))) return invalid_config(kNoTieredCompaction);

@@ -7,6 +7,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/fetch.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/list_partition_reassignments.h"
 #include "protocol/objects/open_store.h"
@@ -63,8 +64,15 @@ class ConnectedCluster final : public TieredCluster {
   Status create_topic(const TopicDefinition& topic, bool validate_only) override {
     std::vector<CreateTopicsRequest::CreatableTopic::CreatableTopicConfig> configs;
     for (const auto& [key, value] : topic.configs) configs.push_back({key, value});
-    CreateTopicsRequest::CreatableTopic wanted{
-        topic.name, topic.partitions, topic.replication_factor, {}, configs};
+    std::vector<CreateTopicsRequest::CreatableTopic::CreatableReplicaAssignment> assignment;
+    std::vector<std::vector<BrokerId>> replicas = topic.assignment;
+    for (std::vector<BrokerId>& each : replicas)
+      assignment.push_back({PartitionIndex(static_cast<int32_t>(assignment.size())), each});
+    CreateTopicsRequest::CreatableTopic wanted{topic.name, -1, -1, assignment, configs};
+    if (assignment.empty()) {
+      wanted.num_partitions = topic.partitions;
+      wanted.replication_factor = topic.replication_factor;
+    }
     const CreateTopicsRequest request{
         {&wanted, 1}, client_.settings().request_timeout_ms() / 2, validate_only};
     const auto answer =
@@ -106,6 +114,67 @@ class ConnectedCluster final : public TieredCluster {
       served.push_back({*start, *end});
     }
     return served;
+  }
+
+  Result<bool> has_batch(const TopicPartition& partition, Offset offset) override {
+    constexpr int16_t kLastFetchVersionWithNames = 12;
+    const auto described = topic_metadata(partition.topic);
+    if (!described) return described.error();
+    BrokerId leader;
+    for (const auto& each : described->message.topics[0].partitions)
+      if (each.partition_index == partition.partition) leader = each.leader_id;
+    if (leader.value < 0)
+      return Error{ErrorCode::LEADER_NOT_AVAILABLE, partition.str() + " has no leader"};
+    FetchRequest::FetchTopic::FetchPartition wanted;
+    wanted.partition = partition.partition;
+    wanted.fetch_offset = offset;
+    wanted.partition_max_bytes = 1;  // The first batch is returned whatever its size.
+    FetchRequest::FetchTopic topic{partition.topic, {}, {&wanted, 1}};
+    FetchRequest request;
+    request.max_wait_ms = 2000;
+    request.min_bytes = 1;
+    request.topics = {&topic, 1};
+    const Result<BlockingConnection*> connection = client_.broker(leader);
+    if (!connection) return connection.error();
+    const auto answer =
+        (*connection)->call<FetchResponse>(request, timeout(), kLastFetchVersionWithNames);
+    if (!answer) return answer.error();
+    const auto& topics = answer->message.responses;
+    if (topics.empty() || topics[0].partitions.empty()) return incomplete_response();
+    const auto& fetched = topics[0].partitions[0];
+    // Retention may have moved the log start offset.
+    if (fetched.error_code == ErrorCode::OFFSET_OUT_OF_RANGE) return false;
+    const Status status =
+        outcome_of(fetched.error_code, {}, "Reading the first record of " + partition.str());
+    if (!status) return status.error();
+    return !fetched.records.bytes.value_or(Bytes()).empty();
+  }
+
+  Result<UnassignedLogs> unassigned_logs() override {
+    const auto cluster = metadata({});
+    if (!cluster) return cluster.error();
+    DescribeLogDirsRequest request;
+    request.topics.reset();
+    request.include_tiering = true;
+    UnassignedLogs logs;
+    for (const auto& broker : cluster->message.brokers) {
+      const auto answer = call<DescribeLogDirsResponse>(client_.broker(broker.node_id), request);
+      if (!answer) return answer.error();
+      const Status status = outcome_of(answer->message.error_code, {}, "DescribeLogDirs failed");
+      if (!status) return status.error();
+      std::vector<UnassignedLog>& own = logs[broker.node_id];
+      const auto add = [&](std::string_view topic, const auto& log) {
+        if (log.unassigned_topic_id.is_zero()) return;
+        own.push_back({{std::string(topic), log.partition_index},
+                       log.unassigned_topic_id,
+                       log.unassigned_last_epoch,
+                       log.unassigned_log_end});
+      };
+      for (const auto& directory : answer->message.results)
+        for (const auto& topic : directory.topics)
+          for (const auto& log : topic.partitions) add(topic.name, log);
+    }
+    return logs;
   }
 
   Result<Properties> topic_overrides(const std::string& topic) override {
@@ -211,7 +280,7 @@ class ConnectedCluster final : public TieredCluster {
     request.include_tiering = true;
     const auto answer = call<DescribeLogDirsResponse>(client_.broker(broker), request);
     if (!answer) return {};
-    const auto add = [&](const auto& log) {
+    const auto add = [&](const auto& directory, const auto& log) {
       for (TieredReplica& replica : replicas_of(replicas, log.partition_index)) {
         replica.is_moving |= log.is_future_key;
         if (replica.broker != broker || log.is_future_key) continue;
@@ -220,11 +289,16 @@ class ConnectedCluster final : public TieredCluster {
         replica.remote_only_offsets = log.remote_only_offsets;
         replica.remote_size = log.remote_size;
         replica.error = log.tiering_error;
+        replica.local_size = log.partition_size;
+        replica.upload_lag_bytes = std::max<int64_t>(0, log.upload_lag_bytes);
+        replica.log_directory = directory.log_dir;
+        replica.free_bytes = directory.usable_bytes;
+        replica.total_bytes = directory.total_bytes;
       }
     };
     for (const auto& directory : answer->message.results)
       for (const auto& topic : directory.topics)
-        for (const auto& log : topic.partitions) add(log);
+        for (const auto& log : topic.partitions) add(directory, log);
     return outcome_of(answer->message.error_code, {}, "DescribeLogDirs failed");
   }
 

@@ -3,126 +3,137 @@
 #include <algorithm>
 
 #include "coord/remote/layout.h"
-#include "coord/remote/segment_stream.h"
+#include "coord/remote/manifest_assembly.h"
 #include "tools/commands/balance/report_text.h"
-#include "tools/commands/remote/store_catalog.h"
+#include "tools/commands/remote/store_repair.h"
 
 namespace quokka {
 namespace {
 
-// How often a copy continues with a newer manifest because retention has overtaken it.
+// How often a copy continues with a new plan because retention has overtaken it.
 constexpr int kCopyRoundsMax = 100;
 
 // Objects are immutable and their names are unique, so one that the target has is complete.
-Status copy_segment(ObjectStore& source, ObjectStore& target, const std::string& folder,
-                    const RemoteSegment& segment, const ObjectSizes& present) {
+Status copy_segment(const ManifestRepair& source, const RepairPlan& plan, ObjectStore& target,
+                    const RemoteSegment& segment, const SegmentObjects& present) {
+  const std::string& folder = source.folder();
   for (const std::string_view suffix : index_suffixes(segment)) {
     const std::string key = remote_layout::object_key(folder, segment.name, suffix);
-    if (present.contains(key)) continue;
-    const Result<std::string> index = read_remote_index(source, folder, segment, suffix);
+    const bool is_rebuilt = suffix == remote_layout::kTxnIndex
+                                ? plan.new_txn_indexes.contains(segment.name)
+                                : plan.new_indexes.contains(segment.name);
+    if (is_rebuilt || present.contains(key)) continue;
+    const Result<std::string> index = read_remote_index(source.store(), folder, segment, suffix);
     if (!index) return index.error();
     if (Status status = target.put(key, body_of(bytes_of(*index))); !status) return status;
   }
   const std::string key = remote_layout::object_key(folder, segment.name, remote_layout::kLog);
-  if (present.contains(key) && present.at(key) == segment.bytes) return {};
-  SegmentStream stream(source, folder, segment);
+  if (present.contains(key) && present.at(key).bytes == segment.bytes) return {};
+  SegmentStream stream(source.store(), folder, segment);
   return target.put(key,
                     {segment.bytes, [&](int64_t, MutableBytes into) { return stream.read(into); }});
 }
 
-Status copy_objects(ObjectStore& source, ObjectStore& target, const std::string& folder,
-                    const Manifest& manifest) {
-  const Result<ObjectSizes> present = list_segment_objects(target, folder);
+// Returns false if the source has lost or damaged an object, so that it needs a new plan.
+Result<bool> copy_objects(ManifestRepair& source, const RepairPlan& plan, ObjectStore& target) {
+  const std::string& folder = source.folder();
+  const Result<SegmentObjects> present = list_segment_objects(target, folder);
   if (!present) return present.error();
-  const PageReader copy_page = [&](const RemoteName& name) {
-    auto page = read_manifest_page(source, folder, name);
-    const std::string key = remote_layout::object_key(folder, name, remote_layout::kPage);
-    if (!page || present->contains(key)) return page;
-    const std::string content = encode_manifest_page(**page);
-    if (const Status put = target.put(key, body_of(bytes_of(content))); !put) page = put.error();
-    return page;
-  };
-  Status copied;
-  const Status visited =
-      visit_segments(manifest, manifest.start, copy_page, [&](const RemoteSegment& segment) {
-        copied = copy_segment(source, target, folder, segment, *present);
-        return copied.ok();
-      });
-  return visited ? copied : visited;
-}
-
-Result<Manifest> commit_copy(ObjectStore& target, const std::string& folder, Manifest manifest,
-                             const std::string& version) {
-  manifest.superseded.clear();
-  const std::string key = remote_layout::manifest_key(folder);
-  const auto written = target.put_if(key, bytes_of(encode_manifest(manifest)), version);
-  if (!written) return written.error();
-  if (*written) return manifest;
-  // The condition also fails for the retry of a write that succeeded.
-  const Result<StoredManifest> stored = read_manifest(target, folder);
-  if (!stored) return stored.error();
-  if (stored->manifest == manifest) return manifest;
-  return Error{ErrorCode::INVALID_UPDATE_VERSION,
-               object_url(target, key) + " changed during the copy. Run the command again"};
+  bool is_complete = true;
+  for (const RemoteSegment& segment : plan.segments) {
+    if (segment.is_gap()) continue;
+    const Status copied = copy_segment(source, plan, target, segment, *present);
+    if (copied) continue;
+    if (!is_damage(copied.code()) || !source.suspect(segment.name)) return copied.error();
+    is_complete = false;
+  }
+  for (const RemotePage& page : plan.manifest.pages) {
+    const std::string key = remote_layout::object_key(folder, page.name, remote_layout::kPage);
+    if (plan.new_pages.contains(page.name) || present->contains(key)) continue;
+    const auto segments = read_manifest_page(source.store(), folder, page.name);
+    if (is_damage(segments.code())) return false;
+    if (!segments) return segments.error();
+    const std::string content = encode_manifest_page(**segments);
+    if (const Status put = target.put(key, body_of(bytes_of(content))); !put) return put.error();
+  }
+  return is_complete;
 }
 
 // The source must continue the target's log. It may start later only by the retention of the same
 // cluster, as when a copy is resumed.
-Status check_replacement(ObjectStore& source, const Manifest& manifest, const ObjectStore& target,
-                         const Manifest& old, const std::string& folder) {
-  if (manifest == old || (old.empty() && old.superseded.empty())) return {};
-  bool continues = false;
-  const auto compare = [&](const RemoteSegment& segment) {
-    continues = !old.segments.empty() && segment == old.segments.back();
-    return false;
-  };
-  Status status =
-      visit_segments(manifest, Offset(old.end.value - 1), page_reader(source, folder), compare);
-  if (!status) return status;
+Status check_replacement(const ManifestRepair& source, const RepairPlan& plan, ObjectStore& target,
+                         const Manifest& old) {
+  const Result<FlatManifest> flat = flatten_manifest(target, source.folder(), old);
+  if (!flat) return flat.error();
+  const Manifest& manifest = plan.manifest;
   const bool is_same_cluster =
       int64_t{manifest.leader_epoch.value} - old.leader_epoch.value < kEpochsSkipped;
-  if (continues && old.superseded.empty() && (manifest.start <= old.start || is_same_cluster))
+  const auto is_kept = [&](const RemoteSegment& segment) {
+    if (segment.bytes == 0) return true;
+    if (segment.end <= manifest.start) return is_same_cluster && old.end > manifest.start;
+    const auto same = std::ranges::lower_bound(plan.segments, segment.end, {}, &RemoteSegment::end);
+    return same != plan.segments.end() && same->name == segment.name &&
+           (manifest.start <= old.start || is_same_cluster);
+  };
+  if (old.superseded.empty() && flat->lost_pages.empty() &&
+      std::ranges::all_of(flat->segments, is_kept))
     return {};
-  return invalid_request(object_url(target, folder) + " has records that " + source.url() +
-                         " lacks. To keep them, restore with --url " + target.url() +
-                         ". To replace them, delete that folder first");
+  return invalid_request(object_url(target, source.folder()) + " has records that " +
+                         source.store().url() + " lacks. To keep them, restore with --url " +
+                         target.url() + ". To replace them, delete that folder first");
+}
+
+// Makes the plan one for the target. It stays as it is if that has the source's manifest.
+Status aim_at(ObjectStore& target, const ManifestRepair& source, RepairPlan& plan) {
+  const std::string key = remote_layout::manifest_key(source.folder());
+  const auto stored = target.get(key, kRemoteDocumentBytesMax);
+  if (!stored) return stored.error();
+  const std::optional<VersionedObject> origin = std::exchange(plan.replaced, *stored);
+  if (origin ? *stored && origin->content == (*stored)->content : !*stored) return {};
+  Result<Manifest> old = Manifest();
+  if (*stored) old = parse_manifest(object_url(target, key), (*stored)->content);
+  if (!old) return old.error();
+  if (Status safe = check_replacement(source, plan, target, *old); !safe) return safe;
+  Manifest& manifest = plan.manifest;
+  manifest.superseded.clear();
+  manifest.unlisted.clear();
+  plan.superseded.reset();
+  const int64_t sequence = std::exchange(manifest.sequence, old->sequence);
+  plan.writes_manifest = manifest != *old;
+  if (plan.writes_manifest) manifest.sequence = std::max(sequence, old->sequence + 1);
+  plan.highest_epoch = std::max(plan.highest_epoch, old->leader_epoch);
+  return {};
 }
 
 }  // namespace
 
-Status check_partition_copy(ObjectStore& source, ObjectStore& target, const std::string& folder) {
-  const Result<StoredManifest> old = read_manifest(target, folder);
-  if (!old) return old.error();
-  const Result<StoredManifest> stored = read_required_manifest(source, folder);
-  if (!stored) return stored.error();
-  return check_replacement(source, stored->manifest, target, old->manifest, folder);
+Status check_partition_copy(const ManifestRepair& source, const RepairPlan& plan,
+                            ObjectStore& target) {
+  RepairPlan aimed = plan;
+  return aim_at(target, source, aimed);
 }
 
-Result<Manifest> copy_partition(ObjectStore& source, ObjectStore& target, const std::string& folder,
-                                std::ostream& out) {
-  const Result<StoredManifest> existing = read_manifest(target, folder);
-  if (!existing) return existing.error();
-  const Manifest& old = existing->manifest;
-  Status status;
-  std::string failed_version;
+Result<RepairPlan> copy_partition(ManifestRepair& source, ObjectStore& target, bool accepts_gaps,
+                                  WallTime now, std::ostream& out) {
+  const std::string url = object_url(target, source.folder());
   for (int round = 0; round < kCopyRoundsMax; ++round) {
-    const Result<StoredManifest> stored = read_required_manifest(source, folder);
-    if (!stored) return stored.error();
-    if (!status && (!stored->exists() || stored->version == failed_version)) break;
-    const Manifest& manifest = stored->manifest;
-    if (manifest == old) return manifest;
-    if (const Status safe = check_replacement(source, manifest, target, old, folder); !safe)
-      return safe.error();
-    if (round == 0) {
-      out << "Copying " << counted_noun(manifest.segment_count(), "segment") << " with "
-          << manifest.bytes() << " bytes to " << object_url(target, folder) << std::endl;
+    Result<RepairPlan> plan = source.plan(now);
+    if (!plan) return plan;
+    Status status = check_losses(source, *plan, accepts_gaps);
+    if (status) status = aim_at(target, source, *plan);
+    if (!status) return status.error();
+    if (round == 0 && plan->is_needed()) {
+      out << "Preparing " << counted_noun(plan->manifest.segment_count(), "segment") << " with "
+          << plan->manifest.bytes() << " bytes in " << url << std::endl;
     }
-    status = copy_objects(source, target, folder, manifest);
-    if (status) return commit_copy(target, folder, manifest, existing->version);
-    if (status.code() != kMissingObject) break;
-    failed_version = stored->version;
+    const Result<bool> is_complete = copy_objects(source, *plan, target);
+    if (!is_complete) return is_complete.error();
+    if (!*is_complete) continue;
+    if (status = source.apply(*plan, target); !status) return status.error();
+    return plan;
   }
-  return status.error();
+  return Error{kMissingObject,
+               "Retention deletes the objects faster than they are copied to " + url};
 }
 
 }  // namespace quokka

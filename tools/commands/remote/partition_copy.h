@@ -1,10 +1,9 @@
-// Copies a partition's remote log into another store.
+// Brings a partition's remote log into the store of the cluster that restores it.
 #pragma once
 
 #include <ostream>
-#include <string>
 
-#include "coord/remote/stored_documents.h"
+#include "coord/remote/manifest_repair.h"
 
 namespace quokka {
 
@@ -13,12 +12,14 @@ namespace quokka {
 inline constexpr int32_t kEpochsSkipped = 1000;
 
 // Fails if a copy would replace records that only the target has. It writes nothing.
-Status check_partition_copy(ObjectStore& source, ObjectStore& target, const std::string& folder);
+Status check_partition_copy(const ManifestRepair& source, const RepairPlan& plan,
+                            ObjectStore& target);
 
-// Returns the manifest that the target has afterwards. It only reads the source, whose cluster may
-// be running. It skips the objects that the target has, and writes the manifest last. It writes
-// nothing if both are one store. Superseded manifests are not copied.
-Result<Manifest> copy_partition(ObjectStore& source, ObjectStore& target, const std::string& folder,
-                                std::ostream& out);
+// Gives the target the repaired log of the source, and returns the plan that describes it. It skips
+// the objects that the target has, and writes the manifest last. If both are one store, that is
+// repaired. Otherwise the source is only read, its cluster may be running, and superseded manifests
+// are not copied.
+Result<RepairPlan> copy_partition(ManifestRepair& source, ObjectStore& target, bool accepts_gaps,
+                                  WallTime now, std::ostream& out);
 
 }  // namespace quokka

@@ -1,4 +1,5 @@
-// remote list, verify, restore and recall: the commands for tiered storage.
+// remote list, verify, repair, restore and recall: the commands for tiered storage.
+#include <chrono>
 #include <iostream>
 
 #include "protocol/base/untrusted_text.h"
@@ -6,6 +7,7 @@
 #include "tools/commands/remote/connected_cluster.h"
 #include "tools/commands/remote/remote_options.h"
 #include "tools/commands/remote/store_listing.h"
+#include "tools/commands/remote/store_repair.h"
 #include "tools/commands/remote/store_verification.h"
 #include "tools/commands/remote/topic_recall.h"
 #include "tools/commands/tools.h"
@@ -21,6 +23,7 @@ constexpr std::string_view kOverview =
     "\n"
     "  list     lists the topics and partitions in an object store\n"
     "  verify   checks that the objects in a store are complete and intact\n"
+    "  repair   rebuilds manifests and indexes from the segments in a store\n"
     "  restore  creates topics from a store in a running cluster\n"
     "  recall   brings a topic's records back to the brokers, and turns tiered storage off\n"
     "\n"
@@ -56,11 +59,25 @@ int run_list(const Options& options, ObjectStore& store) {
   return status ? 0 : refuse(status.error());
 }
 
-int run_verify(const Options& options, ObjectStore& store) {
-  const VerifyDepth depth = options.has("deep") ? VerifyDepth::content : VerifyDepth::listing;
-  const Result<int64_t> problems = verify_store(store, topic_selection(options), depth, std::cout);
+WallTime system_time() {
+  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
+  return {std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count()};
+}
+
+int exit_status_of(const Result<int64_t>& problems) {
   if (!problems) return refuse(problems.error());
   return *problems == 0 ? 0 : kDamagedExitStatus;
+}
+
+int run_verify(const Options& options, ObjectStore& store) {
+  const VerifyOrder order{topic_selection(options),
+                          options.has("deep") ? VerifyDepth::content : VerifyDepth::listing,
+                          options.has("accept-gaps"), system_time()};
+  return exit_status_of(verify_store(store, order, std::cout));
+}
+
+int run_repair(const Options& options, ObjectStore& store) {
+  return exit_status_of(repair_store(store, repair_order(options), system_time(), std::cout));
 }
 
 Status run_restore(const Options& options, BlockingClient& client) {
@@ -97,6 +114,7 @@ int with_cluster(Status (*run)(const Options&, BlockingClient&),
 int start(const std::string& command, const std::vector<std::string>& words) {
   if (command == "list") return with_store<RemoteCommand::list>(&run_list, words);
   if (command == "verify") return with_store<RemoteCommand::verify>(&run_verify, words);
+  if (command == "repair") return with_store<RemoteCommand::repair>(&run_repair, words);
   if (command == "restore") return with_cluster<RemoteCommand::restore>(&run_restore, words);
   if (command == "recall") return with_cluster<RemoteCommand::recall>(&run_recall, words);
   if (command == "--version") return start("list", {command});

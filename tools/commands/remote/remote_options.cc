@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "coord/remote/layout.h"
 #include "protocol/base/config_providers.h"
 #include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
@@ -48,6 +49,11 @@ OptionSpecs restore_options() {
           {"target-config", Argument::TEXT,
            "A file with the endpoint and credentials of the cluster's own store. Default: those of "
            "--config."},
+          {"accept-gaps", Argument::NONE,
+           "Restores the intact records even if offsets are missing. Consumers skip those."},
+          {"superseded", Argument::TEXT,
+           "Restores a partition as it was in this superseded manifest, or up to this unlisted "
+           "upload. quokka remote verify prints the names."},
           {"dry-run", Argument::NONE, "Checks and prints the topics, and changes nothing."},
           {"timeout", Argument::INTEGER,
            "The seconds to wait for the cluster at each step. It does not limit the copy. Default: "
@@ -70,13 +76,30 @@ ToolUsage remote_usage(RemoteCommand command) {
               "needs --url or --config, and no cluster.",
               with_store_options({})};
     case RemoteCommand::verify:
-      return {"remote verify",
-              "Checks that a store has every object that its manifests list. It needs --url or "
-              "--config, and no cluster, but a cluster may be using the store. The exit status is "
-              "0 if the store is intact, 2 if it is damaged, and 1 if it could not be checked.",
-              with_store_options({{"deep", Argument::NONE,
-                                   "Also downloads every segment, and checks its checksums and the "
-                                   "CRC of each batch."}})};
+      return {
+          "remote verify",
+          "Checks that consumers can read every record of a store. It needs --url or "
+          "--config, and no cluster, but a cluster may be using the store. The exit status is "
+          "0 if the store is intact, 2 if it is damaged, and 1 if it could not be checked.",
+          with_store_options({{"deep", Argument::NONE,
+                               "Also downloads every segment, and checks its checksums and the "
+                               "CRC of each batch."},
+                              {"accept-gaps", Argument::NONE,
+                               "Does not count the gaps that a manifest records as problems."}})};
+    case RemoteCommand::repair:
+      return {"remote repair",
+              "Rebuilds missing, damaged or outdated manifests and indexes from the segments in a "
+              "store. It needs --url or --config, and no cluster, but a cluster may be using the "
+              "store. It deletes nothing.",
+              with_store_options(
+                  {{"partition", Argument::INTEGER, "Selects one partition of --topic."},
+                   {"end-offset", Argument::LONG,
+                    "The offset at which the leader's local log of --partition begins. If the "
+                    "objects end earlier, a gap follows them."},
+                   {"execute", Argument::NONE, "Repairs. Without it, the plan is only printed."},
+                   {"accept-gaps", Argument::NONE,
+                    "Replaces missing or damaged segments with gaps, which consumers skip."},
+                   {"deep", Argument::NONE, "Also downloads the segments that look intact."}})};
     case RemoteCommand::restore:
       return {"remote restore",
               "Creates topics from a store in a running cluster, with their ids, offsets and "
@@ -111,6 +134,18 @@ std::optional<std::string> remote_mistake(RemoteCommand command, const Options& 
     if (options.texts("topic").size() != 1) return "--topic-id needs exactly one --topic.";
     if (!TopicId::parse(*id)) return "--topic-id must be an id that quokka remote list shows.";
   }
+  if (const std::optional<int64_t> index = options.number("partition")) {
+    if (options.texts("topic").size() != 1) return "--partition needs exactly one --topic.";
+    if (*index < 0 || *index >= kCatalogPartitionsMax) return "--partition is out of range.";
+  }
+  if (options.has("end-offset") && !options.has("partition"))
+    return "--end-offset needs --partition.";
+  if (options.number("end-offset").value_or(0) < 0) return "--end-offset must not be negative.";
+  if (const std::optional<std::string> name = options.text("superseded")) {
+    if (options.texts("topic").size() != 1) return "--superseded needs exactly one --topic.";
+    if (!remote_layout::parse_name(*name))
+      return "--superseded must be a name that quokka remote verify shows.";
+  }
   for (const std::string& config : options.texts("topic-config"))
     if (config.find('=') == std::string::npos) return "--topic-config must be key=value.";
   const int64_t factor = options.number("replication-factor").value_or(1);
@@ -128,6 +163,15 @@ std::optional<Duration> wait_timeout(const Options& options) {
   return seconds ? std::optional(Duration::seconds(*seconds)) : std::nullopt;
 }
 
+RepairOrder repair_order(const Options& options) {
+  RepairOrder order{topic_selection(options), options.has("deep"), options.has("accept-gaps"),
+                    options.has("execute")};
+  if (const std::optional<int64_t> index = options.number("partition"))
+    order.partition = static_cast<int32_t>(*index);
+  order.end_min = Offset(options.number("end-offset").value_or(0));
+  return order;
+}
+
 RestoreOrder restore_order(const Options& options) {
   RestoreOrder order{topic_selection(options)};
   add_arguments(order.overrides.configs, options.texts("topic-config"));
@@ -135,6 +179,8 @@ RestoreOrder restore_order(const Options& options) {
     order.overrides.replication_factor = static_cast<int16_t>(*factor);
   if (options.has("take-over")) order.new_store_id = random_store_id();
   order.is_dry_run = options.has("dry-run");
+  order.accepts_gaps = options.has("accept-gaps");
+  order.superseded = remote_layout::parse_name(options.text_or("superseded", ""));
   order.timeout = wait_timeout(options).value_or(order.timeout);
   return order;
 }

@@ -3,11 +3,12 @@
 
 #include "protocol/objects/open_store.h"
 #include "tools/cli/options.h"
+#include "tools/commands/remote/store_repair.h"
 #include "tools/commands/remote/topic_restore.h"
 
 namespace quokka {
 
-enum class RemoteCommand { list, verify, restore, recall };
+enum class RemoteCommand { list, verify, repair, restore, recall };
 
 ToolUsage remote_usage(RemoteCommand command);
 std::optional<std::string> remote_mistake(RemoteCommand command, const Options& options);
@@ -15,6 +16,7 @@ std::optional<std::string> remote_mistake(RemoteCommand command, const Options& 
 // These take options in which remote_mistake has found nothing.
 TopicSelection topic_selection(const Options& options);
 std::optional<Duration> wait_timeout(const Options& options);
+RepairOrder repair_order(const Options& options);
 RestoreOrder restore_order(const Options& options);
 
 // Reads the quokka.remote.storage.* keys of the file that an option names, and resolves their

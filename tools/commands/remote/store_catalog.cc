@@ -12,8 +12,6 @@
 namespace quokka {
 namespace {
 
-constexpr int32_t kCatalogPartitionsMax = 1'000'000;
-
 Result<std::set<std::string>> subfolders(ObjectStore& store, const std::string& folder) {
   std::set<std::string> names;
   const Status listed = store.list({folder}, [&](const ListedObject& object) {
@@ -113,20 +111,15 @@ Result<StoredManifest> read_required_manifest(ObjectStore& store, const std::str
   return missing_object(store, remote_layout::manifest_key(folder));
 }
 
-PageReader page_reader(ObjectStore& store, const std::string& folder) {
-  return
-      [&store, folder](const RemoteName& name) { return read_manifest_page(store, folder, name); };
-}
-
-Result<ObjectSizes> list_segment_objects(ObjectStore& store, const std::string& folder) {
-  ObjectSizes sizes;
+Result<SegmentObjects> list_segment_objects(ObjectStore& store, const std::string& folder) {
+  SegmentObjects objects;
   const Status listed =
       store.list({remote_layout::segments_folder(folder)}, [&](const ListedObject& object) {
-        if (!object.is_folder()) sizes.emplace(object.key, object.bytes);
+        if (!object.is_folder()) objects.emplace(object.key, object);
         return true;
       });
   if (!listed) return listed.error();
-  return sizes;
+  return objects;
 }
 
 std::vector<std::string_view> index_suffixes(const RemoteSegment& segment) {

@@ -9,6 +9,8 @@
 
 namespace quokka {
 
+inline constexpr int32_t kCatalogPartitionsMax = 1'000'000;
+
 struct VersionedMarker {
   StoreMarker marker;
   std::string version;
@@ -43,11 +45,9 @@ Result<std::vector<CatalogTopic>> read_catalog(ObjectStore& store, const TopicSe
 // Like read_manifest, but returns kMissingObject if the partition has segments and no manifest.
 Result<StoredManifest> read_required_manifest(ObjectStore& store, const std::string& folder);
 
-PageReader page_reader(ObjectStore& store, const std::string& folder);
-
-// The sizes of the objects in a partition's segments/ folder, by their keys.
-using ObjectSizes = std::map<std::string, int64_t>;
-Result<ObjectSizes> list_segment_objects(ObjectStore& store, const std::string& folder);
+// The objects in a partition's segments/ folder, by their keys.
+using SegmentObjects = std::map<std::string, ListedObject>;
+Result<SegmentObjects> list_segment_objects(ObjectStore& store, const std::string& folder);
 
 // The suffixes of the indexes that the segment has.
 std::vector<std::string_view> index_suffixes(const RemoteSegment& segment);

@@ -38,12 +38,13 @@ Status list_store(ObjectStore& store, const TopicSelection& selection, std::ostr
                                        "BYTES", "NEWEST-TIMESTAMP", "SUPERSEDED"})
     columns.push_back({std::string(title), title.size(), true});
   Status status;
-  const auto report = [&](const Error& error) {
-    out << escape_controls(error.message) << "\n";
-    // A topic that is being created or deleted lacks documents too.
-    if (error.code != kMissingObject) status = error;
-  };
   for (const CatalogTopic& topic : *topics) {
+    const auto report = [&](const Error& error) {
+      out << escape_controls(error.message) << "\n";
+      // A topic that is being created or deleted lacks topic.json, and other documents too.
+      if (error.code != kMissingObject || topic.document)
+        status = Error{error.code, error.message + ". Run quokka remote verify"};
+    };
     out << "\nTopic " << topic.name << ", id " << topic.id;
     if (topic.document) out << ", replication factor " << topic.document->replication_factor;
     out << "\n";

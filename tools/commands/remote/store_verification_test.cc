@@ -16,9 +16,11 @@ class StoreVerification : public ::testing::Test, public SampleStore {
  protected:
   std::string verified(int64_t problems, VerifyDepth depth = VerifyDepth::content) {
     std::ostringstream out;
-    EXPECT_EQ(*verify_store(store, {}, depth, out), problems) << out.str();
+    EXPECT_EQ(*verify_store(store, {{}, depth, false, now}, out), problems) << out.str();
     return out.str();
   }
+
+  WallTime now{};
 };
 
 TEST_F(StoreVerification, TheListingHasEveryIdOfAName) {
@@ -28,7 +30,7 @@ TEST_F(StoreVerification, TheListingHasEveryIdOfAName) {
   ASSERT_TRUE(list_store(store, {}, out).ok());
   EXPECT_THAT(out.str(), HasSubstr("belongs to the cluster old"));
   EXPECT_THAT(out.str(), HasSubstr(topic.id.str()));
-  EXPECT_THAT(out.str(), ::testing::ContainsRegex("\n0 +0 +4 +4 +234 +19[67]"));
+  EXPECT_THAT(out.str(), ::testing::ContainsRegex("\n0 +0 +4 +4 +312 +19[67]"));
   EXPECT_EQ(list_store(store, {{"other"}}, out).code(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   remove(remote_layout::kMarkerKey);
   EXPECT_EQ(list_store(store, {}, out).code(), kMissingObject);
@@ -37,6 +39,37 @@ TEST_F(StoreVerification, TheListingHasEveryIdOfAName) {
 TEST_F(StoreVerification, UnreferencedObjectsAreNoProblem) {
   put(key_at(9), "abc");
   EXPECT_THAT(verified(0), HasSubstr("1 unreferenced object with 3 bytes"));
+}
+
+TEST_F(StoreVerification, AManifestThatIsOlderThanTheObjectsIsFound) {
+  const Manifest old = manifest;
+  const auto put_back = [&] { put(remote_layout::manifest_key(folder), encode_manifest(old)); };
+  append(batch());
+  put_back();
+  verified(0);
+  now = {3'600'000};
+  EXPECT_THAT(verified(1), HasSubstr("older than the objects"));
+  now = {};
+  append(batch());
+  put_back();
+  EXPECT_THAT(verified(1), HasSubstr("quokka remote repair --topic t"));
+}
+
+TEST_F(StoreVerification, RecordsThatConsumersCannotReadAreFound) {
+  store.set_archived(key_at(0));
+  EXPECT_THAT(verified(1), HasSubstr(key_at(0) + " is archived"));
+  store.set_archived(key_at(0), false);
+  manifest.segments[0] = gap_segment(Offset(2), Offset(3));
+  // An earlier release has bridged lost offsets with an empty segment.
+  manifest.segments[1] = upload(name_at(3), "");
+  commit();
+  EXPECT_THAT(verified(1), HasSubstr("offsets 2 to 3 are missing"));
+}
+
+TEST_F(StoreVerification, AListingWithoutAManifestFails) {
+  remove(remote_layout::manifest_key(folder));
+  std::ostringstream out;
+  EXPECT_FALSE(list_store(store, {}, out).ok());
 }
 
 TEST_F(StoreVerification, TheLossOrChangeOfAnyObjectIsFound) {
@@ -90,7 +123,7 @@ TEST_F(StoreVerification, AnOutageIsNoDamage) {
     return operation == "read" ? MemoryObjectStore::Fault::fail : MemoryObjectStore::Fault::none;
   });
   std::ostringstream out;
-  EXPECT_EQ(verify_store(store, {}, VerifyDepth::content, out).code(),
+  EXPECT_EQ(verify_store(store, {{}, VerifyDepth::content}, out).code(),
             ErrorCode::NETWORK_EXCEPTION);
 }
 
@@ -107,7 +140,7 @@ TEST(LiveVerification, RetentionAndDeletionAtAnyMomentRaiseNoAlarm) {
         sample.remove(sample.key_at(3));
       });
       std::ostringstream out;
-      EXPECT_EQ(*verify_store(sample.store, {}, VerifyDepth::content, out), 0) << out.str();
+      EXPECT_EQ(*verify_store(sample.store, {{}, VerifyDepth::content}, out), 0) << out.str();
     }
   }
 }

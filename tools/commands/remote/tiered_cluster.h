@@ -18,7 +18,20 @@ struct TopicDefinition {
   int32_t partitions = 0;
   int16_t replication_factor = 0;
   Properties configs;
+  // The replicas of each partition. If it is empty, the cluster places them.
+  std::vector<std::vector<BrokerId>> assignment = {};
 };
+
+// A log that a broker has on its disk, although the cluster has no such replica.
+struct UnassignedLog {
+  TopicPartition partition;
+  TopicId topic_id;
+  LeaderEpoch last_epoch;
+  Offset end;
+};
+
+// It has an entry for every live broker.
+using UnassignedLogs = std::map<BrokerId, std::vector<UnassignedLog>>;
 
 struct ServedOffsets {
   Offset start, end;
@@ -37,6 +50,9 @@ struct TieredReplica {
   int64_t remote_only_offsets = -1;
   int64_t remote_size = -1;
   std::string error = {};
+  int64_t local_size = 0, upload_lag_bytes = 0;
+  std::string log_directory = {};
+  int64_t free_bytes = -1, total_bytes = -1;  // of that directory's disk
 
   bool operator==(const TieredReplica&) const = default;
 };
@@ -58,6 +74,9 @@ class TieredCluster {
   virtual Status create_topic(const TopicDefinition& topic, bool validate_only) = 0;
   virtual Result<std::vector<ServedOffsets>> offsets(const std::string& topic,
                                                      int32_t partitions) = 0;
+  // Fetches from the leader. Returns false if the response has no batch.
+  virtual Result<bool> has_batch(const TopicPartition& partition, Offset offset) = 0;
+  virtual Result<UnassignedLogs> unassigned_logs() = 0;
 
   virtual Result<Properties> topic_overrides(const std::string& topic) = 0;
   // It makes one attempt, because the reason for a change may no longer hold at a retry.

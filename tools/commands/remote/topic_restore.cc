@@ -3,15 +3,17 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <memory>
 
 #include "coord/remote/layout.h"
 #include "coord/topics/restored_topic.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
-#include "tools/cli/text_columns.h"
 #include "tools/commands/balance/report_text.h"
 #include "tools/commands/remote/cluster_wait.h"
 #include "tools/commands/remote/partition_copy.h"
+#include "tools/commands/remote/restore_check.h"
+#include "tools/commands/remote/store_repair.h"
 
 namespace quokka {
 namespace restore {
@@ -27,7 +29,9 @@ constexpr const char* kTargetAdvice =
 struct PlannedTopic {
   CatalogTopic stored;
   std::optional<TopicDefinition> definition = {};  // nullopt if the cluster has the topic already
-  std::vector<Offset> ends = {};                   // of the manifests that the topic began with
+  std::vector<std::unique_ptr<ManifestRepair>> sources = {};  // one for each partition
+  std::vector<RemoteExtent> extents = {};                     // of the partitions in the target
+  LeaderEpoch highest_epoch = {};
 };
 
 class Restore {
@@ -46,9 +50,12 @@ class Restore {
     }
     if (status && needs_take_over()) status = take_over();
     for (PlannedTopic& topic : topics_)
-      if (status && topic.definition) status = copy_and_create(topic);
-    for (const PlannedTopic& topic : topics_)
-      if (status) status = report(topic);
+      if (status) status = topic.definition ? copy_and_create(topic) : examine_existing(topic);
+    for (const PlannedTopic& topic : topics_) {
+      if (!status) break;
+      status = check_restored_topic(
+          cluster_, target_, {topic.stored, topic.definition, topic.extents}, order_.timeout, out_);
+    }
     return status;
   }
 
@@ -67,8 +74,9 @@ class Restore {
     }
     cluster_id_ = *cluster_id;
     owner_ = *owner;
-    if (!needs_take_over()) return {};
     const bool is_source = owner->marker == origin->marker;
+    is_copy_ = !is_source;
+    if (!needs_take_over()) return {};
     if (is_source && order_.new_store_id) return {};
     return invalid_request(fmt::format(
         "The cluster {} is configured with {}, which belongs to the cluster {}. To restore a copy, "
@@ -102,16 +110,58 @@ class Restore {
             "restore it first with --topic {0} --topic-id ID",
             topic.name));
       }
-      const auto definition = plan_restore(source_, topic, order_.overrides, cluster_.wall_now());
-      if (!definition) return definition.error();
-      for (int32_t index = 0; index < topic.partitions; ++index)
-        if (Status safe = check_partition_copy(source_, target_, topic.folder(index)); !safe)
-          return safe;
-      topics_.push_back({topic, *definition});
-      if (Status valid = validate(topics_.back()); !valid) return valid;
-      print_definition(*definition);
+      if (Status status = plan_topic(topics_.emplace_back(PlannedTopic{topic})); !status)
+        return status;
     }
-    return {};
+    if (!order_.superseded || has_superseded_) return {};
+    return invalid_request(fmt::format(
+        "No topic that is to be created has {}. quokka remote verify prints the names. If the "
+        "cluster has the topic, restore it into another cluster",
+        remote_layout::name_text(*order_.superseded)));
+  }
+
+  Status plan_topic(PlannedTopic& topic) {
+    const CatalogTopic& stored = topic.stored;
+    if (!stored.document) {
+      return Error{stored.document.code(),
+                   fmt::format("Topic {0} cannot be restored: {1}. Run quokka remote repair "
+                               "--topic {0}, or select other topics",
+                               stored.name, stored.document.error().message)};
+    }
+    std::vector<RemoteExtent> extents;
+    Status accepted;
+    for (int32_t index = 0; index < stored.partitions; ++index) {
+      ManifestRepair& source = *topic.sources.emplace_back(std::make_unique<ManifestRepair>(
+          source_, stored.folder(index), RepairOptions{false, is_copy_, order_.superseded}));
+      const Result<RepairPlan> repair = source.plan(cluster_.wall_now());
+      if (!repair) return repair.error();
+      print_repair_plan(stored.partition(index), *repair, out_);
+      if (accepted) accepted = check_losses(source, *repair, order_.accepts_gaps);
+      if (Status safe = check_partition_copy(source, *repair, target_); !safe) return safe;
+      has_superseded_ |= repair->has_history;
+      extents.push_back(extent_of(*repair));
+    }
+    if (!accepted) return accepted;
+    const auto definition = plan_restore(stored, extents, order_.overrides, cluster_.wall_now());
+    if (!definition) return definition.error();
+    topic.definition = *definition;
+    Status status = place(topic);
+    if (status) status = validate(topic);
+    if (status) print_definition(*topic.definition);
+    return status;
+  }
+
+  Status place(PlannedTopic& topic) {
+    Status status = await_cluster(cluster_, order_.timeout, out_, [&]() -> Status {
+      if (!unassigned_) unassigned_ = cluster_.unassigned_logs();
+      return unassigned_ ? Status() : unassigned_.error();
+    });
+    if (!status) return status;
+    topic.highest_epoch =
+        place_on_unassigned_logs(*topic.definition, topic.stored.id, *unassigned_);
+    if (!order_.superseded || topic.definition->assignment.empty()) return {};
+    return invalid_request("The brokers still have logs of topic " + topic.stored.name +
+                           ", which would replace the superseded records. Use another cluster");
   }
 
   Status validate(const PlannedTopic& topic) {
@@ -130,6 +180,8 @@ class Restore {
         out_ << " (above the replication factor, so writes with acks=all will fail)";
       out_ << std::endl;
     }
+    if (!topic.assignment.empty())
+      out_ << "Its replicas are placed on the brokers that still have its logs." << std::endl;
   }
 
   // The brokers compare the store id with their own, which proves that they use `target_`.
@@ -172,12 +224,13 @@ class Restore {
 
   Status copy_and_create(PlannedTopic& topic) {
     const CatalogTopic& stored = topic.stored;
-    int32_t highest_epoch = 0;
-    for (int32_t index = 0; index < stored.partitions; ++index) {
-      const auto manifest = copy_partition(source_, target_, stored.folder(index), out_);
-      if (!manifest) return manifest.error();
-      highest_epoch = std::max(highest_epoch, manifest->leader_epoch.value);
-      topic.ends.push_back(manifest->end);
+    int32_t highest_epoch = std::max(0, topic.highest_epoch.value);
+    for (const std::unique_ptr<ManifestRepair>& source : std::exchange(topic.sources, {})) {
+      const auto copied =
+          copy_partition(*source, target_, order_.accepts_gaps, cluster_.wall_now(), out_);
+      if (!copied) return copied.error();
+      highest_epoch = std::max(highest_epoch, copied->highest_epoch.value);
+      topic.extents.push_back(extent_of(*copied));
     }
     if (highest_epoch > kFirstLeaderEpochMax - kEpochsSkipped)
       return invalid_request("The leader epochs of topic " + stored.name + " are too high");
@@ -191,45 +244,35 @@ class Restore {
     return await_cluster(cluster_, order_.timeout, out_, [&] {
       const Status status =
           request_creation(topic, LeaderEpoch(highest_epoch + kEpochsSkipped), false);
-      // An earlier attempt may have succeeded. report() compares the topic id.
+      // An earlier attempt may have succeeded. The final check compares the topic id.
       return status.code() == ErrorCode::TOPIC_ALREADY_EXISTS ? Status() : status;
     });
   }
 
-  Result<std::vector<ServedOffsets>> served_offsets(const PlannedTopic& topic) {
+  // An earlier run has created the topic, or the cluster has never lost it.
+  Status examine_existing(PlannedTopic& topic) {
     const CatalogTopic& stored = topic.stored;
-    const auto id = cluster_.topic_id(stored.name);
-    if (!id) return id.error();
-    if (!*id) return not_yet("the brokers do not know topic " + stored.name + " yet");
-    if (*id != stored.id) {
-      return invalid_request("A client has created another topic named " + stored.name +
-                             " in the meantime. Delete it, and run the command again");
-    }
-    auto served = cluster_.offsets(stored.name, stored.partitions);
-    for (size_t i = 0; served && i < topic.ends.size(); ++i) {
-      if ((*served)[i].end >= topic.ends[i]) continue;
-      return not_yet(fmt::format("{}-{} ends at offset {}, but its manifest ends at {}",
-                                 stored.name, i, (*served)[i].end.value, topic.ends[i].value));
-    }
-    return served;
-  }
-
-  Status report(const PlannedTopic& topic) {
-    std::vector<std::vector<std::string>> rows;
-    Status status = await_cluster(cluster_, order_.timeout, out_, [&]() -> Status {
-      const auto served = served_offsets(topic);
-      if (!served) return served.error();
-      for (const auto& [start, end] : *served) {
-        rows.push_back(
-            {std::to_string(rows.size()), std::to_string(start.value), std::to_string(end.value)});
+    Result<Properties> configs = cluster_.topic_overrides(stored.name);
+    if (!configs) return configs.error();
+    const bool is_tiered = boolean_in((*configs)["remote.storage.enable"]).value_or(false);
+    for (int32_t index = 0; index < stored.partitions; ++index) {
+      const std::string folder = stored.folder(index);
+      if (is_tiered) {
+        ManifestRepair repair(target_, folder, {});
+        Result<RepairPlan> repaired = repair.plan(cluster_.wall_now());
+        if (repaired) print_repair_plan(stored.partition(index), *repaired, out_);
+        if (repaired) repaired = repair_partition(repair, order_.accepts_gaps, cluster_.wall_now());
+        if (!repaired) return repaired.error();
+        topic.extents.push_back(extent_of(*repaired));
+        if (repaired->replaced) continue;
+        topic.extents.pop_back();
       }
-      return {};
-    });
-    if (!status) return status;
-    out_ << (topic.definition ? "\nRestored topic " : "\nThe cluster already has topic ")
-         << topic.stored.name << " with the id " << topic.stored.id << ".\n"
-         << text_of_columns({{"PARTITION", 9}, {"START-OFFSET", 12, true}, {"END-OFFSET"}}, rows)
-         << std::flush;
+      // If the cluster's store has no log, the cluster must serve the records of the source.
+      Result<StoredManifest> read = read_manifest(target_, folder);
+      if (read && !read->exists()) read = read_manifest(source_, folder);
+      if (!read) return read.error();
+      topic.extents.push_back({read->manifest.start, read->manifest.end});
+    }
     return {};
   }
 
@@ -240,6 +283,9 @@ class Restore {
   std::ostream& out_;
   std::string cluster_id_;
   VersionedMarker owner_;  // of the target
+  bool is_copy_ = false;   // The stores are known to differ.
+  bool has_superseded_ = false;
+  Result<UnassignedLogs> unassigned_ = Error();  // It is read once.
   std::vector<PlannedTopic> topics_;
 };
 

@@ -13,12 +13,14 @@ struct RestoreOrder {
   // The id that the store gets if it is taken over. nullopt forbids a take-over.
   std::optional<Uuid> new_store_id = {};
   bool is_dry_run = false;
+  bool accepts_gaps = false;
+  std::optional<RemoteName> superseded = {};  // see RepairOptions::history
   Duration timeout = Duration::seconds(300);  // of each wait for the cluster
 };
 
 // `target` is the store that the cluster's brokers use, and may be the same as `source`. All topics
 // are checked before anything is written. A topic that the cluster already has with its id is only
-// reported, so another run continues one that was interrupted.
+// repaired and checked, so another run continues one that was interrupted.
 Status restore_topics(TieredCluster& cluster, ObjectStore& source, ObjectStore& target,
                       const RestoreOrder& order, std::ostream& out);
 

@@ -18,6 +18,12 @@ void mark_as_new(MemoryObjectStore& store) {
   EXPECT_TRUE(store.put(remote_layout::kMarkerKey, body_of(bytes_of(marker))).ok());
 }
 
+Result<RepairPlan> copied(ObjectStore& from, ObjectStore& to, const std::string& folder) {
+  ManifestRepair source(from, folder, {});
+  std::ostringstream out;
+  return copy_partition(source, to, false, {}, out);
+}
+
 class TopicRestore : public ::testing::Test, public SampleStore {
  protected:
   TopicRestore() {
@@ -28,8 +34,10 @@ class TopicRestore : public ::testing::Test, public SampleStore {
       if (!accepted) return Error{kClusterHasNoStore, "no store"};
       if (accepted != restored.store_id) return Error{kClusterHasOtherStore, "other store"};
       if (validate_only) return {};
+      if (loses_creation) return invalid_request("interrupted");
       created = wanted;
       created.configs.erase(kRestoreConfig);
+      cluster.configs = created.configs;
       cluster.id = restored.id;
       return {};
     };
@@ -47,6 +55,7 @@ class TopicRestore : public ::testing::Test, public SampleStore {
 
   MemoryObjectStore own;
   std::optional<Uuid> accepted = Uuid{9, 9};  // the store id that the brokers have
+  bool loses_creation = false;
   ScriptedCluster cluster;
   RestoreOrder order;
   RestoredTopic restored;
@@ -63,10 +72,10 @@ TEST_F(TopicRestore, ACopyLeavesTheSourceUnchangedAndIsMadeOnce) {
   EXPECT_EQ(cluster.id, topic.id);
   EXPECT_GT(restored.first_leader_epoch, manifest.leader_epoch);
 
-  const auto copied = own.objects();
+  const auto first = own.objects();
   append(batch());
   EXPECT_TRUE(restore_into(own).ok());
-  EXPECT_EQ(own.objects(), copied);
+  EXPECT_EQ(own.objects(), first);
 }
 
 TEST_F(TopicRestore, ATakeOverNeedsItsOptionAndWaitsForTheBrokers) {
@@ -128,38 +137,135 @@ TEST_F(TopicRestore, ANameMustBeFreeAndUnambiguous) {
   EXPECT_EQ(cluster.id, first);
 }
 
-TEST_F(TopicRestore, ADamagedSourceCreatesNoTopic) {
-  put(key_at(3), std::string(batch().size(), '?'));
-  EXPECT_EQ(restore_into(own).code(), ErrorCode::CORRUPT_MESSAGE);
+TEST_F(TopicRestore, MissingOffsetsAreNamedAndNeedTheOption) {
   remove(key_at(3));
-  EXPECT_EQ(restore_into(own).code(), kMissingObject);
-  remove(remote_layout::manifest_key(folder));
-  expect_rejected(own, "manifest.json is missing");
-  EXPECT_FALSE(read_manifest(own, folder)->exists());
-  EXPECT_FALSE(cluster.id);
+  expect_rejected(own, "lacks the offsets 3. ");
+  order.is_dry_run = true;
+  expect_rejected(own, "--accept-gaps");
+  order.is_dry_run = false;
+  order.accepts_gaps = true;
+  const auto before = store.objects();
+  loses_creation = true;
+  ASSERT_FALSE(restore_into(own).ok());
+  loses_creation = false;
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(store.objects(), before);
+  EXPECT_EQ(read_manifest(own, folder)->manifest.segments.back(),
+            gap_segment(Offset(3), Offset(4)));
+  EXPECT_EQ(*verify_store(own, {{}, VerifyDepth::content, true}, out), 0) << out.str();
 }
 
-TEST_F(TopicRestore, APartitionThatEndsBelowItsManifestIsNoSuccess) {
-  cluster.served[0].end = Offset(0);
-  EXPECT_EQ(restore_into(own).code(), ErrorCode::REQUEST_TIMED_OUT);
+TEST_F(TopicRestore, DamageThatOnlyTheCopyFindsIsHandledInTheSameWay) {
+  put(key_at(0), std::string(batch().size(), '?'));
+  put(key_at(3, remote_layout::kTimeIndex), "?");
+  EXPECT_THAT(restore_into(own).error().message, ::testing::HasSubstr("lacks the offsets 0. "));
+  EXPECT_FALSE(read_manifest(own, folder)->exists());
+  EXPECT_FALSE(cluster.id);
+  order.accepts_gaps = true;
+  cluster.served[0].start = Offset(1);
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(*verify_store(own, {{}, VerifyDepth::content, true}, out), 0) << out.str();
+}
+
+TEST_F(TopicRestore, AnOldOrMissingManifestIsRepairedFirst) {
+  const Manifest old = manifest;
+  append(batch());
+  cluster.served[0].end = Offset(5);
+  remove(remote_layout::manifest_key(folder));
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(read_manifest(own, folder)->manifest.end, Offset(5));
+
+  mark_as_new(store);
+  for (const bool has_topic : {true, false}) {
+    if (!has_topic) cluster.id.reset();
+    put(remote_layout::manifest_key(folder), encode_manifest(old));
+    ASSERT_TRUE(restore_into(store).ok());
+    EXPECT_EQ(read_manifest(store, folder)->manifest.end, Offset(5));
+  }
+}
+
+TEST_F(TopicRestore, SupersededAndUnlistedRecordsComeBack) {
+  const RemoteName name{Offset(0), Offset(4), LeaderEpoch(8), 1};
+  put(remote_layout::object_key(folder, name, remote_layout::kSuperseded),
+      encode_manifest(manifest));
+  const RemoteSegment wanted = manifest.segments.back();
+  manifest.superseded.push_back({name, Offset(0), Offset(3)});
+  manifest.leader_epoch = LeaderEpoch(8);
+  manifest.end = Offset(3);
+  manifest.segments.back() = upload({Offset(3), Offset(4), LeaderEpoch(8), 2}, batch(99));
+  manifest.end = Offset(4);
+  commit();
+  order.superseded = name_at(77);
+  expect_rejected(own, "verify prints the names");
+  for (const RemoteName& each : {name, wanted.name}) {
+    MemoryObjectStore target;
+    mark_as_new(target);
+    cluster.id.reset();
+    order.superseded = each;
+    ASSERT_TRUE(restore_into(target).ok());
+    EXPECT_EQ(read_manifest(target, folder)->manifest.segments.back(), wanted);
+    EXPECT_EQ(*verify_store(target, {{}, VerifyDepth::content}, out), 0) << out.str();
+  }
+}
+
+TEST_F(TopicRestore, TheMostCompleteRemainingLogLeads) {
+  const auto log = [&](const TopicId& id, int epoch, int64_t end) {
+    return std::vector<UnassignedLog>{
+        {{"t", PartitionIndex(0)}, id, LeaderEpoch(epoch), Offset(end)}};
+  };
+  cluster.unassigned = {{BrokerId(1), log(Uuid{8, 8}, 99, 99)},
+                        {BrokerId(2), log(topic.id, 7, 50)},
+                        {BrokerId(3), log(topic.id, 9, 20)},
+                        {BrokerId(4), log(topic.id, 9, 30)}};
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(created.assignment.at(0), (std::vector{BrokerId(4), BrokerId(3), BrokerId(2)}));
+  EXPECT_EQ(created.assignment.at(1).size(), 3U);
+  EXPECT_EQ(restored.first_leader_epoch, LeaderEpoch(9 + kEpochsSkipped));
+}
+
+TEST_F(TopicRestore, TheLongerOfTwoStoredRetentionsIsUsed) {
+  cluster.wall_time = {kTimestamp + 5001};
+  manifest.retention = {1, 9000, -1};
+  commit();
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(created.configs.at("retention.ms"), "9000");
+}
+
+TEST_F(TopicRestore, APartitionThatDoesNotServeItsRecordsIsNoSuccessInAnyRun) {
+  const auto expect_failure = [&](const std::string& reason) {
+    cluster.id.reset();
+    for (int run = 0; run < 2; ++run)
+      EXPECT_THAT(restore_into(own).error().message, ::testing::HasSubstr(reason));
+  };
+  cluster.served[0] = {Offset(0), Offset(0)};
+  expect_failure("ends at offset 0");
+  cluster.served[0] = {Offset(4), Offset(4)};
+  expect_failure("starts at offset 4");
+  cluster.served[0] = {Offset(0), Offset(4)};
+  cluster.is_readable = false;
+  expect_failure("cannot be read");
 }
 
 TEST_F(TopicRestore, AnOlderCopyDoesNotReplaceANewerManifest) {
-  ASSERT_TRUE(copy_partition(store, own, folder, out).ok());
+  ASSERT_TRUE(copied(store, own, folder).ok());
   append(batch());
-  EXPECT_FALSE(copy_partition(own, store, folder, out).ok());
+  EXPECT_FALSE(copied(own, store, folder).ok());
   EXPECT_EQ(read_manifest(store, folder)->manifest, manifest);
 }
 
 TEST_F(TopicRestore, ARehearsalCopyDoesNotReplaceRecordsThatItLacks) {
   const Manifest rehearsed = manifest;
   append(batch());
-  ASSERT_TRUE(copy_partition(store, own, folder, out).ok());
+  ASSERT_TRUE(copied(store, own, folder).ok());
   expire_and_upload();
-  EXPECT_TRUE(check_partition_copy(store, own, folder).ok()) << "a copy may be resumed";
+  ManifestRepair resumed(store, folder, {});
+  EXPECT_TRUE(check_partition_copy(resumed, *resumed.plan({}), own).ok())
+      << "a copy may be resumed";
   order.overrides.configs["retention.ms"] = "-1";
-  for (const Manifest& lacking : {rehearsed, manifest, Manifest()}) {
+  for (const Manifest& lacking : {manifest, rehearsed, Manifest()}) {
     manifest = lacking;
+    for (const auto& [key, content] : store.objects())
+      if (key.starts_with(folder) && key >= key_at(lacking.end.value, "")) remove(key);
     manifest.sequence += 100;
     manifest.leader_epoch = LeaderEpoch(7 + kEpochsSkipped);
     commit();
@@ -186,7 +292,7 @@ TEST_F(TopicRestore, AnInterruptedCopyContinues) {
     ASSERT_LT(runs, store.objects().size());
     ASSERT_FALSE(read_manifest(own, folder)->exists());
   }
-  EXPECT_EQ(*verify_store(own, {}, VerifyDepth::content, out), 0);
+  EXPECT_EQ(*verify_store(own, {{}, VerifyDepth::content}, out), 0);
 }
 
 TEST(PartitionCopy, FollowsRetentionAtAnyMoment) {
@@ -200,8 +306,8 @@ TEST(PartitionCopy, FollowsRetentionAtAnyMoment) {
       source.expire_and_upload();
     });
     std::ostringstream out;
-    EXPECT_GE(copy_partition(source.store, target.store, source.folder, out)->end, Offset(4));
-    EXPECT_EQ(*verify_store(target.store, {}, VerifyDepth::content, out), 0) << out.str();
+    EXPECT_GE(copied(source.store, target.store, source.folder)->manifest.end, Offset(4));
+    EXPECT_EQ(*verify_store(target.store, {{}, VerifyDepth::content}, out), 0) << out.str();
   }
 }
 

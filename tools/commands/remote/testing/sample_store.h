@@ -4,15 +4,15 @@
 #include <gtest/gtest.h>
 
 #include "coord/remote/layout.h"
-#include "coord/remote/stored_documents.h"
+#include "coord/remote/segment_scan.h"
 #include "protocol/base/crc32c.h"
 #include "protocol/objects/testing/memory_store.h"
 #include "protocol/records/batch_builder.h"
 
 namespace quokka {
 
-// Partition 0 of the topic has the offsets 0 to 3 in one segment each. A page lists the first two,
-// and the third is empty. Partition 1 has no objects.
+// Partition 0 of the topic has the offsets 0 to 3 in one segment each. A page lists the first two.
+// Partition 1 has no objects.
 struct SampleStore {
   static constexpr int64_t kTimestamp = 1'000'000;
 
@@ -20,13 +20,14 @@ struct SampleStore {
     put(remote_layout::kMarkerKey, encode_store_marker({Uuid{1, 1}, "old"}));
     put_topic(topic);
     manifest.leader_epoch = LeaderEpoch(7);
+    manifest.epochs = {{LeaderEpoch(7), Offset(0)}};
     append(batch());
     append(batch());
     const RemoteName name{Offset(0), Offset(2), LeaderEpoch(7), 1};
     manifest.pages.push_back({name, 2, manifest.bytes(), kTimestamp});
     put(remote_layout::object_key(folder, name, remote_layout::kPage),
         encode_manifest_page(std::exchange(manifest.segments, {})));
-    append("");
+    append(batch());
     append(batch());
   }
 
@@ -50,30 +51,42 @@ struct SampleStore {
 
   // Returns a batch for the next offset.
   std::string batch(size_t value_bytes = 10) const {
-    BatchBuilder builder({.base_offset = manifest.end});
+    BatchBuilder builder({.base_offset = manifest.end, .leader_epoch = LeaderEpoch(7)});
     builder.add(kTimestamp, std::nullopt, bytes_of(std::string(value_bytes, 'v')));
     return std::string(text_of(builder.build()));
   }
+  // Writes the objects of a segment, but no manifest.
+  RemoteSegment upload(const RemoteName& name, const std::string& log,
+                       const std::vector<AbortedEntry>& aborted = {}) {
+    SegmentDescriber describer(name);
+    for (BatchCursor cursor(bytes_of(log)); const auto each = cursor.next();)
+      describer.add(*each, std::ssize(each->bytes()));
+    const SegmentContent content = describer.finish(crc32c(bytes_of(log)));
+    RemoteSegment segment = content.scanned.segment;
+    segment.bytes = std::ssize(log);
+    segment.modified_ms = 1;
+    segment.aborted_transactions = static_cast<int32_t>(aborted.size());
+    segment.checksums.txn_index = crc32c(bytes_of(encode_txn_index(aborted)));
+    const auto key = [&](std::string_view suffix) {
+      return remote_layout::object_key(folder, name, suffix);
+    };
+    put(key(remote_layout::kLog), log);
+    put(key(remote_layout::kIndex), content.index);
+    put(key(remote_layout::kTimeIndex), content.time_index);
+    if (!aborted.empty()) put(key(remote_layout::kTxnIndex), encode_txn_index(aborted));
+    return segment;
+  }
   void append(const std::string& log) {
-    const int64_t offset = manifest.end.value++;
-    const uint32_t crc = crc32c(bytes_of("index"));
-    put(key_at(offset), log);
-    for (const char* suffix : {".index", ".timeindex", ".txnindex"})
-      put(key_at(offset, suffix), "index");
-    manifest.segments.push_back({name_at(offset),
-                                 manifest.end,
-                                 std::ssize(log),
-                                 log.empty() ? -1 : kTimestamp,
-                                 0,
-                                 1,
-                                 {crc32c(bytes_of(log)), crc, crc, crc}});
+    const Offset offset = std::exchange(manifest.end, manifest.end.next());
+    manifest.segments.push_back(
+        upload(name_at(offset.value), log, {{ProducerId(1), offset, manifest.end, offset}}));
     commit();
   }
   // Deletes the page and its segments as retention does, and uploads another segment.
   void expire_and_upload() {
     const RemoteName page = manifest.pages.front().name;
     manifest.pages.clear();
-    manifest.start = page.end;
+    manifest.start = manifest.epochs.front().start = page.end;
     commit();
     remove(key_at(0));
     remove(key_at(1));

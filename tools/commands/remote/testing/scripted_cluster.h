@@ -17,6 +17,8 @@ struct ScriptedCluster final : TieredCluster {
   Result<std::vector<ServedOffsets>> offsets(const std::string&, int32_t) override {
     return served;
   }
+  Result<bool> has_batch(const TopicPartition&, Offset) override { return is_readable; }
+  Result<UnassignedLogs> unassigned_logs() override { return unassigned; }
   Result<Properties> topic_overrides(const std::string&) override { return configs; }
   Status alter_topic(const std::string&, const ConfigEdits& edits) override {
     for (const auto& [key, value] : edits) {
@@ -37,6 +39,8 @@ struct ScriptedCluster final : TieredCluster {
   Properties configs;
   ReplicaSurvey replicas;
   std::vector<ServedOffsets> served;
+  bool is_readable = true;
+  UnassignedLogs unassigned;
   MonoTime time{};
   WallTime wall_time{};
   std::function<Status(const TopicDefinition&, bool validate_only)> on_create;
