@@ -2,7 +2,7 @@
 # VARIANT=debug|asan|tsan builds another one beside it.
 #
 #   all unit-test integration-test install-test mixed-test short-mixed-test queue-test faults simulation
-#   compare-simulations broken-guards check tidy format compile_commands.json asan tsan
+#   real-stores-test compare-simulations broken-guards check tidy format compile_commands.json asan tsan
 #   thread-safety fuzz bench bench-programs install deb tar clean
 #
 # Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
@@ -132,7 +132,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -289,6 +289,10 @@ short-mixed-test: mixed-program
 # The clients and tools of Kafka 4, which the script installs below build/.
 queue-test: all
 	@integration-tests/queues/real-clients.sh $(OUT)
+# The tiering tests on real S3 servers, which the script installs below build/.
+STORES ?= minio ceph
+real-stores-test: $(OUT)/integration-tests/tiering/integration-tests all
+	@integration-tests/tiering/real-stores.sh test $< $(STORES)
 
 # `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
 # events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.

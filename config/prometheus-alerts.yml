@@ -170,6 +170,13 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} cannot use remote storage. `quokka explain` shows the cause
+      - alert: KafkaRemoteStoreFull
+        expr: kafka_log_remote_remotelogmanager_storefull == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Remote storage has no room for the uploads of {{ $labels.instance }}
       - alert: KafkaRemoteUploadsBehind
         expr: >-
           max by (job, topic) (kafka_server_brokertopicmetrics_remotecopylagseconds{topic!=""})

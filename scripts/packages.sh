@@ -85,20 +85,26 @@ unpack_prometheus() {
   rm -rf "$work"
 }
 
-# Installs the S3 server of integration-tests/tiering/ and the benchmarks. Debian does not have it.
-install_seaweedfs() {
-  local target=$PWD/build/seaweedfs version=4.18 installer output
-  if compgen -G "$target/conda-meta/seaweedfs-$version-*.json" > /dev/null; then return; fi
+# Installs one version of a program that Debian does not have into a folder of build/.
+install_from_conda_forge() {  # folder, package, version
+  local target=$PWD/build/$1 installer output
+  if compgen -G "$target/conda-meta/$2-$3-*.json" > /dev/null; then return; fi
   if ! installer=$(command -v micromamba || command -v mamba || command -v conda); then
-    echo "$PROGRAM: the S3 tests are skipped: SeaweedFS needs micromamba, mamba or conda" >&2
-    return
+    echo "$PROGRAM: $2 needs micromamba, mamba or conda" >&2
+    return 1
   fi
   rm -rf "$target"
   if ! output=$(timeout 10m "$installer" create -q -y -p "$target" --override-channels \
-    -c conda-forge "seaweedfs==$version" 2>&1); then
+    -c conda-forge "$2==$3" 2>&1); then
     rm -rf "$target"
-    echo "$PROGRAM: the S3 tests are skipped: $(tail -n 3 <<< "$output")" >&2
+    echo "$PROGRAM: $2 cannot be installed: $(tail -n 3 <<< "$output")" >&2
+    return 1
   fi
+}
+
+# Installs the S3 server of integration-tests/tiering/ and the benchmarks.
+install_seaweedfs() {
+  install_from_conda_forge seaweedfs seaweedfs 4.18 || echo "$PROGRAM: the S3 tests are skipped" >&2
 }
 
 missing_packages() {

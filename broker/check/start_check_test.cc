@@ -77,7 +77,7 @@ TEST_F(StartCheckTest, RecordsNeedTheirOwnPasswordIfTheBrokerHasSecurity) {
               ElementsAre(AllOf(HasSubstr("must differ"), testing::Not(HasSubstr("hunter2")))));
 }
 
-TEST_F(StartCheckTest, TieredStorageNeedsAStoreThatItOnlyReads) {
+TEST_F(StartCheckTest, TieredStorageNeedsAStoreThatPassesTheProbe) {
   const std::string on = "remote.log.storage.system.enable=true\n";
   const std::string url = "quokka.remote.storage.url=file://@/store\n";
   EXPECT_THAT(errors(on), ElementsAre(HasSubstr("needs quokka.remote.storage.url")));
@@ -90,6 +90,9 @@ TEST_F(StartCheckTest, TieredStorageNeedsAStoreThatItOnlyReads) {
   const std::filesystem::path marker = files_.write("store/store.json", "damaged");
   EXPECT_THAT(errors(on + url), ElementsAre(HasSubstr("store.json")));
   std::filesystem::remove(marker);
+  const std::filesystem::path obstacle = files_.write("store/probes", "a file in a folder's place");
+  EXPECT_THAT(errors(on + url), ElementsAre(HasSubstr("cannot write")));
+  std::filesystem::remove(obstacle);
   EXPECT_THAT(errors(on + url), IsEmpty());
   EXPECT_TRUE(std::filesystem::is_empty(marker.parent_path()));
 }

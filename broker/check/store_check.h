@@ -7,8 +7,8 @@
 
 namespace quokka {
 
-// With `reads_store`, it also lists the store and reads its identity marker. It writes nothing. A
-// start does not read the store, because a broker must come up while the store is down.
-std::vector<ConfigProblem> remote_store_problems(const ConfigDraft& draft, bool reads_store);
+// With `probes_store`, it also reads the identity marker and runs probe_store(), which writes and
+// deletes one object. A start does neither, because a broker must come up while the store is down.
+std::vector<ConfigProblem> remote_store_problems(const ConfigDraft& draft, bool probes_store);
 
 }  // namespace quokka

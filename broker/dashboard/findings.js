@@ -19,6 +19,7 @@ const TITLES = {
   'group-rebalancing': 'Rebalance in progress',
   'log-not-cleaned': 'Compaction has stopped',
   'remote-store-unavailable': 'Remote storage is unavailable',
+  'remote-store-full': 'Remote storage is full',
   'remote-disk-filling': 'A disk is filling up',
   'remote-manifest-awaited': 'A leader waits for remote storage',
   'remote-task-fails': 'Tiered storage fails',

@@ -2,8 +2,12 @@
 
 #include <algorithm>
 
+#include "protocol/objects/object_store.h"
+
 namespace quokka {
 namespace {
+
+static_assert(kFullStoreCode == kStoreFull);
 
 struct TierTotals {
   void add(const PartitionTiering& partition) {
@@ -49,6 +53,7 @@ void write_tiering_metrics(const TieringFacts& facts, MetricSink& sink) {
 
   constexpr std::string_view kManager = "kafka_log_remote_RemoteLogManager";
   sink.gauge(kManager, "StoreAvailable", {}, facts.store.error ? 0 : 1);
+  sink.gauge(kManager, "StoreFull", {}, full_store_error(facts) ? 1 : 0);
   sink.gauge(kManager, "FailingPartitions", {}, failing);
   for (const auto& [path, forecast] : facts.forecasts)
     sink.gauge(kManager, "SecondsUntilDiskFull", {{"logDirectory", path}},

@@ -28,11 +28,17 @@ Result<std::optional<StoreMarker>> StoreIdentity::read_marker() {
 }
 
 Status StoreIdentity::check() {
-  const Status status = check_writable();
+  Status status = check_marker();
+  if (status && probe_ == Probe::pending) status = probe();
   return status.code() == kStoreFull ? Status() : status;
 }
 
 Status StoreIdentity::check_writable() {
+  const Status status = check_marker();
+  return status ? probe() : status;
+}
+
+Status StoreIdentity::check_marker() {
   const std::optional<StoreMarker> expected = [this] {
     const MutexLock lock(mutex_);
     return expected_;
@@ -41,7 +47,7 @@ Status StoreIdentity::check_writable() {
     return Error{ErrorCode::NETWORK_EXCEPTION, "the identity of the store is not known yet"};
   const auto marker = read_marker();
   if (!marker) return marker.error();
-  if (*marker == expected) return check_conditional_writes(*expected);
+  if (*marker == expected) return {};
   return invalid_config(fmt::format(
       "{} is not this cluster's store: its identity marker {} {}. Check "
       "quokka.remote.storage.url, and that a shared directory is mounted on every broker. To start "
@@ -50,27 +56,28 @@ Status StoreIdentity::check_writable() {
       remote_layout::kStoreZnode));
 }
 
-// A store that ignores the conditions would let a former leader overwrite a manifest. Here it only
-// overwrites the marker with the same content.
-Status StoreIdentity::check_conditional_writes(const StoreMarker& marker) {
-  if (has_conditional_writes_) return {};
-  const std::string content = encode_store_marker(marker);
-  for (const char* wrong_version : {"", "\"00000000000000000000000000000000\""}) {
-    const auto written = store_.put_if(remote_layout::kMarkerKey, bytes_of(content), wrong_version);
-    if (!written) return written.error();
-    if (*written) {
-      return invalid_config(store_.url() +
-                            " ignores If-Match or If-None-Match. Tiered storage needs a store "
-                            "that supports conditional writes");
-    }
+Status StoreIdentity::probe() {
+  Probe before = probe_;
+  if (before == Probe::passed) return {};
+  Status status = run_probe_(store_);
+  if (status) {
+    probe_ = Probe::passed;
+  } else {
+    // Another thread's probe may have passed meanwhile.
+    probe_.compare_exchange_strong(
+        before, status.code() == kStoreFull ? Probe::found_full : Probe::pending);
   }
-  has_conditional_writes_ = true;
-  return {};
+  return status;
 }
 
 Result<StoreMarker> StoreIdentity::establish(Random& random) {
   auto marker = read_marker();
-  if (marker && !*marker) {
+  if (!marker) return marker.error();
+  // The cluster must not bind itself to a store that it cannot use. A full store that has the
+  // cluster's marker is the exception, because only deletions can make room in it.
+  if (const Status usable = probe(); !usable && !(*marker && usable.code() == kStoreFull))
+    return usable.error();
+  if (!*marker) {
     const uint64_t high = random.next();
     const std::string content =
         encode_store_marker({Uuid::from_random(high, random.next()), cluster_id_});
@@ -82,8 +89,6 @@ Result<StoreMarker> StoreIdentity::establish(Random& random) {
   if (!marker) return marker.error();
   if (!*marker)
     return Error{ErrorCode::NETWORK_EXCEPTION, "another broker is writing the identity marker"};
-  // The cluster must not bind itself to a store that it cannot use.
-  if (const Status usable = check_conditional_writes(**marker); !usable) return usable.error();
   return **marker;
 }
 

@@ -8,17 +8,20 @@
 #include "coord/remote/documents.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
-#include "protocol/objects/object_store.h"
+#include "protocol/objects/store_probe.h"
 
 namespace quokka {
 
 // Compares the store's identity marker with the copy in ZooKeeper. A missing mount, a wrong bucket
-// and a prefix that another cluster has taken over all fail the comparison. TieringSubsystem owns
-// it. Any thread may call it; all methods but expect() block.
+// and a prefix that another cluster has taken over all fail the comparison. It also runs
+// probe_store() until that has passed once. TieringSubsystem owns it. Any thread may call it; all
+// methods but expect() block.
 class StoreIdentity {
  public:
-  StoreIdentity(ObjectStore& store, std::string cluster_id)
-      : store_(store), cluster_id_(std::move(cluster_id)) {}
+  // Tests that count or disturb the store's calls pass a shorter probe.
+  StoreIdentity(ObjectStore& store, std::string cluster_id,
+                Status (*run_probe)(ObjectStore&) = probe_store)
+      : store_(store), cluster_id_(std::move(cluster_id)), run_probe_(run_probe) {}
 
   // Sets the copy from ZooKeeper.
   void expect(const StoreMarker& marker);
@@ -32,12 +35,16 @@ class StoreIdentity {
   Result<StoreMarker> establish(Random& random);
 
  private:
+  enum class Probe { pending, found_full, passed };
+
   Result<std::optional<StoreMarker>> read_marker();
-  Status check_conditional_writes(const StoreMarker& marker);
+  Status check_marker();
+  Status probe();
 
   ObjectStore& store_;
   const std::string cluster_id_;
-  std::atomic<bool> has_conditional_writes_{false};
+  Status (*const run_probe_)(ObjectStore&);
+  std::atomic<Probe> probe_{Probe::pending};
   Mutex mutex_;
   std::optional<StoreMarker> expected_ GUARDED_BY(mutex_);
 };

@@ -50,8 +50,21 @@ void StoreMonitor::establish() {
 
 void StoreMonitor::check() {
   pool_.run([this] {
-    context_.loop.post([this, status = context_.identity.check()] { finish(status); });
+    context_.loop.post([this, status = context_.identity.check_writable()] { on_checked(status); });
   });
+}
+
+void StoreMonitor::on_checked(const Status& status) {
+  if (is_stopped_) return;
+  const bool is_full = status.code() == kStoreFull;
+  finish(is_full ? Status() : status);
+  const MutexLock lock(mutex_);
+  if (is_full && !full_) {
+    log_error("Remote storage is full, so uploads wait, while reads and deletions go on: {}",
+              status.error().message);
+  }
+  if (status && full_) log_info("Remote storage at {} takes writes again", context_.store.url());
+  if (status || is_full) full_ = is_full ? std::optional(status.error()) : std::nullopt;
 }
 
 void StoreMonitor::finish(const Status& status) {
@@ -79,7 +92,8 @@ void StoreMonitor::finish(const Status& status) {
 
 StoreStatus StoreMonitor::status() const {
   const MutexLock lock(mutex_);
-  return {context_.store.url(), error_, error_ ? context_.loop.now() - failing_since_ : Duration()};
+  return {context_.store.url(), error_, error_ ? context_.loop.now() - failing_since_ : Duration(),
+          full_};
 }
 
 }  // namespace quokka

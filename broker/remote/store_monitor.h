@@ -9,7 +9,8 @@ namespace quokka {
 
 // Binds the cluster to its store on first use, gives StoreIdentity the copy of the marker from
 // ZooKeeper, and then checks the store once per interval. It logs the beginning and the end of an
-// outage. TieringSubsystem owns it, and calls it on the coordination loop.
+// outage. A full store counts as usable. TieringSubsystem owns the monitor, and calls it on the
+// coordination loop.
 class StoreMonitor {
  public:
   StoreMonitor(TierContext& context, ZookeeperSession& zookeeper, Pool& pool)
@@ -29,6 +30,7 @@ class StoreMonitor {
   void read_znode();
   void establish();
   void check();
+  void on_checked(const Status& status);
   void finish(const Status& status);
 
   TierContext& context_;
@@ -41,7 +43,7 @@ class StoreMonitor {
   MonoTime due_;
 
   mutable Mutex mutex_;
-  std::optional<Error> error_ GUARDED_BY(mutex_);
+  std::optional<Error> error_ GUARDED_BY(mutex_), full_ GUARDED_BY(mutex_);
   MonoTime failing_since_ GUARDED_BY(mutex_);
 };
 

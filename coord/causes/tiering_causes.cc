@@ -52,6 +52,17 @@ Problem store_outage(const TieringFacts& facts, const Error& error, WallTime now
           advice + " Uploads resume by themselves."};
 }
 
+Problem full_store(const TieringFacts& facts, const Error& error) {
+  return {
+      "remote-store-full",
+      Severity::error,
+      brokers_text({facts.broker}),
+      std::nullopt,
+      "Remote storage has no room, so uploads wait and local segments are kept: " + sentence(error),
+      "Raise the quota or enlarge the store. Deletions still work, so a shorter retention.ms or "
+      "the deletion of a topic also makes room. Uploads resume by themselves."};
+}
+
 Problem filling_disk(BrokerId broker, const std::string& path, const DiskForecast& forecast) {
   const double seconds = forecast.seconds_until_full();
   Severity severity = seconds < kFullSoonSeconds ? Severity::error : Severity::warning;
@@ -105,6 +116,7 @@ std::optional<Problem> upload_blocker(const TieringFacts& facts, const Partition
         "If this lasts, restore the broker's access to remote storage."};
   // The problem of the store stands for those of all partitions.
   if (facts.store.error) return std::nullopt;
+  if (partition.error && partition.error->code == kFullStoreCode) return std::nullopt;
   if (partition.error) return failed_task(facts.broker, partition, *partition.error);
   if (partition.lag_segments == 0) return std::nullopt;
   const std::string backlog = backlog_text(partition.lag_segments, partition.lag_bytes);
@@ -160,6 +172,15 @@ std::optional<DiskForecast> DiskGrowth::on_sample(MonoTime now, int64_t log_byte
                                       static_cast<double>((now - then).us)};
 }
 
+std::optional<Error> full_store_error(const TieringFacts& facts) {
+  const auto is_full = [](const std::optional<Error>& error) {
+    return error && error->code == kFullStoreCode;
+  };
+  if (facts.store.error) return is_full(facts.store.error) ? facts.store.error : std::nullopt;
+  const auto found = std::ranges::find_if(facts.partitions, is_full, &PartitionTiering::error);
+  return found == facts.partitions.end() ? facts.store.full : found->error;
+}
+
 std::set<std::string> directories_with_backlog(const TieringFacts& facts) {
   std::set<std::string> paths;
   for (const PartitionTiering& each : facts.partitions)
@@ -191,8 +212,12 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
     if (question.topic && each.is_leader && !each.awaits_manifest)
       found.push_back(tiering_causes::tiers_of(each));
   }
-  if (facts.store.error && (!question.topic || !directories.empty()))
-    found.push_back(tiering_causes::store_outage(facts, *facts.store.error, now));
+  if (!question.topic || !directories.empty()) {
+    if (const std::optional<Error> full = full_store_error(facts))
+      found.push_back(tiering_causes::full_store(facts, *full));
+    else if (facts.store.error)
+      found.push_back(tiering_causes::store_outage(facts, *facts.store.error, now));
+  }
   for (const auto& [path, forecast] : facts.forecasts)
     if (directories.contains(path))
       found.push_back(tiering_causes::filling_disk(facts.broker, path, forecast));

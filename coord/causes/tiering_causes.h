@@ -42,6 +42,11 @@ struct TieringFacts {
   std::map<std::string, DiskForecast> forecasts;  // by log directory
 };
 
+// It equals kStoreFull, whose header a core may not include.
+inline constexpr ErrorCode kFullStoreCode = ErrorCode::THROTTLING_QUOTA_EXCEEDED;
+// The error of the probe or of an upload for which the store had no room.
+std::optional<Error> full_store_error(const TieringFacts& facts);
+
 // The log directories that keep segments because uploads fail, pause or are behind.
 std::set<std::string> directories_with_backlog(const TieringFacts& facts);
 

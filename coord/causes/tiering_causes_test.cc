@@ -53,6 +53,15 @@ TEST_F(TieringCausesTest, AnOutageIsOneProblemWithItsCauseAndAForecast) {
   EXPECT_THAT(found("topic=other"), IsEmpty());
 }
 
+TEST_F(TieringCausesTest, AFullStoreIsOneProblemWhicheverWriteFoundIt) {
+  for (std::optional<Error>* where : {&facts_.store.full, &facts_.store.error, &orders_.error}) {
+    *where = Error{kFullStoreCode, "QuotaExceeded"};
+    EXPECT_THAT(found(), ElementsAre(AllOf(HasSubstr("error remote-store-full"),
+                                           HasSubstr("QuotaExceeded"))));
+    where->reset();
+  }
+}
+
 TEST_F(TieringCausesTest, NamesTheBlockerOfUploads) {
   orders_.lag_time = Duration::seconds(600);
   EXPECT_THAT(found(), ElementsAre(HasSubstr("warning remote-uploads-behind")));

@@ -55,6 +55,11 @@ TEST_F(TieringAlertsTest, KafkaRemoteStoreUnavailableWhenItsChecksFail) {
                "b cannot use remote storage. `quokka explain` shows the cause");
 }
 
+TEST_F(TieringAlertsTest, KafkaRemoteStoreFullWhenItRejectsWrites) {
+  add(R"(kafka_log_remote_remotelogmanager_storefull{instance="b"})", 0, 1);
+  expect_alert("severity: warning, instance: b", "Remote storage has no room for the uploads of b");
+}
+
 TEST_F(TieringAlertsTest, KafkaRemoteUploadsBehindWhenASegmentWaitsLong) {
   add(R"(kafka_server_brokertopicmetrics_remotecopylagseconds{topic="t"})", 600, 1200);
   add("kafka_server_brokertopicmetrics_remotecopylagseconds", 600, 1200);

@@ -10,7 +10,7 @@
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/cluster/local_cluster.h"
 #include "integration-tests/faults/shell.h"
-#include "integration-tests/tiering/seaweed_server.h"
+#include "integration-tests/tiering/s3_server.h"
 #include "protocol/base/untrusted_text.h"
 #include "tools/commands/remote/store_catalog.h"
 
@@ -135,8 +135,8 @@ void expect_restored(const Site& site, const std::string& output, Values committ
 
 TEST(RemoteRestore, ATopicOutlivesItsClusterAsACopyAndByATakeOver) {
   const ConfigFiles files, first, second;
-  std::optional<SeaweedServer> s3;
-  if (SeaweedServer::is_installed()) s3.emplace();
+  std::optional<S3Server> s3;
+  if (S3Server::is_installed()) s3.emplace();
   const StoreConfigs source = s3 ? s3->configs("old") : directory_store(first);
   std::string properties;
   for (const auto& [key, value] : source) properties += key + "=" + value + "\n";

@@ -7,7 +7,7 @@
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/cluster/local_cluster.h"
-#include "integration-tests/tiering/seaweed_server.h"
+#include "integration-tests/tiering/s3_server.h"
 
 namespace quokka::tiered_load {
 namespace {
@@ -188,8 +188,8 @@ class Scenario {
 };
 
 TEST(TieredLoadOnS3, TheTopicIsReadBackWhole) {
-  if (!SeaweedServer::is_installed()) GTEST_SKIP() << SeaweedServer::kMissing;
-  SeaweedServer s3;
+  if (!S3Server::is_installed()) GTEST_SKIP() << S3Server::kMissing;
+  S3Server s3;
   Scenario(s3.configs("load"), [&s3](bool is_down) { is_down ? s3.pause() : s3.resume(); }).run();
 }
 

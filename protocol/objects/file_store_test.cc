@@ -1,7 +1,11 @@
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <filesystem>
 
 #include "protocol/base/testing/config_files.h"
 #include "protocol/objects/open_store.h"
+#include "protocol/objects/store_directory.h"
 #include "protocol/objects/testing/store_contract.h"
 
 namespace quokka::test {
@@ -79,6 +83,20 @@ TEST_F(FileStore, CloseEndsAnUploadAndAllLaterCalls) {
   };
   EXPECT_THAT(error_text(store->put("a", {10 << 20, close_meanwhile})), HasSubstr("is closed"));
   EXPECT_THAT(errors_of_all_calls(*store, "a"), Each(HasSubstr("is closed")));
+}
+
+// Opening a FIFO waits for a writer, as a call on a hard NFS mount waits for the server.
+TEST_F(FileStore, ACallThatHangsTimesOut) {
+  const std::string path = maker.files.directory() + "/a";
+  ASSERT_EQ(::mkfifo(path.c_str(), 0600), 0);
+  store =
+      open_object_store({{kStoreUrlKey, store->url()}, {"quokka.remote.storage.timeout.ms", "50"}})
+          .value();
+  const auto hangs = AllOf(StartsWith("NETWORK_EXCEPTION"), HasSubstr("does not respond"));
+  EXPECT_THAT(object_text(*store, "a"), hangs);
+  EXPECT_THAT(range_text(*store, "a", 0, 1), hangs);
+  store.reset();
+  const StoreFile writer(::open(path.c_str(), O_RDWR));
 }
 
 TEST(OpenObjectStore, RejectsOtherUrlsWithoutQuotingThem) {

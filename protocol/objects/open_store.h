@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/base/time.h"
 #include "protocol/objects/object_store.h"
 
 namespace quokka {
@@ -15,6 +16,9 @@ inline constexpr const char* kStoreUrlKey = "quokka.remote.storage.url";
 
 // The configs that are set and begin with kStoreKeyPrefix, by their full names.
 using StoreConfigs = std::map<std::string, std::string>;
+
+// How long a call of any store may make no progress.
+Result<Duration> store_timeout_in(const StoreConfigs& configs);
 
 // Checks the configs and sends no request. An error is INVALID_CONFIG and names the key.
 Result<std::shared_ptr<ObjectStore>> open_object_store(const StoreConfigs& configs);

@@ -10,6 +10,7 @@ using enum UpdateMode;
 
 constexpr std::string_view kBalanceModes[] = {"manual", "auto"};
 constexpr std::string_view kStoreChecksums[] = {"crc32c", "md5"};
+constexpr std::string_view kStoreEncryptions[] = {"none", "AES256", "aws:kms", "aws:kms:dsse"};
 constexpr std::string_view kStoreCredentials[] = {"default", "container", "instance"};
 
 constexpr ConfigKey kQuokkaRows[] = {
@@ -113,8 +114,8 @@ constexpr ConfigKey kQuokkaRows[] = {
      "PEM file with the CAs that are trusted for S3 and STS, instead of those of the system."},
     {"quokka.remote.storage.checksum", text, "crc32c", read_only, one_of(kStoreChecksums),
      at_start(COMPUTED(BrokerConfig, remote_store)),
-     "Checksum of uploads to S3. md5 costs more CPU, and suits stores that reject or ignore "
-     "CRC32C."},
+     "Preferred checksum of uploads to S3. If the store does not verify it, the broker goes on to "
+     "MD5 and then to SHA-256, which cost more CPU."},
     {"quokka.remote.storage.credentials", text, "default", read_only, one_of(kStoreCredentials),
      at_start(COMPUTED(BrokerConfig, remote_store)),
      "With container or instance, the broker uses that IAM role for S3. With default, it never "
@@ -142,12 +143,20 @@ constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.remote.storage.session.token", password, nullptr, read_only, any_value,
      at_start(COMPUTED(BrokerConfig, remote_store)),
      "Session token that belongs to a temporary quokka.remote.storage.access.key.id."},
+    {"quokka.remote.storage.sse", text, "none", read_only, one_of(kStoreEncryptions),
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Server-side encryption that uploads to S3 request: AES256 for SSE-S3, or aws:kms for "
+     "SSE-KMS. With none, the bucket's default applies."},
+    {"quokka.remote.storage.sse.kms.key.id", text, nullptr, read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, remote_store)),
+     "Id, alias or ARN of the key for SSE-KMS. If it is not set, the store chooses the key."},
     {"quokka.remote.storage.sts.endpoint", text, nullptr, read_only, any_value,
      at_start(COMPUTED(BrokerConfig, remote_store)),
      "URL of the STS that exchanges a web identity token. It is not needed for Amazon's STS."},
     {"quokka.remote.storage.timeout.ms", int32, "10000", read_only, at_least(1),
      at_start(COMPUTED(BrokerConfig, remote_store)),
-     "How long a request to S3 may make no progress. Connecting may take a third of this time."},
+     "How long a request to S3 or a call on a shared directory may make no progress. Connecting "
+     "may take a third of this time."},
     {"quokka.remote.storage.url", text, nullptr, read_only, not_empty,
      at_start(COMPUTED(BrokerConfig, remote_store)),
      "The object store for tiered storage: s3://bucket/prefix, or file:///directory for a "

@@ -43,12 +43,22 @@ inline Bytes bytes_in(const PartitionRead& read) {
   return {read.records.buffer.get(), static_cast<size_t>(read.records.bytes())};
 }
 
+// Stands in for probe_store(). It changes nothing, and fails on a store that takes no writes.
+inline Status short_probe(ObjectStore& store) {
+  for (const char* wrong_version : {"", "wrong"}) {
+    const auto written = store.put_if(remote_layout::kMarkerKey,
+                                      bytes_of(encode_store_marker(kStoreMarker)), wrong_version);
+    if (!written) return written.error();
+  }
+  return {};
+}
+
 // The parts of one process. Every broker of a test believes that it is broker 1.
 struct TieredParts {
   static constexpr int kPartitions = 3;
 
   TieredParts(ReplicasOnMemory& on, ObjectStore& store, Random& random)
-      : identity(store, kStoreMarker.cluster_id),
+      : identity(store, kStoreMarker.cluster_id, short_probe),
         context{{},
                 store,
                 identity,

@@ -7,6 +7,7 @@ namespace {
 
 constexpr int64_t kRenewBeforeExpiryMs = 300'000;
 constexpr int64_t kRenewRetryMs = 15'000;
+constexpr int64_t kExpiredRetryMs = 300'000;
 constexpr int64_t kRereadMs = 60'000;
 
 }  // namespace
@@ -26,6 +27,7 @@ Result<AwsKeys> AwsKeyCache::keys(WallTime now) {
     renew_at_.ms =
         std::max(renew_at_.ms, end ? end->ms - kRenewBeforeExpiryMs : now.ms + kRereadMs);
   }
+  if (cached_->expires_at && *cached_->expires_at <= now) renew_at_ = {now.ms + kExpiredRetryMs};
   return cached_->keys;
 }
 
@@ -35,7 +37,8 @@ void AwsKeyCache::discard() {
 }
 
 bool AwsKeyCache::has_valid_keys(WallTime now) const {
-  return cached_ && (!cached_->expires_at || now < *cached_->expires_at);
+  return cached_ &&
+         (cached_->outlives_expiry || !cached_->expires_at || now < *cached_->expires_at);
 }
 
 }  // namespace quokka

@@ -11,7 +11,8 @@ namespace quokka {
 
 // Thread-safe. One caller renews the keys while the others go on with the old ones, which also
 // stay in use until they expire if the renewal fails. Keys without an expiration time are fetched
-// again every minute, so that a rotated file takes effect.
+// again every minute, so that a rotated file takes effect. The keys of an instance role stay in
+// use until the store rejects them.
 class AwsKeyCache {
  public:
   using Fetch = std::function<Result<ExpiringKeys>()>;

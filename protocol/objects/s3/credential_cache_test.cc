@@ -40,6 +40,19 @@ TEST_F(AwsKeyCacheTest, KeepsValidKeysWhileTheSourceFails) {
   EXPECT_EQ(id_at(3600), "down");
 }
 
+TEST_F(AwsKeyCacheTest, UsesInstanceKeysPastTheirDateUntilTheStoreRejectsThem) {
+  next->outlives_expiry = true;
+  EXPECT_EQ(id_at(4000), "old");
+  EXPECT_EQ(id_at(4299), "old");
+  EXPECT_EQ(fetches, 1);
+  next = invalid_config("down");
+  EXPECT_EQ(id_at(4300), "old");
+  EXPECT_EQ(id_at(4599), "old");
+  EXPECT_EQ(fetches, 2);
+  cache.discard();
+  EXPECT_EQ(id_at(4599), "down");
+}
+
 TEST_F(AwsKeyCacheTest, FetchesKeysWithoutExpiryEveryMinute) {
   next = ExpiringKeys{{"old", "s"}};
   EXPECT_EQ(id_at(0), "old");

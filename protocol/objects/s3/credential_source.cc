@@ -93,7 +93,9 @@ Result<ExpiringKeys> instance_keys(const InstanceRole& role, HttpPool& pool) {
   const Result<std::string> names = credential_body(pool, request, *token);
   if (!names) return names.error();
   request.url += names->substr(0, names->find_first_of("\r\n"));
-  return keys_in_json(credential_body(pool, request, *token));
+  Result<ExpiringKeys> keys = keys_in_json(credential_body(pool, request, *token));
+  if (keys) keys->outlives_expiry = true;
+  return keys;
 }
 
 Result<ExpiringKeys> naming_source(const std::string& source, Result<ExpiringKeys> keys) {

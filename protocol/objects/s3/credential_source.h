@@ -36,6 +36,8 @@ using CredentialSource =
 struct ExpiringKeys {
   AwsKeys keys;
   std::optional<WallTime> expires_at = std::nullopt;
+  // While Amazon cannot renew the keys of an instance role, S3 accepts them past their date.
+  bool outlives_expiry = false;
 };
 
 // Makes one attempt, and reads the source's files again. An error names the source.

@@ -25,6 +25,9 @@ constexpr size_t kErrorBodyBytesMax = 64 << 10;
 // A transfer that trickles is ended after some timeouts, plus the time for its bytes at this rate.
 constexpr int kTrickleTimeoutsMax = 6;
 constexpr int64_t kBytesPerMillisecondMin = 16;
+// The system's resolver waits five seconds for each name server that is down.
+constexpr Duration kSlowLookupMax = Duration::seconds(30);
+constexpr std::chrono::minutes kSlowLookupMemory(5);
 
 std::string in_lower_case(std::string_view text) {
   std::string lower(text);
@@ -41,13 +44,15 @@ std::string proxy_for_url(const std::string& url) {
 // One request and its response.
 class PooledTransfer {
  public:
-  PooledTransfer(const PooledRequest& request, const std::string& ca_file, Duration timeout)
+  PooledTransfer(const PooledRequest& request, const std::string& ca_file, Duration timeout,
+                 Duration lookup_time)
       : curl_(*libcurl()),
         request_(request),
         timeout_(timeout.to_millis() * request.timeout_factor),
         headers_(nullptr, curl_.slist_free_all),
         handle_(curl_.easy_init(), curl_.easy_cleanup) {
-    set_connection(ca_file, timeout);
+    set_connection(ca_file, Duration{timeout.us / 3} + lookup_time);
+    set_proxy();
     set_message();
   }
 
@@ -61,21 +66,39 @@ class PooledTransfer {
     return std::move(response_);
   }
 
+  bool is_in_lookup() const { return is_in_lookup_; }
+
  private:
   template <class Value>
   void set(CURLoption option, Value value) {
     if (setup_ == CURLE_OK) setup_ = curl_.easy_setopt(handle_.get(), option, value);
   }
 
-  void set_connection(const std::string& ca_file, Duration timeout) {
+  void set_proxy() {
+    const std::string proxy = request_.may_use_proxy ? proxy_for_url(request_.url) : "";
+    // Setting both, also to "", keeps libcurl from reading the environment.
+    set(CURLOPT_PROXY, proxy.c_str());
+    set(CURLOPT_NOPROXY, "");
+    if (!proxy.starts_with("http")) return;
+    const auto properties = jvm_properties();
+    const std::string prefix = request_.url.substr(0, request_.url.find(':')) + ".proxy";
+    const auto user = properties->find(prefix + "User"),
+               password = properties->find(prefix + "Password");
+    if (user == properties->end() || user->second.empty()) return;
+    set(CURLOPT_PROXYUSERNAME, user->second.c_str());
+    set(CURLOPT_PROXYPASSWORD, password == properties->end() ? "" : password->second.c_str());
+  }
+
+  void set_connection(const std::string& ca_file, Duration connect_timeout) {
     set(CURLOPT_ERRORBUFFER, reason_.data());
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_PROTOCOLS_STR, "http,https");
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
-    // Setting both, also to "", keeps libcurl from reading the environment.
-    set(CURLOPT_PROXY, request_.may_use_proxy ? proxy_for_url(request_.url).c_str() : "");
-    set(CURLOPT_NOPROXY, "");
-    set(CURLOPT_CONNECTTIMEOUT_MS, std::max<long>(timeout.to_millis() / 3, 1));
+    set(CURLOPT_RESOLVER_START_FUNCTION, &PooledTransfer::on_lookup);
+    set(CURLOPT_RESOLVER_START_DATA, this);
+    set(CURLOPT_SOCKOPTFUNCTION, &PooledTransfer::on_socket);
+    set(CURLOPT_SOCKOPTDATA, this);
+    set(CURLOPT_CONNECTTIMEOUT_MS, std::max<long>(connect_timeout.to_millis(), 1));
     set(CURLOPT_MAXAGE_CONN, kIdleSecondsMax);
     set(CURLOPT_BUFFERSIZE, kSocketBufferBytes);
     set(CURLOPT_UPLOAD_BUFFERSIZE, kSocketBufferBytes);
@@ -112,14 +135,17 @@ class PooledTransfer {
   }
 
   CURLcode drive(CURLM* multi, const CloseSignal& signal, int closed_event) {
-    const auto begun_at = std::chrono::steady_clock::now();
+    auto begun_at = std::chrono::steady_clock::now();
     auto moved_at = begun_at;
     int64_t moved = 0;
     while (!signal.is_closed()) {
       int count = 0;
+      const bool was_in_lookup = is_in_lookup_;
       if (curl_.multi_perform(multi, &count) != CURLM_OK) return CURLE_OUT_OF_MEMORY;
       if (const CURLMsg* done = curl_.multi_info_read(multi, &count)) return done->data.result;
       const auto now = std::chrono::steady_clock::now();
+      // Only libcurl's connect timeout limits a lookup.
+      if (was_in_lookup) begun_at = moved_at = now;
       if (const int64_t total = moved_bytes(); std::exchange(moved, total) != total) moved_at = now;
       const std::chrono::milliseconds earned(moved / kBytesPerMillisecondMin);
       const auto deadline =
@@ -144,6 +170,16 @@ class PooledTransfer {
     long status = 0;
     curl_.easy_getinfo(handle_.get(), CURLINFO_RESPONSE_CODE, &status);
     response_.status = static_cast<int>(status);
+  }
+
+  static int on_lookup(void*, void*, void* transfer) {
+    static_cast<PooledTransfer*>(transfer)->is_in_lookup_ = true;
+    return 0;
+  }
+
+  static int on_socket(void* transfer, curl_socket_t, curlsocktype) {
+    static_cast<PooledTransfer*>(transfer)->is_in_lookup_ = false;
+    return CURL_SOCKOPT_OK;
   }
 
   // Both callbacks end the transfer with CURLE_WRITE_ERROR by returning 0.
@@ -185,6 +221,9 @@ class PooledTransfer {
     const std::string message = authority_in(request_.url) + ": " + reason;
     if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
       return invalid_config(message + "; check quokka.remote.storage.ca.location and the endpoint");
+    long tunnel_status = 0;
+    curl_.easy_getinfo(handle_.get(), CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
+    if (tunnel_status == 407) return invalid_config(message + "; " + kProxyLoginRemedy);
     if (code == CURLE_OPERATION_TIMEDOUT) return {ErrorCode::REQUEST_TIMED_OUT, message};
     return {ErrorCode::NETWORK_EXCEPTION, message};
   }
@@ -195,6 +234,7 @@ class PooledTransfer {
   CURLcode setup_ = CURLE_OK;
   std::array<char, CURL_ERROR_SIZE> reason_{};
   size_t header_bytes_ = 0;
+  bool is_in_lookup_ = false;
   PooledResponse response_;
   std::unique_ptr<curl_slist, decltype(Libcurl::slist_free_all)> headers_;
   const std::unique_ptr<CURL, decltype(Libcurl::easy_cleanup)> handle_;  // Refers to the above.
@@ -220,14 +260,28 @@ Result<PooledResponse> HttpPool::send(const PooledRequest& request) {
       return invalid_config("the value for the header " + name + " contains a control character");
   }
   Connection connection = take_connection();
-  Result<PooledResponse> response =
-      PooledTransfer(request, ca_file_, timeout_).run(connection.get(), signal_, closed_event_);
+  Result<PooledResponse> response = transfer(request, connection);
   std::vector<Connection> suspect;  // They are closed after the lock is released.
   const MutexLock lock(mutex_);
   // The idle connections may lead to the same dead server, so a retry opens a new one.
   if (!response) suspect.swap(idle_);
   if (response && idle_.size() < kIdleConnectionsMax) idle_.push_back(std::move(connection));
   return response;
+}
+
+// libcurl has one timeout for the lookup and for connecting, and divides it among a host's
+// addresses. It stays short while lookups are quick, so that a dead address is passed over soon.
+Result<PooledResponse> HttpPool::transfer(const PooledRequest& request,
+                                          const Connection& connection) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now >= lookups_slow_until_.load()) {
+    PooledTransfer quick(request, ca_file_, timeout_, {});
+    Result<PooledResponse> response = quick.run(connection.get(), signal_, closed_event_);
+    if (response.code() != ErrorCode::REQUEST_TIMED_OUT || !quick.is_in_lookup()) return response;
+    lookups_slow_until_ = now + kSlowLookupMemory;
+  }
+  return PooledTransfer(request, ca_file_, timeout_, kSlowLookupMax)
+      .run(connection.get(), signal_, closed_event_);
 }
 
 void HttpPool::close() {

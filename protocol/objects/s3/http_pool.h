@@ -1,6 +1,8 @@
 // Sends the HTTP requests of one object store over connections that it keeps open.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,6 +16,9 @@ namespace quokka {
 
 // The names are in lower case.
 using HeaderMap = std::map<std::string, std::string>;
+
+inline constexpr const char* kProxyLoginRemedy =
+    "check -Dhttps.proxyUser and -Dhttps.proxyPassword, or their http forms, in KAFKA_OPTS";
 
 struct PooledRequest {
   std::string method = "GET";
@@ -44,12 +49,12 @@ struct PooledResponse {
 class HttpPool {
  public:
   // An empty `ca_file` selects the system's CAs. A request fails if no byte moves for `timeout`,
-  // or if connecting takes a third of it.
+  // or if connecting takes a third of it. A slow name lookup gets 30 seconds more.
   HttpPool(std::string ca_file, Duration timeout);
   ~HttpPool();
 
   // Returns the response whatever its status. Errors are REQUEST_TIMED_OUT, INVALID_CONFIG for a
-  // rejected certificate, and NETWORK_EXCEPTION.
+  // rejected certificate or proxy password, and NETWORK_EXCEPTION.
   Result<PooledResponse> send(const PooledRequest& request);
 
   // Returns false if the pool was closed before the time had passed.
@@ -61,11 +66,13 @@ class HttpPool {
   using Connection = std::shared_ptr<void>;
 
   Connection take_connection();
+  Result<PooledResponse> transfer(const PooledRequest& request, const Connection& connection);
 
   const std::string ca_file_;
   const Duration timeout_;
   const int closed_event_;  // An eventfd that wakes the transfers.
   CloseSignal signal_;
+  std::atomic<std::chrono::steady_clock::time_point> lookups_slow_until_{};
   Mutex mutex_;
   std::vector<Connection> idle_ GUARDED_BY(mutex_);
 };

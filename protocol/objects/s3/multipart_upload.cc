@@ -28,18 +28,26 @@ MultipartUpload::~MultipartUpload() {
 Status MultipartUpload::begin() {
   S3Request request{key_, {{"uploads", ""}}, {"POST"}, "InitiateMultipartUploadResult"};
   request.http.headers["content-type"] = "application/octet-stream";
-  if (client_.settings().checksum == S3Checksum::crc32c)
-    request.http.headers["x-amz-checksum-algorithm"] = "CRC32C";
+  const HeaderMap& encryption = client_.settings().encryption_headers;
+  request.http.headers.insert(encryption.begin(), encryption.end());
+  request.outlasts_throttling = true;
+  if (checksum_ == S3Checksum::crc32c) request.http.headers["x-amz-checksum-algorithm"] = "CRC32C";
   const Result<S3Response> response = client_.send(request);
   if (!response) return response.error();
   id_ = response->result["UploadId"].text;
   return id_.empty() ? malformed_response("has no UploadId") : Status();
 }
 
+S3Request MultipartUpload::next_part_request(Bytes content) const {
+  return {.key = key_,
+          .query = {{"partNumber", std::to_string(parts_ + 1)}, {"uploadId", id_}},
+          .http = S3Client::with_checksum("PUT", content, checksum_),
+          .outlasts_throttling = true};
+}
+
 Status MultipartUpload::add_part(Bytes content) {
+  const S3Request request = next_part_request(content);
   const std::string number = std::to_string(++parts_);
-  const S3Request request{
-      key_, {{"partNumber", number}, {"uploadId", id_}}, client_.with_checksum("PUT", content)};
   const Result<S3Response> response = client_.send(request);
   if (!response) return response.error();
   const std::string etag = response->http.header("etag");
@@ -59,11 +67,17 @@ Status MultipartUpload::complete() {
                            .headers = {{"content-type", "application/xml"}},
                            .body = bytes_of(document),
                            .timeout_factor = kCompletionTimeoutFactor};
-  const Result<S3Response> response =
-      client_.send({key_, {{"uploadId", id_}}, http, "CompleteMultipartUploadResult"});
+  S3Request request{key_, {{"uploadId", id_}}, http, "CompleteMultipartUploadResult"};
+  request.outlasts_throttling = true;
+  const Result<S3Response> response = client_.send(request);
   if (!response) return response.error();
   id_.clear();
   return {};
+}
+
+Status MultipartUpload::abort() {
+  const Result<S3Response> response = client_.send(abort_request(key_, std::exchange(id_, "")));
+  return response ? Status() : response.error();
 }
 
 Status abort_multipart_uploads(S3Client& client, const std::string& folder,

@@ -5,11 +5,16 @@
 #include <chrono>
 
 #include "protocol/base/crc32c.h"
+#include "protocol/objects/hex_text.h"
 #include "protocol/objects/s3/s3_error.h"
 #include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {
+
+// With the default first backoff, these attempts take between 23 and 46 seconds.
+constexpr int kThrottledAttemptsMax = 10;
+constexpr Duration kS3BackoffMax = Duration::seconds(20);
 
 std::string url_of_request(const S3Settings& settings, const S3Request& request) {
   std::string url = settings.bucket_url;
@@ -31,16 +36,19 @@ std::string error_code_of(int status, const XmlElement& error) {
 
 S3Client::S3Client(S3Settings settings)
     : settings_(std::move(settings)),
+      portable_checksum_(md5_checksum({}) ? S3Checksum::md5 : S3Checksum::sha256),
+      checksum_(portable_checksum_),
       pool_(settings_.ca_file, settings_.timeout),
       keys_([this] { return fetch_aws_keys(settings_.credentials, pool_); }) {}
 
-PooledRequest S3Client::with_checksum(std::string method, Bytes body) const {
+PooledRequest S3Client::with_checksum(std::string method, Bytes body, S3Checksum checksum) {
   PooledRequest request{.method = std::move(method), .body = body};
-  request.headers["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD";
+  request.headers["x-amz-content-sha256"] =
+      checksum == S3Checksum::sha256 ? sha256_hex(body) : "UNSIGNED-PAYLOAD";
   request.headers["content-type"] = "application/octet-stream";
-  if (settings_.checksum == S3Checksum::md5) {
+  if (checksum == S3Checksum::md5) {
     request.headers["content-md5"] = to_base64(md5_checksum(body).value());
-  } else {
+  } else if (checksum == S3Checksum::crc32c) {
     std::array<uint8_t, 4> crc{};
     store_be(crc.data(), crc32c(body));
     request.headers[kCrc32cHeader] = to_base64(crc);
@@ -49,16 +57,25 @@ PooledRequest S3Client::with_checksum(std::string method, Bytes body) const {
   return request;
 }
 
+S3Request S3Client::put_request(const std::string& key, Bytes body, S3Checksum checksum) const {
+  S3Request request{key, {}, with_checksum("PUT", body, checksum)};
+  request.http.headers.insert(settings_.encryption_headers.begin(),
+                              settings_.encryption_headers.end());
+  return request;
+}
+
 Result<S3Response> S3Client::send(const S3Request& request) {
   Duration backoff = settings_.first_backoff;
   bool has_used_single_retry = false;
   for (int number = 1;; ++number) {
     Attempt made = attempt(request);
-    const bool is_final = made.retry == Retry::never || number >= request.attempts_max ||
+    const bool is_patient = made.retry == Retry::throttled && request.outlasts_throttling;
+    const int attempts_max = is_patient ? kThrottledAttemptsMax : request.attempts_max;
+    const bool is_final = made.retry == Retry::never || number >= attempts_max ||
                           (made.retry == Retry::once && std::exchange(has_used_single_retry, true));
     if (is_final) return std::move(made.response);
     if (!pool_.back_off(backoff)) return CloseSignal::error();
-    backoff = backoff + backoff;
+    backoff = std::min(backoff + backoff, kS3BackoffMax);
   }
 }
 
@@ -97,6 +114,13 @@ S3Client::Attempt S3Client::interpret(const S3Request& request, PooledResponse r
   if (is_success && error.name != "Error") {
     if (!request.result_name.empty() && root.name != request.result_name)
       return {malformed_response("is no " + std::string(request.result_name)), Retry::repeatedly};
+    // The store may have changed since the probe, or may be a mix of releases.
+    const auto crc = request.http.headers.find(kCrc32cHeader);
+    if (request.http.method == "PUT" && crc != request.http.headers.end() &&
+        response.header(kCrc32cHeader) != crc->second) {
+      checksum_ = portable_checksum_;
+      return {invalid_config("the store does not confirm the CRC32C")};
+    }
     return {S3Response{std::move(response), std::move(root), ""}};
   }
   const std::string code = error_code_of(response.status, error);
@@ -109,6 +133,8 @@ S3Client::Attempt S3Client::interpret(const S3Request& request, PooledResponse r
     keys_.discard();
     return {failure, Retry::once};
   }
+  if (failure.code != kStoreFull && is_s3_throttling(response.status, code))
+    return {failure, Retry::throttled};
   return {failure, is_transient_s3_error(response.status, code) ? Retry::repeatedly : Retry::never};
 }
 

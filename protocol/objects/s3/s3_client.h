@@ -1,6 +1,7 @@
 // Sends single requests of the S3 API: it addresses, signs and retries them.
 #pragma once
 
+#include <atomic>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,9 @@ struct S3Request {
   // The error codes of S3 that the caller handles. They are returned as a response.
   std::vector<std::string_view> expected_errors = {};
   int attempts_max = 5;
+  // Set for the steps of an upload, whose failure would waste the steps before. Throttling then
+  // has more attempts.
+  bool outlasts_throttling = false;
 };
 
 struct S3Response {
@@ -38,15 +42,24 @@ class S3Client {
   const S3Settings& settings() const { return settings_; }
 
   // A request with a body and its checksum. The signature covers the checksum instead of the body,
-  // because SHA-256 would cost several times the CPU.
-  PooledRequest with_checksum(std::string method, Bytes body) const;
+  // if it can, because SHA-256 costs several times the CPU.
+  static PooledRequest with_checksum(std::string method, Bytes body, S3Checksum checksum);
+  // Writes a whole object.
+  S3Request put_request(const std::string& key, Bytes body, S3Checksum checksum) const;
+
+  // MD5, which nearly all stores verify, or SHA-256 if OpenSSL has no MD5.
+  S3Checksum portable_checksum() const { return portable_checksum_; }
+  // The checksum for uploads. It is the portable one until the probe has chosen, and again after a
+  // response that does not confirm a CRC32C.
+  S3Checksum checksum() const { return checksum_; }
+  void use_checksum(S3Checksum chosen) { checksum_ = chosen; }
 
   // An error contains only the cause. Its code is INVALID_CONFIG, kStoreFull or NETWORK_EXCEPTION.
   Result<S3Response> send(const S3Request& request);
   void close() { pool_.close(); }
 
  private:
-  enum class Retry { never, once, repeatedly };
+  enum class Retry { never, once, repeatedly, throttled };
   struct Attempt {
     Result<S3Response> response;
     Retry retry = Retry::never;
@@ -57,6 +70,8 @@ class S3Client {
   Attempt interpret(const S3Request& request, PooledResponse response, const AwsKeys& keys);
 
   const S3Settings settings_;
+  const S3Checksum portable_checksum_;
+  std::atomic<S3Checksum> checksum_;
   HttpPool pool_;
   AwsKeyCache keys_;
 };

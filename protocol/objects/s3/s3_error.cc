@@ -7,19 +7,15 @@
 namespace quokka {
 namespace {
 
-constexpr size_t kQuotedBytesMax = 300;
+// A denial names the role, the action and the key first, and the responsible policy at its end.
+constexpr size_t kQuotedBytesMax = 2048;
+constexpr size_t kQuotedNameBytesMax = 128;
 
-// BadDigest means that the body was damaged on its way.
-constexpr std::string_view kTransientCodes[] = {"BadDigest",
-                                                "ConditionalRequestConflict",
-                                                "IDPCommunicationError",
-                                                "IncompleteBody",
-                                                "InternalError",
-                                                "OperationAborted",
-                                                "RequestTimeout",
-                                                "ServiceUnavailable",
-                                                "SlowDown",
-                                                "Throttling"};
+constexpr std::string_view kTransientCodes[] = {
+    "ConditionalRequestConflict", "IDPCommunicationError", "IncompleteBody",    "InternalError",
+    "OperationAborted",           "RequestTimeout",        "ServiceUnavailable"};
+constexpr std::string_view kThrottlingCodes[] = {"KMS.ThrottlingException", "RequestLimitExceeded",
+                                                 "SlowDown", "Throttling", "ThrottlingException"};
 
 // Ceph's gateway sends the first two, and MinIO the others.
 constexpr std::string_view kFullStoreCodes[] = {
@@ -40,7 +36,7 @@ constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
     {"InvalidToken", "check the session token"},
     {"NoSuchBucket", "create the bucket, or check quokka.remote.storage.url"},
     {"NotImplemented",
-     "the store must support conditional writes and quokka.remote.storage.checksum"},
+     "the store must support conditional writes, checksums and quokka.remote.storage.sse"},
     {"PermanentRedirect", "check quokka.remote.storage.region"},
     {"RequestTimeTooSkewed", "set the clock of this machine"},
     {"SignatureDoesNotMatch", "check the secret access key"}};
@@ -50,7 +46,10 @@ std::string remedy_for(const PooledResponse& response, const XmlElement& error) 
   std::string region = error["Region"].text;
   if (response.status / 100 == 3 && region.empty()) region = response.header("x-amz-bucket-region");
   if (!region.empty() && (response.status == 301 || code == "AuthorizationHeaderMalformed"))
-    return "set quokka.remote.storage.region=" + region.substr(0, kQuotedBytesMax);
+    return "set quokka.remote.storage.region=" + region.substr(0, kQuotedNameBytesMax);
+  if (response.status == 407) return kProxyLoginRemedy;
+  if (code.starts_with("KMS.") && !is_s3_throttling(response.status, code))
+    return "check quokka.remote.storage.sse.kms.key.id, and the state and the policy of that key";
   for (const auto& [known, remedy] : kRemedies) {
     if (known == code) return std::string(remedy);
   }
@@ -68,12 +67,31 @@ std::string without_secrets(std::string text, std::initializer_list<std::string_
   return text;
 }
 
+// A store's support needs these to find the request.
+std::string request_ids(const PooledResponse& response, const XmlElement& error) {
+  std::string text;
+  const auto add = [&text](const char* label, const std::string& in_header,
+                           const std::string& in_body) {
+    const std::string& id = in_header.empty() ? in_body : in_header;
+    if (!id.empty()) text += label + id.substr(0, kQuotedNameBytesMax);
+  };
+  add(", request id ", response.header("x-amz-request-id"), error["RequestId"].text);
+  add(", request id ", response.header("x-amzn-requestid"), "");
+  add(", extended request id ", response.header("x-amz-id-2"), error["HostId"].text);
+  return text;
+}
+
 }  // namespace
+
+bool is_s3_throttling(int status, std::string_view code) {
+  return status == 429 || status == 503 || std::ranges::count(kThrottlingCodes, code) > 0;
+}
 
 bool is_transient_s3_error(int status, std::string_view code) {
   if (means_full_store(status, code)) return false;
-  return status == 408 || status == 429 || (status >= 500 && status != 501) ||
-         std::ranges::count(kTransientCodes, code) > 0;
+  return status == 408 || is_s3_throttling(status, code) || (status >= 500 && status != 501) ||
+         std::ranges::count(kTransientCodes, code) > 0 ||
+         std::ranges::count(kDamagedBodyCodes, code) > 0;
 }
 
 Error s3_error_of(const PooledResponse& response, const XmlElement& error,
@@ -83,6 +101,7 @@ Error s3_error_of(const PooledResponse& response, const XmlElement& error,
   if (!code.empty()) message += " " + code;
   if (const std::string text = error["Message"].text; !text.empty()) message += " (" + text + ")";
   message = without_secrets(std::move(message), secrets).substr(0, kQuotedBytesMax);
+  message += without_secrets(request_ids(response, error), secrets);
   if (means_full_store(response.status, code))
     return {kStoreFull, message + "; make room in the store, or raise its quota"};
   const std::string remedy = remedy_for(response, error);

@@ -9,6 +9,12 @@
 
 namespace quokka {
 
+// The codes with which stores reject a body that does not match its checksum.
+inline constexpr std::string_view kDamagedBodyCodes[] = {
+    "BadDigest", "InvalidDigest", "XAmzContentChecksumMismatch", "XAmzContentSHA256Mismatch"};
+
+// Whether the store asks its client to send fewer requests.
+bool is_s3_throttling(int status, std::string_view code);
 // Whether the same request may succeed if it is sent again. `code` is S3's name of the error.
 bool is_transient_s3_error(int status, std::string_view code);
 

@@ -89,9 +89,60 @@ Result<std::string> endpoint_in(const NamedValue& setting) {
   return url;
 }
 
-std::string aws_endpoint(const std::string& service, const std::string& region) {
-  return "https://" + service + "." + region + ".amazonaws.com" +
-         (region.starts_with("cn-") ? ".cn" : "");
+// Reads a switch that is a variable and an entry of the profile.
+Result<bool> aws_switch(const SettingSources& from, const char* variable, const char* entry) {
+  const NamedValue setting = from.variable(variable).or_else(from.entry(entry)).or_default("false");
+  const std::optional<bool> is_on = boolean_in(setting.value);
+  if (!is_on) return setting.must("be true or false");
+  return *is_on;
+}
+
+// `service` is s3 or sts.
+Result<std::string> aws_endpoint(const SettingSources& from, const std::string& service,
+                                 const std::string& region) {
+  const Result<bool> is_fips = aws_switch(from, "AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint");
+  if (!is_fips) return is_fips.error();
+  const Result<bool> is_dual_stack =
+      aws_switch(from, "AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint");
+  if (!is_dual_stack) return is_dual_stack.error();
+  const bool is_china = region.starts_with("cn-");
+  if (*is_fips && is_china)
+    return invalid_config(
+        "the region " + region +
+        " has no FIPS endpoints; unset AWS_USE_FIPS_ENDPOINT and use_fips_endpoint");
+  // The ordinary STS of GovCloud is its FIPS endpoint.
+  const bool is_gov_sts = service == "sts" && !*is_dual_stack && region.starts_with("us-gov-");
+  std::string host = service + (*is_fips && !is_gov_sts ? "-fips" : "");
+  std::string domain = is_china ? "amazonaws.com.cn" : "amazonaws.com";
+  if (*is_dual_stack && service == "s3") host += ".dualstack";
+  if (*is_dual_stack && service == "sts")
+    domain = is_china ? "api.amazonwebservices.com.cn" : "api.aws";
+  return "https://" + host + "." + region + "." + domain;
+}
+
+struct ServiceEndpoint {
+  std::string url;
+  bool is_custom = false;
+};
+
+Result<ServiceEndpoint> service_endpoint(const SettingSources& from, const std::string& service,
+                                         const std::string& region) {
+  const Result<bool> ignores_shared =
+      aws_switch(from, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "ignore_configured_endpoint_urls");
+  if (!ignores_shared) return ignores_shared.error();
+  NamedValue given = from.config(service == "s3" ? "endpoint" : "sts.endpoint");
+  if (!*ignores_shared) {
+    given = given
+                .or_else(
+                    from.variable(service == "s3" ? "AWS_ENDPOINT_URL_S3" : "AWS_ENDPOINT_URL_STS"))
+                .or_else(from.variable("AWS_ENDPOINT_URL"))
+                .or_else(from.entry("services." + service + ".endpoint_url"))
+                .or_else(from.entry("endpoint_url"));
+  }
+  const Result<std::string> url =
+      given.is_set() ? endpoint_in(given) : aws_endpoint(from, service, region);
+  if (!url) return url.error();
+  return ServiceEndpoint{*url, given.is_set()};
 }
 
 Result<CredentialSource> fixed_keys(const NamedValue& id, const NamedValue& secret,
@@ -105,15 +156,10 @@ Result<CredentialSource> web_identity(const SettingSources& from, const std::str
                                       const NamedValue& token_file, const NamedValue& role,
                                       const NamedValue& session) {
   if (!role.is_set()) return role.must("be set together with " + token_file.name);
-  const Result<std::string> endpoint =
-      endpoint_in(from.config("sts.endpoint")
-                      .or_else(from.variable("AWS_ENDPOINT_URL_STS"))
-                      .or_else(from.variable("AWS_ENDPOINT_URL"))
-                      .or_else(from.entry("endpoint_url"))
-                      .or_default(aws_endpoint("sts", region)));
+  const Result<ServiceEndpoint> endpoint = service_endpoint(from, "sts", region);
   if (!endpoint) return endpoint.error();
-  return CredentialSource(
-      WebIdentityRole{*endpoint, token_file.value, role.value, session.or_default("quokka").value});
+  return CredentialSource(WebIdentityRole{endpoint->url, token_file.value, role.value,
+                                          session.or_default("quokka").value});
 }
 
 Result<CredentialSource> container_role(const SettingSources& from) {
@@ -213,19 +259,16 @@ Status parse_address(const SettingSources& from, const std::string& bucket, S3Se
   if (!consists_of(region.value, kNameCharacters))
     return region.must("be a name such as eu-west-1");
   settings.region = region.value;
-  const NamedValue given = from.config("endpoint")
-                               .or_else(from.variable("AWS_ENDPOINT_URL_S3"))
-                               .or_else(from.variable("AWS_ENDPOINT_URL"))
-                               .or_else(from.entry("endpoint_url"));
-  Result<std::string> endpoint = endpoint_in(given.or_default(aws_endpoint("s3", region.value)));
+  Result<ServiceEndpoint> endpoint = service_endpoint(from, "s3", region.value);
   if (!endpoint) return endpoint.error();
   // Amazon's wildcard certificate does not cover a bucket whose name has a dot.
-  const bool prefers_path = given.is_set() || !consists_of(bucket, kHostLabelCharacters);
+  const bool prefers_path = endpoint->is_custom || !consists_of(bucket, kHostLabelCharacters);
   const NamedValue style = from.config("path.style").or_default(prefers_path ? "true" : "false");
   const std::optional<bool> is_path_style = boolean_in(style.value);
   if (!is_path_style) return style.must("be true or false");
-  settings.bucket_url = *is_path_style ? *endpoint + '/' + bucket
-                                       : endpoint->insert(endpoint->find("://") + 3, bucket + '.');
+  std::string& url = endpoint->url;
+  settings.bucket_url =
+      *is_path_style ? url + '/' + bucket : url.insert(url.find("://") + 3, bucket + '.');
   return {};
 }
 
@@ -241,11 +284,24 @@ Status parse_transport(const SettingSources& from, S3Settings& settings) {
   if (checksum.value == "md5" && !md5_checksum({}))
     return checksum.must("be crc32c, because OpenSSL provides no MD5 here");
   settings.checksum = checksum.value == "md5" ? S3Checksum::md5 : S3Checksum::crc32c;
-  if (const NamedValue timeout = from.config("timeout.ms"); timeout.is_set()) {
-    const int32_t timeout_ms = number_in<int32_t>(timeout.value).value_or(0);
-    if (timeout_ms < 1) return timeout.must("be a number from 1 to 2147483647");
-    settings.timeout = Duration::millis(timeout_ms);
-  }
+  const Result<Duration> timeout = store_timeout_in(from.configs);
+  if (!timeout) return timeout.error();
+  settings.timeout = *timeout;
+  return {};
+}
+
+Status parse_encryption(const SettingSources& from, S3Settings& settings) {
+  const NamedValue kind = from.config("sse").or_default("none"),
+                   key = from.config("sse.kms.key.id");
+  const bool uses_kms = kind.value == "aws:kms" || kind.value == "aws:kms:dsse";
+  if (!uses_kms && kind.value != "none" && kind.value != "AES256")
+    return kind.must("be none, AES256, aws:kms or aws:kms:dsse");
+  if (key.is_set() && !uses_kms)
+    return kind.must("be aws:kms or aws:kms:dsse if " + key.name + " is set");
+  if (kind.value != "none")
+    settings.encryption_headers["x-amz-server-side-encryption"] = kind.value;
+  if (key.is_set())
+    settings.encryption_headers["x-amz-server-side-encryption-aws-kms-key-id"] = key.value;
   return {};
 }
 
@@ -260,6 +316,7 @@ Result<S3Settings> parse_s3_settings(const StoreConfigs& configs, const AwsVaria
   if (const Status loaded = load_profile(from); !loaded) return loaded.error();
   if (const Status parsed = parse_address(from, *bucket, settings); !parsed) return parsed.error();
   if (const Status parsed = parse_transport(from, settings); !parsed) return parsed.error();
+  if (const Status parsed = parse_encryption(from, settings); !parsed) return parsed.error();
   Result<CredentialSource> credentials = choose_credentials(from, settings.region);
   if (!credentials) return credentials.error();
   settings.credentials = std::move(*credentials);

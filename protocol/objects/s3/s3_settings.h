@@ -10,7 +10,8 @@
 
 namespace quokka {
 
-enum class S3Checksum { crc32c, md5 };
+// In the order of preference. The signature of a request carries the SHA-256.
+enum class S3Checksum { crc32c, md5, sha256 };
 
 struct S3Settings {
   std::string url;         // s3://bucket/prefix, without a trailing slash.
@@ -19,7 +20,8 @@ struct S3Settings {
   std::string region;
   std::string ca_file;
   CredentialSource credentials;
-  S3Checksum checksum = S3Checksum::crc32c;
+  S3Checksum checksum = S3Checksum::crc32c;  // The first that the probe tries.
+  HeaderMap encryption_headers;              // For the requests that create an object.
   Duration timeout = Duration::seconds(10);
 
   // These have no config key. Tests lower them.

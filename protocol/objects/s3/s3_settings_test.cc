@@ -68,6 +68,53 @@ TEST_F(S3SettingsTest, DerivesTheAddressOfTheBucket) {
             "https://bucket.s.test");
 }
 
+TEST_F(S3SettingsTest, ChoosesFipsAndDualStackEndpoints) {
+  variables.insert({{"AWS_WEB_IDENTITY_TOKEN_FILE", "token"}, {"AWS_ROLE_ARN", "role"}});
+  const auto urls = [this](const char* region) {
+    const Result<S3Settings> settings = parse({{"region", region}});
+    if (!settings) return error_text(settings);
+    return settings->bucket_url + " " +
+           std::get<WebIdentityRole>(settings->credentials).sts_endpoint;
+  };
+  home.write(".aws/config", "[default]\nuse_fips_endpoint = true");
+  EXPECT_EQ(
+      urls("us-east-2"),
+      "https://bucket.s3-fips.us-east-2.amazonaws.com https://sts-fips.us-east-2.amazonaws.com");
+  EXPECT_THAT(urls("us-gov-west-1"), HasSubstr(" https://sts.us-gov-west-1.amazonaws.com"));
+  EXPECT_THAT(urls("cn-north-1"), HasSubstr("has no FIPS endpoints"));
+  variables["AWS_USE_DUALSTACK_ENDPOINT"] = "true";
+  EXPECT_EQ(urls("us-east-2"),
+            "https://bucket.s3-fips.dualstack.us-east-2.amazonaws.com "
+            "https://sts-fips.us-east-2.api.aws");
+  variables["AWS_USE_FIPS_ENDPOINT"] = "false";
+  EXPECT_EQ(urls("cn-north-1"),
+            "https://bucket.s3.dualstack.cn-north-1.amazonaws.com.cn "
+            "https://sts.cn-north-1.api.amazonwebservices.com.cn");
+}
+
+TEST_F(S3SettingsTest, TakesTheEndpointFromTheServicesSection) {
+  set_key_variables();
+  const std::string profile = "[default]\nservices = own\nendpoint_url = http://all.test\n";
+  home.write(".aws/config", profile);
+  EXPECT_THAT(error_text(parse({})), HasSubstr("[services own]"));
+  home.write(".aws/config", profile +
+                                "[services own]\ns3 =\n  endpoint_url = http://s3.test\n"
+                                "sts =\n  endpoint_url = http://sts.test\n");
+  EXPECT_EQ(parse({})->bucket_url, "http://s3.test/bucket");
+  variables["AWS_ENDPOINT_URL"] = "http://variable.test";
+  EXPECT_EQ(parse({})->bucket_url, "http://variable.test/bucket");
+  variables["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = "true";
+  EXPECT_EQ(parse({})->bucket_url, "https://bucket.s3.us-east-1.amazonaws.com");
+}
+
+TEST_F(S3SettingsTest, RequestsEncryptionWithAKmsKey) {
+  set_key_variables();
+  EXPECT_EQ(parse({})->encryption_headers, HeaderMap());
+  EXPECT_EQ(parse({{"sse", "aws:kms"}, {"sse.kms.key.id", "alias/k"}})->encryption_headers,
+            (HeaderMap{{"x-amz-server-side-encryption", "aws:kms"},
+                       {"x-amz-server-side-encryption-aws-kms-key-id", "alias/k"}}));
+}
+
 TEST_F(S3SettingsTest, ErrorsNameTheKeyAndNoSecret) {
   set_key_variables();
   const std::pair<std::string, std::string> wrong[] = {{"url", "s3://id:hunter2@bucket"},
@@ -82,6 +129,8 @@ TEST_F(S3SettingsTest, ErrorsNameTheKeyAndNoSecret) {
                                                        {"path.style", "yes"},
                                                        {"timeout.ms", "0"},
                                                        {"checksum", "sha1"},
+                                                       {"sse", "yes"},
+                                                       {"sse.kms.key.id", "without-kms"},
                                                        {"ca.location", home.directory() + "/none"},
                                                        {"credentials", "hunter2"},
                                                        {"secret.access.key", "hunter2"},

@@ -5,15 +5,18 @@
 #include <algorithm>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/objects/hex_text.h"
 #include "protocol/objects/object_key.h"
 #include "protocol/objects/s3/multipart_upload.h"
 #include "protocol/objects/s3/s3_error.h"
+#include "protocol/objects/s3/upload_probe.h"
 
 namespace quokka {
 namespace {
 
 // A store deletes the objects of a whole batch before it responds.
 constexpr int kDeletionTimeoutFactor = 3;
+constexpr size_t kVersionCheckBytesMax = 64 << 10;
 
 Status check_range(const S3Response& response, int64_t position, int64_t wanted_bytes) {
   const PooledResponse& http = response.http;
@@ -79,14 +82,15 @@ Status S3ObjectStore::put(const std::string& key, const ObjectBody& body) {
   if (body.bytes <= part_bytes) {
     const MutableBytes whole(buffer.get(), bytes_at(0));
     if (Status filled = whole.empty() ? Status() : body.read(0, whole); !filled) return filled;
-    const Result<S3Response> response =
-        client_.send({key, {}, client_.with_checksum("PUT", whole)});
+    S3Request request = client_.put_request(key, whole, client_.checksum());
+    request.outlasts_throttling = true;
+    const Result<S3Response> response = client_.send(request);
     if (!response) return failed(response.error());
     // A web server at a wrong endpoint may respond with status 200 and store nothing.
     if (response->http.header("etag").empty()) return failed(malformed_response("has no ETag"));
     return {};
   }
-  MultipartUpload upload(client_, key);
+  MultipartUpload upload(client_, key, client_.checksum());
   if (const Status begun = upload.begin(); !begun) return failed(begun.error());
   for (int64_t position = 0; position < body.bytes; position += part_bytes) {
     const MutableBytes part(buffer.get(), bytes_at(position));
@@ -100,12 +104,44 @@ Status S3ObjectStore::put(const std::string& key, const ObjectBody& body) {
 Result<std::optional<std::string>> S3ObjectStore::put_if(const std::string& key, Bytes content,
                                                          const std::string& expected) {
   if (const Status valid = check_object_key(url(), key); !valid) return valid.error();
-  S3Request request{key, {}, client_.with_checksum("PUT", content)};
+  if (expected.empty()) return put_under(key, content, "if-none-match", "*");
+  const bool is_quoted =
+      expected.size() > 2 && expected.starts_with('"') && expected.ends_with('"');
+  const std::string bare = is_quoted ? expected.substr(1, expected.size() - 2) : expected;
+  if (reads_before_if_match_) {
+    const auto current = version_of(key);
+    if (!current) return current.error();
+    if (current->empty()) return std::optional<std::string>();
+  }
+  const bool tries_bare = wants_bare_etags_;
+  auto written = put_under(key, content, "if-match", tries_bare ? bare : expected);
+  if (!written || *written || !is_quoted) return written;
+  // The other form is sent only if the condition holds, because a store might ignore that form.
+  const Result<std::string> version = version_of(key);
+  if (!version) return version.error();
+  if (*version != expected) return written;
+  written = put_under(key, content, "if-match", tries_bare ? expected : bare);
+  if (written && *written) wants_bare_etags_ = !tries_bare;
+  return written;
+}
+
+Result<std::string> S3ObjectStore::version_of(const std::string& key) {
+  S3Request request{.key = key, .expected_errors = {"NoSuchKey"}};
+  // The transfer of a large object ends early. A response to HEAD would lack the error's code.
+  request.http.body_bytes_max = kVersionCheckBytesMax;
+  const Result<S3Response> response = client_.send(request);
+  if (!response) return object_error("read", url(), key, response.error());
+  return response->error_code.empty() ? response->http.header("etag") : "";
+}
+
+Result<std::optional<std::string>> S3ObjectStore::put_under(const std::string& key, Bytes content,
+                                                            const std::string& header,
+                                                            const std::string& value) {
+  S3Request request = client_.put_request(key, content, client_.checksum());
+  // The write replaces a good object, so it does not depend on one checksum alone.
+  request.http.headers["x-amz-content-sha256"] = sha256_hex(content);
+  request.http.headers[header] = value;
   request.expected_errors = {"PreconditionFailed", "NoSuchKey"};
-  if (expected.empty())
-    request.http.headers["if-none-match"] = "*";
-  else
-    request.http.headers["if-match"] = expected;
   const Result<S3Response> response = client_.send(request);
   if (!response) return object_error("write", url(), key, response.error());
   if (!response->error_code.empty()) return std::optional<std::string>();
@@ -192,8 +228,13 @@ Status S3ObjectStore::remove(std::span<const std::string> keys) {
       document += "<Object>" + xml_leaf("Key", settings.prefix + key) + "</Object>";
     }
     document += "<Quiet>true</Quiet></Delete>";
-    S3Request request{
-        "", {{"delete", ""}}, client_.with_checksum("POST", bytes_of(document)), "DeleteResult"};
+    // This request needs a checksum header, and some stores take only Content-MD5.
+    const S3Checksum checksum =
+        client_.portable_checksum() == S3Checksum::md5 ? S3Checksum::md5 : S3Checksum::crc32c;
+    S3Request request{"",
+                      {{"delete", ""}},
+                      S3Client::with_checksum("POST", bytes_of(document), checksum),
+                      "DeleteResult"};
     request.http.headers["content-type"] = "application/xml";
     request.http.timeout_factor = kDeletionTimeoutFactor;
     if (const Result<S3Response> response = client_.send(request); !response) {
@@ -210,6 +251,25 @@ Status S3ObjectStore::abort_uploads(
   if (Status valid = check_object_folder(url(), folder); !valid) return valid;
   if (const Status aborted = abort_multipart_uploads(client_, folder, is_abandoned); !aborted)
     return object_error("abort the uploads in", url(), folder, aborted.error());
+  return {};
+}
+
+Status S3ObjectStore::probe_uploads(const std::string& scratch_key) {
+  if (const Status probed = probe_s3_uploads(client_, scratch_key); !probed)
+    return object_error("test uploads with", url(), scratch_key, probed.error());
+  return probe_if_match(scratch_key);
+}
+
+Status S3ObjectStore::probe_if_match(const std::string& key) {
+  if (Status removed = remove({&key, 1}); !removed) return removed;
+  const std::string etag(32, '0');
+  const auto written =
+      put_under(key, bytes_of("absent"), "if-match", wants_bare_etags_ ? etag : '"' + etag + '"');
+  if (!written) return written.error();
+  // The retry of a write whose response was lost also fails its condition.
+  const Result<std::string> version = version_of(key);
+  if (!version) return version.error();
+  reads_before_if_match_ = *written || !version->empty();
   return {};
 }
 

@@ -22,10 +22,22 @@ class S3ObjectStore final : public ObjectStore {
   Status remove(std::span<const std::string> keys) override;
   Status abort_uploads(const std::string& folder,
                        const std::function<bool(const std::string& key)>& is_abandoned) override;
+  Status probe_uploads(const std::string& scratch_key) override;
   void close() override { client_.close(); }
 
  private:
+  Result<std::optional<std::string>> put_under(const std::string& key, Bytes content,
+                                               const std::string& header, const std::string& value);
+  Status probe_if_match(const std::string& key);
+  // Empty if the object is absent.
+  Result<std::string> version_of(const std::string& key);
+
   S3Client client_;
+  // Ceph's gateway sends an ETag in quotation marks, but matches If-Match only without them.
+  std::atomic<bool> wants_bare_etags_ = false;
+  // MinIO ignores If-Match if the object is absent. A read therefore precedes each such write,
+  // unless the probe has shown that the store obeys the condition.
+  std::atomic<bool> reads_before_if_match_ = true;
 };
 
 }  // namespace quokka

@@ -1,5 +1,5 @@
 // The responses that a real server does not give on demand. The contract of all stores runs against
-// SeaweedFS in integration-tests/tiering/.
+// real servers in integration-tests/tiering/.
 #include "protocol/objects/s3/s3_store.h"
 
 #include <gmock/gmock.h>
@@ -79,15 +79,41 @@ TEST_F(S3StoreTest, ReusesItsConnection) {
 }
 
 TEST_F(S3StoreTest, SignsTheChecksumAndTheSessionToken) {
-  EXPECT_TRUE(put_text(given({object_reply()}), "a", "123456789"));
+  EXPECT_TRUE(put_text(given({object_reply()}), "a", ""));
   EXPECT_THAT(
       server.requests().at(0),
-      AllOf(HasSubstr("x-amz-checksum-crc32c: 4waSgw==\r\n"), HasSubstr(";x-amz-checksum-crc32c;"),
+      AllOf(HasSubstr("content-md5: 1B2M2Y8AsgTpgAmY7PhCfg==\r\n"), HasSubstr("=content-md5;"),
             HasSubstr(";x-amz-security-token,"), Not(HasSubstr("hunter2"))));
-  settings.checksum = S3Checksum::md5;
-  EXPECT_TRUE(put_text(given({object_reply()}), "a", ""));
-  EXPECT_THAT(server.requests().at(0), AllOf(HasSubstr("content-md5: 1B2M2Y8AsgTpgAmY7PhCfg==\r\n"),
-                                             Not(HasSubstr("crc32c"))));
+}
+
+TEST_F(S3StoreTest, KeepsTheEndOfALongMessageAndTheRequestIds) {
+  const std::string message = xml_leaf("Message", std::string(1000, 'x') + " by a policy");
+  given({error_reply(403, "AccessDenied",
+                     message + xml_leaf("RequestId", "R") + xml_leaf("HostId", "H"))});
+  EXPECT_THAT(object_text(*store, "a"),
+              HasSubstr("by a policy), request id R, extended request id H;"));
+  EXPECT_THAT(object_text(given({http_reply(502, "", "X-Amz-Request-Id: R\r\n")}), "a"),
+              EndsWith("status 502, request id R"));
+}
+
+TEST_F(S3StoreTest, AThrottledPartHasTenAttempts) {
+  std::deque<std::string> responses(9, error_reply(503, "SlowDown"));
+  responses.push_front(upload_begun);
+  responses.insert(responses.end(),
+                   {object_reply(), object_reply(), result_reply("CompleteMultipartUpload")});
+  EXPECT_EQ(error_text(put_text(given(responses), "a", "123456789end")), "");
+  EXPECT_FALSE(put_text(given({error_reply(503, "SlowDown")}), "a", "1"));
+  EXPECT_THAT(server.requests(), SizeIs(10));
+}
+
+TEST_F(S3StoreTest, LearnsThatAStoreMatchesAnEtagOnlyWithoutQuotes) {
+  given({object_reply(), http_reply(412, ""), object_reply()});
+  for (int write = 0; write < 2; ++write)
+    EXPECT_EQ(store->put_if("a", bytes_of("1"), "\"v\"").value(), "\"v\"");
+  const auto is_bare = HasSubstr("if-match: v\r\n");
+  const auto is_read = StartsWith("GET");
+  EXPECT_THAT(server.requests(), ElementsAre(is_read, HasSubstr("if-match: \"v\""), is_read,
+                                             is_bare, is_read, is_bare));
 }
 
 TEST_F(S3StoreTest, RetriesTransientErrorsFiveTimesAtMost) {
@@ -193,8 +219,7 @@ TEST_F(S3StoreTest, RepeatsOnlyTheFailedStepOfAMultipartUpload) {
                           second, last, last, last));
   EXPECT_THAT(server.requests()[3], EndsWith("\r\n\r\nend"));
   EXPECT_THAT(server.requests()[6],
-              HasSubstr("<Part><ChecksumCRC32C>4waSgw==</ChecksumCRC32C>"
-                        "<ETag>&quot;v&quot;</ETag><PartNumber>1</PartNumber></Part>"));
+              HasSubstr("<Part><ETag>&quot;v&quot;</ETag><PartNumber>1</PartNumber></Part>"));
 }
 
 TEST_F(S3StoreTest, AbortsAnUploadThatCannotBeCompleted) {
@@ -203,12 +228,13 @@ TEST_F(S3StoreTest, AbortsAnUploadThatCannotBeCompleted) {
   EXPECT_EQ(server.request_lines().back(), "DELETE /b/p/a?uploadId=u");
 }
 
-TEST_F(S3StoreTest, RepeatsAConditionalWriteAfterAConflict) {
-  given({error_reply(409, "ConditionalRequestConflict"), http_reply(412, ""),
-         error_reply(404, "NoSuchKey")});
-  EXPECT_FALSE(store->put_if("a", bytes_of("1"), "\"v\"").value());
-  EXPECT_FALSE(store->put_if("a", bytes_of("1"), "\"v\"").value());
-  EXPECT_THAT(server.requests(), AllOf(SizeIs(3), Each(HasSubstr("if-match: \"v\"\r\n"))));
+TEST_F(S3StoreTest, RepeatsAConditionalWriteAfterAConflictButNotForAnotherVersion) {
+  given({object_reply(), error_reply(409, "ConditionalRequestConflict"), http_reply(412, ""),
+         object_reply()});
+  EXPECT_FALSE(store->put_if("a", bytes_of("1"), "\"old\"").value());
+  const auto is_write = HasSubstr("if-match: \"old\"\r\n");
+  EXPECT_THAT(server.requests(),
+              ElementsAre(StartsWith("GET"), is_write, is_write, StartsWith("GET")));
 }
 
 TEST_F(S3StoreTest, RejectsAnotherRangeThanTheRequestedOne) {
@@ -251,6 +277,7 @@ TEST_F(S3StoreTest, DeletesInBatchesAndChecksTheResultOfEachKey) {
               StartsWith("INVALID_CONFIG: cannot delete s3://b/p/c: status 200 AccessDenied"));
   EXPECT_THAT(server.requests(),
               ElementsAre(HasSubstr(">p/a<"), HasSubstr(">p/b<"), HasSubstr(">p/c<")));
+  EXPECT_THAT(server.requests(), Each(HasSubstr("content-md5: ")));
 }
 
 TEST_F(S3StoreTest, AbortsAbandonedUploadsOnAllPages) {

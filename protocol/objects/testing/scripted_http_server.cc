@@ -50,8 +50,16 @@ ScriptedHttpServer::~ScriptedHttpServer() {
 }
 
 void ScriptedHttpServer::respond(std::deque<std::string> responses) {
+  respond_with([left = std::move(responses)](const std::string&) mutable {
+    std::string response = left.front();
+    if (left.size() > 1) left.pop_front();
+    return response;
+  });
+}
+
+void ScriptedHttpServer::respond_with(std::function<std::string(const std::string&)> responder) {
   const MutexLock lock(mutex_);
-  responses_ = std::move(responses);
+  responder_ = std::move(responder);
   requests_.clear();
 }
 
@@ -103,9 +111,7 @@ std::string ScriptedHttpServer::response_to(std::string request) {
   const MutexLock lock(mutex_);
   requests_.push_back(std::move(request));
   received_.notify_all();
-  std::string response = responses_.front();
-  if (responses_.size() > 1) responses_.pop_front();
-  return response;
+  return responder_ ? responder_(requests_.back()) : "";
 }
 
 std::string http_reply(int status, const std::string& body, const std::string& headers) {

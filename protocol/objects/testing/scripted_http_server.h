@@ -3,6 +3,7 @@
 
 #include <condition_variable>
 #include <deque>
+#include <functional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -22,6 +23,8 @@ class ScriptedHttpServer {
   const std::string& url() const { return url_; }
   // Replaces the responses, and forgets the requests.
   void respond(std::deque<std::string> responses);
+  // Like respond(), but computes each response from the request, on the server's thread.
+  void respond_with(std::function<std::string(const std::string& request)> responder);
   // Waits until there are at least `count` requests, and returns all with headers and body.
   std::vector<std::string> requests(size_t count = 0);
   // "METHOD target" of each request.
@@ -38,7 +41,7 @@ class ScriptedHttpServer {
   std::string url_;
   Mutex mutex_;
   std::condition_variable_any received_;
-  std::deque<std::string> responses_ GUARDED_BY(mutex_) = {""};
+  std::function<std::string(const std::string&)> responder_ GUARDED_BY(mutex_);
   std::vector<std::string> requests_ GUARDED_BY(mutex_);
   int connections_ GUARDED_BY(mutex_) = 0;
   int client_ GUARDED_BY(mutex_) = -1;

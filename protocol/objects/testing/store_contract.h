@@ -8,6 +8,7 @@
 #include <memory>
 #include <thread>
 
+#include "protocol/objects/store_probe.h"
 #include "protocol/objects/testing/store_calls.h"
 
 namespace quokka::test {
@@ -33,6 +34,12 @@ class StoreContract : public ::testing::Test {
 };
 
 TYPED_TEST_SUITE_P(StoreContract);
+
+TYPED_TEST_P(StoreContract, PassesTheProbe) {
+  EXPECT_EQ(error_text(probe_store(*this->store)), "");
+  EXPECT_EQ(listed_keys(*this->store, {kProbeFolder}), ObjectKeys());
+  EXPECT_EQ(unfinished_uploads(*this->store, ""), ObjectKeys());
+}
 
 TYPED_TEST_P(StoreContract, CreatesAndReplacesObjects) {
   ObjectStore& objects = *this->store;
@@ -66,6 +73,7 @@ TYPED_TEST_P(StoreContract, ReadsRanges) {
 }
 
 TYPED_TEST_P(StoreContract, ReadsEachByteOfALargeBodyOnce) {
+  ASSERT_EQ(error_text(probe_store(*this->store)), "");  // It chooses the checksum of the parts.
   // The period is a prime, so that a misplaced part changes the content.
   std::string content = "0123456789abcdefg";
   while (content.size() < 17 << 20) content += content;
@@ -184,8 +192,8 @@ TYPED_TEST_P(StoreContract, RejectsInvalidKeys) {
         << key;
 }
 
-REGISTER_TYPED_TEST_SUITE_P(StoreContract, CreatesAndReplacesObjects, LimitsTheSizeOfAGet,
-                            ReadsRanges, ReadsEachByteOfALargeBodyOnce,
+REGISTER_TYPED_TEST_SUITE_P(StoreContract, PassesTheProbe, CreatesAndReplacesObjects,
+                            LimitsTheSizeOfAGet, ReadsRanges, ReadsEachByteOfALargeBodyOnce,
                             ACancelledUploadLeavesNothing, WritesOnlyOverTheExpectedVersion,
                             RacingWritersLoseNoUpdate, ListsOneFolderInTheOrderOfKeys,
                             ListsFoldersWhoseNamesArePrefixesOfEachOther, AVisitorMayDeleteAndStop,
