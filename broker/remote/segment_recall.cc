@@ -24,7 +24,7 @@ Status check_recall_room(const LogFiles& files, int64_t bytes) {
   return Error{
       ErrorCode::KAFKA_STORAGE_ERROR,
       fmt::format("{}: {} has {} bytes free, must keep {} free, and needs {} more. Add "
-                  "disk space, lower the retention, or delete quokka.remote.recall",
+                  "disk space, or lower the topic's retention",
                   kRecallDoesNotFit, files.health()->path(), space->free_bytes, kept, bytes)};
 }
 

@@ -4,6 +4,7 @@
 
 #include "broker/config/topic_settings.h"
 #include "broker/fetch/fetch_reader.h"
+#include "broker/remote/recall_guard.h"
 #include "broker/remote/remote_timestamps.h"
 #include "broker/remote/tier_scheduler.h"
 #include "broker/remote/topic_sweeper.h"
@@ -73,6 +74,7 @@ struct TieringSubsystem::Parts {
         scheduler(context, ports, services.get<ReplicaTable>(), monitor,
                   copy_quota(node.config(), node.loop().now())),
         sweeper(context, services.get<ZookeeperSession>(), ports.upkeep, node.view()),
+        recall_guard(context, services.get<ZookeeperSession>(), scheduler),
         timestamps(ports.store, disk_cache, ports.reads, tiered) {}
 
   StoreIdentity identity;
@@ -80,6 +82,7 @@ struct TieringSubsystem::Parts {
   StoreMonitor monitor;
   TierScheduler scheduler;
   TopicSweeper sweeper;
+  RecallGuard recall_guard;
   const TieredLookup tiered = std::bind_front(&TierScheduler::tiered, &scheduler);
   DiskCache disk_cache;
   RemoteTimestamps timestamps;
@@ -125,6 +128,7 @@ void TieringSubsystem::start() {
 }
 
 void TieringSubsystem::poll() {
+  parts_->recall_guard.poll();
   parts_->monitor.poll();
   parts_->scheduler.poll();
   if (parts_->monitor.is_usable() && context_.view().get()->controller() == context_.self())

@@ -226,8 +226,7 @@ class Recall {
                                cluster_.now() - progressed_at_ >= kStallMax))
       return invalid_request(replica_text(*failing, "reports: " + failing->error));
     for (const TieredReplica& replica : replicas) {
-      if (replica.is_recalling && replica.total_bytes > 0 &&
-          replica.free_bytes < replica.total_bytes / 200 * kRecallFreePercentMin)
+      if (replica.is_recalling && is_too_full_for_recall(replica.free_bytes, replica.total_bytes))
         return invalid_request(replica_text(replica, "is running out of disk space"));
     }
     return {};
