@@ -159,6 +159,24 @@ TEST_F(BatchFilterTest, H56RecordsOfAnAbortedTransactionGoWhateverTheirKey) {
   EXPECT_TRUE(transactions.take_kept().empty());
 }
 
+TEST_F(BatchFilterTest, AProducerBoundaryStaysAndReplacesALostMarker) {
+  const ProducerId id(7);
+  const auto records = bytes_of_batch(
+      {.records = {{"a", "1"}}, .producer_id = id, .base_sequence = 0, .transactional = true},
+      Offset(10));
+  auto marker =
+      write_end_transaction_marker(id, ProducerEpoch(0), {ControlRecordType::ABORT, 0}, kNow.ms);
+  patch_base_offset(marker, Offset(11));
+  auto reset = write_producer_reset(kNow.ms);
+  patch_base_offset(reset, Offset(12));
+  transactions.add_aborted({{id, Offset(10), Offset(90), Offset(91)}});
+  EXPECT_TRUE(filtered(records).empty());
+  EXPECT_EQ(filtered(marker), marker);
+  EXPECT_EQ(transactions.take_kept(),
+            (std::vector<AbortedEntry>{{id, Offset(10), Offset(11), Offset(12)}}));
+  EXPECT_EQ(filtered(reset, {kNow.ms + 1'000'000}), reset);
+}
+
 TEST_F(BatchFilterTest, WhatCannotBeReadIsNamedAndNotWritten) {
   auto batch = bytes_of_batch({.records = {{"a", "1"}}}, Offset(10));
   batch[batch.size() - 2] ^= 1;  // of the value: nothing but the CRC tells

@@ -68,8 +68,12 @@ struct PartitionVerdict {
 // One pass over the objects of one partition. The parsers have checked that the offsets join.
 class PartitionCheck {
  public:
-  PartitionCheck(ObjectStore& store, std::string folder, const VerifyOrder& order)
-      : store_(store), folder_(std::move(folder)), order_(order) {}
+  PartitionCheck(ObjectStore& store, const CatalogTopic& topic, int32_t index,
+                 const VerifyOrder& order)
+      : store_(store),
+        folder_(topic.folder(index)),
+        is_tiered_(!topic.is_untiered()),
+        order_(order) {}
 
   Result<PartitionVerdict> run() {
     // The listing comes second, so that it has all objects that the manifest can list.
@@ -127,7 +131,7 @@ class PartitionCheck {
       const bool is_complete =
           objects_.contains(remote_layout::object_key(folder_, *name, remote_layout::kTimeIndex));
       const bool is_old = order_.now.ms - object.modified_ms > kUnlistedUploadAgeMsMax;
-      if (!may_continue(now, *name)) {
+      if (!is_tiered_ || !may_continue(now, *name)) {
         if (is_old && is_complete) foreign = name;
       } else if (is_complete && (name->base > now.end || is_old)) {
         newest = name;
@@ -251,6 +255,7 @@ class PartitionCheck {
 
   ObjectStore& store_;
   const std::string folder_;
+  const bool is_tiered_;
   const VerifyOrder& order_;
   SegmentObjects objects_;
   RemoteSegments empty_segments_;  // of the current manifest
@@ -264,7 +269,7 @@ class PartitionCheck {
 // A deletion removes topic.json first, then the manifests, and then the segments.
 Result<PartitionVerdict> verify_partition(ObjectStore& store, const CatalogTopic& topic,
                                           int32_t index, const VerifyOrder& order) {
-  Result<PartitionVerdict> verdict = PartitionCheck(store, topic.folder(index), order).run();
+  Result<PartitionVerdict> verdict = PartitionCheck(store, topic, index, order).run();
   if (!is_damage(verdict.code())) return verdict;
   const auto document =
       store.get(remote_layout::topic_key(topic.name, topic.id), kRemoteDocumentBytesMax);

@@ -88,9 +88,13 @@ class Restore {
   Status plan() {
     auto catalog = read_catalog(source_, order_.topics);
     if (!catalog) return catalog.error();
+    // Uploads that the manifest omitted when tiering was turned off stay for the grace period.
+    const auto is_skipped = [&](const auto& topic) {
+      return topic.is_untiered() && !order_.superseded;
+    };
     for (const CatalogTopic& topic : *catalog)
-      if (topic.is_untiered()) out_ << "Skipping topic " << topic.name << ". " << kUntiered << "\n";
-    std::erase_if(*catalog, [](const CatalogTopic& topic) { return topic.is_untiered(); });
+      if (is_skipped(topic)) out_ << "Skipping topic " << topic.name << ". " << kUntiered << "\n";
+    std::erase_if(*catalog, is_skipped);
     if (catalog->empty()) return invalid_request(source_.url() + " has no topics to restore");
     for (const CatalogTopic& topic : *catalog) {
       const auto existing = cluster_.topic_id(topic.name);

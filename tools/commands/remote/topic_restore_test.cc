@@ -280,6 +280,15 @@ TEST_F(TopicRestore, ARecalledTopicIsNotRestoredEmpty) {
   topic.configs = {{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}};
   put_topic(topic);
   expect_rejected(own, "no topics to restore");
+
+  manifest = Manifest();
+  commit();
+  EXPECT_EQ(*verify_store(store, {.now = {3'600'000}}, out), 0);
+  EXPECT_THAT(out.str(),
+              ::testing::HasSubstr("--superseded " + remote_layout::name_text(name_at(3))));
+  order.superseded = name_at(3);
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(read_manifest(own, folder)->manifest.segment_count(), 4);
 }
 
 TEST_F(TopicRestore, AnInterruptedCopyContinues) {
