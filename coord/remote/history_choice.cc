@@ -24,7 +24,6 @@ struct HistoryChoice::Search {
   SegmentChain chain;
   Offset floor;
   LeaderEpoch epoch_max{INT32_MAX};  // of the record before the chain
-  LeaderEpoch writer{INT32_MAX};     // of the chain's first upload
   // It is set while a hole is filled. Otherwise the chain ends at an entry of the manifest.
   const std::vector<RemoteEpoch>* recorded = nullptr;
   bool has_joined = false;
@@ -41,6 +40,7 @@ HistoryChoice::HistoryChoice(UploadInventory& inventory, const Manifest& known,
     if (upload.log_bytes > 0 && name.end > known.start && !names.contains(name) &&
         !(skips_archived && upload.is_archived))
       unlisted_.emplace(name.end, name);
+    offsets_max_ = std::max(offsets_max_, name.end - name.base);
   }
 }
 
@@ -70,59 +70,62 @@ Result<std::optional<RemoteName>> HistoryChoice::first_usable(
   return std::optional<RemoteName>();
 }
 
-std::vector<RemoteName> HistoryChoice::covering(Offset end, bool is_exact) const {
-  const auto [first, above] = unlisted_.equal_range(end);
+// The uploads with the offset before `end`. Those of the latest writer come first.
+std::vector<RemoteName> HistoryChoice::covering(Offset end) const {
   std::vector<RemoteName> names;
-  for (auto each = is_exact ? first : above; each != (is_exact ? above : unlisted_.end()); ++each)
+  for (auto each = unlisted_.lower_bound(end);
+       each != unlisted_.end() && each->first - end < offsets_max_; ++each)
     if (each->second.base < end) names.push_back(each->second);
+  std::ranges::sort(names, std::greater<>(), [&](const RemoteName& name) {
+    const StoredUpload upload = inventory_.find(name);
+    return std::tuple(name.leader_epoch, name.end == end, upload.has_time_index,
+                      upload.has_txn_index, name);
+  });
   return names;
 }
 
-// Returns false if the upload does not fit before the chain.
-Result<bool> HistoryChoice::prepend(Search& search, const RemoteName& name) {
-  if (name.base < search.floor && search.floor > known_.start) return false;
-  const Result<const ExaminedUpload*> upload = usable(name);
-  if (!upload) return upload.error();
-  if (*upload == nullptr) return false;
-  const ScannedSegment& scanned = (*upload)->scanned;
+void HistoryChoice::prepend(Search& search, const ScannedSegment& scanned) {
   SegmentChain& chain = search.chain;
-  const Offset last(chain.base.value - 1);
-  const LeaderEpoch epoch = remote_epoch_at(scanned.epochs, last);
-  if (epoch > search.epoch_max) return false;
-  if (search.recorded != nullptr && epoch < remote_epoch_at(*search.recorded, last)) return false;
   chain.segments.emplace_back(scanned.segment).end = chain.base;
   for (auto each = scanned.epochs.rbegin(); each != scanned.epochs.rend(); ++each) {
-    if (each->start > last) continue;
+    if (each->start >= chain.base) continue;
     chain.epochs.push_back(*each);
     search.epoch_max = each->epoch;
   }
-  chain.base = name.base;
-  search.writer = name.leader_epoch;
-  return true;
+  chain.base = scanned.segment.name.base;
 }
 
-// Finds the predecessor of the chain, and returns false if there is none. An upload that ends
-// exactly there comes first, because only an unclean election continues inside an upload.
+// Finds the predecessor of the chain, and returns false if there is none. The one whose record has
+// the highest possible epoch wins. Among equal ones, it is the one that needs no truncation, and
+// then the manifest's entry.
 Result<bool> HistoryChoice::step(Search& search) {
-  const Offset end = search.chain.base;
+  const Offset end = search.chain.base, last(end.value - 1);
   const auto entry = std::ranges::lower_bound(listed_, end, {}, &RemoteSegment::end);
-  const bool may_join = search.recorded == nullptr && entry != listed_.end() &&
-                        remote_epoch_at(known_.epochs, Offset(end.value - 1)) <= search.epoch_max;
-  for (const bool is_exact : {true, false}) {
-    std::vector<RemoteName> names = covering(end, is_exact);
-    std::ranges::sort(names, std::greater<>(), [&](const RemoteName& name) {
-      const StoredUpload upload = inventory_.find(name);
-      return std::tuple(name.leader_epoch <= search.writer, name.leader_epoch,
-                        upload.has_time_index, upload.has_txn_index, name);
-    });
-    const bool joins = may_join && (entry->end == end || !is_exact);
-    for (const RemoteName& name : names) {
-      if (joins && name.leader_epoch <= known_.leader_epoch) continue;
-      if (Result<bool> fits = prepend(search, name); !fits || *fits) return fits;
-    }
-    if (joins) return search.has_joined = true;
+  const LeaderEpoch listed_epoch = remote_epoch_at(known_.epochs, last);
+  const bool may_join =
+      search.recorded == nullptr && entry != listed_.end() && listed_epoch <= search.epoch_max;
+  std::optional<std::pair<LeaderEpoch, bool>> best;
+  if (may_join) best.emplace(listed_epoch, entry->end == end);
+  const ScannedSegment* chosen = nullptr;
+  for (const RemoteName& name : covering(end)) {
+    const bool is_exact = name.end == end;
+    if ((best && std::pair(name.leader_epoch, is_exact) <= *best) ||
+        (may_join && name.leader_epoch <= known_.leader_epoch) ||
+        (name.base < search.floor && search.floor > known_.start))
+      continue;
+    const Result<const ExaminedUpload*> upload = usable(name);
+    if (!upload) return upload.error();
+    if (*upload == nullptr) continue;
+    const LeaderEpoch epoch = remote_epoch_at((*upload)->scanned.epochs, last);
+    if (epoch > search.epoch_max || (best && std::pair(epoch, is_exact) <= *best) ||
+        (search.recorded != nullptr && epoch < remote_epoch_at(*search.recorded, last)))
+      continue;
+    best.emplace(epoch, is_exact);
+    chosen = &(*upload)->scanned;
   }
-  return false;
+  if (chosen != nullptr) prepend(search, *chosen);
+  search.has_joined = may_join && chosen == nullptr;
+  return best.has_value();
 }
 
 Result<SegmentChain> HistoryChoice::walk(Search search) {
@@ -155,9 +158,9 @@ Result<SegmentChain> HistoryChoice::walk(Search search) {
 
 Result<SegmentChain> HistoryChoice::ending_with(const RemoteName& last) {
   Search search{{last.end}, known_.start};
-  const Result<bool> fits = prepend(search, last);
-  if (!fits) return fits.error();
-  if (!*fits) return Error{ErrorCode::CORRUPT_MESSAGE, rejected_.at(last)};
+  const Result<const ExaminedUpload*> upload = inventory_.examine(last);
+  if (!upload) return upload.error();
+  prepend(search, (*upload)->scanned);
   return walk(std::move(search));
 }
 

@@ -47,8 +47,8 @@ class HistoryChoice {
 
   Result<const ExaminedUpload*> usable(const RemoteName& name);
   Result<std::optional<RemoteName>> first_usable(const std::vector<RemoteName>& names);
-  std::vector<RemoteName> covering(Offset end, bool is_exact) const;
-  Result<bool> prepend(Search& search, const RemoteName& name);
+  std::vector<RemoteName> covering(Offset end) const;
+  static void prepend(Search& search, const ScannedSegment& scanned);
   Result<bool> step(Search& search);
   Result<SegmentChain> walk(Search search);
 
@@ -56,6 +56,7 @@ class HistoryChoice {
   const Manifest& known_;
   const RemoteSegments& listed_;
   std::multimap<Offset, RemoteName> unlisted_;  // by their end offsets
+  int64_t offsets_max_ = 0;                     // of any upload
   std::map<RemoteName, std::string> rejected_;
 };
 

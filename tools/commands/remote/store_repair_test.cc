@@ -2,9 +2,12 @@
 
 #include <gmock/gmock.h>
 
+#include <random>
 #include <sstream>
 
+#include "coord/remote/history_choice.h"
 #include "coord/remote/manifest_assembly.h"
+#include "coord/remote/manifest_edits.h"
 #include "protocol/records/control_record.h"
 #include "tools/commands/remote/store_verification.h"
 #include "tools/commands/remote/testing/sample_store.h"
@@ -144,6 +147,53 @@ TEST_F(StoreRepairTest, AnOlderHistoryDoesNotReplaceTheRecordsAfterARestore) {
   manifest.epochs.push_back({LeaderEpoch(1007), Offset(4)});
   list(upload_by(1007, 4, {1007, 1007}));
   EXPECT_EQ(repaired(), intact + "4-6@1007 ");
+}
+
+// Leaders change cleanly and uncleanly, and abandon uploads. Then the manifest is lost or put back.
+TEST_F(StoreRepairTest, RandomHistoriesAreRebuiltAsTheLastLeaderHasThem) {
+  const auto original = store.objects();
+  const Manifest first = manifest;
+  const PageReader pages = [&](const RemoteName& name) {
+    return read_manifest_page(store, folder, name);
+  };
+  for (uint32_t seed = 0; seed < 200; ++seed) {
+    SCOPED_TRACE(seed);
+    for (const auto& [key, content] : store.objects()) remove(key);
+    for (const auto& [key, content] : original) put(key, content);
+    manifest = first;
+    std::mt19937 random(seed);
+    const auto below = [&](int64_t end) { return static_cast<int64_t>(random() >> 1) % end; };
+    std::vector<int> log(4, 7);  // the leader epoch of each record
+    Manifest backup = manifest;
+    for (int step = 0, leader = 7; step < 12; ++step) {
+      if (below(2) == 0) manifest.leader_epoch = LeaderEpoch(++leader);
+      if (manifest.leader_epoch.value > log.back() && below(3) == 0) {
+        manifest.leader_epoch = LeaderEpoch(++leader);
+        log.resize(static_cast<size_t>(1 + below(std::ssize(log))));
+        ASSERT_TRUE(manifest_edits::truncate(manifest, Offset(std::ssize(log)), pages));
+      }
+      const int64_t base = manifest.end.value, end = base + 1 + below(3);
+      log.resize(std::max(log.size(), static_cast<size_t>(end + below(3))), leader);
+      const std::vector<int> epochs(log.begin() + base, log.begin() + end);
+      const RemoteSegment segment = upload_by(leader, base, epochs);
+      if (step < 11 && below(4) == 0) continue;
+      manifest_edits::append(manifest, segment, scan_segment(store, folder, segment.name)->epochs);
+      if (below(8) == 0) backup = manifest;
+    }
+    seed % 2 == 0 ? remove(manifest_key) : put(manifest_key, encode_manifest(backup));
+    ManifestRepair rebuild(store, folder, {});
+    const Result<RepairPlan> plan = repair_partition(rebuild, false, {});
+    ASSERT_TRUE(plan) << plan.error().message;
+    ASSERT_GE(plan->manifest.end, manifest.end);
+    for (const RemoteSegment& segment : plan->segments) {
+      const auto epochs = scan_segment(store, folder, segment.name)->epochs;
+      for (Offset at = segment.name.base; at < std::min(segment.end, manifest.end);
+           at = at.next()) {
+        ASSERT_EQ(remote_epoch_at(epochs, at).value, log[static_cast<size_t>(at.value)]) << at;
+        ASSERT_EQ(remote_epoch_at(plan->manifest.epochs, at), remote_epoch_at(epochs, at)) << at;
+      }
+    }
+  }
 }
 
 TEST_F(StoreRepairTest, AGapNeedsConsentAndIsFilledWhenItsObjectsReturn) {
