@@ -5,10 +5,10 @@ namespace quokka {
 bool BrokerPermissions::is_denied_by_acls(const Permission& permission) const {
   if (!authorizer_.enabled() || principal_.empty()) return false;
   const bool is_cluster = permission.topic.empty();
-  if (authorizer_.allows({principal_, ""}, permission.operation,
+  if (authorizer_.allows({principal_, "", 0, "broker-"}, permission.operation,
                          is_cluster ? ResourceType::cluster : ResourceType::topic,
                          is_cluster ? std::string_view(kClusterResource) : permission.topic,
-                         Authorizer::Purpose::listing))
+                         Authorizer::Purpose::listing, permission.operation == Operation::describe))
     return false;
   // Host-specific ACLs cannot be evaluated here, because the other broker may see this one under
   // any address.

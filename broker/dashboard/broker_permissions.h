@@ -11,10 +11,10 @@
 
 namespace quokka {
 
-// The brokers' principal often has only ClusterAction, which does not cover the dashboard's
-// requests. An open page would then add a denial to the audit log every few seconds. This class
-// consults the local copy of the ACLs first. Where that cannot decide, it remembers denials. Only
-// one thread may use it.
+// The brokers' principal often has only ClusterAction, which does not cover the record viewer, or
+// any page if the other broker is Kafka. An open page would then add a denial to the audit log
+// every few seconds. This class consults the local copy of the ACLs first. Where that cannot
+// decide, it remembers denials. Only one thread may use it.
 class BrokerPermissions {
  public:
   static constexpr Duration kDenialKept = Duration::seconds(60);

@@ -61,6 +61,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
       : parts_(parts), call_(std::move(call)), decoded_(std::move(decoded)), version_(call_->version()), view_(parts.view.get()) {
     const ListOffsetsRequest& request = decoded_.request;
     if (call_->peer().may_be_broker || request.replica_id.value == -2) replica_id_ = request.replica_id;
+    is_follower_ = replica_id_.value >= 0 && parts.access.has_shortcut();
     if (replica_id_.value != -1) {
       isolation_ = Isolation::log_end;
     } else if (request.isolation_level == 1) {
@@ -89,6 +90,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   const int16_t version_;
   const ClusterViewPtr view_;
   BrokerId replica_id_{-1};
+  bool is_follower_ = false;
   Isolation isolation_ = Isolation::read_uncommitted;
   std::vector<std::vector<PartitionAnswer>> partitions_;  // by topic, in the order of the request
   std::vector<TimestampQuery> queries_;
@@ -210,7 +212,7 @@ PartitionAnswer OffsetSearch::look_up(std::string_view topic, const PartitionWis
       return answer;
     }
   }
-  if (!parts_.access.allows_topic(topic)) {
+  if (!is_follower_ && !parts_.access.allows_topic(topic)) {
     answer.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
     return answer;
   }

@@ -90,6 +90,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   std::optional<ErrorCode> refused_by_version(const Outcome& outcome) const;
   void answer_twins();
   ErrorCode check_whole() const;
+  bool is_dead_letter(const Outcome& outcome) const;
   void refuse_denied();
   // Partitions whose transaction is to be verified, as places in outcomes_.
   std::vector<size_t> begin_verification(const ClusterView& view);
@@ -235,12 +236,19 @@ void Produce::run() {
   append_all();
 }
 
+// A broker that leads the partition itself appends its dead letters without a check of ACLs too.
+bool Produce::is_dead_letter(const Outcome& outcome) const {
+  if (!parts_.access.is_broker()) return false;
+  const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
+  return partition && partition->config()->errors_deadletterqueue_group_enable;
+}
+
 // A topic at a time: its partitions stand side by side.
 void Produce::refuse_denied() {
   std::optional<std::string_view> topic;
   bool is_allowed = false;
   for (Outcome& outcome : outcomes_) {
-    if (outcome.topic != topic) is_allowed = parts_.access.allows_topic(outcome.topic);
+    if (outcome.topic != topic) is_allowed = is_dead_letter(outcome) || parts_.access.allows_topic(outcome.topic);
     topic = outcome.topic;
     if (is_allowed) continue;
     outcome.error = ErrorCode::TOPIC_AUTHORIZATION_FAILED;

@@ -21,6 +21,7 @@ struct AccessStep {
     in_handler,
     shortcut,
     listed,
+    for_brokers,
     special,
     unrestricted
   };
@@ -29,6 +30,7 @@ struct AccessStep {
   Operation operation = Operation::unknown;
   ResourceType type = ResourceType::unknown;
   const char* reason = "";
+  const char* client_id_end = "";  // of a for_brokers step
 };
 
 // The whole request needs the operation on the cluster, or on the resource in its field group_id or
@@ -49,6 +51,13 @@ constexpr AccessStep shortcut(Operation operation) {
 // The response lists only the resources of the type that the client may describe (Access::shows).
 constexpr AccessStep listed(ResourceType type) {
   return {AccessStep::Kind::listed, Operation::describe, type, ""};
+}
+// Brokers send the request too, and must need no ACL but ClusterAction. A broker (see
+// Authorizer::is_broker) has the operation on all resources of the type, or of any type if none is
+// given, unless an ACL denies it. `client_id_end` limits that to one of a broker's clients.
+constexpr AccessStep for_brokers(Operation operation, ResourceType type = ResourceType::unknown,
+                                 const char* client_id_end = "") {
+  return {AccessStep::Kind::for_brokers, operation, type, "", client_id_end};
 }
 // The handler has a rule that the other steps cannot express, and may call Access::allows_special.
 constexpr AccessStep special(const char* rule) {

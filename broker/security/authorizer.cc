@@ -1,5 +1,7 @@
 #include "broker/security/authorizer.h"
 
+#include <algorithm>
+
 #include "broker/request/refusals.h"
 #include "broker/security/access_names.h"
 #include "coord/causes/acl_command.h"
@@ -113,19 +115,30 @@ void Authorizer::note_denial(const Client& client, Operation operation, Resource
   refusals_->note(std::move(refusal));
 }
 
+bool Authorizer::is_broker(const Client& client) const {
+  return client.id.starts_with("broker-") &&
+         rules()->judge({client.principal, client.host, client.former_principal},
+                        Operation::cluster_action, ResourceType::cluster,
+                        kClusterResource) == Verdict::allowed;
+}
+
 bool Authorizer::allows(const Client& client, Operation operation, ResourceType type,
-                        std::string_view name, Purpose purpose) const {
+                        std::string_view name, Purpose purpose, bool is_for_brokers) const {
   const bool is_super = is_super_user(client);
   const Verdict verdict =
       is_super ? Verdict::allowed
                : rules()->judge({client.principal, client.host, client.former_principal}, operation,
                                 type, name);
-  const bool allowed = verdict == Verdict::allowed ||
+  const bool passes_as_broker = is_for_brokers && verdict != Verdict::allowed &&
+                                verdict != Verdict::denied && is_broker(client);
+  const bool allowed = verdict == Verdict::allowed || passes_as_broker ||
                        (verdict == Verdict::no_rules && settings_.allows_without_rules);
   if (purpose == Purpose::listing || (purpose == Purpose::shortcut && !allowed)) return allowed;
   if (!allowed && refusals_ != nullptr) note_denial(client, operation, type, name, verdict);
   log_decision(client, allowed, operation, type, name,
-               is_super ? "it is a super user" : reason(verdict));
+               is_super           ? "it is a super user"
+               : passes_as_broker ? "it is a broker with ClusterAction"
+                                  : reason(verdict));
   if (!allowed && operation == Operation::cluster_action &&
       is_sent_by_brokers_only(static_cast<ApiKey>(client.api_key)))
     log_warn_every_for(client.principal, Duration::seconds(60),
@@ -192,6 +205,19 @@ bool Access::has_shortcut() const {
 bool Access::shows(ResourceType type, std::string_view name) const {
   const AccessStep* step = policy_->find(AccessStep::Kind::listed, type);
   return step != nullptr && is_granted(step->operation, type, name, Authorizer::Purpose::listing);
+}
+
+bool Access::is_for_brokers(Operation operation, ResourceType type) const {
+  return std::ranges::any_of(policy_->steps(), [&](const AccessStep& step) {
+    return step.kind == AccessStep::Kind::for_brokers && step.operation == operation &&
+           (step.type == ResourceType::unknown || step.type == type) &&
+           client_.id.ends_with(step.client_id_end);
+  });
+}
+
+bool Access::is_broker() const {
+  return authorizer_ != nullptr && policy_->find(AccessStep::Kind::special) != nullptr &&
+         authorizer_->is_broker(client_);
 }
 
 bool Access::allows_special(Operation operation, ResourceType type, std::string_view name) const {

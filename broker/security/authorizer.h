@@ -49,8 +49,13 @@ class Authorizer {
 
   // --- These may be called on any thread.
   bool enabled() const { return settings_.enabled; }
+  // With `is_for_brokers`, a broker needs no ACL that allows the operation.
   bool allows(const Client& client, Operation operation, ResourceType type, std::string_view name,
-              Purpose purpose) const;
+              Purpose purpose, bool is_for_brokers = false) const;
+  // True if the client id begins with "broker-" and an ACL grants the principal ClusterAction.
+  // allow.everyone.if.no.acl.found does not count, because it would make every client a broker. The
+  // client id proves nothing. It only keeps Kafka's rules for the tools of such a principal.
+  bool is_broker(const Client& client) const;
   // Returns whether the operation is allowed on at least one resource of the type, and logs a
   // denial if it is not.
   bool allows_somewhere(const Client& client, Operation operation, ResourceType type) const;
@@ -112,7 +117,8 @@ class Access {
   // Whether a listing includes the resource. It needs a `listed` step, and logs no denial.
   bool shows(ResourceType type, std::string_view name) const;
 
-  // These two need a `special` step.
+  // These three need a `special` step. is_broker() is false without an authorizer.
+  bool is_broker() const;
   bool allows_special(Operation operation, ResourceType type, std::string_view name) const;
   bool allows_somewhere(Operation operation, ResourceType type) const;
 
@@ -127,8 +133,10 @@ class Access {
   }
   bool is_granted(Operation operation, ResourceType type, std::string_view name,
                   Authorizer::Purpose purpose = Authorizer::Purpose::access) const {
-    return authorizer_ == nullptr || authorizer_->allows(client_, operation, type, name, purpose);
+    return authorizer_ == nullptr || authorizer_->allows(client_, operation, type, name, purpose,
+                                                         is_for_brokers(operation, type));
   }
+  bool is_for_brokers(Operation operation, ResourceType type) const;
 
   const Authorizer* authorizer_;  // if nullptr, all checks that the policy declares succeed
   const AccessPolicy* policy_;

@@ -14,9 +14,12 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <stdexcept>
 
 #include <boost/json/parse.hpp>
+
+#include "integration-tests/clients/cluster_znodes.h"
 
 namespace quokka {
 namespace {
@@ -90,6 +93,23 @@ std::vector<std::string> joined(std::vector<std::string> words, const std::vecto
   return words;
 }
 
+// False for a cluster that has listeners or security of its own, or whose ZooKeeper the test cannot simply reach.
+bool can_have_broker_acls(const ClusterOptions& options) {
+  return !options.keys_of && !options.place && options.chroot.empty() && options.kafka_brokers.empty() && !options.keys.contains("super.users");
+}
+
+BrokerKeys keys_of_broker_acls(const std::string& clients, const std::string& brokers) {
+  return {{"listeners", "PLAINTEXT://" + clients + ",SASL_PLAINTEXT://" + brokers},
+          {"security.inter.broker.protocol", "SASL_PLAINTEXT"},
+          {"sasl.enabled.mechanisms", "PLAIN"},
+          {"sasl.mechanism.inter.broker.protocol", "PLAIN"},
+          {"listener.name.sasl_plaintext.plain.sasl.jaas.config",
+           R"(org.apache.kafka.common.security.plain.PlainLoginModule required username="broker" password="b" user_broker="b";)"},
+          {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+          {"allow.everyone.if.no.acl.found", "false"},
+          {"super.users", "User:ANONYMOUS"}};
+}
+
 std::string java_class_path() {
   std::string path = "/usr/share/java/zookeeper.jar";
   for (const char* logger : {"/usr/share/java/slf4j-log4j12.jar", "/usr/share/java/log4j-1.2.jar"})
@@ -147,8 +167,28 @@ LocalCluster::LocalCluster(ClusterOptions options) : options_(std::move(options)
   for (int i = 0; i < options_.zookeepers; ++i) zookeepers_.push_back({Child(), free_port(), free_port(), free_port(), place_of("zookeeper-" + std::to_string(i + 1))});
   for (int i = 1; i <= options_.zookeepers; ++i) start_zookeeper(i);
   for (int i = 1; i <= options_.zookeepers; ++i) wait_for_zookeeper(i);
+  if (::getenv("QUOKKA_BROKER_ACLS") && can_have_broker_acls(options_)) options_.with_broker_acls = true;
+  if (options_.with_broker_acls) grant_cluster_action();
   for (int id = 1; id <= options_.brokers; ++id) made_broker(id);
   if (options_.start_brokers) start_all_brokers();
+}
+
+void LocalCluster::grant_cluster_action() const {
+  ClusterZnodes znodes(zookeeper_connect());
+  znodes.write("/kafka-acl", "");
+  znodes.write("/kafka-acl/Cluster", "");
+  znodes.write("/kafka-acl/Cluster/kafka-cluster",
+               R"({"acls":[{"principal":"User:broker","permissionType":"Allow","host":"*","operation":"ClusterAction"}],"version":1})");
+}
+
+std::string LocalCluster::denials_of_brokers() const {
+  std::string denials;
+  for (const auto& [id, broker] : brokers_) {
+    std::istringstream log(broker.child.output());
+    for (std::string line; std::getline(log, line);)
+      if (line.find("Principal = User:broker is Denied") != std::string::npos) denials += line + "\n";
+  }
+  return denials;
 }
 
 LocalCluster::Broker& LocalCluster::made_broker(int id) {
@@ -156,12 +196,21 @@ LocalCluster::Broker& LocalCluster::made_broker(int id) {
   if (broker.port == 0) {
     broker.port = free_port();
     broker.admin_port = free_port();
+    if (options_.with_broker_acls) broker.inter_broker_port = free_port();
     broker.place = place_of("broker-" + std::to_string(id));
   }
   return broker;
 }
 
 LocalCluster::~LocalCluster() {
+  if (const std::string denials = options_.with_broker_acls ? denials_of_brokers() : ""; !denials.empty()) {
+    std::fprintf(stderr, "FAILED: brokers need more than ClusterAction:\n%s", denials.c_str());
+    // A suite's cluster outlives its tests, so no test can report the failure.
+    std::atexit([] {
+      std::fflush(nullptr);
+      ::_exit(1);
+    });
+  }
   brokers_.clear();
   zookeepers_.clear();
   if (::getenv("QUOKKA_KEEP")) {
@@ -228,6 +277,8 @@ void LocalCluster::write_broker_properties(int id) {
   const BrokerKeys own = options_.keys_of ? options_.keys_of(id, broker.port) : BrokerKeys();
   for (const BrokerKeys* more : {static_cast<const BrokerKeys*>(&options_.keys), &own, static_cast<const BrokerKeys*>(&broker.keys)})
     for (const auto& [key, value] : *more) keys[key] = value;
+  if (options_.with_broker_acls)
+    for (const auto& [key, value] : keys_of_broker_acls(address(id), broker.place.host + ':' + std::to_string(broker.inter_broker_port))) keys[key] = value;
   std::ofstream file(properties_file(id));
   for (const auto& [key, value] : keys) file << key << '=' << value << '\n';
 }

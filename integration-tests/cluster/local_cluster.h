@@ -4,7 +4,8 @@
 //   ... cluster.bootstrap() ... cluster.kill_broker(2); cluster.start_broker(2); cluster.wait_until_ready(2);
 //
 // Whatever does not happen in time throws std::runtime_error with the end of the server's log, which fails the test. All ends with the
-// object. QUOKKA_KEEP=1 in the environment keeps the directory, and says which it is.
+// object. QUOKKA_KEEP=1 in the environment keeps the directory, and says which it is. QUOKKA_BROKER_ACLS=1 sets
+// ClusterOptions::with_broker_acls for every cluster that can have it, and makes the program fail if a broker was denied a request.
 #pragma once
 
 #include <functional>
@@ -55,6 +56,8 @@ struct ClusterOptions {
   std::map<int, std::string> further_directories = {};  // a second log directory of a broker
   std::set<int> kafka_brokers = {};  // these run Apache Kafka ...
   std::string kafka_tree = {};       // ... whose jars are in libs/ below this
+  // Brokers talk on a listener of their own as User:broker, which has only the documented ACL. Clients are super users.
+  bool with_broker_acls = false;
 };
 
 class LocalCluster {
@@ -101,6 +104,8 @@ class LocalCluster {
   std::string page(int id, const std::string& path) const;
   // What the first broker that answers says is wrong in the cluster.
   std::string explanation() const;
+  // The lines in the brokers' logs that deny User:broker a request.
+  std::string denials_of_brokers() const;
   // Of its metrics: the value of `family_Value{name="..."}`. nullopt if it is not there.
   std::optional<double> metric(int id, const std::string& series) const;
 
@@ -115,6 +120,7 @@ class LocalCluster {
     Child child;
     int port = 0;
     int admin_port = 0;
+    int inter_broker_port = 0;  // for with_broker_acls
     BrokerKeys keys;
     ServerPlace place;
   };
@@ -129,6 +135,7 @@ class LocalCluster {
   void wait_for_broker(int id, int timeout_ms);
   std::vector<std::string> broker_command(int id) const;
   void write_broker_properties(int id);
+  void grant_cluster_action() const;
   std::string broker_directory(int id) const;
   std::string zookeeper_directory(int number) const;
 

@@ -15,7 +15,8 @@ constexpr int16_t kAcksAll = -1, kProduceVersion = 9;
 std::string advice_for(ErrorCode error) {
   switch (error) {
     case ErrorCode::TOPIC_AUTHORIZATION_FAILED:
-      return " Allow the brokers' principal to write to that topic.";
+      return " If this lasts, allow the brokers' principal to write to that topic, which a leader "
+             "that runs Apache Kafka or an earlier release requires.";
     case ErrorCode::INVALID_RECORD:
       return " A dead letter may have no key, so the topic must not be compacted.";
     case ErrorCode::MESSAGE_TOO_LARGE:
