@@ -38,6 +38,9 @@ struct FetchQuery {
   // How long the fetch waits for its cold reads. This is separate from the deadline, because a
   // client that does not want to wait for new records must still get the old ones.
   Duration cold_read_timeout = Duration::seconds(2);
+  // If false, SourceRecords::await_min does not extend the deadline. The caller then waits for
+  // SourceRecords::awaited itself.
+  bool waits_for_downloads = true;
 
   BrokerId replica{-1};  // not negative if a follower fetches
   BrokerEpoch replica_epoch;

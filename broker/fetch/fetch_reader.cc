@@ -81,7 +81,7 @@ class FetchOperation final : public PendingFetch,
   std::vector<FetchedPartition> partitions_;                // in the order of context_.wishes
   const size_t first_partitions_ = context_.wishes.size();  // the others were idle at first
   bool is_first_pass_ = true;
-  bool may_extend_deadline_ = true;
+  bool may_extend_deadline_ = query_.waits_for_downloads;
   // Between passes it is set exactly while the fetch waits for the pool.
   std::shared_ptr<ColdReadBatch> cold_;
   // Partitions drop a waiter that only they refer to.

@@ -18,11 +18,26 @@
 namespace quokka::testing {
 namespace {
 
+struct HangingDownload final : AwaitedRecords {
+  bool park(const FetchWaiterPtr& parked) override {
+    waiter = parked;
+    return true;
+  }
+  std::weak_ptr<FetchWaiter> waiter;
+};
+
 struct ColdSource final : SegmentSource {
   std::optional<Result<SourceRecords>> try_read(const SourceRead& read) override {
     ++reads;
+    if (download && read.partition.name().partition == PartitionIndex(0)) {
+      SourceRecords none;
+      none.awaited = download;
+      none.await_min = Duration::millis(500);
+      return none;
+    }
     return is_cold ? std::nullopt : SegmentSource::try_read(read);
   }
+  std::shared_ptr<HangingDownload> download;  // that partition 0 waits for
   bool is_cold = false;
   int reads = 0;
 };
@@ -176,6 +191,23 @@ TEST_F(ShareDeliveryTest, AResponseHasAFileSliceOfJustItsBatches) {
   const auto batch = static_cast<int64_t>(batch_of({.records = 10}).size());
   EXPECT_EQ(records.slice.position, batch);
   EXPECT_EQ(records.slice.length, batch);
+}
+
+TEST_F(ShareDeliveryTest, APartitionThatWaitsForADownloadDelaysNoOther) {
+  source_->download = std::make_shared<HangingDownload>();
+  append(10);
+  ShareRequest request = request_of(a_);
+  request.partitions.push_back({{on_.topic_id, PartitionIndex(1)}, false, {}, {}});
+  EXPECT_EQ(send(a_, std::move(request)), "waiting");
+  append(3, 1);
+  EXPECT_EQ(got(a_), "0-2/1");
+
+  const int reads = source_->reads;
+  EXPECT_EQ(fetch(a_), "waiting");
+  EXPECT_EQ(source_->reads, reads) << "a partition is not read again during its download";
+  std::exchange(source_->download, nullptr)->waiter.lock()->wake();
+  run();
+  EXPECT_EQ(got(a_), "0-9/1");
 }
 
 TEST_F(ShareDeliveryTest, OffsetsThatCompactionHasRemovedAreNeverAcquired) {

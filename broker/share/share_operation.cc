@@ -134,6 +134,8 @@ void ShareOperation::read(size_t index) {
   query.isolation = partition.isolation();
   query.uses_topic_ids = true;
   query.lists_batches = true;
+  // The slots are read one after another, so waiting here would delay all other partitions.
+  query.waits_for_downloads = false;
   query.deadline = query.gather_until = loop_.now();
   query.bytes_max = pass_.only_measures
                         ? request_.bytes_min - pass_.bytes

@@ -36,15 +36,19 @@ bool ends_ownership(ErrorCode error) {
 
 }  // namespace
 
-// Wakes the share partition when the log has more records or this broker stops leading.
+// Wakes the share partition when the log has more records, a download ends or this broker stops
+// leading. It then clears `slot`, the field that holds it.
 class SharePartition::Watch final : public FetchWaiter {
  public:
-  Watch(Loop& loop, std::weak_ptr<SharePartition> owner) : loop_(loop), owner_(std::move(owner)) {}
+  using Slot = std::shared_ptr<FetchWaiter> SharePartition::*;
+
+  Watch(Loop& loop, std::weak_ptr<SharePartition> owner, Slot slot)
+      : loop_(loop), owner_(std::move(owner)), slot_(slot) {}
   void wake() override {
-    loop_.post([owner = owner_] {
+    loop_.post([owner = owner_, slot = slot_] {
       const auto partition = owner.lock();
       if (!partition) return;
-      partition->watch_.reset();
+      ((*partition).*slot).reset();
       partition->work();
     });
   }
@@ -52,6 +56,7 @@ class SharePartition::Watch final : public FetchWaiter {
  private:
   Loop& loop_;
   const std::weak_ptr<SharePartition> owner_;
+  const Slot slot_;
 };
 
 // Returns a callback for any thread that runs `step` on the loop, unless the generation has ended.
@@ -149,6 +154,7 @@ void SharePartition::unload(const Error& why) {
   retry_dead_letters_at_ = {};
   lock_timer_at_.reset();
   watch_.reset();
+  download_watch_.reset();
   for (std::vector<Stored>* awaiting : {&awaiting_this_write_, &awaiting_next_write_}) {
     for (Stored& done : std::exchange(*awaiting, {}))
       loop_.post([done = std::move(done), why]() mutable { done(why); });
@@ -163,6 +169,7 @@ Isolation SharePartition::isolation() const {
 bool SharePartition::can_deliver() {
   if (!core_ || is_reading_ || !state_status_) return false;
   const std::optional<Offset> next = core_->next_offset();
+  if (download_watch_ && next == downloading_from_) return false;
   return next && *next < offsets_.end(isolation());
 }
 
@@ -183,6 +190,7 @@ int64_t SharePartition::bytes_for(int64_t records) const {
 std::vector<AcquiredRange> SharePartition::end_read(Offset from, const SourceRecords& records,
                                                     AcquireLimit limit) {
   is_reading_ = false;
+  if (records.awaited) watch_download(from, *records.awaited);
   if (records.batches.empty() || limit.records == 0) return {};
   const BatchBoundary& last = records.batches.back();
   bytes_per_offset_ = static_cast<double>(last.position + last.bytes) /
@@ -280,9 +288,18 @@ void SharePartition::serve_waiters() {
 // While the window is full, new records in the log change nothing.
 void SharePartition::watch_log() {
   if (watch_ || waiters_.empty() || !core_ || !core_->next_offset()) return;
-  watch_ = std::make_shared<Watch>(loop_, weak_from_this());
+  watch_ = std::make_shared<Watch>(loop_, weak_from_this(), &SharePartition::watch_);
   if (replica_->park(watch_, isolation(), offsets_.end(isolation()), offsets_.leader_epoch)) return;
   watch_.reset();
+  schedule_work();
+}
+
+void SharePartition::watch_download(Offset from, AwaitedRecords& download) {
+  downloading_from_ = from;
+  download_watch_ =
+      std::make_shared<Watch>(loop_, weak_from_this(), &SharePartition::download_watch_);
+  if (download.park(download_watch_)) return;
+  download_watch_.reset();
   schedule_work();
 }
 

@@ -55,7 +55,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   // The bytes to read for this many records.
   int64_t bytes_for(int64_t records) const;
   Isolation isolation() const;
-  // Ends the read, and reserves records out of its result.
+  // Ends the read, and reserves records out of its result. If they are still being downloaded,
+  // the waiters are served when the download ends.
   std::vector<AcquiredRange> end_read(Offset from, const SourceRecords& records,
                                       AcquireLimit limit);
   void lock(const std::vector<AcquiredRange>& reserved, const std::string& member);
@@ -96,6 +97,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   void work();
   void serve_waiters();
   void watch_log();
+  void watch_download(Offset from, AwaitedRecords& download);
   void arm_lock_timer();
   void write();
   void on_written(const Status& status, std::vector<DeadLetters::Range> letters);
@@ -131,8 +133,10 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   std::optional<MonoTime> lock_timer_at_;
 
   std::list<ShareWaiter*> waiters_;
-  std::shared_ptr<FetchWaiter> watch_;  // set while it is parked at the replica
-  double bytes_per_offset_ = 0;         // in the last read
+  std::shared_ptr<FetchWaiter> watch_;           // set while it is parked at the replica
+  std::shared_ptr<FetchWaiter> download_watch_;  // set while it is parked at a download
+  Offset downloading_from_;
+  double bytes_per_offset_ = 0;  // in the last read
   int32_t sessions_ = 0;
   MonoTime unused_since_;
 };
