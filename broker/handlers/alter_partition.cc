@@ -26,6 +26,8 @@ AlterIsr proposal_of(const AlterPartitionRequest::TopicData& topic, const AlterP
   proposal.topic_id = topic.topic_id;
   proposal.partition = partition.partition_index;
   proposal.leader_epoch = partition.leader_epoch;
+  proposal.leader_epoch_above = partition.leader_epoch_above;
+  if (partition.leader_epoch_above.value >= 0) proposal.leader_epoch = partition.current_leader_epoch;
   proposal.partition_epoch = partition.partition_epoch;
   proposal.recovering = partition.leader_recovery_state == 1;
   proposal.min_insync_replicas = partition.min_insync_replicas;

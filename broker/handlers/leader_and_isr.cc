@@ -18,6 +18,7 @@
 #include "broker/request/gathering.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/configs/config_store.h"
+#include "coord/remote/store_access_tracker.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/leader_and_isr.h"
@@ -39,6 +40,7 @@ struct Parts {
   ShareCoordinator& shares;
   ControlRequests& control;
   LogDirectories& directories;
+  const StoreAccessTracker& store;
 };
 
 // Returns true if a replica without a log is missing because a disk is full, and not because one has failed.
@@ -145,6 +147,7 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
   answer.integrity = static_cast<int8_t>(partition->log()->integrity.load());
   answer.min_insync_replicas = partition->config()->min_insync_replicas;
   answer.space_level = static_cast<int8_t>(replica_level(name, partition->log()->health()->space().level()));
+  if (partition->config()->remote_storage_enable) answer.store_access = static_cast<int8_t>(parts.store.access());
 }
 
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence) {
@@ -175,8 +178,8 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
 
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,
             Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, Pool& pool, TransactionCoordinator& transactions,
-            ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories) {
-  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, shares, control, directories};
+            ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories, const StoreAccessTracker& store) {
+  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, shares, control, directories, store};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     std::set<std::string> unknown;

@@ -24,6 +24,13 @@ TieringFacts TieringMonitor::facts() const {
     const LogConfigPtr config = context_.topic_configs().settings_of(each.partition.topic);
     (config->remote_storage_enable ? found.partitions : found.disabled).push_back(std::move(each));
   }
+  const ClusterViewPtr view = context_.view().get();
+  for (const PartitionTiering& each : found.partitions) {
+    const PartitionView* state = view->partition(each.partition);
+    if (state != nullptr && !state->replicas.empty() && state->replicas.front() == found.broker &&
+        state->leader != found.broker && view->is_live(state->leader))
+      found.led_elsewhere.push_back(each.partition);
+  }
   found.obstacles = context_.services().get<const TieringGate>().obstacles();
   const MutexLock lock(mutex_);
   found.forecasts = forecasts_;

@@ -17,6 +17,7 @@
 #include "broker/node/share_state_subsystem.h"
 #include "broker/node/share_subsystem.h"
 #include "broker/node/storage_subsystem.h"
+#include "broker/node/store_access_subsystem.h"
 #include "broker/node/subsystem_list.h"
 #include "broker/remote/tiering_subsystem.h"
 
@@ -64,6 +65,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<CoordinatorSubsystem>();
   subsystems_->add<RequestSubsystem>();
   subsystems_->add<TieringSubsystem>();
+  subsystems_->add<StoreAccessSubsystem>(storage_);
   subsystems_->add<ShareSubsystem>();
   insight_ = &subsystems_->add<DiagnosisSubsystem>(storage_.cleaner()).insight();
 }

@@ -67,6 +67,7 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
           context.self(), context.broker_epoch(), context.loop(), controller_channel_,
           context.services().get<ZookeeperSession>(),
           inter_broker_versions(context.config().inter_broker_protocol_version).alter_partition),
+      epoch_requester_(context.self(), context.broker_epoch(), context.loop(), controller_channel_),
       fetchers_(fetcher_settings(context),
                 {fetcher_lanes(context.ports()), context.pool(), context.view(),
                  context.broker_epoch(), throttles_.follower(), context.metrics()}),
@@ -80,7 +81,7 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
   if (const auto link = context.on_control_plane(controller_link(context)))
     controller_channel_.use_control_plane(context.control_plane_streams(), *link);
   context.services().provide(replicas_, throttles_, throttles_.leader(), control_requests_,
-                             controller_channel_);
+                             controller_channel_, epoch_requester_);
   context.metrics().collect([this](MetricSink& sink) {
     throttles_.collect(sink, context_.loop().now());
     replicas_.collect(sink);

@@ -5,6 +5,7 @@
 #include "broker/node/partition_metrics.h"
 #include "broker/peers/controller_channel.h"
 #include "broker/peers/isr_proposer.h"
+#include "broker/peers/leader_epoch_requester.h"
 #include "broker/peers/replica_fetchers.h"
 #include "broker/quota/replication_throttles.h"
 #include "broker/replica/replica_table.h"
@@ -39,6 +40,7 @@ class ReplicationSubsystem final : public Subsystem {
   ReplicationThrottles throttles_;
   ControllerChannel controller_channel_;
   IsrProposer isr_proposer_;
+  LeaderEpochRequester epoch_requester_;
   ReplicaFetchers fetchers_;
   ReplicaTable replicas_;
   PartitionMetrics partition_metrics_;

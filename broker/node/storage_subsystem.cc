@@ -204,7 +204,6 @@ void StorageSubsystem::on_directory_offline(const LogDirectories::Failed& failed
     context_.fail("all log directories are offline");
 }
 
-// The controller then asks for the state of this broker's replicas and moves leaderships away.
 void StorageSubsystem::notify_controller() {
   context_.services().get<ZookeeperSession>().create(
       znodes::log_dir_event_prefix(), znodes::encode_log_dir_event(context_.self()),
@@ -213,9 +212,8 @@ void StorageSubsystem::notify_controller() {
         if (outcome == ZkOutcome::connection_loss) return notify_controller();
         if (outcome != ZkOutcome::ok)
           log_warn(
-              "The controller was not told of a failed or full log directory: {}. If its "
-              "partitions do "
-              "not fail over, restart this broker",
+              "The controller was not notified of a change of a log directory or of remote "
+              "storage: {}. If partitions do not fail over, restart this broker",
               outcome);
       });
 }

@@ -36,6 +36,9 @@ class StorageSubsystem final : public Subsystem {
   // nullptr before load() has ended, or if log.cleaner.enable is false.
   const LogCleaner* cleaner() const { return cleaner_.get(); }
 
+  // Has the controller ask for the state of this broker's replicas, and move leaderships by it.
+  void notify_controller();
+
   void start() override;
   void tick() override;
   void reconfigure(const BrokerConfig& config) override;
@@ -47,7 +50,6 @@ class StorageSubsystem final : public Subsystem {
   void on_loaded(const LogDirectories::LoadReport& report);
   void collect(MetricSink& sink);
   void on_directory_offline(const LogDirectories::Failed& failed);
-  void notify_controller();
 
   NodeContext& context_;
   Subsystem& all_;

@@ -4,6 +4,7 @@
 
 #include "broker/config/topic_settings.h"
 #include "broker/fetch/fetch_reader.h"
+#include "broker/peers/leader_epoch_requester.h"
 #include "broker/remote/recall_guard.h"
 #include "broker/remote/remote_timestamps.h"
 #include "broker/remote/tier_scheduler.h"
@@ -97,6 +98,8 @@ TieringSubsystem::TieringSubsystem(NodeContext& context) : context_(context) {
     return;
   }
   parts_ = std::make_unique<Parts>(context, services, *ports);
+  parts_->context.request_leader_epoch =
+      std::bind_front(&LeaderEpochRequester::request, &services.get<LeaderEpochRequester>());
   services.provide(parts_->scheduler);
   auto source = std::make_unique<RemoteSource>(parts_->context, context.config(), ports->reads,
                                                parts_->disk_cache, parts_->tiered);

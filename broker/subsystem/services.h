@@ -25,6 +25,7 @@ class FetchReader;
 class GroupConfigs;
 class GroupCoordinator;
 class Kafka4Gate;
+class LeaderEpochRequester;
 class LogDirectories;
 class Loop;
 class PartitionRates;
@@ -40,6 +41,7 @@ class ShareCoordinator;
 class ShareDelivery;
 class ShareStateStore;
 class ShareStatusSource;
+class StoreAccessTracker;
 class TieringGate;
 class TieringStatus;
 class TopicConfigs;
@@ -115,11 +117,12 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // replication and the controller
                                      ReplicaTable, ReplicationThrottle, ReplicationThrottles,
                                      ControlRequests, ControllerChannel, ControllerRunner,
+                                     LeaderEpochRequester,
                                      // coordinators
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,
                                      // tiered storage
-                                     const TieringStatus, const TieringGate,
+                                     const TieringStatus, const TieringGate, const StoreAccessTracker,
                                      // requests
                                      FetchReader, TopicCreator, Traffic, ScratchPool,
                                      // share groups

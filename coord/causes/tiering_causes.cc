@@ -40,6 +40,13 @@ Problem store_outage(const TieringFacts& facts, const Error& error, WallTime now
   if (segments > 0)
     cause += fmt::format(" Uploads are behind by {} and {}.", backlog_text(segments, bytes),
                          duration_text(oldest));
+  if (!facts.led_elsewhere.empty())
+    cause += fmt::format(
+        " It does not lead {}{}, although it is the preferred replica, because the controller "
+        "gives tiered partitions to brokers that can use the store.",
+        facts.led_elsewhere.front().str(),
+        facts.led_elsewhere.size() > 1 ? fmt::format(" and {} more", facts.led_elsewhere.size() - 1)
+                                       : "");
   const std::string advice = error.code == ErrorCode::INVALID_CONFIG
                                  ? "Fix the store or the quokka.remote.storage configs. "
                                    "`quokka-broker --check` tests the bucket and the credentials."
@@ -225,7 +232,8 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
     found.push_back(
         {"broker-without-tiering", Severity::error, "cluster", std::nullopt,
          "The cluster has tiered topics, but " + list_text(facts.obstacles) +
-             ". As a leader, such a broker cannot serve the remote records.",
+             ". As a leader, such a broker cannot serve the remote records. If it runs this "
+             "release, it leads them only while no other replica can.",
          "Restart it with this release of Quokka, remote.log.storage.system.enable=true and the "
          "cluster's quokka.remote.storage.url."});
   return found;

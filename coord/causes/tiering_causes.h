@@ -40,6 +40,8 @@ struct TieringFacts {
   std::vector<PartitionTiering> disabled;    // their remote records are being deleted, or are gone
   std::vector<std::string> obstacles;        // clauses that name the brokers without tiering
   std::map<std::string, DiskForecast> forecasts;  // by log directory
+  // The tiered partitions whose preferred replica is on this broker, but which another one leads.
+  std::vector<TopicPartition> led_elsewhere;
 };
 
 // It equals kStoreFull, whose header a core may not include.

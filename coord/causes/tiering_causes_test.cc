@@ -62,6 +62,15 @@ TEST_F(TieringCausesTest, AFullStoreIsOneProblemWhicheverWriteFoundIt) {
   }
 }
 
+TEST_F(TieringCausesTest, AnOutageExplainsWhyThePreferredReplicaDoesNotLead) {
+  orders_.is_leader = false;
+  facts_.led_elsewhere = {orders_.partition};
+  EXPECT_THAT(found(), IsEmpty());
+  facts_.store.error = invalid_config("no such bucket");
+  EXPECT_THAT(found(),
+              ElementsAre(HasSubstr("does not lead orders-0, although it is the preferred")));
+}
+
 TEST_F(TieringCausesTest, NamesTheBlockerOfUploads) {
   orders_.lag_time = Duration::seconds(600);
   EXPECT_THAT(found(), ElementsAre(HasSubstr("warning remote-uploads-behind")));

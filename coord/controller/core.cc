@@ -98,6 +98,7 @@ void ControllerCore::stop_brokers(const std::set<BrokerId>& gone) {
   for (BrokerId id : gone) {
     picture_.remove_broker(id);
     full_disks_.forget_broker(id);
+    maintenance_.store_reports().forget_broker(id);
     announce_to_.erase(id);
   }
   mark_on(gone);
@@ -182,6 +183,7 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
       outbox_.metadata(tp);
       mark(tp);
     }
+    if (maintenance_.store_reports().set(tp, event.broker, answer.store)) mark(tp);
     const std::set<TopicPartition>* offline = picture_.offline_dirs(event.broker);
     const bool was_offline = offline != nullptr && offline->contains(tp);
     const bool is_offline = answer.error == ErrorCode::KAFKA_STORAGE_ERROR;
@@ -281,6 +283,7 @@ void ControllerCore::forget_topic(const std::string& name) {
   inquiries_.end_all_of(name);
   eligible_.forget_topic(name);
   full_disks_.forget_topic(name);
+  maintenance_.store_reports().forget_topic(name);
   reassignments_.forget_topic(name);
   std::erase_if(marked_, [&](const TopicPartition& tp) { return tp.topic == name; });
   deletions_.end(name);
@@ -349,6 +352,12 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
       answer.error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     if (answer.error == ErrorCode::NONE && picture_.is_unreadable(tp))
       answer.error = ErrorCode::UNKNOWN_SERVER_ERROR;
+    if (asked.leader_epoch_above.value >= 0) {
+      if (answer.error == ErrorCode::NONE)
+        answer.error = raise_leader_epoch(effects, request.broker, tp, asked);
+      alter_answer_->partitions.push_back(std::move(answer));
+      continue;
+    }
     if (answer.error == ErrorCode::NONE)
       answer.error = check_isr_proposal(request, asked, *partition, picture_);
     if (strands_leader(request, answer.error, partition)) {
@@ -375,6 +384,17 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
   }
   if (effects.has_writes()) return effects;
   return next();
+}
+
+// The leader learns the new epoch from LeaderAndIsr, as the followers do.
+ErrorCode ControllerCore::raise_leader_epoch(Effects& effects, BrokerId leader,
+                                             const TopicPartition& tp, const AlterIsr& asked) {
+  const ErrorCode error = inquiries_.check_epoch_request(leader, tp, asked);
+  LeaderAndIsr state = *picture_.partition(tp)->state;
+  if (error != ErrorCode::NONE || state.leader_epoch > asked.leader_epoch_above) return error;
+  state.leader_epoch = asked.leader_epoch_above.next();
+  propose(effects, {tp, Cause::marked, std::move(state)});
+  return ErrorCode::NONE;
 }
 
 // ---- Elections and reassignments

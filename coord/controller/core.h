@@ -17,8 +17,8 @@
 // - RemovedReplicas tracks the logs that these two leave behind, until their brokers delete them.
 // - RequestedElections runs the elections that clients, tools or the leader imbalance check
 //   request.
-// - Maintenance keeps leaderships away from the brokers that an operator has named, and from
-//   the replicas that FullDisks lists.
+// - Maintenance keeps leaderships away from the brokers that an operator has named, from
+//   the replicas that FullDisks lists, and from those that cannot use the object store.
 //
 // Only one thread at a time may call it.
 #pragma once
@@ -171,6 +171,8 @@ class ControllerCore {
   void repair_topic(const TopicAssignment& read);
   void forget_topic(const std::string& name);
   void request_deletions(const std::set<std::string>& names);
+  ErrorCode raise_leader_epoch(Effects& effects, BrokerId leader, const TopicPartition& tp,
+                               const AlterIsr& asked);
 
   ControllerConfig config_;
   ControllerEpoch epoch_;

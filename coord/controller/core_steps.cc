@@ -278,6 +278,7 @@ Effects ControllerCore::on(const WritesFinished& event) {
     inquiries_.end_all_of(topic);
     eligible_.forget_topic(topic);
     full_disks_.forget_topic(topic);
+    maintenance_.store_reports().forget_topic(topic);
     deletions_.end(topic);
     picture_.remove_topic(topic);
   }

@@ -101,6 +101,80 @@ TEST(ControllerCore, TheInSyncReplicaWithTheMostRoomLeads) {
   EXPECT_EQ(report(2, SpaceLevel::ample), 2);
 }
 
+// Reports the access of a replica of t-0 to the object store, and returns the leader.
+int32_t report_store(Cluster& cluster, int32_t broker, StoreAccess access) {
+  const BrokerId id(broker);
+  const ReplicaAnswer answer{ErrorCode::STALE_CONTROLLER_EPOCH, {}, SpaceLevel::ample, access};
+  cluster.handle(LeaderAndIsrAnswered{id, cluster.registered.at(id), {{{"t", PartitionIndex(0)}, answer}}});
+  return cluster.at(0).leader.value;
+}
+
+TEST(ControllerCore, ALeaderWithoutTheStoreHandsOverOnlyToAnInSyncReplicaThatHasIt) {
+  Cluster cluster;
+  const TopicPartition first{"t", PartitionIndex(0)};
+  ASSERT_EQ(cluster.alter(1, cluster.ask(0, ids({1, 2}))), ErrorCode::NONE);
+  EXPECT_EQ(report_store(cluster, 1, StoreAccess::unusable), 1) << "broker 2 may be Kafka";
+  EXPECT_EQ(report_store(cluster, 3, StoreAccess::usable), 1) << "broker 3 is not in sync";
+  ASSERT_EQ(cluster.alter(1, cluster.ask(0, ids({1, 2, 3}))), ErrorCode::NONE);
+  EXPECT_EQ(cluster.at(0).leader, BrokerId(3));
+  EXPECT_EQ(cluster.at(0).isr, ids({1, 2, 3}));
+  EXPECT_TRUE(cluster.state_changes.back().cause.starts_with("broker 1 cannot use remote storage"));
+  for (const StoreAccess access : {StoreAccess::unusable, StoreAccess::doubtful, StoreAccess::usable}) {
+    EXPECT_EQ(report_store(cluster, 1, access), 3);
+    cluster.handle(ElectionsRequested{ElectionType::preferred, {first}});
+    EXPECT_EQ(cluster.at(0).leader, BrokerId(access == StoreAccess::usable ? 1 : 3));
+  }
+}
+
+TEST(ControllerCore, AnOutageOfTheWholeStoreMovesNoLeadership) {
+  Cluster cluster;
+  for (const StoreAccess access : {StoreAccess::usable, StoreAccess::doubtful, StoreAccess::unusable})
+    for (const int32_t broker : {1, 2, 3}) report_store(cluster, broker, access);
+  for (const StoreAccess access : {StoreAccess::doubtful, StoreAccess::usable})
+    for (const int32_t broker : {3, 2, 1}) report_store(cluster, broker, access);
+  EXPECT_EQ(cluster.state_writes, 0u);
+}
+
+TEST(ControllerCore, AFailoverPrefersAReplicaWithTheStoreButNeedsNone) {
+  Cluster cluster;
+  report_store(cluster, 2, StoreAccess::doubtful);
+  report_store(cluster, 3, StoreAccess::usable);
+  cluster.registered.erase(BrokerId(1));
+  cluster.brokers();
+  EXPECT_EQ(cluster.at(0).leader, BrokerId(3));
+  report_store(cluster, 2, StoreAccess::unusable);
+  cluster.registered.erase(BrokerId(3));
+  cluster.brokers();
+  EXPECT_EQ(cluster.at(0).leader, BrokerId(2));
+}
+
+TEST(ControllerCore, OnlyTheCurrentLeaderGetsAHigherEpochAndOnlyAfterAllReplicasHaveReported) {
+  Cluster cluster;
+  const auto raise = [&](int32_t broker, int32_t current, int32_t above) {
+    AlterIsr asked{"t", {}, PartitionIndex(0), LeaderEpoch(current), {}, {}, {}};
+    asked.leader_epoch_above = LeaderEpoch(above);
+    return cluster.alter(broker, asked, 0);
+  };
+  for (const int32_t broker : {1, 2}) report_store(cluster, broker, StoreAccess::unknown);
+  EXPECT_EQ(raise(1, 0, 40), ErrorCode::REPLICA_NOT_AVAILABLE);
+  report_store(cluster, 3, StoreAccess::unknown);
+  EXPECT_EQ(raise(2, 0, 40), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(raise(1, 0, INT32_MAX), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(cluster.state_writes, 0u);
+
+  EXPECT_EQ(raise(1, 0, 40), ErrorCode::NONE);
+  EXPECT_EQ(str(cluster.at(0)), "leader 1 epoch 41 isr 1,2,3");
+  EXPECT_EQ(std::ranges::count_if(cluster.sent, [](const Send& send) { return std::holds_alternative<LeaderAndIsrSend>(send); }), 3);
+  EXPECT_EQ(raise(1, 0, 90), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(raise(1, 41, 40), ErrorCode::NONE);
+  EXPECT_EQ(cluster.state_writes, 1u);
+
+  cluster.registered[BrokerId(3)] = BrokerEpoch(200);
+  cluster.answers_where_logs_end = false;
+  cluster.brokers();
+  EXPECT_EQ(raise(1, 42, 90), ErrorCode::REPLICA_NOT_AVAILABLE) << "its disk may be another one now";
+}
+
 TEST(ControllerCore, AReassignmentThatExpectsAnotherAssignmentIsRejected) {
   Cluster cluster;
   const TopicPartition first{"t", PartitionIndex(0)};

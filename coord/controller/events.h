@@ -21,6 +21,7 @@
 #include "coord/znodes/removed_replica.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/store_access.h"
 #include "protocol/base/time.h"
 #include "protocol/base/uuid.h"
 
@@ -122,8 +123,8 @@ struct UncleanElectionEnabled {
   std::optional<std::string> topic;  // nullopt: for all topics that do not set it themselves
 };
 
-// Log directories of these brokers have failed, are full or have room again. Their next
-// LeaderAndIsr responses show which replicas are affected.
+// Log directories of these brokers have failed, are full or have room again, or their access to the
+// object store has changed. Their next LeaderAndIsr responses show which replicas are affected.
 struct LogDirsFailed {
   std::set<BrokerId> brokers;
 };
@@ -161,6 +162,8 @@ struct AlterIsr {
       isr_epochs;  // empty, or one for each member of isr; -1 if not known (KIP-903)
   bool recovering = false;
   int32_t min_insync_replicas = 0;  // the value that the leader applies; 0 if it does not report it
+  // If this is not -1, the leader proposes no ISR, but asks for a leader epoch above this one.
+  LeaderEpoch leader_epoch_above{};
 };
 struct AlterIsrRequest {
   BrokerId broker;
@@ -207,11 +210,13 @@ struct ElectionsRequested {
 // One partition of a LeaderAndIsr or StopReplica response.
 struct ReplicaAnswer {
   ReplicaAnswer(ErrorCode its_error = ErrorCode::NONE, ReplicaLog its_log = {},
-                SpaceLevel its_space = SpaceLevel::ample)
-      : error(its_error), log(its_log), space(its_space) {}
+                SpaceLevel its_space = SpaceLevel::ample,
+                StoreAccess its_store = StoreAccess::unknown)
+      : error(its_error), log(its_log), space(its_space), store(its_store) {}
   ErrorCode error;
-  ReplicaLog log;    // only in LeaderAndIsr responses, and not from Apache Kafka brokers
-  SpaceLevel space;  // the same
+  ReplicaLog log;     // only in LeaderAndIsr responses, and not from Apache Kafka brokers
+  SpaceLevel space;   // the same
+  StoreAccess store;  // the same
 };
 using ReplicaAnswers = std::map<TopicPartition, ReplicaAnswer>;
 

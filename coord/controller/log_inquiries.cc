@@ -37,6 +37,24 @@ bool LogInquiries::can_compare(const TopicPartition& tp) const {
          });
 }
 
+ErrorCode LogInquiries::check_epoch_request(BrokerId leader, const TopicPartition& tp,
+                                            const AlterIsr& asked) const {
+  // A damaged number must not use up the leader epochs of the partition.
+  constexpr LeaderEpoch kRequestedEpochMax{INT32_MAX / 2};
+  const PartitionPicture& partition = *picture_.partition(tp);
+  const LeaderAndIsr& state = *partition.state;
+  if (leader != state.leader || asked.leader_epoch != state.leader_epoch ||
+      picture_.is_deleting(tp.topic))
+    return ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  if (asked.leader_epoch_above > kRequestedEpochMax) return ErrorCode::INVALID_REQUEST;
+  const auto has_reported = [&](BrokerId id) {
+    return reporters_.contains(id) && picture_.is_present(id, tp);
+  };
+  if (contains(tp) || !std::ranges::all_of(partition.assignment.replicas, has_reported))
+    return ErrorCode::REPLICA_NOT_AVAILABLE;
+  return ErrorCode::NONE;
+}
+
 bool LogInquiries::update(const TopicPartition& tp) {
   const PartitionPicture& partition = *picture_.partition(tp);
   if (!partition.state || picture_.is_deleting(tp.topic)) {
@@ -84,6 +102,7 @@ std::vector<ReportedLog> LogInquiries::ranked_logs(const TopicPartition& tp) con
 }
 
 bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
+  reporters_.insert(broker);
   const PartitionPicture& partition = *picture_.partition(tp);
   if (!partition.state || picture_.is_deleting(tp.topic) || picture_.is_unreadable(tp))
     return false;
@@ -102,6 +121,7 @@ bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const Repli
 }
 
 void LogInquiries::on_brokers_failed(const std::set<BrokerId>& brokers) {
+  for (const BrokerId id : brokers) reporters_.erase(id);
   for (auto& [tp, inquiry] : inquiries_)
     std::erase_if(inquiry.logs, [&](const auto& each) { return brokers.contains(each.first); });
 }

@@ -52,6 +52,13 @@ class LogInquiries {
   // True if a live replica is of a release that reports the integrity of its log.
   bool can_compare(const TopicPartition& tp) const;
 
+  // Checks a leader's request for a higher leader epoch. The leader has found that epoch outside
+  // the logs, so ZooKeeper is stale, and a replica that has not reported its log may have the last
+  // records. Its return must still begin an inquiry, which a higher leader epoch would prevent.
+  // The partition must have a state.
+  ErrorCode check_epoch_request(BrokerId leader, const TopicPartition& tp,
+                                const AlterIsr& asked) const;
+
   // Begins, continues or abandons the partition's inquiry according to its live replicas. Call it
   // before each decision. Returns true if it has abandoned one.
   bool update(const TopicPartition& tp);
@@ -92,6 +99,7 @@ class LogInquiries {
   const Picture& picture_;
   Outbox& outbox_;
   std::map<TopicPartition, LogInquiry> inquiries_;
+  std::set<BrokerId> reporters_;  // the brokers that have reported logs since they registered
 };
 
 // ELIGIBLE_LEADERS_NOT_AVAILABLE, for requests about a partition that has an inquiry.

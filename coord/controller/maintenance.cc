@@ -1,21 +1,45 @@
 #include "coord/controller/maintenance.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace quokka {
+
+Replicas Maintenance::without_store(const TopicPartition& tp, BrokerId leader,
+                                    const Replicas& candidates) const {
+  const auto is_usable = [&](BrokerId id) {
+    return store_reports_.of(tp, id) == StoreAccess::usable;
+  };
+  if (std::ranges::none_of(candidates, is_usable)) return {};
+  const std::optional<LeaderAndIsr>& current = picture_.partition(tp)->state;
+  const auto has_trouble = [&](BrokerId id) {
+    const StoreAccess access = store_reports_.of(tp, id);
+    const bool leads_now = current && current->leader == id;
+    return access == StoreAccess::unusable || (access == StoreAccess::doubtful && !leads_now);
+  };
+  // A replica that has reported nothing may lead, but is no reason to move a leadership.
+  const bool needs_usable = has_trouble(leader);
+  Replicas avoided = candidates;
+  std::erase_if(avoided,
+                [&](BrokerId id) { return needs_usable ? is_usable(id) : !has_trouble(id); });
+  return avoided;
+}
 
 std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
                                                        const LeaderAndIsr& state) const {
   const FullReplicas& full = full_disks_.of(tp);
-  if ((full.empty() && !brokers_.contains(state.leader)) || state.recovering) return std::nullopt;
+  if ((full.empty() && !brokers_.contains(state.leader) && !store_reports_.has_any(tp)) ||
+      state.recovering)
+    return std::nullopt;
+  Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
+  std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
+  const Replicas avoided = without_store(tp, state.leader, candidates);
   const auto handicap = [&](BrokerId id) {
-    return std::pair(level_of(full, id), brokers_.contains(id));
+    return std::tuple(level_of(full, id), contains(avoided, id), brokers_.contains(id));
   };
   std::optional<BrokerId> best;
-  for (BrokerId id : picture_.partition(tp)->assignment.replicas)
-    if (handicap(id) < handicap(best.value_or(state.leader)) && contains(state.isr, id) &&
-        picture_.is_online(id, tp))
-      best = id;
+  for (BrokerId id : candidates)
+    if (handicap(id) < handicap(best.value_or(state.leader))) best = id;
   return best;
 }
 
@@ -23,6 +47,8 @@ std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, Br
                                                     BrokerId other) const {
   const FullReplicas& full = full_disks_.of(tp);
   if (level_of(full, broker) > level_of(full, other)) return "has a full log directory";
+  if (store_reports_.of(tp, broker) > std::max(store_reports_.of(tp, other), StoreAccess::usable))
+    return "cannot use remote storage, or could not until recently";
   if (brokers_.contains(broker)) return "is in maintenance";
   return std::nullopt;
 }

@@ -1,5 +1,6 @@
-// Keeps leaderships away from brokers in maintenance and from full disks. The controller applies it
-// to the result of every election, so that the election rules need not know about either.
+// Keeps leaderships away from brokers in maintenance, from full disks, and for tiered partitions
+// from brokers that cannot use the object store. The controller applies it to the result of every
+// election, so that the election rules need not know about any of these.
 //
 // ControllerCore owns it.
 #pragma once
@@ -11,6 +12,7 @@
 
 #include "coord/controller/full_disks.h"
 #include "coord/controller/picture.h"
+#include "coord/controller/store_reports.h"
 
 namespace quokka {
 
@@ -22,22 +24,28 @@ class Maintenance {
 
   const std::set<BrokerId>& brokers() const { return brokers_; }
   void set_brokers(std::set<BrokerId> brokers) { brokers_ = std::move(brokers); }
+  StoreReports& store_reports() { return store_reports_; }
 
   // Returns a clause such as "is in maintenance" if `broker` should not lead instead of `other`.
   std::optional<std::string> why_avoided(const TopicPartition& tp, BrokerId broker,
                                          BrokerId other) const;
   // Returns the best replica that is online and in the ISR of `state`, if it is better than the
-  // leader. Free space counts more than maintenance, because a leader without it rejects records.
-  // The partition must exist.
+  // leader. Free space counts most, because a leader without it rejects records. Then follow the
+  // access to the store and maintenance. The partition must exist.
   std::optional<BrokerId> substitute_leader(const TopicPartition& tp,
                                             const LeaderAndIsr& state) const;
   // Gives a proposed state its substitute leader, if there is one, in a new leader epoch.
   void replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed) const;
 
  private:
+  // Returns the candidates that must not lead because of their access to the store.
+  Replicas without_store(const TopicPartition& tp, BrokerId leader,
+                         const Replicas& candidates) const;
+
   const Picture& picture_;
   const FullDisks& full_disks_;
   std::set<BrokerId> brokers_;
+  StoreReports store_reports_;
 };
 
 }  // namespace quokka

@@ -6,8 +6,8 @@
 // Not in Kafka: tag 31 of a topic tells the transaction that created its znode, by which a replica knows its topic when the id was lost
 // (replica_table.cc). Kafka's brokers pass over it. Replicas answer those who send it with tags 29 to 31 of a partition: the newest leader epoch that
 // they know, and the epoch and offset at which their log ends.
-// Tags 24 to 27 add their high watermark, LogIntegrity, min.insync.replicas and SpaceLevel. In the request, tag 25 of a partition says that it has eligible leader
-// replicas.
+// Tags 24 to 28 add their high watermark, LogIntegrity, min.insync.replicas, SpaceLevel and StoreAccess. In the request, tag 25 of a partition says
+// that it has eligible leader replicas.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -107,6 +107,7 @@ struct LeaderAndIsrResponse {
     int8_t integrity = 0;
     int32_t min_insync_replicas = 0;
     int8_t space_level = 0;
+    int8_t store_access = 0;
   };
   struct LeaderAndIsrTopicError {
     Uuid topic_id;
@@ -125,6 +126,7 @@ inline void fields(Codec& c, LeaderAndIsrResponse::LeaderAndIsrPartitionError& m
   c.tag(m.integrity, 25, "integrity", since(5).or_dropped());
   c.tag(m.min_insync_replicas, 26, "min_insync_replicas", since(5).or_dropped());
   c.tag(m.space_level, 27, "space_level", since(5).or_dropped());
+  c.tag(m.store_access, 28, "store_access", since(5).or_dropped());
   c.tag(m.newest_epoch, 29, "newest_epoch", since(5).or_dropped());
   c.tag(m.last_epoch, 30, "last_epoch", since(5).or_dropped());
   c.tag(m.log_end, 31, "log_end", since(5).or_dropped());

@@ -53,7 +53,7 @@ INCLUDES = {
 
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
     "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
-    "broker/remote": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/fetch"],
+    "broker/remote": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/fetch"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
     "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers", "broker/share", "broker/share_state"],
     "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/remote", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],

@@ -44,6 +44,7 @@
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/registration/tiering_gate.h"
+#include "coord/remote/store_access_tracker.h"
 #include "coord/remote/tiering_status.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/create_topics.h"
@@ -159,7 +160,7 @@ struct BrokerForTest {
     services->provide(*shares, *share_states, *share_delivery, static_cast<ShareStatusSource&>(*share_delivery));
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
-    services->provide(balancer, partition_rates, tiering, tiering_gate);
+    services->provide(balancer, partition_rates, tiering, tiering_gate, store_access);
     tiering_gate.on_registrations({});
     topic_creator->placer().set_tiering_gate(tiering_gate);
   }
@@ -252,6 +253,7 @@ struct BrokerForTest {
   PausedBalancer balancer;
   PartitionRates partition_rates{traffic};
   NoTiering tiering;
+  StoreAccessTracker store_access{Duration::seconds(30)};
   TieringGate tiering_gate{[this] { return services->get<const TieringStatus>().store(); }};
   std::unique_ptr<Services> services;
 };

@@ -196,7 +196,7 @@ ControlAnswer parse_control_answer(int16_t api_key, const InterBrokerVersions& v
           answer.partitions[{*name, partition.partition_index}] = {partition.error_code,
                                                                    {partition.newest_epoch, partition.last_epoch, partition.log_end, partition.high_watermark,
                                                                     static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas},
-                                                                   static_cast<SpaceLevel>(partition.space_level)};
+                                                                   static_cast<SpaceLevel>(partition.space_level), static_cast<StoreAccess>(partition.store_access)};
   } else if (api_key == kStopReplicaKey) {
     auto message = decode<StopReplicaResponse>(body, versions.stop_replica, arena);
     if (!message) return answer;
