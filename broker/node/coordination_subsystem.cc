@@ -127,7 +127,7 @@ void CoordinationSubsystem::confirm_cluster_id(const std::string& on_disk, StepD
                    " (meta.properties), but ZooKeeper at " + context_.config().zookeeper_connect +
                    " " + there +
                    ": correct zookeeper.connect (also its chroot) or log.dirs, or restore "
-                   "ZooKeeper's data"});
+                   "ZooKeeper's data. If that is lost, see `quokka recover-metadata --help`"});
   };
   session_->get(path, Watch::no, std::move(compare));
 }

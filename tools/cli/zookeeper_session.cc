@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "coord/session/connect_string.h"
+#include "coord/session/ensure_path.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/security/jvm_security.h"
 
@@ -59,6 +60,21 @@ Status ToolSession::wait(const std::function<bool()>& is_done) {
   const std::string reason = client_.connection_problem();
   return Error{ErrorCode::NETWORK_EXCEPTION, "--zookeeper " + ensemble_ + ": no answer in time" +
                                                  (reason.empty() ? "" : ": " + reason)};
+}
+
+Status create_chroot(const std::string& ensemble, const Properties& tls) {
+  const Result<ConnectString> connect = parse_connect_string(ensemble);
+  if (!connect) return connect.error();
+  if (connect->chroot.empty()) return {};
+  const Result<std::unique_ptr<ToolSession>> above =
+      ToolSession::open(connect->servers_text(), tls);
+  if (!above) return above.error();
+  std::optional<Status> created;
+  ensure_path((*above)->session(), connect->chroot,
+              [&created](Status status) { created = std::move(status); });
+  if (const Status answered = (*above)->wait([&created] { return created.has_value(); }); !answered)
+    return answered;
+  return *created;
 }
 
 }  // namespace quokka

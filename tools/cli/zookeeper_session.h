@@ -60,4 +60,7 @@ class ToolSession {
   ZookeeperClient client_;
 };
 
+// Normally the first broker creates the chroot, but no broker may have run yet.
+Status create_chroot(const std::string& ensemble, const Properties& tls);
+
 }  // namespace quokka

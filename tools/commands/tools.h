@@ -14,6 +14,7 @@
   TOOL("explain", explain)                                                   \
   TOOL("maintenance", maintenance)                                           \
   TOOL("preflight", preflight)                                               \
+  TOOL("recover-metadata", recover_metadata)                                 \
   TOOL("remote", remote_storage)                                             \
   TOOL("replication-factor", replication_factor)                             \
   TOOL("kafka-acls", kafka_acls)                                             \

@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "coord/configs/config_writer.h"
-#include "coord/session/connect_string.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/config.h"
 #include "coord/znodes/paths.h"
@@ -130,22 +129,6 @@ class Zookeeper {
 
   ToolSession& session_;
 };
-
-// Normally the first broker creates the chroot, but no broker may have run yet.
-Status create_chroot(const std::string& ensemble, const Properties& tls) {
-  const Result<ConnectString> connect = parse_connect_string(ensemble);
-  if (!connect) return connect.error();
-  if (connect->chroot.empty()) return {};
-  const Result<std::unique_ptr<ToolSession>> above =
-      ToolSession::open(connect->servers_text(), tls);
-  if (!above) return above.error();
-  std::optional<Status> created;
-  ensure_path((*above)->session(), connect->chroot,
-              [&created](Status status) { created = std::move(status); });
-  if (const Status answered = (*above)->wait([&created] { return created.has_value(); }); !answered)
-    return answered;
-  return *created;
-}
 
 // Replaces the passwords of users with SCRAM credentials, and encrypts the passwords of brokers.
 Result<Configs> stored(const Entity& entity, const Configs& added,

@@ -1,0 +1,135 @@
+// quokka recover-metadata: writes what a stopped broker's logs prove to a ZooKeeper that lacks it.
+#include <chrono>
+#include <iostream>
+
+#include "coord/remote/layout.h"
+#include "coord/remote/stored_documents.h"
+#include "coord/znodes/paths.h"
+#include "protocol/base/text_parts.h"
+#include "tools/cli/client_providers.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/cli/zookeeper_session.h"
+#include "tools/commands/recover/metadata_recovery.h"
+#include "tools/commands/remote/remote_options.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace recover_tool {
+namespace {
+
+ToolUsage usage() {
+  return {"recover-metadata",
+          "Adds the cluster id, the topics and the replicas that a broker's log directories have "
+          "to a ZooKeeper that was restored from a backup or has lost its data. Stop all brokers, "
+          "and run it on each of them in turn.",
+          {{"config", Argument::TEXT, "REQUIRED: The broker's server.properties."},
+           {"execute", Argument::NONE, "Makes the changes. Without it, they are only printed."}}};
+}
+
+std::optional<std::string> mistake_in(const Options& options) {
+  if (options.has("config")) return std::nullopt;
+  return "Missing required argument \"[config]\"";
+}
+
+// The other keys may refer to secrets that only the broker can read.
+Result<Properties> needed_configs(const Options& options) {
+  Result<Properties> configs = properties_of(options, "config", "");
+  if (!configs) return configs;
+  std::erase_if(*configs, [](const auto& each) {
+    return !each.first.starts_with("zookeeper.") && !each.first.starts_with("log.dir") &&
+           !each.first.starts_with("config.providers") &&
+           each.first != "remote.log.storage.system.enable";
+  });
+  if (const Status resolved = resolve_client_configs(*configs); !resolved) return resolved.error();
+  if (!configs->contains("log.dirs")) (*configs)["log.dirs"] = (*configs)["log.dir"];
+  for (const char* key : {"zookeeper.connect", "log.dirs"})
+    if (between_commas((*configs)[key]).empty())
+      return invalid_config(*options.text("config") + " does not set " + key + ".");
+  return configs;
+}
+
+// A store that cannot be read is an error, because a tiered topic would come back as an untiered
+// one.
+Result<MetadataRecovery::FindTiered> tiered_topics(const Options& options, bool has_store) {
+  using Found = Result<std::optional<RemoteTopic>>;
+  if (!has_store)
+    return MetadataRecovery::FindTiered(
+        [](const LocalLogs::Topic&) { return Found(std::optional<RemoteTopic>()); });
+  const Result<StoreConfigs> configs = store_configs(options, "config");
+  if (!configs) return configs.error();
+  auto opened = open_object_store(*configs);
+  if (!opened) return opened.error();
+  const std::shared_ptr<ObjectStore> store = *std::move(opened);
+  return MetadataRecovery::FindTiered([store](const LocalLogs::Topic& topic) -> Found {
+    const auto marker = store->get(remote_layout::kMarkerKey, kRemoteDocumentBytesMax);
+    if (!marker) return marker.error();
+    if (!*marker)
+      return invalid_config(store->url() +
+                            " has no identity marker. Check quokka.remote.storage.url, and that a "
+                            "shared directory is mounted.");
+    const std::string key = remote_layout::topic_key(topic.name, topic.id);
+    const auto object = store->get(key, kRemoteDocumentBytesMax);
+    if (!object) return object.error();
+    if (!*object) return std::optional<RemoteTopic>();
+    const Result<RemoteTopic> described =
+        parse_remote_topic(object_url(*store, key), (*object)->content);
+    if (!described) return described.error();
+    return std::optional(*described);
+  });
+}
+
+Status check_brokers_stopped(BlockingZnodes& zookeeper) {
+  const auto registrations = zookeeper.read(std::string(znodes::kBrokerIds));
+  if (!registrations) return registrations.error();
+  if (registrations->stat.children == 0) return {};
+  return invalid_request(
+      "Brokers are registered in ZooKeeper. Stop all of them, and try again after "
+      "zookeeper.session.timeout.ms, when the sessions in the backup have expired too.");
+}
+
+Status recover(const Options& options) {
+  Result<Properties> configs = needed_configs(options);
+  if (!configs) return configs.error();
+  const std::vector<std::string_view> directories = between_commas((*configs)["log.dirs"]);
+  const Result<LocalLogs> logs = read_local_logs({directories.begin(), directories.end()});
+  if (!logs) return logs.error();
+  const auto find_tiered =
+      tiered_topics(options, is_true((*configs)["remote.log.storage.system.enable"]));
+  if (!find_tiered) return find_tiered.error();
+
+  const bool executes = options.has("execute");
+  const std::string ensemble(trimmed((*configs)["zookeeper.connect"]));
+  if (Status created = executes ? create_chroot(ensemble, *configs) : Status(); !created)
+    return created;
+  const Result<std::unique_ptr<ToolSession>> session = ToolSession::open(ensemble, *configs);
+  if (!session) return session.error();
+  BlockingZnodes zookeeper((*session)->session(),
+                           std::bind_front(&ToolSession::wait, session->get()));
+  if (Status stopped = executes ? check_brokers_stopped(zookeeper) : Status(); !stopped)
+    return stopped;
+  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  if (Status recovered = MetadataRecovery(zookeeper, *find_tiered, executes, std::cout)
+                             .run(*logs, WallTime{now.count()});
+      !recovered)
+    return recovered;
+  if (executes)
+    std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n";
+  else
+    std::cout << "Nothing was changed. Add --execute to make these changes.\n";
+  return {};
+}
+
+}  // namespace
+}  // namespace recover_tool
+
+int recover_metadata(const std::vector<std::string>& arguments) {
+  Options options;
+  if (const auto code =
+          take_options(recover_tool::usage(), arguments, recover_tool::mistake_in, options))
+    return *code;
+  const Status status = recover_tool::recover(options);
+  return status ? 0 : refuse(status.error());
+}
+
+}  // namespace quokka
