@@ -44,7 +44,7 @@ Status choose_checksum(S3Client& client, const std::string& key) {
     if (status.code() != ErrorCode::INVALID_CONFIG) return status;
     findings.push_back(std::string("with ") + label + ", " + status.error().message);
   }
-  return invalid_config("no checksum protects the uploads: " + joined(findings, "; "));
+  return invalid_config("the test fails with every checksum: " + joined(findings, "; "));
 }
 
 Status needing(const char* action, Status status) {
