@@ -154,7 +154,7 @@ groups:
           summary: >-
             Dead letters of the share group {{ $labels.group }} that cannot be written:
             {{ $value }}. `quokka explain` shows the cause
-      # Only Quokka has the metrics of these four alerts about tiered storage.
+      # Only Quokka has the metrics of the following alerts about tiered storage.
       - alert: KafkaRemoteBacklogFillsDisk
         expr: kafka_log_remote_remotelogmanager_secondsuntildiskfull < 6 * 3600
         for: 2m
@@ -195,6 +195,28 @@ groups:
         annotations:
           summary: >-
             Partitions on {{ $labels.instance }} whose tiered storage fails: {{ $value }}
+      - alert: KafkaRemoteConflict
+        expr: kafka_log_remote_remotelogmanager_conflictingpartitions > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Partitions on {{ $labels.instance }} whose tiering waits for an operator: {{ $value }}
+      - alert: KafkaRemoteRecordsSetAside
+        expr: >-
+          sum by (job) (kafka_log_remote_remotelogmanager_partitionswithsetasiderecords) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Partitions whose remote records have left the log without a request: {{ $value }}
+      - alert: KafkaRemoteTopicDeletionFails
+        expr: kafka_log_remote_remotelogmanager_topicdeletionfails > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot delete the objects of a deleted topic
       - alert: KafkaUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m

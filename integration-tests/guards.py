@@ -315,6 +315,12 @@ UNIT = [
     ("T22", "broker/remote", "TieringTest.T22*"),
     ("T23", "broker/remote", "TieringTest.T23*"),
     ("T24", "broker/remote", "TieringTest.T24*"),
+    ("T25", "broker/remote", "OldMetadataTest.T25*"),
+    ("T26", "broker/remote", "OldMetadataTest.T26*"),
+    ("T27", "broker/remote", "OldMetadataTest.T27*"),
+    ("T28", "broker/remote", "OldMetadataTest.T28*"),
+    ("T29", "broker/remote", "OldMetadataTest.T29*"),
+    ("T30", "broker/remote", "OldMetadataTest.T30*"),
 ]
 
 # Those that the simulation finds, or did not find in 400 seeds. Several guards of one entry are off at once.

@@ -251,6 +251,7 @@ struct BrokerConfig {
   int32_t remote_log_manager_fetch_quota_window_size_seconds = 0;
   int64_t quokka_remote_cache_disk_bytes = 0;
   int64_t quokka_remote_cache_memory_bytes = 0;
+  int64_t quokka_remote_grace_period_ms = 0;
   int64_t quokka_remote_segment_ms = 0;
   std::map<std::string, std::string> remote_store;  // StoreConfigs (protocol/objects/open_store.h)
 

@@ -17,20 +17,29 @@ void TopicConfigs::set_broker(ConfigSources broker) {
   auto changed = std::make_shared<const ConfigSources>(std::move(broker));
   MutexLock lock(mutex_);
   broker_ = std::move(changed);
+  defaults_changed_ms_ = next_defaults_changed_ms_;
   defaults_.reset();
   made_.clear();
 }
 
-bool TopicConfigs::set(const std::string& topic, Properties overrides) {
+void TopicConfigs::set_defaults_changed_ms(int64_t changed_ms) {
+  MutexLock lock(mutex_);
+  next_defaults_changed_ms_ = changed_ms;
+}
+
+bool TopicConfigs::set(const std::string& topic, Properties overrides, int64_t changed_ms) {
   MutexLock lock(mutex_);
   throttle(topic, overrides);
   const auto known = overrides_.find(topic);
-  if (known == overrides_.end() ? overrides.empty() : known->second == overrides) return false;
+  const bool is_default = overrides.empty() && changed_ms == 0;
+  if (known == overrides_.end() ? is_default : known->second == overrides && changed_ms_[topic] == changed_ms) return false;
   made_.erase(topic);
-  if (overrides.empty()) {
+  if (is_default) {
     overrides_.erase(topic);
+    changed_ms_.erase(topic);
   } else {
     overrides_[topic] = std::move(overrides);
+    changed_ms_[topic] = changed_ms;
   }
   return true;
 }
@@ -62,7 +71,7 @@ void TopicConfigs::set_unreadable(const std::string& topic) {
       "The settings of topic {}, znode /config/topics/{}, cannot be understood. Correct the znode: until then no "
       "records of the topic are deleted, and produce requests with acks=all need all replicas in sync",
       topic, topic);
-  set(topic, cautious_topic_settings());
+  set(topic, cautious_topic_settings(), LogConfig::kUnreadable);
 }
 
 Properties TopicConfigs::overrides_of(const std::string& topic) const {
@@ -79,7 +88,11 @@ LogConfigPtr TopicConfigs::settings_of(const std::string& topic) const {
     const auto overrides = overrides_.find(topic);
     LogConfigPtr& made = overrides == overrides_.end() ? defaults_ : made_[topic];
     if (made) return made;
-    made = std::make_shared<const LogConfig>(topic_log_config(overrides == overrides_.end() ? Properties() : overrides->second, *broker_, &ignored));
+    LogConfig config = topic_log_config(overrides == overrides_.end() ? Properties() : overrides->second, *broker_, &ignored);
+    if (overrides != overrides_.end()) config.changed_ms = changed_ms_.at(topic);
+    // A tiered topic may inherit its retention.
+    if (config.remote_storage_enable && config.changed_ms > 0) config.changed_ms = std::max(config.changed_ms, defaults_changed_ms_);
+    made = std::make_shared<const LogConfig>(config);
     settings = made;
   }
   for (const std::string& setting : ignored)

@@ -25,8 +25,10 @@ class TopicConfigs {
 
   // The settings of the broker changed, which give topics their defaults.
   void set_broker(ConfigSources broker);
-  // False if they were the same before.
-  bool set(const std::string& topic, Properties overrides);
+  // The mtime of the config znode with the defaults of all brokers. It counts from the next set_broker() on.
+  void set_defaults_changed_ms(int64_t changed_ms);
+  // False if they were the same before. `changed_ms` becomes LogConfig::changed_ms.
+  bool set(const std::string& topic, Properties overrides, int64_t changed_ms = 0);
   // What ZooKeeper holds cannot be understood, and the broker's own settings may be weaker: until set() nothing of the topic is deleted, and acks=all
   // waits for every replica.
   void set_unreadable(const std::string& topic);
@@ -46,6 +48,8 @@ class TopicConfigs {
   mutable Mutex mutex_;
   std::shared_ptr<const ConfigSources> broker_ GUARDED_BY(mutex_);
   std::map<std::string, Properties> overrides_ GUARDED_BY(mutex_);
+  std::map<std::string, int64_t> changed_ms_ GUARDED_BY(mutex_);  // has the keys of `overrides_`
+  int64_t defaults_changed_ms_ GUARDED_BY(mutex_) = 0, next_defaults_changed_ms_ GUARDED_BY(mutex_) = 0;
   // A cache of settings_of(): `defaults_` serves all topics without overrides, `made_` has the settings of the others.
   mutable LogConfigPtr defaults_ GUARDED_BY(mutex_);
   mutable std::map<std::string, LogConfigPtr> made_ GUARDED_BY(mutex_);

@@ -164,8 +164,9 @@ LogConfig topic_log_config(const Properties& overrides, const ConfigSources& bro
   bool append_time = settings.at("message.timestamp.type") == "LogAppendTime";
   config.timestamp_type = append_time ? TimestampType::LOG_APPEND_TIME : TimestampType::CREATE_TIME;
   config.compression = codec_of(settings.at("compression.type"));
-  const ConfigKey& expiration = *find_broker_key("producer.id.expiration.ms");
-  set_field(config, expiration.effect.field, *broker.effective(expiration.name));
+  for (const char* name : {"producer.id.expiration.ms", "quokka.remote.leader.wait.ms"})
+    set_field(config, find_broker_key(name)->effect.field, *broker.effective(name));
+  if (!has_tiering(broker)) config.quokka_remote_leader_wait_ms = 0;
   return config;
 }
 

@@ -123,9 +123,11 @@ void read_configs(const Parts& parts, const std::set<std::string>& topics, std::
   const auto gathering = Gathering::begin(parts.coordination, [&pool = parts.pool, then] { pool.run([then] { (*then)(); }); });
   for (const std::string& topic : topics) {
     parts.configs.read({znodes::ConfigType::topics, topic, std::nullopt},
-                       gathering->expect<Result<znodes::ConfigMap>>([&topic_configs = parts.topic_configs, topic](Result<znodes::ConfigMap> read) {
+                       gathering->expect<Result<znodes::ConfigMap>>([&topic_configs = parts.topic_configs, &store = parts.configs, topic](Result<znodes::ConfigMap> read) {
                          if (read) {
-                           topic_configs.set(topic, *std::move(read));
+                           // A notification may have brought a newer config since the read.
+                           const znodes::ConfigEntity entity{znodes::ConfigType::topics, topic, std::nullopt};
+                           topic_configs.set(topic, store.config(entity.path()), store.changed_ms(entity));
                          } else {
                            log_error("{}", read.error().message);
                            topic_configs.set_unreadable(topic);

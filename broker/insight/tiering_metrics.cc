@@ -39,11 +39,13 @@ void write_tiering_metrics(const TieringFacts& facts, MetricSink& sink) {
   if (facts.store.url.empty()) return;
   TierTotals all;
   std::map<std::string, TierTotals> topics;
-  int failing = 0;
+  int failing = 0, conflicting = 0, with_set_aside = 0;
   for (const PartitionTiering& each : facts.disabled)
     if (each.error) ++failing;
   for (const PartitionTiering& each : facts.partitions) {
     if (each.error || each.read_error || each.awaits_manifest) ++failing;
+    if (each.conflict) ++conflicting;
+    if (each.set_aside) ++with_set_aside;
     if (!each.is_leader) continue;
     all.add(each);
     topics[each.partition.topic].add(each);
@@ -55,6 +57,9 @@ void write_tiering_metrics(const TieringFacts& facts, MetricSink& sink) {
   sink.gauge(kManager, "StoreAvailable", {}, facts.store.error ? 0 : 1);
   sink.gauge(kManager, "StoreFull", {}, full_store_error(facts) ? 1 : 0);
   sink.gauge(kManager, "FailingPartitions", {}, failing);
+  sink.gauge(kManager, "ConflictingPartitions", {}, conflicting);
+  sink.gauge(kManager, "PartitionsWithSetAsideRecords", {}, with_set_aside);
+  sink.gauge(kManager, "TopicDeletionFails", {}, facts.topic_deletion_error ? 1 : 0);
   for (const auto& [path, forecast] : facts.forecasts)
     sink.gauge(kManager, "SecondsUntilDiskFull", {{"logDirectory", path}},
                forecast.seconds_until_full());

@@ -20,9 +20,11 @@ TieringFacts TieringMonitor::facts() const {
   found.broker = context_.self();
   found.task_interval = Duration::millis(context_.config().remote_log_manager_task_interval_ms);
   found.store = tiering.store();
+  found.topic_deletion_error = tiering.topic_deletion_error();
   for (PartitionTiering& each : tiering.partitions()) {
     const LogConfigPtr config = context_.topic_configs().settings_of(each.partition.topic);
-    (config->remote_storage_enable ? found.partitions : found.disabled).push_back(std::move(each));
+    (config->remote_storage_enable || each.conflict ? found.partitions : found.disabled)
+        .push_back(std::move(each));
   }
   const ClusterViewPtr view = context_.view().get();
   for (const PartitionTiering& each : found.partitions) {

@@ -1,5 +1,6 @@
 #include "broker/log/flush.h"
 
+#include "broker/log/tier_mark.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -47,6 +48,7 @@ Status Flush::write_snapshots() const {
 std::vector<Flush::Replacement> Flush::replacements() const {
   std::vector<Replacement> all;
   if (topic_) all.push_back({directory_ + "/partition.metadata", *topic_});
+  if (tier_mark_) all.push_back({directory_ + "/" + std::string(TierMark::kFile), *tier_mark_});
   if (epochs_) all.push_back({directory_ + "/leader-epoch-checkpoint", *epochs_});
   return all;
 }

@@ -38,7 +38,7 @@ class Flush {
   // The file system was synced after this flush began, so the batches and the names of the segments are durable. The flush is complete unless it
   // has files to write, which run() or run_all() then does.
   void on_file_system_synced();
-  bool has_files_to_write() const { return !sealed_.empty() || !snapshots_.empty() || epochs_ || topic_; }
+  bool has_files_to_write() const { return !sealed_.empty() || !snapshots_.empty() || epochs_ || topic_ || tier_mark_; }
 
  private:
   friend class LogFlusher;
@@ -68,6 +68,7 @@ class Flush {
   std::vector<PendingFile> snapshots_;
   std::optional<std::string> epochs_;  // new content of leader-epoch-checkpoint
   std::optional<std::string> topic_;   // new content of partition.metadata
+  std::optional<std::string> tier_mark_;  // new content of TierMark::kFile
   bool sync_directory_ = false;
   bool is_elsewhere_ = false;
   bool runs_alone_ = true;  // batches are to be synced, or a segment has rolled

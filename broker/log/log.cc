@@ -23,6 +23,8 @@ Log::Log(Disk& disk, Opening opening)
 Log::~Log() = default;
 
 void Log::set_config(LogConfigPtr config) {
+  config = tier_mark_.apply(std::move(config), log_start() < local_.start_offset());
+  if (config != tier_mark_.wanted() && *config == *config_) return;
   if (config_->remote_storage_enable && !config->remote_storage_enable) {
     offsets_.on_deleted_below(local_.start_offset());
     set_high_watermark(high_watermark());  // a checkpointed one may be below the new start
@@ -203,6 +205,7 @@ Status Log::skip_to(Offset offset, WallTime now) {
 
 void Log::take_over(Log& original) {
   config_ = original.config_;
+  tier_mark_.take_over(original.tier_mark_);
   epochs_ = original.epochs_;
   epochs_.restore_checkpoint();
   // A copy does not know producers whose batches are gone, nor what verifications are under way.

@@ -99,6 +99,7 @@ class Log {
   Offset last_stable_offset() const { return offsets_.last_stable_offset(); }
   const LeaderEpochs& epochs() const { return epochs_.all(); }
   const ProducerStates& producers() const { return producers_; }
+  // It differs from the argument of set_config() while TierMark suspends deletions.
   const LogConfigPtr& config() const { return config_; }
   void set_config(LogConfigPtr config);
   // Refuses further appends, because the partition is deleted or the directory has failed.
@@ -163,11 +164,12 @@ class Log {
   ProducerStates producers_;
   LogOffsets offsets_{files_, local_, epochs_, producers_};
   LogTopic topic_{files_, local_.changes()};
+  TierMark tier_mark_{local_.changes()};
   ProducerRecovery producer_recovery_{files_, local_, offsets_, producers_};
   LogCompaction compaction_{files_, local_, offsets_, config_};
   LogTruncation truncation_{files_, local_, offsets_, epochs_, producer_recovery_, compaction_};
-  LogRetention retention_{files_, local_, offsets_, producers_, compaction_, config_};
-  LogFlusher flusher_{files_, local_, epochs_, producers_, topic_};
+  LogRetention retention_{files_, local_, offsets_, producers_, compaction_, tier_mark_, config_};
+  LogFlusher flusher_{files_, local_, epochs_, producers_, topic_, tier_mark_};
   LogReader reader_{files_, local_, offsets_, epochs_};
 };
 

@@ -16,6 +16,7 @@ namespace quokka {
 
 struct LogConfig {
   static constexpr int64_t kForever = std::numeric_limits<int64_t>::max();
+  static constexpr int64_t kUnreadable = -1;  // `changed_ms` of the config that stands in for an unreadable znode
 
   // Segments
   int32_t segment_bytes = 1 << 30;                 // segment.bytes
@@ -37,6 +38,8 @@ struct LogConfig {
   int64_t retention_bytes = -1;                    // retention.bytes; -1 unlimited
 
   // Tiered storage
+  int64_t changed_ms = 0;                          // the mtime of the topic's config znode, or a later one of the brokers' default config
+  int64_t quokka_remote_leader_wait_ms = 0;        // quokka.remote.leader.wait.ms, a broker-wide key
   bool remote_storage_enable = false;              // remote.storage.enable, on a broker that has tiered storage
   bool remote_log_copy_disable = false;            // remote.log.copy.disable
   bool remote_log_delete_on_disable = false;       // remote.log.delete.on.disable

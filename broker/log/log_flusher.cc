@@ -17,6 +17,7 @@ std::optional<Flush> LogFlusher::begin_flush() {
   flush.epochs_ = epochs_.take_checkpoint();
   if (local_.changes().topic_changed())
     flush.topic_ = encode_partition_metadata(*topic_.metadata());
+  if (local_.changes().tier_mark_changed()) flush.tier_mark_ = tier_mark_.encode();
   flush.is_elsewhere_ = files_.is_elsewhere();
   flush.runs_alone_ = local_.has_unsynced_batches();
   local_.changes().begin_flush(flush);

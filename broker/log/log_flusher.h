@@ -8,6 +8,7 @@
 #include "broker/log/log_epochs.h"
 #include "broker/log/log_files.h"
 #include "broker/log/log_topic.h"
+#include "broker/log/tier_mark.h"
 #include "broker/producer/producer_states.h"
 #include "protocol/base/result.h"
 
@@ -19,8 +20,13 @@ namespace quokka {
 class LogFlusher {
  public:
   LogFlusher(LogFiles& files, LocalLog& local, LogEpochs& epochs, const ProducerStates& producers,
-             const LogTopic& topic)
-      : files_(files), local_(local), epochs_(epochs), producers_(producers), topic_(topic) {}
+             const LogTopic& topic, const TierMark& tier_mark)
+      : files_(files),
+        local_(local),
+        epochs_(epochs),
+        producers_(producers),
+        topic_(topic),
+        tier_mark_(tier_mark) {}
 
   bool flushing() const { return local_.changes().flushing(); }
   // True if no flush is in progress or due. Every change is then durable, including a truncation.
@@ -28,7 +34,7 @@ class LogFlusher {
     return local_.changes().none(local_.end_offset()) && !epochs_.changed();
   }
 
-  // True if more than batches is due: a roll, leader epochs or partition.metadata.
+  // True if more than batches is due: a roll, leader epochs or another small file.
   bool has_changed_files() const { return local_.changes().has_files() || epochs_.changed(); }
 
   // True if the last flush found the disk full. Only the periodic flushes should try again.
@@ -55,6 +61,7 @@ class LogFlusher {
   LogEpochs& epochs_;
   const ProducerStates& producers_;
   const LogTopic& topic_;
+  const TierMark& tier_mark_;
   bool lacks_space_ = false;
 };
 

@@ -21,7 +21,7 @@ constexpr int64_t kWrittenAfterMs = 300'000;
 constexpr int64_t kFolioBytesMax = 2 << 20;
 constexpr std::string_view kIndexSuffixes[] = {".index", ".timeindex", ".txnindex"};
 // What a replacement leaves of these when it dies half-way (Disk::replace_file).
-constexpr std::string_view kReplacedFiles[] = {"leader-epoch-checkpoint", "partition.metadata", kReplacedDirectories};
+constexpr std::string_view kReplacedFiles[] = {"leader-epoch-checkpoint", "partition.metadata", kReplacedDirectories, TierMark::kFile};
 
 bool is_segment_file(std::string_view name, Offset& base) {
   for (const std::string_view suffix : {".log", ".index", ".timeindex", ".txnindex"}) {
@@ -215,11 +215,30 @@ Status LogLoader::read_small_files() {
   return {};
 }
 
+Status LogLoader::apply_tier_mark() {
+  TierMark& mark = log_->tier_mark_;
+  if (std::ranges::count(*entries_, TierMark::kFile, &DirectoryEntry::name) > 0) {
+    const auto content = disk_.read_file(path(TierMark::kFile));
+    if (!content) return content.error();
+    if (!mark.load(content->value_or(""))) note(std::string(TierMark::kFile) + " is damaged, and is written again");
+  }
+  // An untiered log may have no checkpointed start offset, but it has no leader epochs below its first segment.
+  const Offset local_start = found_.empty() ? log_->log_start() : found_.front().base;
+  const bool has_epochs = stored_epochs_ && !stored_epochs_->entries().empty();
+  const bool has_remote_records = log_->log_start() < local_start && (!has_epochs || stored_epochs_->entries().front().start < local_start);
+  log_->config_ = mark.apply(log_->config_, has_remote_records);
+  if (mark.conflict() != ConfigConflict::none)
+    note("the log is tiered, but ZooKeeper has no config or an older one for its topic. No records are deleted until that is resolved, "
+         "and `quokka explain` says how");
+  return {};
+}
+
 Status LogLoader::find_segments() {
   const auto listed = entries();
   if (!listed) return listed.error();
   for (const DirectoryEntry& entry : **listed)
     if (const auto base = parse_segment_file_name(entry.name, ".log")) found_.push_back({*base, entry.size, entry.modified_ms});
+  if (auto status = apply_tier_mark(); !status) return status;
   const bool is_tiered = guard_on("T4") && log_->config()->remote_storage_enable;
   if (!found_.empty() && !is_tiered) log_->offsets_.load_log_start(std::max(log_->log_start(), found_.front().base));
   return {};

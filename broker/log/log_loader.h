@@ -44,6 +44,7 @@ class LogLoader {
   Status make_order();
   Status complete_swap(Names& names);
   Status read_small_files();
+  Status apply_tier_mark();
   Status find_segments();
   Status keep_useful_snapshots();
   Status load_segments();

@@ -6,6 +6,16 @@
 
 namespace quokka {
 
+// Remote records come first, and may have later timestamps than the local ones. The mark answers
+// without the store, so that expired records leave the disk during an outage.
+bool LogRetention::may_have_unexpired_remote_records(WallTime now) const {
+  if (!config_->remote_storage_enable || offsets_.log_start() >= local_.start_offset())
+    return false;
+  const std::optional<TierRecord>& record = tier_mark_.record();
+  return !record || record->remote_end < local_.start_offset() ||
+         now.ms - record->remote_timestamp <= config_->retention_ms;
+}
+
 size_t LogRetention::expired_segments(WallTime now) const {
   const auto& list = local_.list();
   const auto end_of = [&](size_t i) {
@@ -24,14 +34,12 @@ size_t LogRetention::expired_segments(WallTime now) const {
   };
   size_t by_start = 0;
   while (by_start + 1 < list.size() && end_of(by_start) <= offsets_.log_start()) ++by_start;
-  if (!config_->cleanup_delete) return by_start;
+  if (!config_->cleanup_delete || (config_->remote_storage_enable && !tier_mark_.is_leading()))
+    return by_start;
 
   const size_t deletable = local_.active().bytes() == 0 ? list.size() - 1 : list.size();
   size_t by_time = 0;
-  // Remote records come first and may have later timestamps, so the leader expires them first.
-  const bool has_remote =
-      config_->remote_storage_enable && offsets_.log_start() < local_.start_offset();
-  if (config_->retention_ms >= 0 && !has_remote)
+  if (config_->retention_ms >= 0 && !may_have_unexpired_remote_records(now))
     while (by_time < deletable && end_of(by_time) <= offsets_.high_watermark() &&
            now.ms - last_write(by_time) > config_->retention_ms)
       ++by_time;

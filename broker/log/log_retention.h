@@ -6,6 +6,7 @@
 #include "broker/log/log_config.h"
 #include "broker/log/log_files.h"
 #include "broker/log/log_offsets.h"
+#include "broker/log/tier_mark.h"
 #include "broker/producer/producer_states.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
@@ -18,12 +19,14 @@ namespace quokka {
 class LogRetention {
  public:
   LogRetention(LogFiles& files, LocalLog& local, LogOffsets& offsets, ProducerStates& producers,
-               const LogCompaction& compaction, const LogConfigPtr& config)
+               const LogCompaction& compaction, const TierMark& tier_mark,
+               const LogConfigPtr& config)
       : files_(files),
         local_(local),
         offsets_(offsets),
         producers_(producers),
         compaction_(compaction),
+        tier_mark_(tier_mark),
         config_(config) {}
 
   // Serves DeleteRecords, and lets a follower adopt the leader's log start offset. Fails with
@@ -50,12 +53,14 @@ class LogRetention {
  private:
   // The number of oldest segments that may be removed. The active one counts unless it is empty.
   size_t expired_segments(WallTime now) const;
+  bool may_have_unexpired_remote_records(WallTime now) const;
 
   LogFiles& files_;
   LocalLog& local_;
   LogOffsets& offsets_;
   ProducerStates& producers_;
   const LogCompaction& compaction_;
+  const TierMark& tier_mark_;
   const LogConfigPtr& config_;
 };
 

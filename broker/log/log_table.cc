@@ -188,10 +188,11 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
     return Error{ErrorCode::INVALID_TOPIC_EXCEPTION,
                  "no log can have the name '" + partition.str() + "'"};
   if (PartitionLogPtr existing = find(partition)) {
-    if (topic) {
-      MutexLock lock(*existing->mutex);
+    MutexLock lock(*existing->mutex);
+    if (topic)
       if (auto status = existing->log->topic().set(*topic); !status) return status.error();
-    }
+    // The topic's config may have changed, or come back, since the log was loaded.
+    existing->log->set_config(std::move(config));
     return existing;
   }
   if (auto status = refuse_offline(partition, topic); !status) return status.error();

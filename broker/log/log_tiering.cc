@@ -24,6 +24,8 @@ RemotePrefix remote_prefix_of(const Log& log) {
   return prefix;
 }
 
+TierMark& LogTiering::mark() { return log_.tier_mark_; }
+
 Status LogTiering::restart_after(const RemotePrefix& prefix, WallTime now) {
   LogFiles& files = log_.files_;
   Disk& disk = files.disk();

@@ -6,6 +6,7 @@
 #include "broker/log/local_log.h"
 #include "broker/log/log_epochs.h"
 #include "broker/log/log_offsets.h"
+#include "broker/log/tier_mark.h"
 
 namespace quokka {
 
@@ -32,6 +33,9 @@ class LogTiering {
   static constexpr std::string_view kDownloading = ".cleaned";
 
   explicit LogTiering(Log& log) : log_(log) {}
+
+  // After a change of its record, Log::set_config must be called with TierMark::wanted().
+  TierMark& mark();
 
   // Discards all local records. The log then continues after `prefix`. As after any truncation,
   // LogUpkeep::finish_truncation must follow. No flush may be in progress, since it writes the same

@@ -34,7 +34,7 @@ void UnsyncedChanges::begin_flush(Flush& flush) {
   flush.sealed_.swap(sealed_);
   flush.snapshots_.swap(snapshots_);
   flush.sync_directory_ = names_changed_ || !flush.snapshots_.empty();
-  topic_changed_ = false;
+  topic_changed_ = tier_mark_changed_ = false;
   if (guard_on("H57 b")) names_changed_ = false;
   flushing_ = true;
   truncated_to_.reset();
@@ -52,6 +52,7 @@ void UnsyncedChanges::restore(Flush flush, bool with_snapshots) {
   if (with_snapshots)
     snapshots_.insert(snapshots_.begin(), std::make_move_iterator(flush.snapshots_.begin()), std::make_move_iterator(flush.snapshots_.end()));
   topic_changed_ = topic_changed_ || flush.topic_.has_value();
+  tier_mark_changed_ = tier_mark_changed_ || flush.tier_mark_.has_value();
   names_changed_ = true;
 }
 

@@ -22,7 +22,7 @@ class UnsyncedChanges {
   // No flush is running, and none is needed.
   bool none(Offset log_end) const;
   // Files have to be written, or their names synced.
-  bool has_files() const { return !sealed_.empty() || !snapshots_.empty() || topic_changed_ || names_changed_; }
+  bool has_files() const { return !sealed_.empty() || !snapshots_.empty() || topic_changed_ || tier_mark_changed_ || names_changed_; }
 
   // --- Changes
   // A sealed segment whose batches are not synced and whose indexes are not written.
@@ -36,6 +36,9 @@ class UnsyncedChanges {
   // partition.metadata has to be written again.
   void on_topic_changed() { topic_changed_ = true; }
   bool topic_changed() const { return topic_changed_; }
+  // The file of TierMark has to be written again.
+  void on_tier_mark_changed() { tier_mark_changed_ = true; }
+  bool tier_mark_changed() const { return tier_mark_changed_; }
   // The active segment has changed, so closing the log has to write its indexes and a producer snapshot.
   void on_active_changed() { closed_ = false; }
   void on_closed() { closed_ = true; }
@@ -64,6 +67,7 @@ class UnsyncedChanges {
   std::vector<PendingFile> snapshots_;
   bool names_changed_ = false;
   bool topic_changed_ = false;
+  bool tier_mark_changed_ = false;
   bool closed_ = false;
   bool flushing_ = false;
   std::optional<Offset> truncated_to_;  // see end_flush()

@@ -39,6 +39,8 @@ void ConfigSubsystem::load(StepDone done) {
       return at == found->end() ? std::optional(Properties()) : at->second;
     };
     stored_.cluster_default = stored(std::string(znodes::kDefaultEntity));
+    context_.topic_configs().set_defaults_changed_ms(
+        store_->changed_ms({znodes::ConfigType::brokers, std::string(znodes::kDefaultEntity), {}}));
     const std::optional<Properties> own = stored(std::to_string(context_.self().value));
     decode_own_configs(own);
     if (own && StoredPasswords(context_.config()).renewed(*own)) reencode_passwords();
@@ -57,7 +59,8 @@ void ConfigSubsystem::load_topic_configs(StepDone done) {
       const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
       if (!entity) continue;
       if (overrides) {
-        context_.topic_configs().set(entity->entity, *std::move(overrides));
+        context_.topic_configs().set(entity->entity, *std::move(overrides),
+                                     store_->changed_ms(*entity));
       } else {
         context_.topic_configs().set_unreadable(entity->entity);
       }
@@ -221,11 +224,12 @@ void ConfigSubsystem::on_config(const znodes::ConfigEntity& entity,
   all_.on_entity_config(entity, config);
   if (entity.type == znodes::ConfigType::groups) apply_group_config(entity, config);
   if (entity.type == znodes::ConfigType::topics &&
-      context_.topic_configs().set(entity.entity, config))
+      context_.topic_configs().set(entity.entity, config, store_->changed_ms(entity)))
     all_.reconfigure_topic(entity.entity, config);
   if (entity.type != znodes::ConfigType::brokers) return;
   if (entity.entity == znodes::kDefaultEntity) {
     stored_.cluster_default = config;
+    context_.topic_configs().set_defaults_changed_ms(store_->changed_ms(entity));
   } else if (entity.entity == std::to_string(context_.self().value)) {
     decode_own_configs(config);
   } else {

@@ -40,6 +40,7 @@ Result<Offset> retained_start(const Manifest& manifest, Retention retention,
   if (retention.ms < 0 && retention.bytes < 0) return start;
   int64_t bytes = manifest.bytes() + local_only_bytes;
   const Status status = visit_segments(manifest, start, pages, [&](const RemoteSegment& segment) {
+    if (segment.is_gap()) return true;
     bytes -= segment.bytes;
     const int64_t time = segment.max_timestamp >= 0 ? segment.max_timestamp : segment.modified_ms;
     if (!retention.has_expired(time, bytes, now)) return false;
@@ -54,15 +55,9 @@ Offset inline_base(const Manifest& manifest) {
   return manifest.pages.empty() ? Offset(0) : manifest.pages.back().name.end;
 }
 
-bool is_garbage(const Manifest& manifest, const RemoteName& object) {
-  if (guard_on("T22") && object.leader_epoch > manifest.leader_epoch) return false;
-  if (object.end <= manifest.start) return true;
-  if (object.base < inline_base(manifest)) return false;
-  const auto may_list_it = [&](const SupersededManifest& old) {
-    return object.leader_epoch <= old.name.leader_epoch && object.base < old.name.end;
-  };
-  return std::ranges::none_of(manifest.superseded, may_list_it) &&
-         std::ranges::count(manifest.segments, object, &RemoteSegment::name) == 0;
+bool has_other_records(const RemoteName& upload, Epochs epochs) {
+  const auto later = std::ranges::upper_bound(epochs, upload.leader_epoch, {}, &EpochStart::epoch);
+  return later != epochs.end() && later->start < upload.end;
 }
 
 }  // namespace quokka::manifest_rules

@@ -35,15 +35,15 @@ struct Retention {
   }
 };
 
-// The log start offset after retention. `local_only_bytes` must not count uploaded records.
+// The log start offset after retention. `local_only_bytes` must not count uploaded records. A gap
+// expires only with the segment after it, because its objects may still arrive.
 Result<Offset> retained_start(const Manifest& manifest, Retention retention,
                               int64_t local_only_bytes, WallTime now, const PageReader& pages);
 
-// The base offset from which is_garbage() can recognize abandoned uploads.
+// The base offset from which `manifest.segments` shows whether an object is listed.
 Offset inline_base(const Manifest& manifest);
-// True if no later manifest can refer to the object. `manifest` must be the result of the caller's
-// last write, so that none of its earlier writes can still take effect, and the caller must have no
-// upload in progress. The rule also holds if a newer leader has replaced the manifest since.
-bool is_garbage(const Manifest& manifest, const RemoteName& object);
+// True if the upload must have records that a log with these epochs does not have, because the log
+// continues in a later epoch than that of the upload's writer.
+bool has_other_records(const RemoteName& upload, Epochs epochs);
 
 }  // namespace quokka::manifest_rules

@@ -1,71 +1,52 @@
-// The only writer of a partition's manifest.
+// The work of a partition's leader on its remote log.
 #pragma once
 
-#include <memory>
-#include <string>
+#include <optional>
 
-#include "broker/remote/tier_context.h"
-#include "broker/replica/partition_tier.h"
-#include "coord/remote/stored_documents.h"
+#include "broker/remote/manifest_claim.h"
 
 namespace quokka {
 
-// Changes the remote log for the leader of one leader epoch. Every write of the manifest is
-// conditional on the version that this writer saw last, so a former leader overwrites nothing.
-// Objects are written before the manifest that lists them, and deleted after the one that drops
-// them.
-//
-// Once is_valid() is false, the result of a write is unknown, and the writer must be replaced.
+// Claims the manifest for one leader epoch, and then uploads and expires segments. After a write
+// with an unknown result it claims the manifest again, which also invalidates that write.
 // TieredPartition owns it, and calls it on one pool thread at a time. The methods block.
 class ManifestWriter {
  public:
-  ManifestWriter(TierContext& context, Partition& partition, LeaderEpoch epoch);
+  ManifestWriter(TierContext& context, Partition& partition, LeaderEpoch epoch)
+      : file_(context, partition, epoch) {}
 
   // For a deferred leader. Returns the records after which its log must continue, if there are any.
-  Result<std::optional<RemotePrefix>> resume(const TierFacts& facts);
-  // Exactly one of these two comes first. claim() makes the manifest agree with the leader's log,
-  // and fences earlier writers. purge() deletes all segments.
-  Status claim();
-  Status purge();
-
-  // Applies retention and the log's start offset. It sends no request if nothing has changed.
-  Status expire(const TierFacts& facts);
-  // Deletes the objects that claim() and expire() have left without a use. Uploads can go on after
-  // a failure, and the next call tries again.
-  Status clean_up();
+  Result<std::optional<RemotePrefix>> resume() { return claim_in_progress().resume(); }
+  // Claims or purges the manifest if that is due, applies retention and deletes objects. It sends
+  // no request if nothing has changed. Uploads can go on after a failure if is_claimed() holds.
+  Status keep_up();
   // Uploads the next segment if there is one.
   Status upload(const TierFacts& facts);
+  // Makes the next uploads begin at `offset`, whose listed objects are missing. The local log must
+  // have the records from there on.
+  Status upload_again_from(Offset offset);
+  // Somebody else has changed the manifest.
+  void give_up_claim() { state_ = State::unclaimed; }
 
-  bool is_valid() const { return is_valid_; }
-  LeaderEpoch epoch() const { return epoch_; }
-  const ManifestPtr& manifest() const { return manifest_; }
+  bool is_claimed() const { return state_ != State::unclaimed && file_.is_current(); }
+  LeaderEpoch epoch() const { return file_.epoch(); }
+  const ManifestPtr& manifest() const { return file_.manifest(); }
 
  private:
-  Status load();
-  Status reconcile(const TierFacts& facts, Manifest& next);
-  Status commit(Manifest next);
-  Status put_document(const RemoteName& name, std::string_view suffix, const std::string& content);
-  // Deletes the garbage among the objects with base offsets in [from, to).
-  Status sweep(Offset from, Offset to);
-  Status sweep_abandoned();
-  PageReader pages();
+  enum class State { unclaimed, tiered, purged };
 
-  TierContext& context_;
-  Partition& partition_;
-  const LeaderEpoch epoch_;
-  const std::string folder_;
-  ManifestPtr manifest_;
-  std::string version_;  // empty while the store has no manifest
-  bool is_valid_ = false;
-  bool has_expired_ = false, has_abandoned_ = false;  // objects that clean_up() must look for
-  // Retention looks at the first page in every interval.
-  RemoteName cached_name_;
-  std::shared_ptr<const RemoteSegments> cached_page_;
+  ManifestClaim& claim_in_progress();
+  Status establish();
+  Status tend();
+  Status abort_uploads();
+
+  ManifestFile file_;
+  RemoteRetention retention_{file_};
+  std::optional<ManifestClaim> claim_;
+  State state_ = State::unclaimed;
+  bool has_unfinished_uploads_ = false;
+  // The retry of an upload overwrites the objects of the failed attempt, and leaves no garbage.
+  std::optional<uint64_t> nonce_;
 };
-
-// Checks the identity of the store, and reads the manifest for the leader of `epoch`. It fails if a
-// later leader has written it, or if it is missing although the partition has objects.
-Result<StoredManifest> read_manifest_as_leader(TierContext& context, const Partition& partition,
-                                               LeaderEpoch epoch);
 
 }  // namespace quokka

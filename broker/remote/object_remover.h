@@ -1,36 +1,31 @@
-// Deletes the objects of a listing in batches.
+// The only code that deletes the objects of topics.
 #pragma once
 
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "broker/remote/deletion_rule.h"
 #include "broker/remote/tier_context.h"
 
 namespace quokka {
 
-// Bounds the memory for a deletion of any size. It lives on the stack of a pool thread.
+// Deletes those objects of a listing that may_delete() allows, in batches that bound the memory. It
+// lives on the stack of a pool thread, and its methods block.
 class ObjectRemover {
  public:
-  explicit ObjectRemover(TierContext& context) : context_(context) {}
+  ObjectRemover(TierContext& context, DeletionGrounds grounds);
 
   // Returns false after a failure, which finish() reports.
-  bool add(const ListedObject& object) {
-    keys_.push_back(object.key);
-    bytes_ += object.bytes;
-    return keys_.size() < kKeysMax || finish().ok();
-  }
-  Status finish() {
-    if (keys_.empty() || !status_) return status_;
-    status_ = context_.store.remove(std::exchange(keys_, {}));
-    context_.deletions.count(status_.ok(), std::exchange(bytes_, 0));
-    return status_;
-  }
+  bool offer(const ListedObject& object);
+  // Offers the objects of a partition whose base offsets are in [from, to), and finishes.
+  Status sweep(const std::string& folder, Offset from, Offset to);
+  Status finish();
 
  private:
   static constexpr size_t kKeysMax = 1000;
 
   TierContext& context_;
+  DeletionGrounds grounds_;
   std::vector<std::string> keys_;
   int64_t bytes_ = 0;
   Status status_;

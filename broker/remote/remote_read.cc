@@ -110,6 +110,12 @@ class ChunkWalk {
   bool visit(const RemoteSegment& segment) {
     const Offset end = std::min(segment.end, end_);
     if (std::max(segment.name.base, offset_) >= end) return false;
+    if (segment.is_gap()) {
+      // A consumer skips the gap for good, so a repair that has filled it must be known.
+      if (result_ || partition_->is_manifest_fresh()) return true;
+      end_ = segment.name.base;
+      return false;
+    }
     const std::shared_ptr<const SegmentMap> map = map_of(segment);
     if (!map) return read_ahead_-- > 0;
     for (size_t i = map->chunk_from(offset_); i < map->chunks.size(); ++i) {

@@ -74,7 +74,7 @@ struct RemoteSearch {
         [this](const RemoteName& page) { return read_manifest_page(store, folder, page); },
         [&](const RemoteSegment& segment) {
           if (segment.name.base >= end) return false;
-          if (segment.max_timestamp >= timestamp) found = in_segment(segment);
+          if (!segment.is_gap() && segment.max_timestamp >= timestamp) found = in_segment(segment);
           return found && !*found;
         });
     return status ? found : status.error();

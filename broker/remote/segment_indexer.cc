@@ -6,6 +6,7 @@
 
 #include "broker/log/active_segment.h"
 #include "broker/log/batch_scanner.h"
+#include "coord/remote/manifest.h"
 
 namespace quokka {
 
@@ -17,6 +18,7 @@ Result<IndexedBatches> index_batches(const std::shared_ptr<File>& file, int64_t 
   };
   ActiveSegment builder(base);
   std::set<ProducerId> open_transactions;
+  std::optional<uint32_t> last_batch_crc;
   BatchScanner scanner(file, from, to);
   while (const auto batch = scanner.next()) {
     if (batch->last_offset() >= end) break;
@@ -26,6 +28,7 @@ Result<IndexedBatches> index_batches(const std::shared_ptr<File>& file, int64_t 
     builder.on_written({batch->base_offset(), batch->last_offset(),
                         static_cast<int32_t>(batch->size()), batch->max_timestamp_ms()},
                        LogConfig().index_interval_bytes);
+    if (batch->next_offset() == end && is_as_produced(*batch)) last_batch_crc = batch->crc();
     if (batch->is_control()) {
       open_transactions.erase(batch->producer_id());
     } else if (batch->is_transactional()) {
@@ -37,7 +40,7 @@ Result<IndexedBatches> index_batches(const std::shared_ptr<File>& file, int64_t 
     return damaged(scanner.end());
   builder.finish_time_index();
   return IndexedBatches{builder.indexes(), builder.bytes(), builder.largest_timestamp(),
-                        !open_transactions.empty()};
+                        !open_transactions.empty(), last_batch_crc};
 }
 
 }  // namespace quokka

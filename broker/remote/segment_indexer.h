@@ -11,7 +11,8 @@ struct IndexedBatches {
   SegmentIndexes indexes;  // without aborted transactions
   int64_t bytes = 0;
   int64_t max_timestamp = -1;
-  bool has_open_transaction = false;  // at the end of the batches
+  bool has_open_transaction = false;       // at the end of the batches
+  std::optional<uint32_t> last_batch_crc;  // see RemoteSegment
 };
 
 // Reads the batches in the positions [from, to) of `file` and verifies their CRCs, so that a

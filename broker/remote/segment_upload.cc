@@ -70,14 +70,6 @@ Result<UploadSource> prepare_upload(const Partition& partition, const Segment& s
   UploadSource source;
   RemoteName& name = source.entry.name;
   name.base = manifest.end;
-  if (segment.base_offset() > manifest.end) {
-    log_error(
-        "Offsets {} to {} of {} are in neither tier, as after an unclean leader election. "
-        "Consumers will skip them",
-        manifest.end, segment.base_offset().value - 1, partition.name());
-    source.entry.end = name.end = segment.base_offset();
-    return source;
-  }
   const Segment::Seal& seal = *segment.seal();
   source.entry.end = name.end = seal.next_offset;
   const auto file = segment.file();
@@ -101,7 +93,8 @@ Result<UploadSource> prepare_upload(const Partition& partition, const Segment& s
     return status.error();
   source.entry.bytes = indexed->bytes;
   source.entry.max_timestamp = indexed->max_timestamp;
-  source.entry.modified_ms = std::max<int64_t>(0, seal.modified_ms);
+  source.entry.modified_ms = std::max<int64_t>(1, seal.modified_ms);  // 0 may mean a gap
+  source.entry.last_batch_crc = indexed->last_batch_crc;
   source.entry.aborted_transactions = static_cast<int32_t>(source.indexes.aborted.size());
   return source;
 }
@@ -113,9 +106,8 @@ Status put_objects(ObjectStore& store, Partition& partition, UploadSource& sourc
   const RemoteName& name = source.entry.name;
   SegmentChecksums& sums = source.entry.checksums;
   const PartitionTier tier(partition);
-  std::vector<std::string> keys;
   const auto put = [&](std::string_view suffix, const ObjectBody& body) {
-    return store.put(keys.emplace_back(remote_layout::object_key(folder, name, suffix)), body);
+    return store.put(remote_layout::object_key(folder, name, suffix), body);
   };
   const auto put_index = [&](std::string_view suffix, const std::string& content, uint32_t& crc) {
     crc = crc32c(bytes_of(content));
@@ -132,16 +124,13 @@ Status put_objects(ObjectStore& store, Partition& partition, UploadSource& sourc
   };
 
   const SegmentIndexes& indexes = source.indexes;
-  Status status = put(remote_layout::kLog, {source.entry.bytes, read_log});
-  if (status) status = put_index(remote_layout::kIndex, indexes.offsets.encode(), sums.index);
+  Status status = put_index(remote_layout::kIndex, indexes.offsets.encode(), sums.index);
   if (status)
     status = put_index(remote_layout::kTimeIndex, indexes.times.encode(), sums.time_index);
   if (status && !indexes.aborted.empty())
     status = put_index(remote_layout::kTxnIndex, encode_txn_index(indexes.aborted), sums.txn_index);
-  if (status) status = tier.check_leading(name.leader_epoch);
-  // The new leader may have looked for abandoned uploads already.
-  if (status.code() == ErrorCode::FENCED_LEADER_EPOCH) (void)store.remove(keys);
-  return status;
+  // The .log object comes last, so that it proves to a repair that no index is missing.
+  return status ? put(remote_layout::kLog, {source.entry.bytes, read_log}) : status;
 }
 
 }  // namespace
@@ -153,13 +142,13 @@ size_t segment_holding(const SegmentList& segments, Offset offset) {
 
 bool is_uploadable(const TierFacts& facts, Offset from) {
   const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, from)];
-  if (segment.base_offset() > from) return true;  // an empty segment bridges the lost offsets
-  return segment.sealed() &&
+  return segment.base_offset() <= from && segment.sealed() &&
          segment.seal()->next_offset <= std::min(facts.last_stable_offset, facts.recovery_point);
 }
 
 Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
-                                     const TierFacts& facts, const Manifest& manifest) {
+                                     const TierFacts& facts, const Manifest& manifest,
+                                     uint64_t nonce) {
   const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, manifest.end)];
   Result<UploadSource> source = prepare_upload(partition, segment, manifest);
   // After a move or a deletion, a transaction index may have been missed.
@@ -170,7 +159,7 @@ Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
     return Error{source.code(), source.error().message + ". Make another replica the leader"};
   if (!source) return source.error();
   source->entry.name.leader_epoch = facts.leader_epoch;
-  source->entry.name.nonce = context.random.next();
+  source->entry.name.nonce = nonce;
   if (const Status status = put_objects(context.store, partition, *source); !status)
     return status.error();
   return source->entry;

@@ -22,6 +22,7 @@ bool is_uploadable(const TierFacts& facts, Offset from);
 // The objects count only once a manifest lists the result. It blocks, and stops early if the
 // replica loses its leadership.
 Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
-                                     const TierFacts& facts, const Manifest& manifest);
+                                     const TierFacts& facts, const Manifest& manifest,
+                                     uint64_t nonce);
 
 }  // namespace quokka

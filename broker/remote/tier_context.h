@@ -22,7 +22,8 @@ struct TierSettings {
   Duration interval = Duration::seconds(30);  // remote.log.manager.task.interval.ms
   Duration backoff = Duration::millis(500), backoff_max = Duration::seconds(30);
   double jitter = 0.2;
-  int64_t segment_ms = 3'600'000;  // quokka.remote.segment.ms
+  int64_t segment_ms = 3'600'000;               // quokka.remote.segment.ms
+  Duration grace = Duration::seconds(604'800);  // quokka.remote.grace.period.ms
 
   // The delay after `failures` failures in a row. It is never longer than the interval.
   Duration delay_after(int failures, Random& random) const {

@@ -128,6 +128,25 @@ std::vector<TierScheduler::SlotPtr> TierScheduler::all_slots() const {
   return all;
 }
 
+std::vector<PartitionPtr> TierScheduler::overdue_leaders() const {
+  std::vector<PartitionPtr> overdue;
+  for (const SlotPtr& slot : all_slots()) {
+    const PartitionPtr& partition = slot->tiered->partition();
+    if (PartitionTier(*partition).is_overdue()) overdue.push_back(partition);
+  }
+  return overdue;
+}
+
+std::optional<Error> TierScheduler::topic_deletion_error() const {
+  const MutexLock lock(mutex_);
+  return topic_deletion_error_;
+}
+
+void TierScheduler::set_topic_deletion_error(std::optional<Error> error) {
+  const MutexLock lock(mutex_);
+  topic_deletion_error_ = std::move(error);
+}
+
 TieredPartitionPtr TierScheduler::tiered(const Partition& partition) const {
   const SlotPtr slot = slot_of(partition.name());
   return slot && slot->tiered->partition().get() == &partition ? slot->tiered : nullptr;

@@ -32,12 +32,16 @@ class TierScheduler final : public TieringStatus {
   // Starts no more tasks, and calls `done` when none is running.
   void stop(Task done);
 
+  // The deferred leaders that have waited long enough for the store.
+  std::vector<PartitionPtr> overdue_leaders() const;
   // Returns nullptr until a poll has seen the replica.
   TieredPartitionPtr tiered(const Partition& partition) const;
 
   StoreStatus store() const override { return monitor_.status(); }
   std::optional<PartitionTiering> find(const TopicPartition& partition) const override;
   std::vector<PartitionTiering> partitions() const override;
+  std::optional<Error> topic_deletion_error() const override;
+  void set_topic_deletion_error(std::optional<Error> error);
 
  private:
   struct Slot {
@@ -75,6 +79,7 @@ class TierScheduler final : public TieringStatus {
 
   mutable Mutex mutex_;  // No other lock is taken under it.
   std::map<TopicPartition, SlotPtr> slots_ GUARDED_BY(mutex_);
+  std::optional<Error> topic_deletion_error_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "broker/remote/local_offload.h"
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/segment_recall.h"
 #include "broker/remote/segment_upload.h"
+#include "broker/remote/tiering_report.h"
 #include "coord/remote/layout.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -28,7 +30,9 @@ TieredPartition::TieredPartition(TierContext& context, PartitionPtr partition)
 
 TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
   PartitionTier tier(*partition_);
-  TierFacts facts = tier.facts();
+  // A recall or DeleteRecords may have ended the need for the remote records.
+  tier.update_record([](TierRecord&) {});
+  const TierFacts facts = tier.facts();
   drop_stale_writer(facts);
   if (facts.role == TierFacts::Role::none) return {};
   // Without a topic id, a recreated topic would find the objects of its predecessor.
@@ -47,33 +51,40 @@ TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
     return {report(std::move(rolled))};
   }
   if (!is_store_usable) return {};
+  if (facts.role == TierFacts::Role::deferred_leader) {
+    // An empty transfer puts the claim behind the other leaders that still wait.
+    const Status resumed = report(resume_leading(facts));
+    const bool leads = tier.facts().role == TierFacts::Role::leader;
+    return {resumed, leads ? std::optional<int64_t>(0) : std::nullopt};
+  }
   const Status status = keep_up_with_store(facts);
   const std::optional<int64_t> bytes = next_transfer(tier.facts());
   // The error of a transfer stands until the transfer succeeds.
   return {status && bytes ? status : report(status), bytes};
 }
 
-Status TieredPartition::keep_up_with_store(TierFacts& facts) {
-  if (facts.role == TierFacts::Role::deferred_leader) {
-    if (Status status = resume_leading(facts); !status) return status;
-    facts = PartitionTier(*partition_).facts();
-  }
+Status TieredPartition::keep_up_with_store(const TierFacts& facts) {
   const Status led = facts.role == TierFacts::Role::leader ? after_write(lead(facts)) : Status();
-  // Objects that cannot be deleted must not fill the local disk.
-  const Status deleted = led || writer_ ? delete_local_segments() : led;
+  // Neither a full store nor objects that cannot be deleted must fill the local disk.
+  const bool may_delete = led || led.code() == kStoreFull || (writer_ && writer_->is_claimed());
+  const Status deleted = may_delete ? delete_local_segments() : led;
   return led ? deleted : led;
 }
 
+ManifestWriter& TieredPartition::writer_for(const TierFacts& facts) {
+  return writer_ ? *writer_ : writer_.emplace(context_, *partition_, facts.leader_epoch);
+}
+
 Status TieredPartition::resume_leading(const TierFacts& facts) {
-  const auto remote = ManifestWriter(context_, *partition_, facts.leader_epoch).resume(facts);
+  const auto remote = writer_for(facts).resume();
   if (!remote) return remote.error();
   return PartitionTier(*partition_).resume_leading(facts.leader_epoch, *remote);
 }
 
 void TieredPartition::drop_stale_writer(const TierFacts& facts) {
-  if (writer_ && facts.role == TierFacts::Role::leader && writer_->epoch() == facts.leader_epoch &&
-      has_purged_ != facts.config->remote_storage_enable)
-    return;
+  const bool is_elected =
+      facts.role == TierFacts::Role::leader || facts.role == TierFacts::Role::deferred_leader;
+  if (writer_ && is_elected && writer_->epoch() == facts.leader_epoch) return;
   writer_.reset();
   described_.reset();
 }
@@ -81,16 +92,19 @@ void TieredPartition::drop_stale_writer(const TierFacts& facts) {
 Status TieredPartition::lead(const TierFacts& facts) {
   const LogConfig& config = *facts.config;
   if (!config.remote_storage_enable && !config.remote_log_delete_on_disable) return {};
-  if (!writer_) {
-    writer_.emplace(context_, *partition_, facts.leader_epoch);
-    has_purged_ = !config.remote_storage_enable;
-    if (Status status = has_purged_ ? writer_->purge() : writer_->claim(); !status) return status;
-  }
-  // The description tells tools why the records are gone. A topic that was never tiered has none.
-  if (has_purged_) return writer_->manifest()->sequence > 0 ? describe_topic() : Status();
-  if (Status status = describe_topic(); !status) return status;
-  const Status expired = writer_->expire(facts);
-  return expired ? writer_->clean_up() : expired;
+  ManifestWriter& writer = writer_for(facts);
+  // A read has found another manifest in the store, as after a repair or a restore of the bucket.
+  if (const ManifestPtr read = manifest();
+      read && writer.is_claimed() && read != writer.manifest() && *read != *writer.manifest())
+    writer.give_up_claim();
+  const Status status = writer.keep_up();
+  // After a purge, the description tells tools why the records are gone. A topic that was never
+  // tiered has none. A config that is in conflict must not replace the stored one.
+  if (!writer.is_claimed() || writer.manifest()->sequence == 0 ||
+      PartitionTier(*partition_).facts().conflict != ConfigConflict::none)
+    return status;
+  const Status described = describe_topic();
+  return status ? described : status;
 }
 
 Status TieredPartition::describe_topic() {
@@ -98,7 +112,7 @@ Status TieredPartition::describe_topic() {
   std::optional<RemoteTopic> topic = context_.describe_topic(partition_->topic_id());
   if (!topic || topic == described_) return {};
   const std::string content = encode_remote_topic(*topic);
-  Status status = context_.identity.check();
+  Status status = context_.identity.check_writable();
   if (status) {
     status = context_.store.put(remote_layout::topic_key(topic->name, topic->id),
                                 body_of(bytes_of(content)));
@@ -109,28 +123,26 @@ Status TieredPartition::describe_topic() {
 
 // Each deletion rests on a manifest that was read just before it, also on the leader.
 Status TieredPartition::delete_local_segments() {
-  const PartitionTier tier(*partition_);
-  const auto deletable_end = [this](const TierFacts& facts, const Manifest* manifest) {
-    if (!is_copying(*facts.config) || facts.segments->size() == 1) return std::optional<Offset>();
-    Offset end = local_.expired_end(facts);
-    if (manifest != nullptr && guard_on("T12")) {
-      end = std::min(end, manifest_rules::uploaded_end(*manifest, facts.epochs, facts.log_start,
-                                                       facts.high_watermark));
-    }
-    return end >= (*facts.segments)[1]->base_offset() ? std::optional(end) : std::nullopt;
-  };
-  if (!deletable_end(tier.facts(), writer_ ? writer_->manifest().get() : nullptr)) return {};
+  const bool is_writer = writer_ && writer_->is_claimed();
+  const Manifest* written = is_writer ? writer_->manifest().get() : nullptr;
+  if (!offloadable_end(local_, PartitionTier(*partition_).facts(), written)) return {};
   const Result<ManifestPtr> manifest = refresh_manifest();
   if (!manifest) return manifest.error();
-  for (Offset last_start; true;) {
-    const TierFacts facts = tier.facts();
-    const std::optional<Offset> end = deletable_end(facts, manifest->get());
-    const Offset start = facts.segments->front()->base_offset();
-    if (!end || std::exchange(last_start, start) == start) return {};
-    Status status = guard_on("T24") ? context_.identity.check() : Status();
-    if (status) status = local_.remove_below(facts, *end);
-    if (!status) return status;
-  }
+  const auto claim_again = [this] {
+    writer_->give_up_claim();
+    return after_write(writer_->keep_up());
+  };
+  if (is_writer && **manifest != *written) return claim_again();
+  const Result<Offloaded> result = offload_segments(context_, *partition_, local_, **manifest);
+  if (!result) return result.error();
+  if (is_writer && result->has_diverged) return claim_again();
+  if (!result->missing) return {};
+  if (is_writer) return after_write(writer_->upload_again_from(*result->missing));
+  return tiering_conflict(
+      fmt::format("the manifest lists offset {}, but its objects are missing. This replica keeps "
+                  "its local copy",
+                  result->missing->value),
+      "put the objects back, or make this replica the leader, which uploads them again");
 }
 
 std::optional<int64_t> TieredPartition::next_transfer(const TierFacts& facts) const {
@@ -138,7 +150,7 @@ std::optional<int64_t> TieredPartition::next_transfer(const TierFacts& facts) co
     const ManifestPtr known = manifest();
     return known && !known->empty() ? known->bytes() / known->segment_count() : 0;
   }
-  if (!writer_ || !is_copying(*facts.config)) return std::nullopt;
+  if (!writer_ || !writer_->is_claimed() || !is_copying(*facts.config)) return std::nullopt;
   const Offset from = writer_->manifest()->end;
   if (from < facts.log_start || !is_uploadable(facts, from)) return std::nullopt;
   const Segment& segment = *(*facts.segments)[segment_holding(*facts.segments, from)];
@@ -158,9 +170,8 @@ Status TieredPartition::transfer() {
 }
 
 Status TieredPartition::after_write(Status status) {
-  if (writer_ && !writer_->is_valid()) writer_.reset();
   const MutexLock lock(mutex_);
-  if (writer_) manifest_ = writer_->manifest();
+  if (writer_ && writer_->is_claimed()) manifest_ = writer_->manifest();
   return status;
 }
 
@@ -177,12 +188,18 @@ ManifestPtr TieredPartition::manifest() const {
   return manifest_;
 }
 
+bool TieredPartition::is_manifest_fresh() const {
+  const MutexLock lock(mutex_);
+  return refreshed_at_ && context_.loop.now() - *refreshed_at_ < Duration::seconds(5);
+}
+
 Result<ManifestPtr> TieredPartition::refresh_manifest() {
   const ManifestPtr before = manifest();
   Result<StoredManifest> stored = read_manifest(context_.store, folder_);
   if (!stored) return stored.error();
   auto read = std::make_shared<const Manifest>(std::move(stored->manifest));
   const MutexLock lock(mutex_);
+  refreshed_at_ = context_.loop.now();
   if (stored->exists() && (manifest_ == before || read->sequence > manifest_->sequence))
     manifest_ = read;
   return read;
@@ -204,38 +221,16 @@ void TieredPartition::on_read_failed(const Error& error) {
 
 PartitionTiering TieredPartition::status() const {
   const TierFacts facts = PartitionTier(*partition_).facts();
-  PartitionTiering status;
-  status.partition = partition_->name();
-  status.log_directory = partition_->log()->health()->path();
-  status.awaits_manifest = facts.role == TierFacts::Role::deferred_leader;
-  status.is_leader = facts.role == TierFacts::Role::leader || status.awaits_manifest;
-  status.is_paused = !is_copying(*facts.config);
-  status.is_recalling = facts.config->quokka_remote_recall;
-  status.log_start = facts.log_start;
-  status.local_start = facts.local_start;
-  status.local_bytes = facts.local_bytes;
-
   const MutexLock lock(mutex_);
-  status.error = error_;
+  PartitionTiering status =
+      report_tiering(context_, *partition_, facts, manifest_.get(), copying_since_);
+  if (error_ && error_->code == kTieringConflict) {
+    status.conflict = error_;
+  } else {
+    status.error = error_;
+  }
   if (context_.loop.now() - read_failed_at_ < Duration::seconds(60))
     status.read_error = read_error_;
-  if (manifest_) {
-    if (!manifest_->empty()) status.remote_end = manifest_->end;
-    status.remote_bytes = manifest_->bytes();
-    status.remote_segments = manifest_->segment_count();
-  }
-  if (!status.is_leader || !facts.config->remote_storage_enable) return status;
-  const SegmentList& segments = *facts.segments;
-  const Offset from = std::max(status.remote_end, facts.log_start);
-  for (size_t i = segment_holding(segments, from); i + 1 < segments.size(); ++i) {
-    const Segment::Seal& seal = *segments[i]->seal();
-    status.lag_bytes += seal.bytes;
-    if (status.lag_segments++ > 0) continue;
-    const int64_t since = std::max(seal.modified_ms, copying_since_.ms);
-    status.lag_time = Duration::millis(std::max<int64_t>(0, context_.loop.wall_now().ms - since));
-    status.waits_for_transaction =
-        facts.last_stable_offset < std::min(seal.next_offset, facts.high_watermark);
-  }
   return status;
 }
 

@@ -36,6 +36,8 @@ class TieredPartition {
   // --- Any thread.
   // The manifest that this broker has read or written last, or nullptr.
   ManifestPtr manifest() const;
+  // False if somebody may have repaired the manifest since it was read.
+  bool is_manifest_fresh() const;
   // Reads the manifest from the store. It blocks.
   Result<ManifestPtr> refresh_manifest();
   // The offset below which the records of `manifest` belong to this replica's log.
@@ -44,9 +46,10 @@ class TieredPartition {
   PartitionTiering status() const;
 
  private:
-  Status keep_up_with_store(TierFacts& facts);
+  Status keep_up_with_store(const TierFacts& facts);
   Status resume_leading(const TierFacts& facts);
   Status lead(const TierFacts& facts);
+  ManifestWriter& writer_for(const TierFacts& facts);
   Status describe_topic();
   Status delete_local_segments();
   std::optional<int64_t> next_transfer(const TierFacts& facts) const;
@@ -61,13 +64,13 @@ class TieredPartition {
   // Only keep_up() and transfer() use these.
   LocalRetention local_;
   std::optional<ManifestWriter> writer_;
-  bool has_purged_ = false;  // the writer began with purge()
   std::optional<RemoteTopic> described_;
 
   mutable Mutex mutex_;  // No other lock is taken under it.
   ManifestPtr manifest_ GUARDED_BY(mutex_);
   std::optional<Error> error_ GUARDED_BY(mutex_), read_error_ GUARDED_BY(mutex_);
   MonoTime read_failed_at_ GUARDED_BY(mutex_);
+  std::optional<MonoTime> refreshed_at_ GUARDED_BY(mutex_);
   WallTime copying_since_ GUARDED_BY(mutex_);
 };
 

@@ -21,7 +21,9 @@ TierSettings tier_settings(const BrokerConfig& config) {
   return {Duration::millis(config.remote_log_manager_task_interval_ms),
           Duration::millis(config.remote_log_manager_task_retry_backoff_ms),
           Duration::millis(config.remote_log_manager_task_retry_backoff_max_ms),
-          config.remote_log_manager_task_retry_jitter, config.quokka_remote_segment_ms};
+          config.remote_log_manager_task_retry_jitter,
+          config.quokka_remote_segment_ms,
+          Duration::millis(std::min(config.quokka_remote_grace_period_ms, INT64_MAX / 2000))};
 }
 
 ByteBudget copy_quota(const BrokerConfig& config, MonoTime now) {
@@ -134,8 +136,13 @@ void TieringSubsystem::poll() {
   parts_->recall_guard.poll();
   parts_->monitor.poll();
   parts_->scheduler.poll();
-  if (parts_->monitor.is_usable() && context_.view().get()->controller() == context_.self())
-    parts_->sweeper.poll();
+  // The threads of tiered storage may all be waiting for the store.
+  for (const PartitionPtr& partition : parts_->scheduler.overdue_leaders())
+    context_.pool().run([partition] { PartitionTier(*partition).lead_if_overdue(); });
+  const bool is_controller = context_.view().get()->controller() == context_.self();
+  if (is_controller && parts_->monitor.is_usable()) parts_->sweeper.poll();
+  parts_->scheduler.set_topic_deletion_error(is_controller ? parts_->sweeper.error()
+                                                           : std::nullopt);
   parts_->source->drop_idle();
   const Duration delay{parts_->context.settings.interval.us / 4};
   timer_ = context_.loop().call_after(std::clamp(delay, kPollIntervalMin, kPollIntervalMax),

@@ -16,20 +16,21 @@ std::string deletion_znode(const TopicId& id) {
 Status remove_topic_folder(TierContext& context, const std::string& root) {
   constexpr int kLevels = 3;  // the topic, its partitions and their segments
   Status status = context.identity.check();
-  if (status) status = context.store.abort_uploads(root, [](const std::string&) { return true; });
   std::vector<std::string> folders{root};
   for (int level = 0; level < kLevels && status; ++level) {
-    ObjectRemover remover(context);
+    ObjectRemover remover(context, {.is_topic_deleted = true});
     for (const std::string& folder : std::exchange(folders, {})) {
       status = context.store.list({folder}, [&](const ListedObject& object) {
         if (object.is_folder()) folders.push_back(object.key);
-        return object.is_folder() || remover.add(object);
+        return object.is_folder() || remover.offer(object);
       });
       if (!status) return status;
     }
     status = remover.finish();
   }
-  return status;
+  // This comes last, so that a store that refuses it still loses the objects.
+  return status ? context.store.abort_uploads(root, [](const std::string&) { return true; })
+                : status;
 }
 
 }  // namespace
@@ -56,6 +57,7 @@ void TopicSweeper::poll() {
 void TopicSweeper::sweep_next() {
   if (queue_.empty() || is_stopped_) {
     is_busy_ = false;
+    error_ = std::exchange(round_error_, std::nullopt);
     due_ = context_.loop.now() + context_.settings.interval;
     return;
   }
@@ -79,6 +81,8 @@ void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {
 void TopicSweeper::on_swept(const TopicId& id, const std::string& topic, const Status& status) {
   if (is_stopped_) return;
   if (!status) {
+    if (!round_error_)
+      round_error_ = {status.code(), fmt::format("topic {}: {}", topic, status.error().message)};
     log_warn_every(
         Duration::seconds(10),
         "Failed to delete the remote segments of the deleted topic {}, and will retry: {}", topic,

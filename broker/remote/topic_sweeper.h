@@ -22,6 +22,8 @@ class TopicSweeper {
 
   void poll();
   void stop() { is_stopped_ = true; }
+  // The first failure of the last complete round.
+  const std::optional<Error>& error() const { return error_; }
 
  private:
   static constexpr int kIntervalsBetweenSweeps = 10;
@@ -36,6 +38,7 @@ class TopicSweeper {
   ViewHolder& view_;
   bool is_busy_ = false, is_stopped_ = false;
   MonoTime due_;
+  std::optional<Error> error_, round_error_;
   std::deque<TopicId> queue_;
   std::map<TopicId, int> intervals_since_sweep_;
 };

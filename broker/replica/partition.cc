@@ -72,7 +72,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
     controller_epoch_ = role.controller_epoch;
-    deferred_role_ = must_defer(role) ? std::make_unique<PartitionRole>(role) : nullptr;
+    defer_if_unsure(role);
     if (deferred_role_)
       parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
     else
@@ -82,11 +82,24 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
   return newly;
 }
 
-// An empty log is known to be complete if the partition is new, if this replica has led it, or if it has matched a leader's log.
-bool Partition::must_defer(const PartitionRole& role) const {
+// A log is known to have all remote records if the partition is new, if this replica has led it, or if it has matched a leader's log and stayed in
+// sync. A log with records is almost always complete, so its wait is short.
+void Partition::defer_if_unsure(const PartitionRole& role) {
   const Log& log = *log_->log;
-  return log.config()->remote_storage_enable && !is_internal_topic(name_.topic) && role.leader_epoch.value > 0 && !leading_ &&
-         log.log_start() == log.log_end() && log.epochs().entries().empty() && !follower_.has_caught_up();
+  const LogConfig& config = *log.config();
+  const bool was_deferred = std::exchange(deferred_role_, nullptr) != nullptr;
+  if (!config.remote_storage_enable || is_internal_topic(name_.topic) || role.leader_epoch.value == 0 || leading_) return;
+  // A log in conflict is tiered even on a broker without a store, where nothing would end the wait.
+  if (config.quokka_remote_leader_wait_ms == 0 && !LogTiering(*log_->log).mark().wanted()->remote_storage_enable) return;
+  if (!was_deferred) deferred_full_ = {};
+  const bool is_empty = log.log_start() == log.log_end() && log.epochs().entries().empty();
+  if (is_empty && !follower_.has_caught_up()) {
+    deferred_until_.reset();
+  } else if (!was_deferred) {
+    if (config.quokka_remote_leader_wait_ms == 0 || (follower_.has_caught_up() && !role.recovering)) return;
+    deferred_until_ = surroundings_.clock.now() + Duration::millis(config.quokka_remote_leader_wait_ms);
+  }
+  deferred_role_ = std::make_unique<PartitionRole>(role);
 }
 
 void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
@@ -105,6 +118,7 @@ void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
   if (!leading_ || leading_->committed().leader_epoch.next() != role.leader_epoch) lagging_ = {};
   log.compaction().purged().limit_to(log.log_end());
   leading_.emplace(std::move(leader));
+  LogTiering(log).mark().set_leading(true);
   update_purge_limit();
   reassigning_ = role.reassigning;
   adding_ = role.adding;
@@ -113,6 +127,11 @@ void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
   parked_.release_consumers(after.released);  // their epoch has passed
   parked_.release_followers(after.released);
   want_flush(after);
+}
+
+void Partition::end_deferral(Afterwards& after) {
+  start_leading(*std::exchange(deferred_role_, nullptr), after);
+  collect(leading_->on_full_replicas(deferred_full_, surroundings_.clock.now()), after);
 }
 
 Result<bool> Partition::make_follower(const PartitionRole& role) {
@@ -124,6 +143,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
     leading_.reset();
     deferred_role_.reset();
+    LogTiering(*log_->log).mark().set_leading(false);
     update_purge_limit();
     // Without a leader there is nothing to compare with, and the controller may ask for the epochs yet.
     const bool forgot_epochs = role.leader.value >= 0 && log_->log->follow_epoch(role.leader_epoch);
@@ -202,6 +222,7 @@ void Partition::on_full_replicas(const FullReplicas& full) {
   {
     StateLock lock(*log_->mutex);
     if (leading_) collect(leading_->on_full_replicas(full, surroundings_.clock.now()), after);
+    if (deferred_role_) deferred_full_ = full;
   }
   perform(std::move(after));
 }
@@ -513,6 +534,11 @@ Result<Offset> Partition::delete_records(Offset before) {
     target = before.value == -1 ? log.high_watermark() : before;
     if (target.value < 0) return Error{ErrorCode::OFFSET_OUT_OF_RANGE, "the offset " + std::to_string(before.value) + " is negative"};
     if (const Status status = raise_log_start(target, after); !status) return status.error();
+    TierMark& mark = LogTiering(log).mark();
+    if (std::optional<TierRecord> record = mark.record()) {
+      record->requested_start = std::max(record->requested_start, target);
+      mark.set_record(record);
+    }
   }
   perform(std::move(after));
   return target;

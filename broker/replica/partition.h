@@ -258,7 +258,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void attach() EXCLUDES(*log_->mutex);
   Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
   Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
-  bool must_defer(const PartitionRole& role) const REQUIRES(*log_->mutex);
+  void defer_if_unsure(const PartitionRole& role) REQUIRES(*log_->mutex);
+  void end_deferral(Afterwards& after) REQUIRES(*log_->mutex);
   void start_leading(const PartitionRole& role, Afterwards& after) REQUIRES(*log_->mutex);
   Status raise_log_start(Offset offset, Afterwards& after) REQUIRES(*log_->mutex);
   Leader::Settings leader_settings(const LogConfig& config) const;
@@ -294,6 +295,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::optional<Leader> leading_ GUARDED_BY(*log_->mutex);     // at most one of the two
   std::optional<Follower> following_ GUARDED_BY(*log_->mutex);
   std::unique_ptr<PartitionRole> deferred_role_ GUARDED_BY(*log_->mutex);  // see TierFacts::Role::deferred_leader
+  std::optional<MonoTime> deferred_until_ GUARDED_BY(*log_->mutex);        // nullopt if it waits for as long as it takes
+  FullReplicas deferred_full_ GUARDED_BY(*log_->mutex);
   BrokerEpoch role_registration_ GUARDED_BY(*log_->mutex);  // in which the controller gave or confirmed the role last; -1 if it did not say
   bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
   bool reassigning_ GUARDED_BY(*log_->mutex) = false;

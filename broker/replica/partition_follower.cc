@@ -294,6 +294,8 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
     log.set_high_watermark(high_watermark);
     parked_.release_consumers(released);
   }
+  // The leader may not know that the config is old, and may have applied its retention.
+  if (LogTiering(log).mark().is_disputed()) return {};
   const Offset log_start = std::min(leader_log_start, log.high_watermark());
   return log_start > log.log_start() ? log.retention().raise_log_start(log_start) : Status();
 }

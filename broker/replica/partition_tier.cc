@@ -20,7 +20,11 @@ TierFacts PartitionTier::facts() const {
   if (partition_.deferred_role_) facts.role = TierFacts::Role::deferred_leader;
   if (log.files().fenced()) facts.role = TierFacts::Role::none;
   facts.leader_epoch = partition_.leader_epoch_;
+  if (partition_.deferred_role_) facts.deferred_until = partition_.deferred_until_;
   facts.config = log.config();
+  const TierMark& mark = LogTiering(*partition_.log_->log).mark();
+  facts.conflict = mark.conflict();
+  facts.record = mark.record().value_or(TierRecord());
   facts.log_start = log.log_start();
   facts.local_start = local_log_start(log);
   facts.last_stable_offset = log.last_stable_offset();
@@ -62,6 +66,40 @@ Status PartitionTier::raise_log_start(LeaderEpoch epoch, Offset offset) {
   return {};
 }
 
+Status PartitionTier::insist_on_waiting(LeaderEpoch epoch) {
+  const StateLock lock(*partition_.log_->mutex);
+  if (!partition_.deferred_role_ || partition_.leader_epoch_ != epoch) return fenced();
+  partition_.deferred_until_.reset();
+  return {};
+}
+
+bool PartitionTier::is_overdue() const {
+  const StateLock lock(*partition_.log_->mutex);
+  return partition_.deferred_role_ && partition_.deferred_until_ &&
+         *partition_.deferred_until_ <= partition_.surroundings_.clock.now();
+}
+
+void PartitionTier::lead_if_overdue() {
+  if (!is_overdue()) return;
+  Partition::Afterwards after;
+  {
+    const MutexLock lock(*partition_.log_->mutex);
+    if (!partition_.deferred_role_ || !partition_.deferred_until_) return;
+    partition_.end_deferral(after);
+  }
+  partition_.perform(std::move(after));
+}
+
+void PartitionTier::update_record(const std::function<void(TierRecord&)>& change) {
+  const StateLock lock(*partition_.log_->mutex);
+  Log& log = *partition_.log_->log;
+  TierMark& mark = LogTiering(log).mark();
+  TierRecord record = mark.record().value_or(TierRecord());
+  change(record);
+  if (mark.record() || record != TierRecord()) mark.set_record(record);
+  log.set_config(mark.wanted());
+}
+
 Status PartitionTier::resume_leading(LeaderEpoch epoch, const std::optional<RemotePrefix>& remote) {
   Partition::Surroundings& surroundings = partition_.surroundings_;
   if (remote) {
@@ -81,7 +119,7 @@ Status PartitionTier::resume_leading(LeaderEpoch epoch, const std::optional<Remo
   {
     const MutexLock lock(*partition_.log_->mutex);
     if (!partition_.deferred_role_ || partition_.leader_epoch_ != epoch) return fenced();
-    partition_.start_leading(*std::exchange(partition_.deferred_role_, nullptr), after);
+    partition_.end_deferral(after);
   }
   partition_.perform(std::move(after));
   return {};

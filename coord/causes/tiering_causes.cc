@@ -105,9 +105,40 @@ Problem failed_task(BrokerId broker, const PartitionTiering& partition, const Er
           "Fix the cause. The broker retries by itself, and keeps its local segments until then."};
 }
 
+Problem conflict_of(BrokerId broker, const PartitionTiering& partition, const Error& conflict) {
+  const std::string& text = conflict.message;
+  const size_t split = std::min(text.find(kConflictAdvice), text.size());
+  return {
+      "remote-conflict",
+      Severity::error,
+      partition.partition.str(),
+      std::nullopt,
+      fmt::format("Broker {} has stopped tiering the partition and deletes nothing, because {}.{}",
+                  broker.value, text.substr(0, split),
+                  partition.awaits_manifest ? " It serves no requests meanwhile." : ""),
+      text.substr(std::min(split + 2, text.size())) + "."};
+}
+
+Problem set_aside_records(const PartitionTiering& partition, const SetAsideRecords& records,
+                          WallTime now) {
+  return {"remote-records-set-aside",
+          Severity::warning,
+          partition.partition.str(),
+          std::nullopt,
+          fmt::format("Remote storage has records at the offsets {} to {} that have left the log "
+                      "without a request to delete them, as after an unclean leader election. They "
+                      "stay for at least {}.",
+                      records.start.value, records.end.value - 1,
+                      duration_text(Duration::millis(records.kept_until.ms - now.ms))),
+          fmt::format("If you need them, see \"Records that were set aside\" in "
+                      "docs/remote-commands.md. Their name is {}.",
+                      records.name)};
+}
+
 std::optional<Problem> upload_blocker(const TieringFacts& facts, const PartitionTiering& partition,
                                       WallTime now) {
   const std::string subject = partition.partition.str();
+  if (partition.conflict) return conflict_of(facts.broker, partition, *partition.conflict);
   if (partition.awaits_manifest)
     return Problem{
         "remote-manifest-awaited",
@@ -115,7 +146,8 @@ std::optional<Problem> upload_blocker(const TieringFacts& facts, const Partition
         subject,
         std::nullopt,
         fmt::format(
-            "Broker {} became the leader with an empty log. It serves no requests until it has "
+            "Broker {} became the leader with a log that is empty or shorter than the remote one. "
+            "It serves no requests until it has "
             "read the partition's manifest, because new records could reuse the offsets of remote "
             "ones.{}",
             facts.broker.value,
@@ -191,7 +223,8 @@ std::optional<Error> full_store_error(const TieringFacts& facts) {
 std::set<std::string> directories_with_backlog(const TieringFacts& facts) {
   std::set<std::string> paths;
   for (const PartitionTiering& each : facts.partitions)
-    if (facts.store.error || each.error || each.is_paused || tiering_causes::is_late(facts, each))
+    if (facts.store.error || each.error || each.conflict || each.is_paused ||
+        tiering_causes::is_late(facts, each))
       paths.insert(each.log_directory);
   return paths;
 }
@@ -210,6 +243,8 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
     directories.insert(each.log_directory);
     if (auto blocker = tiering_causes::upload_blocker(facts, each, now))
       found.push_back(*std::move(blocker));
+    if (each.set_aside)
+      found.push_back(tiering_causes::set_aside_records(each, *each.set_aside, now));
     if (each.read_error && !facts.store.error)
       found.push_back(
           {"remote-reads-fail", Severity::error, each.partition.str(), std::nullopt,
@@ -225,6 +260,14 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
     else if (facts.store.error)
       found.push_back(tiering_causes::store_outage(facts, *facts.store.error, now));
   }
+  if (facts.topic_deletion_error && !facts.store.error && !question.topic)
+    found.push_back({"remote-topic-deletion-fails", Severity::warning, brokers_text({facts.broker}),
+                     std::nullopt,
+                     "The controller cannot delete the objects of the deleted " +
+                         tiering_causes::sentence(*facts.topic_deletion_error),
+                     "Give the brokers the permissions of docs/object-stores.md, and check the "
+                     "bucket for an object lock. "
+                     "The controller retries by itself."});
   for (const auto& [path, forecast] : facts.forecasts)
     if (directories.contains(path))
       found.push_back(tiering_causes::filling_disk(facts.broker, path, forecast));

@@ -42,6 +42,7 @@ struct TieringFacts {
   std::map<std::string, DiskForecast> forecasts;  // by log directory
   // The tiered partitions whose preferred replica is on this broker, but which another one leads.
   std::vector<TopicPartition> led_elsewhere;
+  std::optional<Error> topic_deletion_error{};
 };
 
 // It equals kStoreFull, whose header a core may not include.

@@ -42,7 +42,7 @@ auto ConfigStore::guarded(F f) {
 
 void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
   const std::string path = znodes::config_path(entity.path());
-  session_.get(path, Watch::no, guarded([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat&) mutable {
+  session_.get(path, Watch::no, guarded([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
                  Result<znodes::ConfigMap> config = znodes::ConfigMap();
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                    config = zookeeper_error("read", path, outcome);
@@ -51,7 +51,7 @@ void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<
                    config = znodes::parse_config(path, *data);
                  }
                  if (config.ok()) {
-                   apply(entity, *config);
+                   apply(entity, *config, outcome == ZkOutcome::ok ? stat : ZnodeStat());
                  } else {
                    unread_.insert(entity.path());
                    note_seen(entity.path());
@@ -98,7 +98,7 @@ void ConfigStore::load_entity(std::shared_ptr<Loading> loading, const znodes::Co
                    Result<znodes::ConfigMap> config = data ? znodes::parse_config(path, *data) : Result<znodes::ConfigMap>(znodes::ConfigMap());
                    if (config.ok()) {
                      loading->configs[entity.path()] = *config;
-                     apply(entity, std::move(*config));
+                     apply(entity, std::move(*config), stat);
                    } else {
                      log_error("{}", config.error().message);
                      loading->configs[entity.path()] = std::nullopt;
@@ -171,10 +171,11 @@ void ConfigStore::load_all(Function<void(Status)> done) {
     if (!status.ok()) return d(std::move(status));
     std::set<std::string> gone = unread_;
     for (const auto& [path, config] : configs_) gone.insert(path);
+    for (const auto& [path, time] : changed_ms_) gone.insert(path);
     for (const std::string& path : gone) {
       if (seen->contains(path)) continue;
       Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
-      if (entity.ok()) apply(*entity, {});
+      if (entity.ok()) apply(*entity, {}, {});
     }
     d({});
   });
@@ -215,11 +216,18 @@ void ConfigStore::on_changes(std::vector<ChangeNotifications::Change> changes, T
 }
 
 // Answers come in the order of calls, so the last one applied is the newest.
-void ConfigStore::apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config) {
+void ConfigStore::apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config, const ZnodeStat& stat) {
   const std::string path = entity.path();
   note_seen(path);
   const auto known = configs_.find(path);
-  const bool differs = known == configs_.end() ? !config.empty() : known->second != config;
+  bool differs = known == configs_.end() ? !config.empty() : known->second != config;
+  const bool is_topic = entity.type == znodes::ConfigType::topics;
+  if (is_topic || entity.type == znodes::ConfigType::brokers) {
+    const int64_t time = config.empty() && stat.version == 0 ? 0 : stat.mtime_ms;
+    differs = differs || (is_topic && time != changed_ms(entity));
+    changed_ms_.erase(path);
+    if (time != 0) changed_ms_[path] = time;
+  }
   const bool was_unread = unread_.erase(path) > 0;
   if (differs || was_unread || tell_all_) {
     if (listener_ != nullptr) listener_->on_config(entity, config);
@@ -229,6 +237,11 @@ void ConfigStore::apply(const znodes::ConfigEntity& entity, znodes::ConfigMap co
   } else {
     configs_[path] = std::move(config);
   }
+}
+
+int64_t ConfigStore::changed_ms(const znodes::ConfigEntity& entity) const {
+  const auto found = changed_ms_.find(entity.path());
+  return found == changed_ms_.end() ? 0 : found->second;
 }
 
 const znodes::ConfigMap& ConfigStore::config(std::string_view entity_path) const {

@@ -53,6 +53,9 @@ class ConfigStore final : public ZookeeperListener {
 
   // As read last; empty when unknown.
   const znodes::ConfigMap& config(std::string_view entity_path) const;
+  // The mtime of the config znode of a topic or a broker as read last. It is 0 if the znode has always been empty. The listener is also told
+  // if only this has changed for a topic.
+  int64_t changed_ms(const znodes::ConfigEntity& entity) const;
   // All that are not empty, by entity path.
   const std::map<std::string, znodes::ConfigMap, std::less<>>& all() const { return configs_; }
 
@@ -72,7 +75,7 @@ class ConfigStore final : public ZookeeperListener {
   void await_group_changes();
   void on_changes(std::vector<ChangeNotifications::Change> changes, Task done);
   void note_seen(const std::string& path);
-  void apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config);
+  void apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config, const ZnodeStat& stat);
   template <class F>
   auto guarded(F f);
 
@@ -81,6 +84,7 @@ class ConfigStore final : public ZookeeperListener {
   bool follows_groups_ = false;
   ConfigListener* listener_ = nullptr;
   std::map<std::string, znodes::ConfigMap, std::less<>> configs_;
+  std::map<std::string, int64_t> changed_ms_;  // by entity path
   bool tell_all_ = false;                // the first time everything is told, later what differs
   std::vector<std::weak_ptr<std::set<std::string>>> seen_;  // for each load_all() in progress: the entities read since it began
   std::set<std::string> unread_;         // could not be read the last time: told when they can, even if they are as before

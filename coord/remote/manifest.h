@@ -10,6 +10,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "protocol/records/record_batch.h"
 
 namespace quokka {
 
@@ -44,13 +45,22 @@ struct RemoteSegment {
   int32_t aborted_transactions = 0;
   SegmentChecksums checksums;
   // The CRC in the header of the last batch of the .log object. It tells two histories apart whose
-  // leader epochs are the same, as after the loss of ZooKeeper. Earlier releases did not store it.
+  // leader epochs are the same, as after the loss of ZooKeeper. It is absent unless
+  // is_as_produced() holds for a batch that ends at name.end, and in the entries of earlier
+  // releases.
   std::optional<uint32_t> last_batch_crc{};
 
   // A gap stands for offsets whose records are missing. It needs no objects, and consumers skip it.
   bool is_gap() const { return bytes == 0 && modified_ms == 0; }
   bool operator==(const RemoteSegment&) const = default;
 };
+
+// False if compaction may have rewritten the batch. Replicas compact independently, so only other
+// batches can be compared by their CRCs.
+inline bool is_as_produced(const BatchView& batch) {
+  return batch.is_v2() && !batch.attributes().has_delete_horizon() &&
+         batch.records_count() == batch.last_offset_delta() + int64_t{1};
+}
 
 inline RemoteSegment gap_segment(Offset base, Offset end) {
   return {{base, end, LeaderEpoch(0), 0}, end, 0, -1, 0, 0, {}};

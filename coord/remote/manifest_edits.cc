@@ -34,6 +34,8 @@ void append(Manifest& manifest, const RemoteSegment& segment, std::span<const Re
     if (!manifest.epochs.empty() && epochs[i].epoch <= manifest.epochs.back().epoch) continue;
     manifest.epochs.push_back({epochs[i].epoch, std::max(epochs[i].start, manifest.end)});
   }
+  std::erase_if(manifest.unlisted,
+                [&](const UnlistedUpload& each) { return each.name == segment.name; });
   manifest.segments.push_back(segment);
   manifest.end = segment.end;
 }

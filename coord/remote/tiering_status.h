@@ -21,6 +21,22 @@ struct StoreStatus {
   std::optional<Error> full = std::nullopt;
 };
 
+// The code of an error that says that ZooKeeper, a manifest, the objects and a log disagree.
+inline constexpr ErrorCode kTieringConflict = ErrorCode::INCONSISTENT_CLUSTER_ID;
+// It separates the cause from the advice in the message of such an error.
+inline constexpr std::string_view kConflictAdvice = ". To resolve this, ";
+
+inline Error tiering_conflict(const std::string& cause, const std::string& advice) {
+  return {kTieringConflict, cause + std::string(kConflictAdvice) + advice};
+}
+
+// Records that have left the log without a request to delete them.
+struct SetAsideRecords {
+  std::string name;  // of the superseded manifest, or of the first unlisted upload
+  Offset start, end;
+  WallTime kept_until;  // They stay longer if their retention has not ended.
+};
+
 struct PartitionTiering {
   TopicPartition partition;
   std::string log_directory;
@@ -46,8 +62,10 @@ struct PartitionTiering {
   Duration lag_time;                   // since this broker first saw the oldest of them waiting
   bool waits_for_transaction = false;  // the oldest one reaches above the last stable offset
 
-  std::optional<Error> error;       // of the last upload, deletion or recall, until one succeeds
-  std::optional<Error> read_error;  // of a download for a client within the last minute
+  std::optional<Error> error;     // of the last upload, deletion or recall, until one succeeds
+  std::optional<Error> conflict;  // a tiering_conflict(); the replica then deletes nothing
+  std::optional<SetAsideRecords> set_aside;  // the latest that are in their grace period
+  std::optional<Error> read_error;           // of a download for a client within the last minute
 };
 
 // TieringSubsystem provides it. Any thread may call it, and it does no I/O.
@@ -60,6 +78,8 @@ class TieringStatus {
   // remote.log.delete.on.disable.
   virtual std::optional<PartitionTiering> find(const TopicPartition& partition) const = 0;
   virtual std::vector<PartitionTiering> partitions() const = 0;
+  // The failure of this broker's last attempt to delete the objects of a deleted topic.
+  virtual std::optional<Error> topic_deletion_error() const { return std::nullopt; }
 };
 
 class NoTiering final : public TieringStatus {

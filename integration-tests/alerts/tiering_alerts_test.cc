@@ -79,5 +79,22 @@ TEST_F(TieringAlertsTest, KafkaRemotePartitionsFailWhenTheStoreIsNotTheCause) {
   expect_alert("severity: warning, instance: b", "Partitions on b whose tiered storage fails: 2");
 }
 
+TEST_F(TieringAlertsTest, KafkaRemoteConflictWhenAPartitionHasOne) {
+  add(R"(kafka_log_remote_remotelogmanager_conflictingpartitions{instance="b"})", 0, 3);
+  expect_alert("severity: critical, instance: b",
+               "Partitions on b whose tiering waits for an operator: 3");
+}
+
+TEST_F(TieringAlertsTest, KafkaRemoteRecordsSetAsideWhenALeaderHasSome) {
+  add(R"(kafka_log_remote_remotelogmanager_partitionswithsetasiderecords{instance="b"})", 0, 1);
+  expect_alert("severity: warning",
+               "Partitions whose remote records have left the log without a request: 1");
+}
+
+TEST_F(TieringAlertsTest, KafkaRemoteTopicDeletionFailsWhenTheControllerSaysSo) {
+  add(R"(kafka_log_remote_remotelogmanager_topicdeletionfails{instance="b"})", 0, 1);
+  expect_alert("severity: warning, instance: b", "b cannot delete the objects of a deleted topic");
+}
+
 }  // namespace
 }  // namespace quokka::tiering_alerts_test

@@ -101,6 +101,15 @@ constexpr ConfigKey kQuokkaRows[] = {
      at_start(FIELD(BrokerConfig, quokka_remote_cache_memory_bytes)),
      "Memory for records and indexes from remote storage, including read-ahead and downloads in "
      "progress."},
+    {"quokka.remote.grace.period.ms", int64, "604800000", read_only, at_least(0),
+     at_start(FIELD(BrokerConfig, quokka_remote_grace_period_ms)),
+     "How long objects stay in remote storage if they look abandoned or superseded, but nobody has "
+     "asked to delete them."},
+    {"quokka.remote.leader.wait.ms", int64, "3000", read_only, at_least(0),
+     at_start(FIELD(LogConfig, quokka_remote_leader_wait_ms)),
+     "How long a new leader of a tiered partition waits to learn whether remote storage has more "
+     "records than its log. It waits only after an unclean election, or if it has not caught up "
+     "with another leader since its start."},
     {"quokka.remote.segment.ms", int64, "3600000", read_only, at_least(1),
      at_start(FIELD(BrokerConfig, quokka_remote_segment_ms)),
      "How long records of a tiered topic may stay only on local disks. After this time, or after "
