@@ -171,6 +171,49 @@ TEST(RemoteRestore, ATopicOutlivesItsClusterAsACopyAndByATakeOver) {
   EXPECT_THAT(*znodes.text("/config/topics/t"), ::testing::Not(HasSubstr("restore")));
 }
 
+TEST(RemoteRestore, ATopicThatZookeeperHasLostKeepsTheRecordsOfBothTiers) {
+  const ConfigFiles files;
+  Site site(2, directory_store(files));
+  KafkaAdmin admin(site.servers.bootstrap());
+  const ClientKeys configs{{"remote.storage.enable", "true"}, {"local.retention.ms", "100"}};
+  // With one replica, only the right assignment finds the records that are not uploaded.
+  await("the topic is created",
+        [&] { return admin.create_topic("t", 2, 1, configs) == RdKafka::ERR_NO_ERROR; });
+  Values committed;
+  site.write(1, committed);
+  const std::string verify = "remote verify --url " + site.store->url();
+  await("both partitions are uploaded", [&] {
+    return ::testing::Value(run_tool("remote list --url " + site.store->url()),
+                            ::testing::ContainsRegex("\n0 +0 +3 .*\n1 +0 +3 "));
+  });
+  site.tool("kafka-configs --alter --topic t --add-config local.retention.ms=3600000");
+  site.write(1, committed);
+
+  ClusterZnodes znodes(site.servers.zookeeper_connect());
+  const auto leaders = [&] {
+    return std::pair(znodes.partition_state("t", 0)->leader,
+                     znodes.partition_state("t", 1)->leader);
+  };
+  const auto before = leaders();
+  for (const int id : site.servers.broker_ids()) site.servers.stop_broker(id);
+  for (const char* path : {"/partitions/0/state", "/partitions/0", "/partitions/1/state",
+                           "/partitions/1", "/partitions", ""})
+    znodes.remove(std::string("/brokers/topics/t") + path);
+  znodes.remove("/config/topics/t");
+  const std::string manifest =
+      remote_layout::manifest_key(read_catalog(*site.store, {})->at(0).folder(1));
+  ASSERT_TRUE(site.store->remove({&manifest, 1}).ok());
+  EXPECT_THAT(run_tool(verify, 2), HasSubstr("quokka remote repair --topic t"));
+  EXPECT_THAT(run_tool("remote repair --url " + site.store->url()), HasSubstr("--execute"));
+  site.servers.start_all_brokers();
+
+  EXPECT_THAT(site.tool("remote restore --topic t --url " + site.store->url()),
+              HasSubstr("still have its logs"));
+  EXPECT_EQ(leaders(), before);
+  site.expect_values(committed);
+  run_tool(verify);
+}
+
 TEST(RemoteRecall, EveryReplicaServesAllRecordsWithoutTheStore) {
   const ConfigFiles files;
   Site site(2, directory_store(files));
