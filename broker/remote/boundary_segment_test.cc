@@ -133,7 +133,6 @@ TEST_F(BoundaryTest, AScanRebuildsTheEntryOfEachUpload) {
   for (RemoteSegment entry : listed.segments) {
     const ScannedSegment scanned = *scan_segment(store, folder, entry.name);
     entry.modified_ms = scanned.segment.modified_ms;
-    if (!entry.last_batch_crc) entry.last_batch_crc = scanned.segment.last_batch_crc;
     EXPECT_EQ(scanned.segment, entry);
     EXPECT_EQ(scanned.epochs,
               (std::vector<RemoteEpoch>{{entry.name.leader_epoch, entry.name.base}}));
@@ -147,6 +146,15 @@ TEST_F(BoundaryTest, AScanRebuildsTheEntryOfEachUpload) {
     EXPECT_EQ(scan_segment(store, folder, first).code(), ErrorCode::CORRUPT_MESSAGE) << key;
     put(key, content);
   }
+}
+
+TEST_F(BoundaryTest, ABatchThatCompactionMayHaveRewrittenDoesNotIdentifyItsSegment) {
+  BatchBuilder builder({});
+  builder.add_at(Offset(1), 0, std::nullopt, std::nullopt);
+  const std::vector<uint8_t> batch = builder.build();
+  SegmentDescriber describer({Offset(0), Offset(2), LeaderEpoch(0), 1});
+  describer.add(BatchView(batch), std::ssize(batch));
+  EXPECT_FALSE(describer.finish(0).scanned.segment.last_batch_crc);
 }
 
 TEST_F(BoundaryTest, ARecallThatCannotFinishDownloadsNothing) {

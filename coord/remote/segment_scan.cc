@@ -57,7 +57,8 @@ void SegmentDescriber::add(const BatchView& batch, int64_t bytes) {
     indexed_position_ = segment.bytes;
   }
   segment.bytes += bytes;
-  segment.last_batch_crc = batch.crc();
+  if (batch.next_offset() == segment.name.end && is_as_produced(batch))
+    segment.last_batch_crc = batch.crc();
   content_.end = batch.next_offset();
   std::vector<RemoteEpoch>& epochs = content_.scanned.epochs;
   if (batch.leader_epoch() > (epochs.empty() ? LeaderEpoch() : epochs.back().epoch))
