@@ -277,7 +277,8 @@ void LocalCluster::write_broker_properties(int id) {
   const BrokerKeys own = options_.keys_of ? options_.keys_of(id, broker.port) : BrokerKeys();
   for (const BrokerKeys* more : {static_cast<const BrokerKeys*>(&options_.keys), &own, static_cast<const BrokerKeys*>(&broker.keys)})
     for (const auto& [key, value] : *more) keys[key] = value;
-  if (options_.with_broker_acls)
+  // The record viewer needs a password if there is an authorizer.
+  if (options_.with_broker_acls && !keys.contains("quokka.admin.records.enable"))
     for (const auto& [key, value] : keys_of_broker_acls(address(id), broker.place.host + ':' + std::to_string(broker.inter_broker_port))) keys[key] = value;
   std::ofstream file(properties_file(id));
   for (const auto& [key, value] : keys) file << key << '=' << value << '\n';
