@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <regex>
 
 #include "integration-tests/clients/cluster_fixture.h"
 #include "integration-tests/faults/shell.h"
@@ -122,9 +123,26 @@ class ZookeeperRunbookTest : public testing::Test {
     follow(5);
   }
 
+  // Runs the kafka-configs.sh command that the checks of step 6 advise.
+  void follow_advice() const {
+    const std::regex advice("`kafka-configs.sh --bootstrap-server HOST:PORT([^`]*)`");
+    std::string output;
+    std::smatch command;
+    ASSERT_TRUE(eventually_slowly(kWaitMs, [&] {
+      output = std::regex_replace(run(steps_.at(6)).output, std::regex("\\s+"), " ");
+      return std::regex_search(output, command, advice);
+    })) << output;
+    EXPECT_EQ(run("kafka-configs.sh --bootstrap-server $BROKERS" + command.str(1)).status, 0);
+  }
+
   void expect_queue_continues() {
-    EXPECT_THAT(follow(6), testing::HasSubstr("Nothing is wrong"));
-    EXPECT_THAT(follow(7), testing::ContainsRegex("workers +jobs +0 +3 +7"));
+    EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
+      return follow(6).find("Nothing is wrong") != std::string::npos;
+    })) << cluster_.explanation();
+    // The lag is unknown until the new leader serves the end offset.
+    EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
+      return std::regex_search(follow(7), std::regex("workers +jobs +0 +3 +7"));
+    })) << follow(7);
     produce("jobs", 10);
     await_remote_only("jobs", 20);
     EXPECT_EQ(records_of(cluster_.bootstrap(), "jobs").size(), 20u);
@@ -146,15 +164,33 @@ class ZookeeperRunbookTest : public testing::Test {
   const std::map<int, std::string> steps_ = runbook_commands();
 };
 
-TEST_F(ZookeeperRunbookTest, ABackupThatIsOlderThanTheQueue) {
+TEST_F(ZookeeperRunbookTest, ABackupThatIsOlderThanTieringAndTheQueue) {
   KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait("orders", 1, 2);
+  ASSERT_EQ(run("kafka-topics.sh --bootstrap-server $BROKERS --create --topic moved "
+                "--replica-assignment 1")
+                .status,
+            0);
+  produce("moved", 5);
   back_up();
+  ClusterZnodes(cluster_.zookeeper_connect())
+      .write("/admin/reassign_partitions",
+             R"({"version":1,"partitions":[{"topic":"moved","partition":0,"replicas":[2]}]})");
   produce("orders", 5);
+  ASSERT_EQ(run("kafka-configs.sh --bootstrap-server $BROKERS --alter --topic orders --add-config "
+                "remote.storage.enable=true,local.retention.ms=100")
+                .status,
+            0);
   ASSERT_NO_FATAL_FAILURE(use_queue());
+  await_remote_only("orders", 5);
+  ASSERT_TRUE(eventually_slowly(
+      kWaitMs, [&] { return !fs::exists(cluster_.data_directory(1) + "/moved-0"); }));
   follow_runbook(true);
   produce("orders", 5);
   EXPECT_EQ(records_of(cluster_.bootstrap(), "orders").size(), 10u) << "no producer id is reused";
+  follow_advice();
+  EXPECT_EQ(records_of(cluster_.bootstrap(), "orders").size(), 10u);
   expect_queue_continues();
+  EXPECT_EQ(records_of(cluster_.bootstrap(), "moved").size(), 5u);
 }
 
 TEST_F(ZookeeperRunbookTest, NoBackup) {

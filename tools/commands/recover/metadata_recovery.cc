@@ -27,6 +27,7 @@ znodes::ConfigMap configs_of_recovered(const std::string& topic,
     configs.insert(tiered->configs.begin(), tiered->configs.end());
     configs.insert(tiered->inherited_configs.begin(), tiered->inherited_configs.end());
   }
+  configs.erase("remote.log.delete.on.disable");
   configs["cleanup.policy"] = "delete";
   configs["retention.ms"] = configs["retention.bytes"] = "-1";
   return configs;
@@ -100,6 +101,7 @@ Result<bool> MetadataRecovery::recover_topic(BrokerId broker, const LocalLogs::T
   if (!stored) return stored.error();
   if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id) return false;
   if (!znode->content) {
+    if (const Status status = check_no_deletion(topic.name); !status) return status.error();
     if (const Status status = recover_configs(topic); !status) return status.error();
   }
   const znodes::Topic before = *stored;
@@ -122,6 +124,18 @@ Result<bool> MetadataRecovery::recover_topic(BrokerId broker, const LocalLogs::T
     if (const Status status = recover_state(broker, {topic.name, index}); !status)
       return status.error();
   return true;
+}
+
+// The request may be for an earlier topic of this name, and the controller would apply it to this
+// one.
+Status MetadataRecovery::check_no_deletion(const std::string& topic) {
+  const auto request = zookeeper_.read(znodes::delete_topic_path(topic));
+  if (!request) return request.error();
+  if (!request->content) return {};
+  return invalid_request("ZooKeeper has a request to delete a topic named " + topic +
+                         ". Run `delete " + request->path +
+                         "` in zookeeper-shell.sh, and then this command again. You can delete the "
+                         "topic once the brokers run.");
 }
 
 // A config znode without a topic is a leftover of an earlier topic, so it is replaced.

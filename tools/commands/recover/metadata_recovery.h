@@ -38,6 +38,7 @@ class MetadataRecovery {
   // Returns false if ZooKeeper has another topic of this name.
   Result<bool> recover_topic(BrokerId broker, const LocalLogs::Topic& topic,
                              const std::set<PartitionIndex>& partitions);
+  Status check_no_deletion(const std::string& topic);
   Status recover_configs(const LocalLogs::Topic& topic);
   Status recover_state(BrokerId broker, const TopicPartition& partition);
   Status write(const BlockingZnodes::Znode& znode, const std::string& content);

@@ -84,6 +84,12 @@ TEST_F(MetadataRecoveryTest, ATieredTopicStaysTieredOrIsNotCreated) {
   EXPECT_EQ(configs().at("retention.ms"), "-1");
 }
 
+TEST_F(MetadataRecoveryTest, ATopicIsNotCreatedUnderAnOldRequestToDeleteIt) {
+  zookeeper_.put(znodes::delete_topic_path("orders"), "");
+  EXPECT_FALSE(recover(1));
+  EXPECT_FALSE(zookeeper_.has(znodes::topic_path("orders")));
+}
+
 TEST_F(MetadataRecoveryTest, LogsOfAnotherTopicOrClusterAreNotAdded) {
   ASSERT_TRUE(recover(1));
   EXPECT_EQ(recover(2, TopicId{8, 8}).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
