@@ -2,6 +2,7 @@
 // gain nothing from that.
 #include <gtest/gtest.h>
 
+#include "broker/handlers/handled_apis.h"
 #include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/every_message.h"
