@@ -90,8 +90,8 @@ LogConfigPtr TopicConfigs::settings_of(const std::string& topic) const {
     if (made) return made;
     LogConfig config = topic_log_config(overrides == overrides_.end() ? Properties() : overrides->second, *broker_, &ignored);
     if (overrides != overrides_.end()) config.changed_ms = changed_ms_.at(topic);
-    // A tiered topic may inherit its retention.
-    if (config.remote_storage_enable && config.changed_ms > 0) config.changed_ms = std::max(config.changed_ms, defaults_changed_ms_);
+    if (config.remote_storage_enable && config.changed_ms > 0 && !overrides->second.contains("retention.ms"))
+ config.changed_ms = std::max(config.changed_ms, defaults_changed_ms_);
     made = std::make_shared<const LogConfig>(config);
     settings = made;
   }

@@ -74,7 +74,9 @@ void TierMark::set_record(const std::optional<TierRecord>& record) {
 LogConfigPtr TierMark::apply(LogConfigPtr wanted, bool has_remote_records) {
   wanted_ = std::move(wanted);
   const LogConfig& config = *wanted_;
-  if (config.changed_ms == LogConfig::kUnreadable) return wanted_;  // It deletes nothing.
+  // That config deletes nothing, but it is untiered on a broker without a store.
+  if (config.changed_ms == LogConfig::kUnreadable)
+    return record_ && !config.remote_storage_enable ? without_deletions(config) : wanted_;
   TierRecord record = record_.value_or(TierRecord());
   conflict_ = record_ && guard_on("T25") ? conflict_between(config, record, has_remote_records)
                                          : ConfigConflict::none;

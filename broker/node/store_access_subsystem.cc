@@ -18,6 +18,7 @@ StoreAccessSubsystem::StoreAccessSubsystem(NodeContext& context, StorageSubsyste
 void StoreAccessSubsystem::tick() {
   if (context_.is_stopping()) return;
   const StoreStatus store = context_.services().get<const TieringStatus>().store();
+  if (store.awaits_first_check) return;
   const bool has_changed =
       tracker_.on_sample(store.url.empty() || store.error, context_.loop().now());
   const bool has_topic_changed =

@@ -18,7 +18,8 @@ std::string_view epoch_request_advice(ErrorCode error) {
       return "The controller runs Apache Kafka or an earlier release. Upgrade that broker, or stop "
              "it so that another one becomes the controller";
     case ErrorCode::REPLICA_NOT_AVAILABLE:
-      return "A replica that may have newer records is offline. Start its broker, or decommission "
+      return "A replica that may have newer records is offline or runs Apache Kafka. Start its "
+             "broker with Quokka, or decommission "
              "it if it is lost for good";
     case ErrorCode::INVALID_REQUEST:
       return "That epoch is implausibly high, so the place where it is stored is probably damaged";

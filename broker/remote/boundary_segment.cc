@@ -45,8 +45,7 @@ Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& contex
   if (!status) return status.error();
   log_info(
       "Ending the producer state of {} at offset {}. Of the {} transactions that are open there, "
-      "{} "
-      "were aborted and the others committed",
+      "{} were aborted and the others committed",
       object_url(context.store, folder), manifest.end, tail->open.size(), boundary.aborted.size());
   return std::optional(segment);
 }

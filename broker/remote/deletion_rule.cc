@@ -23,7 +23,7 @@ bool may_delete(const DeletionGrounds& grounds, const std::optional<RemoteName>&
     if (grounds.dispensable.contains(*name)) return true;
   }
   // The stored manifest must stay readable, so its documents wait for the write.
-  const bool may_be_needed = is_document && !(manifest.empty() && manifest.superseded.empty());
+  const bool may_be_needed = is_document && !manifest.empty();
   return name->end <= manifest.start || (!may_be_needed && name->end <= grounds.unwritten_start);
 }
 

@@ -291,7 +291,8 @@ Status ManifestClaim::reach_local_log(Manifest& next, const StoredUploads& uploa
       fmt::format("the leader's local log begins at offset {}, but remote storage has no intact "
                   "segment with offset {}",
                   facts.local_start.value, next.end.value),
-      "put the missing objects back, or accept their loss with " +
+      "put the missing objects back, or make a replica the leader that still has the records. "
+      "Otherwise accept their loss with " +
           file_.repair_command(
               fmt::format(" --accept-gaps --end-offset {} --execute", facts.local_start.value)));
 }

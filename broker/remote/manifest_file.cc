@@ -64,11 +64,15 @@ Status ManifestFile::load() {
 Status ManifestFile::check_epoch(LeaderEpoch upload_epoch) const {
   const LeaderEpoch latest = std::max(manifest_->leader_epoch, upload_epoch);
   if (!guard_on("T23") || latest <= epoch_) return {};
-  if (context_.request_leader_epoch)
+  // Two clusters that share a store would otherwise outbid each other without end.
+  if (context_.request_leader_epoch && !has_written_)
     context_.request_leader_epoch(partition_.name(), epoch_, latest);
   return Error{ErrorCode::UNKNOWN_LEADER_EPOCH,
-               fmt::format("{} was written in leader epoch {}, but this broker leads in epoch {}",
-                           object_url(context_.store, folder_), latest.value, epoch_.value)};
+               fmt::format("{} was written in leader epoch {}, but this broker leads in epoch {}{}",
+                           object_url(context_.store, folder_), latest.value, epoch_.value,
+                           has_written_ ? ". If this lasts, make sure that no other cluster uses "
+                                          "the store, and move the leadership"
+                                        : "")};
 }
 
 Status ManifestFile::commit(Manifest next) {
@@ -98,7 +102,7 @@ Status ManifestFile::commit(Manifest next) {
     return Error{ErrorCode::INVALID_UPDATE_VERSION, url() + " has changed since it was read"};
   manifest_ = std::make_shared<const Manifest>(std::move(next));
   version_ = **version;
-  is_current_ = true;
+  is_current_ = has_written_ = true;
   return {};
 }
 

@@ -54,7 +54,7 @@ class ManifestFile {
 
   ManifestPtr manifest_;
   std::string version_;
-  bool is_current_ = false;
+  bool is_current_ = false, has_written_ = false;
   // Retention looks at the first page in every interval.
   RemoteName cached_name_;
   std::shared_ptr<const RemoteSegments> cached_page_;

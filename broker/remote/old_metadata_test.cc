@@ -123,6 +123,34 @@ TEST_F(OldMetadataTest, TheLastStepOfARecallWaitsForTheRecords) {
   EXPECT_EQ(a.consume().size(), 21U);
 }
 
+TEST_F(OldMetadataTest, ARecallDeletesOnlyTheRecordsThatItHasDownloaded) {
+  produce(10);
+  a.produce(11);
+  a.settle();
+  b.lead(1);
+  b.produce(15);
+  b.settle();
+  Manifest with_gap = manifest();
+  with_gap.segments[0] = gap_segment(Offset(0), Offset(4));
+  put(manifest_key, encode_manifest(with_gap));
+  const std::string late = keys(".log").front(), content = store.objects().at(late);
+  remove(late);
+  b.configure(&LogConfig::quokka_remote_recall, true);
+  b.settle();
+  put(late, content);
+  b.configure(&LogConfig::remote_log_delete_on_disable, true);
+  b.configure(&LogConfig::remote_storage_enable, false);
+  b.settle();
+  ASSERT_TRUE(manifest().empty());
+  std::vector<int64_t> kept;
+  for (const std::string& key : keys(".log")) {
+    const RemoteName name = *remote_layout::parse_name(key);
+    if (name.leader_epoch.value == 0) kept.push_back(name.base.value);
+  }
+  EXPECT_THAT(kept, ::testing::ElementsAre(0, 8, 12, 16));
+  EXPECT_EQ(keys(".superseded.json").size(), 1U);
+}
+
 TEST_F(OldMetadataTest, T29TheLeaderCompletesAnOldOrMissingManifest) {
   a.settle();
   const std::string empty = stored_manifest();

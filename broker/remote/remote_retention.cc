@@ -4,6 +4,7 @@
 
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/object_remover.h"
+#include "broker/remote/segment_upload.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
@@ -27,6 +28,43 @@ Offset known_end(const Manifest& manifest) {
   Offset end = manifest.end;
   for (const SupersededManifest& old : manifest.superseded) end = std::max(end, old.name.end);
   return end;
+}
+
+// A recall fills a gap with a segment whose modification time is 0.
+bool lacks_records_of(const TierFacts& facts, const RemoteName& upload) {
+  const auto is_filler = [&](const SegmentPtr& segment) {
+    return segment->sealed() && segment->seal()->modified_ms == 0 &&
+           segment->base_offset() < upload.end && upload.base < segment->seal()->next_offset;
+  };
+  const auto from = facts.segments->begin() +
+                    static_cast<ptrdiff_t>(segment_holding(*facts.segments, upload.base));
+  const auto to =
+      std::ranges::lower_bound(from, facts.segments->end(), upload.end, {}, &Segment::base_offset);
+  return manifest_rules::has_other_records(upload, facts.epochs) ||
+         std::any_of(from, to, is_filler);
+}
+
+bool may_skip_record(const Manifest& manifest, const TierFacts& facts) {
+  return !facts.config->quokka_remote_recall ||
+         !lacks_records_of(facts, {manifest.start, manifest.end, LeaderEpoch(INT32_MAX), 0});
+}
+
+// A recall asks only to delete what the replicas have. Returns false if `next` has no room for the
+// rest.
+bool keep_unrecalled(Manifest& next, const StoredUploads& uploads, const TierFacts& facts,
+                     WallTime now) {
+  for (const auto& [name, upload] : uploads) {
+    const auto keeps_it = [&found = name](const SupersededManifest& old) {
+      return old.kept_from < std::min(old.name.end, found.end) && may_list(old, found);
+    };
+    if (upload.log_bytes <= 0 || name.end <= facts.log_start || !lacks_records_of(facts, name) ||
+        std::ranges::any_of(next.superseded, keeps_it) ||
+        std::ranges::count(next.unlisted, name, &UnlistedUpload::name) > 0)
+      continue;
+    if (next.unlisted.size() >= kUnlistedMax) return false;
+    next.unlisted.push_back({name, now.ms});
+  }
+  return true;
 }
 
 }  // namespace
@@ -130,14 +168,35 @@ Status RemoteRetention::make_room(const TierFacts& facts) {
   PartitionTier tier(file_.partition());
   Status status = tier.check_leading(file_.epoch());
   if (!status || facts.conflict != ConfigConflict::none) return status;
+  // The purge after a recall must first record what stays.
   if (!facts.config->remote_storage_enable)
-    return facts.config->remote_log_delete_on_disable ? remove_below(manifest->end) : Status();
+    return facts.config->remote_log_delete_on_disable && may_skip_record(*manifest, facts)
+               ? remove_below(manifest->end)
+               : Status();
   const Result<Offset> justified = justified_start(*manifest, facts);
   if (!justified) return justified.error();
   const Offset common = manifest_rules::common_end(*manifest, facts.epochs, facts.log_end);
   const Offset start = std::max(manifest->start, std::min(*justified, common));
   if (start <= common) status = tier.raise_log_start(file_.epoch(), start);
   return status ? remove_below(start) : status;
+}
+
+Status RemoteRetention::release_for_purge(Manifest& next, Offset end, const TierFacts& facts) {
+  const TierContext& context = file_.context();
+  const WallTime now = context.loop.wall_now();
+  const bool is_recall = facts.config->quokka_remote_recall;
+  for (SupersededManifest& old : next.superseded)
+    if (!is_recall || has_grace_ended(old.since_ms, context.settings.grace, now))
+      old.kept_from = old.name.end;
+  std::erase_if(next.unlisted, [&](const UnlistedUpload& each) {
+    return each.name.end <= end && !(is_recall && lacks_records_of(facts, each.name));
+  });
+  if (!is_recall) return {};
+  const auto uploads = list_uploads(context.store, file_.folder(), Offset(0));
+  if (!uploads) return uploads.error();
+  if (keep_unrecalled(next, *uploads, facts, now)) return {};
+  return invalid_config("the recall has left out too many objects. Cancel it, and run " +
+                        file_.repair_command(""));
 }
 
 // The request covers the offsets that the manifest or the log know. Any others get a grace period.
@@ -156,9 +215,8 @@ Status RemoteRetention::purge(const TierFacts& facts) {
   if (!next.empty() || !next.superseded.empty()) {
     log_info("Deleting the {} remote segments of {} because of remote.log.delete.on.disable",
              next.segment_count(), file_.partition().name());
-    for (SupersededManifest& old : next.superseded) old.kept_from = old.name.end;
-    std::erase_if(next.unlisted, [&](const auto& each) { return each.name.end <= end; });
-    status = commit(next);
+    status = release_for_purge(next, end, facts);
+    if (status) status = commit(next);
     if (status) status = remove_below(end);
     if (!status) return status;
   }
@@ -169,6 +227,10 @@ Status RemoteRetention::purge(const TierFacts& facts) {
   Manifest empty;
   empty.retention = next.retention;
   empty.unlisted = next.unlisted;
+  for (SupersededManifest old : next.superseded) {
+    old.start = std::max(old.start, old.kept_from);
+    if (old.start < old.name.end) empty.superseded.push_back(old);
+  }
   const bool has_room = note_unlisted(empty, *uploads, was_empty ? next.start : end);
   empty.start = empty.end = has_room ? facts.log_start : std::min(next.start, facts.log_start);
   status = commit(empty);

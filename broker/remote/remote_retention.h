@@ -35,6 +35,8 @@ class RemoteRetention {
   // The start offset that retention and DeleteRecords justify.
   Result<Offset> justified_start(const Manifest& manifest, const TierFacts& facts);
   Result<bool> is_dispensable(const RemoteName& name, const TierFacts& facts);
+  // Ends the grace periods of the objects below `end` that the purge covers.
+  Status release_for_purge(Manifest& next, Offset end, const TierFacts& facts);
   Status remove_unlisted(const TierFacts& facts);
   Status remove_below(Offset start);
 

@@ -160,8 +160,10 @@ Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
   if (!source) return source.error();
   source->entry.name.leader_epoch = facts.leader_epoch;
   source->entry.name.nonce = nonce;
-  if (const Status status = put_objects(context.store, partition, *source); !status)
+  if (const Status status = put_objects(context.store, partition, *source); !status) {
+    if (status.code() == ErrorCode::INVALID_CONFIG) context.identity.repeat_probe();
     return status.error();
+  }
   return source->entry;
 }
 

@@ -31,6 +31,8 @@ class StoreIdentity {
   // Must succeed before each upload and each write of a manifest. It includes check(), and returns
   // kStoreFull for as long as the write probe cannot pass for lack of room.
   Status check_writable();
+  // The store has denied a write, so the next check finds out whether it denies all of them.
+  void repeat_probe() { probe_ = Probe::pending; }
   // For a cluster that has no copy yet. Returns the marker, which it creates if there is none.
   Result<StoreMarker> establish(Random& random);
 

@@ -93,7 +93,7 @@ void StoreMonitor::finish(const Status& status) {
 StoreStatus StoreMonitor::status() const {
   const MutexLock lock(mutex_);
   return {context_.store.url(), error_, error_ ? context_.loop.now() - failing_since_ : Duration(),
-          full_};
+          full_, !error_ && !is_usable_};
 }
 
 }  // namespace quokka

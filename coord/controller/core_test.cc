@@ -102,9 +102,9 @@ TEST(ControllerCore, TheInSyncReplicaWithTheMostRoomLeads) {
 }
 
 // Reports the access of a replica of t-0 to the object store, and returns the leader.
-int32_t report_store(Cluster& cluster, int32_t broker, StoreAccess access) {
+int32_t report_store(Cluster& cluster, int32_t broker, StoreAccess access, ReplicaLog log = {LeaderEpoch(0), {}, {}}) {
   const BrokerId id(broker);
-  const ReplicaAnswer answer{ErrorCode::STALE_CONTROLLER_EPOCH, {}, SpaceLevel::ample, access};
+  const ReplicaAnswer answer{ErrorCode::STALE_CONTROLLER_EPOCH, log, SpaceLevel::ample, access};
   cluster.handle(LeaderAndIsrAnswered{id, cluster.registered.at(id), {{{"t", PartitionIndex(0)}, answer}}});
   return cluster.at(0).leader.value;
 }
@@ -157,6 +157,8 @@ TEST(ControllerCore, OnlyTheCurrentLeaderGetsAHigherEpochAndOnlyAfterAllReplicas
   };
   for (const int32_t broker : {1, 2}) report_store(cluster, broker, StoreAccess::unknown);
   EXPECT_EQ(raise(1, 0, 40), ErrorCode::REPLICA_NOT_AVAILABLE);
+  report_store(cluster, 3, StoreAccess::unknown, {});
+  EXPECT_EQ(raise(1, 0, 40), ErrorCode::REPLICA_NOT_AVAILABLE) << "Apache Kafka does not describe its log";
   report_store(cluster, 3, StoreAccess::unknown);
   EXPECT_EQ(raise(2, 0, 40), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_EQ(raise(1, 0, INT32_MAX), ErrorCode::INVALID_REQUEST);

@@ -102,7 +102,9 @@ std::vector<ReportedLog> LogInquiries::ranked_logs(const TopicPartition& tp) con
 }
 
 bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
-  reporters_.insert(broker);
+  // Apache Kafka answers without a word about its log, which may have later epochs.
+  if (log.newest_epoch.value >= 0 || log.integrity != LogIntegrity::unknown)
+    reporters_.insert(broker);
   const PartitionPicture& partition = *picture_.partition(tp);
   if (!partition.state || picture_.is_deleting(tp.topic) || picture_.is_unreadable(tp))
     return false;

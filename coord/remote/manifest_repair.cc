@@ -16,6 +16,18 @@ namespace {
 
 constexpr int kRepairPlansMax = 20;
 
+// Without a manifest, nothing says whether the offsets below the first object have expired. A
+// higher start offset would let brokers delete their local copies, and objects that arrive later.
+RemoteSegment unknown_prefix(Offset base, Offset end) {
+  RemoteSegment gap = gap_segment(base, end);
+  gap.name.nonce = 1;
+  return gap;
+}
+
+bool is_unknown_prefix(const RemoteSegment& segment) {
+  return segment == unknown_prefix(segment.name.base, segment.end);
+}
+
 // Makes one plan, in the order of its methods.
 class RepairPlanner {
  public:
@@ -70,11 +82,7 @@ class RepairPlanner {
     return {};
   }
 
-  // The log start offset only rises, so every earlier manifest has a lower bound for it.
   Status choose_base() {
-    for (const RemoteName& name : inventory_.superseded_manifests()) {
-      if (!current_) base_.start = base_.end = std::max(base_.start, name.base);
-    }
     if (!plan_.replaced && !inventory_.uploads().empty()) note("The manifest is missing");
     if (!options_.history) return {};
     const RemoteName& name = *options_.history;
@@ -131,7 +139,8 @@ class RepairPlanner {
     RemoteSegments& added = chain->segments;
     if (!current_ && !is_superseded_ && !added.empty()) {
       if (added.size() > 1 && added.front().is_gap()) added.erase(added.begin());
-      base_.start = std::max(base_.start, added.front().name.base);
+      if (const Offset first = added.front().name.base; first > base_.start)
+        added.insert(added.begin(), unknown_prefix(base_.start, first));
     }
     for (RemoteSegment segment : listed_.segments) {
       segment.end = std::min(segment.end, chain->base);
@@ -220,6 +229,9 @@ class RepairPlanner {
         plan_.segments.insert(plan_.segments.end(), next, end);
       else
         take(*chain, plan_.segments);
+      if (RemoteSegment& first = plan_.segments.front();
+          is_unknown_prefix(*next) && first.is_gap() && first.end <= next->end)
+        first = unknown_prefix(first.name.base, first.end);
       next = end;
     }
     plan_.segments.insert(plan_.segments.end(), kept_end, before.end());
@@ -368,7 +380,7 @@ Status replace_manifest(ObjectStore& store, const std::string& folder, const Rep
 std::vector<OffsetSpan> gaps_in(const RemoteSegments& segments, Offset start) {
   std::vector<OffsetSpan> gaps;
   for (const RemoteSegment& segment : segments) {
-    if (segment.bytes > 0 || segment.end <= start) continue;
+    if (segment.bytes > 0 || segment.end <= start || is_unknown_prefix(segment)) continue;
     if (gaps.empty() || gaps.back().end != segment.name.base)
       gaps.push_back({std::max(segment.name.base, start), segment.end});
     gaps.back().end = segment.end;

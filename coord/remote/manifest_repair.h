@@ -14,7 +14,8 @@ struct OffsetSpan {
   bool operator==(const OffsetSpan&) const = default;
 };
 
-// The offsets from `start` on for which `segments` have no batches.
+// The offsets from `start` on for which `segments` have no batches. It omits those below the first
+// object of a lost manifest, which have probably expired.
 std::vector<OffsetSpan> gaps_in(const RemoteSegments& segments, Offset start);
 
 struct RepairOptions {

@@ -19,6 +19,7 @@ struct StoreStatus {
   Duration failing_for;
   // The store had no room for the probe's writes. It still serves reads and deletions.
   std::optional<Error> full = std::nullopt;
+  bool awaits_first_check = false;
 };
 
 // The code of an error that says that ZooKeeper, a manifest, the objects and a log disagree.

@@ -46,7 +46,8 @@ S3Request MultipartUpload::next_part_request(Bytes content) const {
 }
 
 Status MultipartUpload::add_part(Bytes content) {
-  const S3Request request = next_part_request(content);
+  S3Request request = next_part_request(content);
+  client_.sign_body_if_untested(request.http);
   const std::string number = std::to_string(++parts_);
   const Result<S3Response> response = client_.send(request);
   if (!response) return response.error();

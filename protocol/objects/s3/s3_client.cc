@@ -64,6 +64,10 @@ S3Request S3Client::put_request(const std::string& key, Bytes body, S3Checksum c
   return request;
 }
 
+void S3Client::sign_body_if_untested(PooledRequest& request) const {
+  if (!is_checksum_tested_) request.headers["x-amz-content-sha256"] = sha256_hex(request.body);
+}
+
 Result<S3Response> S3Client::send(const S3Request& request) {
   Duration backoff = settings_.first_backoff;
   bool has_used_single_retry = false;
@@ -118,6 +122,7 @@ S3Client::Attempt S3Client::interpret(const S3Request& request, PooledResponse r
     const auto crc = request.http.headers.find(kCrc32cHeader);
     if (request.http.method == "PUT" && crc != request.http.headers.end() &&
         response.header(kCrc32cHeader) != crc->second) {
+      is_checksum_tested_ = false;
       checksum_ = portable_checksum_;
       return {invalid_config("the store does not confirm the CRC32C")};
     }

@@ -52,7 +52,12 @@ class S3Client {
   // The checksum for uploads. It is the portable one until the probe has chosen, and again after a
   // response that does not confirm a CRC32C.
   S3Checksum checksum() const { return checksum_; }
-  void use_checksum(S3Checksum chosen) { checksum_ = chosen; }
+  void use_checksum(S3Checksum chosen) {
+    checksum_ = chosen;
+    is_checksum_tested_ = true;
+  }
+  // Lets the signature cover the body too, unless the probe has tested the checksum.
+  void sign_body_if_untested(PooledRequest& request) const;
 
   // An error contains only the cause. Its code is INVALID_CONFIG, kStoreFull or NETWORK_EXCEPTION.
   Result<S3Response> send(const S3Request& request);
@@ -72,6 +77,7 @@ class S3Client {
   const S3Settings settings_;
   const S3Checksum portable_checksum_;
   std::atomic<S3Checksum> checksum_;
+  std::atomic<bool> is_checksum_tested_{false};
   HttpPool pool_;
   AwsKeyCache keys_;
 };

@@ -83,6 +83,7 @@ Status S3ObjectStore::put(const std::string& key, const ObjectBody& body) {
     const MutableBytes whole(buffer.get(), bytes_at(0));
     if (Status filled = whole.empty() ? Status() : body.read(0, whole); !filled) return filled;
     S3Request request = client_.put_request(key, whole, client_.checksum());
+    client_.sign_body_if_untested(request.http);
     request.outlasts_throttling = true;
     const Result<S3Response> response = client_.send(request);
     if (!response) return failed(response.error());

@@ -117,6 +117,19 @@ TEST_F(StoreRepairTest, AnOldManifestIsExtendedAndKeptButItsStartStays) {
                                                   encode_manifest(manifest))));
 }
 
+TEST_F(StoreRepairTest, WithoutAManifestTheFirstObjectIsNoProofOfRetention) {
+  const auto all = store.objects();
+  const std::string second = remote_layout::key_before(folder, Offset(2));
+  remove(manifest_key);
+  for (const auto& [key, content] : all)
+    if (key.starts_with(remote_layout::segments_folder(folder)) && key < second) remove(key);
+  EXPECT_THAT(repaired(), ::testing::EndsWith("2-3@7 3-4@7 "));
+  EXPECT_EQ(stored().start, Offset(0));
+  for (const auto& [key, content] : all)
+    if (key != manifest_key) put(key, content);
+  EXPECT_EQ(repaired(), intact);
+}
+
 TEST_F(StoreRepairTest, TheLatestLeadersHistoryWinsAndTheOtherIsSuperseded) {
   list(upload_by(7, 4, {7, 7, 7}));
   list(upload_by(7, 7, {7, 7}));
