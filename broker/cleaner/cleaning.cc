@@ -1,6 +1,7 @@
 #include "broker/cleaner/cleaning.h"
 
 #include <algorithm>
+#include <span>
 
 #include "broker/cleaner/log_choice.h"
 #include "protocol/base/guard.h"
@@ -26,6 +27,29 @@ uint64_t keys_max(const CleaningPlan& plan) {
 SpaceStatus measured_space(Disk& disk, DirectoryHealth& directory) {
   directory.space().measure(disk);
   return directory.space().status();
+}
+
+// Returns the aborted transactions that have a batch in [from, upper). An entry lies in the segment of its marker, which may be much later.
+Result<std::vector<AbortedEntry>> aborted_among(std::span<const SegmentPtr> segments, const std::vector<AbortedEntry>& in_active, Offset from, Offset upper) {
+  std::vector<AbortedEntry> found;
+  const auto take = [&](const std::vector<AbortedEntry>& entries) {
+    for (const AbortedEntry& entry : entries) {
+      if (entry.last_offset >= from && entry.first_offset < upper) found.push_back(entry);
+      if (entry.last_stable_offset >= upper) return true;
+    }
+    return false;
+  };
+  for (const SegmentPtr& each : segments) {
+    if (!each->sealed()) {
+      take(in_active);
+      break;
+    }
+    if (each->seal()->next_offset <= from) continue;
+    auto indexes = each->indexes();
+    if (!indexes) return indexes.error();
+    if (take((*indexes)->aborted)) break;
+  }
+  return found;
 }
 
 }  // namespace
@@ -80,9 +104,30 @@ Result<Cleaning::State> Cleaning::take_step() {
 Status Cleaning::begin_map() {
   map_begun_ = true;
   if (plan_.segments == 0) return {};
-  auto aborted = aborted_in(plan_.first_dirty, segment(plan_.segments - 1).seal()->next_offset);
-  if (!aborted) return aborted.error();
-  transactions_.add_aborted(*aborted);
+  // The search for each segment visits only these, so that the cost stays linear.
+  SegmentList with_aborts;
+  for (const SegmentPtr& each : *plan_.view.segments) {
+    if (each->sealed()) {
+      if (each->seal()->next_offset <= plan_.first_dirty) continue;
+      auto indexes = each->indexes();
+      if (!indexes) return indexes.error();
+      if ((*indexes)->aborted.empty()) continue;
+    }
+    with_aborts.push_back(each);
+  }
+  // Each segment gets its own entries, as in the copy phase. In a recalled log, a transaction can continue after the ABORT marker of a gap, and the
+  // last stable offset of an entry can be from a history that a restore has lost.
+  std::span<const SegmentPtr> later(with_aborts);
+  for (size_t i = 0; i < plan_.segments; ++i) {
+    const Offset base = segment(i).base_offset(), upper = segment(i).seal()->next_offset;
+    if (upper <= plan_.first_dirty) continue;
+    while (!later.empty() && later.front()->base_offset() < base) later = later.subspan(1);
+    auto aborted = aborted_among(later, plan_.view.aborted_in_active, std::max(base, plan_.first_dirty), upper);
+    if (!aborted) return aborted.error();
+    // An entry takes effect at its first offset, which must not lie before its segment.
+    for (AbortedEntry& entry : *aborted) entry.first_offset = std::max(entry.first_offset, base);
+    transactions_.add_aborted(*aborted);
+  }
   return {};
 }
 
@@ -399,27 +444,8 @@ void Cleaning::forget_read(bool all) {
   }
 }
 
-// Of the aborted transactions that have something in [from, upper); the entry of one lies where its marker does, maybe far behind.
 Result<std::vector<AbortedEntry>> Cleaning::aborted_in(Offset from, Offset upper) const {
-  std::vector<AbortedEntry> found;
-  const auto take = [&](const std::vector<AbortedEntry>& entries) {
-    for (const AbortedEntry& entry : entries) {
-      if (entry.last_offset >= from && entry.first_offset < upper) found.push_back(entry);
-      if (entry.last_stable_offset >= upper) return true;
-    }
-    return false;
-  };
-  for (const SegmentPtr& each : *plan_.view.segments) {
-    if (!each->sealed()) {
-      take(plan_.view.aborted_in_active);
-      break;
-    }
-    if (each->seal()->next_offset <= from) continue;
-    auto indexes = each->indexes();
-    if (!indexes) return indexes.error();
-    if (take((*indexes)->aborted)) break;
-  }
-  return found;
+  return aborted_among(*plan_.view.segments, plan_.view.aborted_in_active, from, upper);
 }
 
 std::optional<LastOfProducer> Cleaning::last_of(ProducerId producer) const {

@@ -147,6 +147,45 @@ KeyedBatch in_transaction(int64_t producer, int sequence, const std::string& key
 }
 
 // KAFKA-13727: what is read committed stays the same, also of transactions that reach over segments and over cleanings.
+// Seals the active segment, and changes its last aborted transaction to one that a recall can bring.
+void seal_as_recalled(CompactedLife& life, const std::function<void(AbortedEntry&)>& change) {
+  life.seal();
+  const SegmentPtr segment = life.log().local().segments()->end()[-2];
+  ASSERT_TRUE(segment->sealed());
+  std::vector<AbortedEntry> entries = (*segment->indexes())->aborted;
+  change(entries.back());
+  const auto file = life.disk.open(segment->path(".txnindex"), Disk::Open::create_empty);
+  ASSERT_TRUE((*file)->write_at(bytes_of(encode_txn_index(entries)), 0).ok());
+  std::const_pointer_cast<Segment>(segment)->set_sealed(Segment::Seal(*segment->seal()), nullptr);
+}
+
+TEST(Cleaning, ATransactionThatContinuesAfterTheMarkerOfAGapReplacesNoRecord) {
+  MemoryDisk disk;
+  CompactedLife life(disk);
+  life.put("a", "good");
+  const Offset first = life.append(in_transaction(1, 0, "b", "aborted"));
+  life.end_transaction(ProducerId(1), true);
+  life.seal();
+  life.append(in_transaction(1, 1, "a", "aborted"));
+  life.end_transaction(ProducerId(1), true);
+  seal_as_recalled(life, [&](AbortedEntry& entry) { entry.first_offset = first; });
+  life.clean();
+  EXPECT_EQ(life.latest(), (KeysAndValues{{"a", "good"}}));
+}
+
+TEST(Cleaning, ALastStableOffsetOfALostHistoryHidesNoLaterAbort) {
+  MemoryDisk disk;
+  CompactedLife life(disk);
+  life.put("a", "good");
+  life.append(in_transaction(1, 0, "b", "aborted"));
+  life.end_transaction(ProducerId(1), true);
+  seal_as_recalled(life, [](AbortedEntry& entry) { entry.last_stable_offset = Offset(1000); });
+  life.append(in_transaction(2, 0, "a", "aborted"));
+  life.end_transaction(ProducerId(2), true);
+  life.clean();
+  EXPECT_EQ(life.latest(), (KeysAndValues{{"a", "good"}}));
+}
+
 TEST(Cleaning, H56AbortedRecordsGoAndTheirMarkersAndIndexOutliveThem) {
   MemoryDisk disk;
   LogConfig config = compacted(300);
