@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coord/remote/tiering_configs.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
@@ -26,7 +27,10 @@ znodes::ConfigMap configs_of_recovered(const std::string& topic,
   if (tiered) {
     configs.insert(tiered->configs.begin(), tiered->configs.end());
     configs.insert(tiered->inherited_configs.begin(), tiered->inherited_configs.end());
+    if (was_untiered(*tiered))
+      std::erase_if(configs, [](const auto& each) { return is_tiering_key(each.first); });
   }
+  configs.erase("quokka.remote.recall");
   configs.erase("remote.log.delete.on.disable");
   configs["cleanup.policy"] = "delete";
   configs["retention.ms"] = configs["retention.bytes"] = "-1";
@@ -144,8 +148,8 @@ Status MetadataRecovery::recover_configs(const LocalLogs::Topic& topic) {
   if (!tiered) return tiered.error();
   const auto znode = zookeeper_.read(znodes::config_path(znodes::ConfigType::topics, topic.name));
   if (!znode) return znode.error();
-  out_ << "Create the " << (*tiered ? "tiered " : "") << "topic " << topic.name
-       << (is_internal_topic(topic.name) ? "" : " with unlimited retention") << ".\n";
+  out_ << "Create the " << (*tiered && !was_untiered(**tiered) ? "tiered " : "") << "topic "
+       << topic.name << (is_internal_topic(topic.name) ? "" : " with unlimited retention") << ".\n";
   return write(*znode, znodes::encode_config(configs_of_recovered(topic.name, *tiered)));
 }
 

@@ -84,6 +84,36 @@ TEST_F(MetadataRecoveryTest, ATieredTopicStaysTieredOrIsNotCreated) {
   EXPECT_EQ(configs().at("retention.ms"), "-1");
 }
 
+TEST_F(MetadataRecoveryTest, ARecalledTopicHasNoTieringConfigs) {
+  tiered_ = std::optional(RemoteTopic{"orders",
+                                      kOrdersId,
+                                      1,
+                                      1,
+                                      {{"remote.storage.enable", "false"},
+                                       {"remote.log.delete.on.disable", "true"},
+                                       {"quokka.remote.recall", "true"},
+                                       {"segment.ms", "9"}},
+                                      {{"local.retention.ms", "5"}}});
+  ASSERT_TRUE(recover(1));
+  EXPECT_EQ(configs(), (znodes::ConfigMap{{"cleanup.policy", "delete"},
+                                          {"retention.bytes", "-1"},
+                                          {"retention.ms", "-1"},
+                                          {"segment.ms", "9"}}));
+}
+
+TEST_F(MetadataRecoveryTest, ARecallDoesNotContinue) {
+  tiered_ = std::optional(
+      RemoteTopic{"orders",
+                  kOrdersId,
+                  1,
+                  1,
+                  {{"remote.storage.enable", "true"}, {"quokka.remote.recall", "true"}},
+                  {}});
+  ASSERT_TRUE(recover(1));
+  EXPECT_EQ(configs().at("remote.storage.enable"), "true");
+  EXPECT_FALSE(configs().contains("quokka.remote.recall"));
+}
+
 TEST_F(MetadataRecoveryTest, ATopicIsNotCreatedUnderAnOldRequestToDeleteIt) {
   zookeeper_.put(znodes::delete_topic_path("orders"), "");
   EXPECT_FALSE(recover(1));

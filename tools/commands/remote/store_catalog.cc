@@ -6,6 +6,7 @@
 #include <set>
 
 #include "coord/remote/layout.h"
+#include "coord/remote/tiering_configs.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 
@@ -56,13 +57,7 @@ Result<VersionedMarker> read_store_marker(ObjectStore& store) {
   return VersionedMarker{*marker, (*object)->version};
 }
 
-bool CatalogTopic::is_untiered() const {
-  const auto is_set = [this](const char* key) {
-    const auto found = document->configs.find(key);
-    return found != document->configs.end() && boolean_in(trimmed(found->second)).value_or(false);
-  };
-  return document && is_set("remote.log.delete.on.disable") && !is_set("remote.storage.enable");
-}
+bool CatalogTopic::is_untiered() const { return document && was_untiered(*document); }
 
 std::string CatalogTopic::folder(int32_t index) const {
   return remote_layout::partition_folder(partition(index), id);

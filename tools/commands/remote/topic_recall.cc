@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "coord/remote/recall_room.h"
+#include "coord/remote/tiering_configs.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
 #include "tools/commands/balance/report_text.h"
@@ -26,11 +27,6 @@ constexpr Duration kUndoTimeout = Duration::seconds(30);
 
 bool is_set(const Properties& configs, const char* key) {
   return configs.contains(key) && boolean_in(configs.at(key)).value_or(false);
-}
-
-bool is_tiering_key(std::string_view key) {
-  return key.starts_with("remote.") || key.starts_with("local.retention.") ||
-         key.starts_with("quokka.remote.");
 }
 
 std::string replica_text(const TieredReplica& replica, std::string_view state) {
