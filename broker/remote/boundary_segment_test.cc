@@ -36,6 +36,26 @@ struct BoundaryTest : ::testing::Test, TieredCluster {
     c.query.isolation = Isolation::read_committed;
     EXPECT_EQ(c.facts().last_stable_offset, b.facts().log_end);
   }
+  // That many transactions are open before a gap of four offsets, and are aborted after it.
+  void abort_in_gap(int64_t transactions) {
+    for (int64_t id = 0; id < 8; ++id)
+      id < transactions ? a.produce(1, from(id, true)) : a.produce(1);
+    a.produce(4);
+    for (int64_t id = 0; id < transactions; ++id) end_transaction(id, true);
+    a.produce(8);
+    a.settle();
+    ASSERT_EQ(manifest().segments[2].name.base, Offset(8));
+    lose_segment(2);
+  }
+  // The object goes too, because a new leader would list it again.
+  void lose_segment(size_t index) {
+    Manifest holed = manifest();
+    const RemoteName name = holed.segments[index].name;
+    const std::string key = remote_layout::object_key(folder, name, remote_layout::kLog);
+    ASSERT_TRUE(store.remove({&key, 1}).ok());
+    holed.segments[index] = gap_segment(name.base, name.end);
+    put(remote_layout::manifest_key(folder), encode_manifest(holed));
+  }
   std::vector<AbortedTransaction> aborted_at_start() { return c.fetch(0).records.aborted; }
 
   TieredBroker c{store, random, tiered_config(100)};
@@ -94,12 +114,47 @@ TEST_F(BoundaryTest, AMarkerInAGapIsNotReplacedByTheNextOneOfItsProducer) {
   end_transaction(8, true);
   a.produce(1);
   a.settle();
-  Manifest holed = manifest();
-  holed.segments[1] = gap_segment(Offset(4), Offset(8));
-  put(remote_layout::manifest_key(folder), encode_manifest(holed));
+  lose_segment(1);
   restore_recall_and_move();
   EXPECT_EQ(aborted_at_start(), (std::vector<AbortedTransaction>{{ProducerId(7), Offset(0)},
                                                                  {ProducerId(8), Offset(9)}}));
+}
+
+TEST_F(BoundaryTest, ASmallGapHasTheAbortMarkersInPlaceOfTheReset) {
+  abort_in_gap(4);
+  restore_recall_and_move();
+  EXPECT_THAT(c.fetch(3).records.aborted,
+              ::testing::Contains(AbortedTransaction{ProducerId(3), Offset(3)}));
+}
+
+TEST_F(BoundaryTest, ARecallStopsAtAGapThatIsTooSmallForTheAbortMarkers) {
+  abort_in_gap(5);
+  b.lead(1);
+  b.settle();
+  b.configure(&LogConfig::quokka_remote_recall, true);
+  const Status status = b.work(0);
+  ASSERT_FALSE(status.ok());
+  EXPECT_THAT(status.error().message, ::testing::HasSubstr("too small"));
+  EXPECT_EQ(b.facts().local_start, Offset(12));
+}
+
+TEST_F(BoundaryTest, AnUploadWithAnOpenTransactionHasAnIndexEvenIfThatWasCommitted) {
+  a.produce(1, from(7, true));
+  a.produce(4);
+  end_transaction(7, false);
+  a.produce(4);
+  a.settle();
+  const auto key = [&](size_t index) {
+    return remote_layout::object_key(folder, manifest().segments.at(index).name,
+                                     remote_layout::kTxnIndex);
+  };
+  EXPECT_TRUE(store.objects().contains(key(0)));
+  EXPECT_FALSE(store.objects().contains(key(1)));
+  const RemoteName name = manifest().segments[0].name;
+  EXPECT_TRUE(scan_segment(store, folder, name).ok());
+  const std::string lost = key(0);
+  ASSERT_TRUE(store.remove({&lost, 1}).ok());
+  EXPECT_EQ(scan_segment(store, folder, name).code(), kMissingObject);
 }
 
 TEST_F(BoundaryTest, ATruncationBelowAResetBringsTheProducersBack) {

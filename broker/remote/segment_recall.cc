@@ -10,6 +10,7 @@
 #include "coord/remote/recall_room.h"
 #include "coord/remote/segment_stream.h"
 #include "protocol/base/log.h"
+#include "protocol/records/control_record.h"
 
 namespace quokka {
 namespace {
@@ -70,11 +71,26 @@ Result<ProducerBoundary> boundary_in_gap(ObjectStore& store, const std::string& 
       later == manifest.epochs.begin() ? RemoteEpoch{{}, base} : *std::prev(later);
   const auto room = static_cast<size_t>(end - std::max(base, epoch.start));
   std::vector<UnendedTransaction>& open = tail->open;
-  // If the gap is too small for all markers, the reset commits the transactions without one.
+  const auto aborted =
+      static_cast<size_t>(std::ranges::count(open, true, &UnendedTransaction::is_aborted));
+  if (aborted > room) {
+    return Error{
+        kMissingObject,
+        fmt::format("the gap at offsets {} to {} is too small for the markers of {} aborted "
+                    "transactions. Put its objects back, and run `quokka remote repair`",
+                    base.value, end.value - 1, aborted)};
+  }
+  // The reset commits the transactions without a marker, so the ABORT markers take precedence.
+  const bool has_reset = aborted < room;
   std::ranges::stable_sort(open, std::greater<>(), &UnendedTransaction::is_aborted);
-  open.resize(std::min(open.size(), room - 1));
-  const Offset first(end.value - std::ssize(open) - 1);
-  return build_producer_boundary(open, first, epoch.epoch, tail->timestamp);
+  open.resize(has_reset ? std::min(open.size(), room - 1) : room);
+  const Offset first(end.value - std::ssize(open) - (has_reset ? 1 : 0));
+  ProducerBoundary boundary = build_producer_boundary(open, first, epoch.epoch, tail->timestamp);
+  if (!has_reset) {
+    boundary.batches.resize(boundary.batches.size() - write_producer_reset(tail->timestamp).size());
+    boundary.end = end;
+  }
+  return boundary;
 }
 
 // Writes the files of one segment under temporary names.

@@ -15,6 +15,7 @@ struct UploadSource {
   RemoteSegment entry;
   FileSlice batches;
   SegmentIndexes indexes;
+  bool has_open_transaction = false;  // at the end of the batches
 };
 
 // Loads the indexes only of a segment that has aborted transactions, because an upload may have to
@@ -31,8 +32,8 @@ Result<std::vector<AbortedEntry>> aborted_in(const Segment& segment, Disk& disk)
 }
 
 // Adds the aborted transactions that overlap the upload. Their markers may be in later segments.
-Status collect_aborted(const Partition& partition, bool has_open_transaction,
-                       UploadSource& source) {
+Status collect_aborted(const Partition& partition, UploadSource& source) {
+  const bool has_open_transaction = source.has_open_transaction;
   std::shared_ptr<const SegmentList> segments;
   std::vector<AbortedEntry> in_active;
   Disk* disk = nullptr;
@@ -88,9 +89,8 @@ Result<UploadSource> prepare_upload(const Partition& partition, const Segment& s
     return Error{ErrorCode::CORRUPT_MESSAGE, (*file)->path() + " has offsets beyond its end"};
   source.batches = {*file, from, indexed->bytes};
   source.indexes = std::move(indexed->indexes);
-  if (const Status status = collect_aborted(partition, indexed->has_open_transaction, source);
-      !status)
-    return status.error();
+  source.has_open_transaction = indexed->has_open_transaction;
+  if (const Status status = collect_aborted(partition, source); !status) return status.error();
   source.entry.bytes = indexed->bytes;
   source.entry.max_timestamp = indexed->max_timestamp;
   source.entry.modified_ms = std::max<int64_t>(1, seal.modified_ms);  // 0 may mean a gap
@@ -127,9 +127,10 @@ Status put_objects(ObjectStore& store, Partition& partition, UploadSource& sourc
   Status status = put_index(remote_layout::kIndex, indexes.offsets.encode(), sums.index);
   if (status)
     status = put_index(remote_layout::kTimeIndex, indexes.times.encode(), sums.time_index);
-  if (status && !indexes.aborted.empty())
+  // An empty index proves that the open transactions were committed. A missing one may be lost.
+  if (status && (!indexes.aborted.empty() || source.has_open_transaction))
     status = put_index(remote_layout::kTxnIndex, encode_txn_index(indexes.aborted), sums.txn_index);
-  // The .log object comes last, so that it proves to a repair that no index is missing.
+  // The .log object comes last, so that an abandoned upload has no batches for a repair to list.
   return status ? put(remote_layout::kLog, {source.entry.bytes, read_log}) : status;
 }
 

@@ -37,9 +37,12 @@ HistoryChoice::HistoryChoice(UploadInventory& inventory, const Manifest& known,
   for (const RemoteSegment& segment : listed)
     if (segment.end == segment.name.end) names.insert(segment.name);
   for (const auto& [name, upload] : inventory.uploads()) {
-    if (upload.log_bytes > 0 && name.end > known.start && !names.contains(name) &&
-        !(skips_archived && upload.is_archived))
-      unlisted_.emplace(name.end, name);
+    if (upload.log_bytes > 0 && name.end > known.start && !names.contains(name)) {
+      if (!skips_archived || !upload.is_archived)
+        unlisted_.emplace(name.end, name);
+      else if (may_continue(known, name))
+        rejected_[name] = "the upload " + remote_layout::name_text(name) + " is archived";
+    }
     offsets_max_ = std::max(offsets_max_, name.end - name.base);
   }
 }
@@ -52,18 +55,13 @@ Result<const ExaminedUpload*> HistoryChoice::usable(const RemoteName& name) {
   return static_cast<const ExaminedUpload*>(nullptr);
 }
 
-// The last upload of a history may be in progress or abandoned. Nothing after it shows the outcome
-// of its transactions, and its writer may still add the transaction index.
 Result<std::optional<RemoteName>> HistoryChoice::first_usable(
     const std::vector<RemoteName>& names) {
   for (const RemoteName& name : names) {
     const Result<const ExaminedUpload*> upload = usable(name);
     if (!upload) return upload.error();
     if (*upload == nullptr) continue;
-    const ExaminedUpload& found = **upload;
-    const bool has_outcomes = found.has_indexes || found.transactions.open.empty() ||
-                              found.scanned.segment.aborted_transactions > 0;
-    if (has_outcomes && !found.lacks_txn_index) return std::optional(name);
+    if ((*upload)->can_end_log()) return std::optional(name);
     rejected_[name] = "the upload " + remote_layout::name_text(name) +
                       " has transactions, and its indexes are incomplete";
   }

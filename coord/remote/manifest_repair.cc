@@ -127,8 +127,11 @@ class RepairPlanner {
     const Offset end = chain->segments.empty() ? chain->base : chain->segments.back().end;
     Offset lost_end = options_.end_min;
     // Without a manifest, an upload that cannot be used may have been the end of the log.
-    for (const auto& [name, reason] : history.rejected())
-      if (!current_) lost_end = std::max(lost_end, name.end);
+    for (const auto& [name, reason] : history.rejected()) {
+      const bool is_lost = name.end > options_.unusable_lost_above && may_continue(base_, name) &&
+                           !excluded->contains(name);
+      if (!current_ || is_lost) lost_end = std::max(lost_end, name.end);
+    }
     if (lost_end > end) chain->segments.push_back(gap_segment(end, lost_end));
     return chain;
   }
@@ -247,10 +250,8 @@ class RepairPlanner {
           find_transaction_outcomes(inventory_, upload, std::span(plan_.segments).subspan(i + 1));
       if (!found) return found.error();
       std::vector<AbortedEntry>& aborted = found->aborted;
-      // A complete upload has no transaction index if none of its transactions was aborted.
-      const bool is_complete = upload.has_indexes && !upload.lacks_txn_index;
       if (std::ssize(aborted) != segment.aborted_transactions ||
-          (aborted.empty() && !is_complete)) {
+          (aborted.empty() && !upload.has_txn_index)) {
         aborted.insert(aborted.end(), found->undecided.begin(), found->undecided.end());
         for (const AbortedEntry& each : found->undecided)
           plan_.undecided.push_back(each.first_offset);

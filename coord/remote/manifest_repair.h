@@ -27,6 +27,9 @@ struct RepairOptions {
   std::optional<RemoteName> history = {};
   // The log is known to reach this offset, so a gap follows if the objects end earlier.
   Offset end_min{0};
+  // An unusable upload after the manifest's end becomes a gap if it ends above this offset. Only a
+  // restore sets it, because a running leader uploads those records again.
+  Offset unusable_lost_above{INT64_MAX};
 };
 
 struct RepairPlan {

@@ -132,6 +132,12 @@ Result<ScannedSegment> scan_segment(ObjectStore& store, const std::string& folde
   Status status = compare_indexes(store, folder, *content);
   if (status) status = adopt_transaction_index(store, folder, content->transactions, segment);
   if (!status) return status.error();
+  // Only an empty index shows that the open transactions were committed.
+  if (segment.aborted_transactions == 0 && !content->transactions.open.empty()) {
+    status =
+        compare_index(store, remote_layout::object_key(folder, name, remote_layout::kTxnIndex), "");
+    if (!status) return status.error();
+  }
   if (log->bytes > 0) segment.modified_ms = std::max(log->modified_ms, int64_t{1});
   return std::move(content->scanned);
 }

@@ -78,7 +78,7 @@ Result<ExaminedUpload> UploadInventory::download(const RemoteName& name) {
   const Status aborted = adopt_transaction_index(store_, folder_, content->transactions, segment);
   if (!aborted && !is_damage(aborted.code())) return aborted.error();
   return ExaminedUpload{std::move(content->scanned), std::move(content->transactions), indexes.ok(),
-                        !aborted.ok()};
+                        !aborted.ok(), aborted.ok() && upload.has_txn_index};
 }
 
 }  // namespace quokka

@@ -25,6 +25,13 @@ struct ExaminedUpload {
   TransactionTrace transactions;
   bool has_indexes = false;      // The offset index and the time index are intact.
   bool lacks_txn_index = false;  // It is damaged, or missing although the batches have an abort.
+  bool has_txn_index = false;  // It is intact, so it decides the open transactions, even if empty.
+
+  // The last upload of a history may be in progress or abandoned. Nothing after it shows the
+  // outcome of its transactions, and its writer may still add the transaction index.
+  bool can_end_log() const {
+    return !lacks_txn_index && (has_indexes || has_txn_index || transactions.open.empty());
+  }
 };
 
 // Lists the uploads, and downloads each of them at most once while its objects stay the same. One

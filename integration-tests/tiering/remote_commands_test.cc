@@ -204,7 +204,7 @@ TEST(RemoteRestore, ATopicThatZookeeperHasLostKeepsTheRecordsOfBothTiers) {
       remote_layout::manifest_key(read_catalog(*site.store, {})->at(0).folder(1));
   ASSERT_TRUE(site.store->remove({&manifest, 1}).ok());
   EXPECT_THAT(run_tool(verify, 2), HasSubstr("quokka remote repair --topic t"));
-  EXPECT_THAT(run_tool("remote repair --url " + site.store->url()), HasSubstr("--execute"));
+  EXPECT_THAT(run_tool("remote repair --url " + site.store->url(), 2), HasSubstr("--execute"));
   site.servers.start_all_brokers();
 
   EXPECT_THAT(site.tool("remote restore --topic t --url " + site.store->url()),

@@ -67,7 +67,7 @@ class StoreRepair {
     if (!rejection_) out_ << escape_controls(rejection_.error().message) << ".\n";
     out_ << (is_needed_ ? "Nothing has been changed. To repair, add --execute.\n"
                         : "There is nothing to repair.\n");
-    return int64_t{0};
+    return int64_t{is_needed_ || !rejection_ ? 1 : 0};
   }
 
  private:

@@ -18,7 +18,8 @@ struct RepairOrder {
 };
 
 // Prints the plan of each partition. If the order executes, it also repairs the partitions, and
-// returns the number of problems that a verification finds afterwards. A cluster may use the store.
+// returns the number of problems that a verification finds afterwards. Otherwise it returns 1 if
+// it has found damage. A cluster may use the store.
 Result<int64_t> repair_store(ObjectStore& store, const RepairOrder& order, WallTime now,
                              std::ostream& out);
 

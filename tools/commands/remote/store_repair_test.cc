@@ -270,6 +270,26 @@ TEST_F(StoreRepairTest, AnUnfinishedUploadWithAnOpenTransactionIsNotListed) {
   EXPECT_EQ(repaired(), intact);
 }
 
+TEST_F(StoreRepairTest, OnlyATransactionIndexDecidesTheOpenTransactionOfTheLastUpload) {
+  upload(name_at(4), batch_at(4, 7, ProducerId(5)));
+  EXPECT_THAT(repaired(), ::testing::HasSubstr("outcome of the transactions at offsets 4"));
+  put(key_at(4, remote_layout::kTxnIndex), "");
+  EXPECT_EQ(repaired(), intact + "4-5@7 ");
+  EXPECT_EQ(stored().segments.back().aborted_transactions, 0);
+}
+
+TEST_F(StoreRepairTest, ALaterCommitMarkerReplacesAnEmptyTransactionIndex) {
+  upload(name_at(4), batch_at(4, 7, ProducerId(5)));
+  upload(name_at(5), marker_at(5, ProducerId(5), ControlRecordType::COMMIT));
+  EXPECT_EQ(repaired(), intact + "4-5@7 5-6@7 ");
+}
+
+TEST_F(StoreRepairTest, APlanAloneReportsDamage) {
+  EXPECT_EQ(*repair_store(store, order, {}, out), 0);
+  remove(key_at(3, remote_layout::kIndex));
+  EXPECT_EQ(*repair_store(store, order, {}, out), 1);
+}
+
 TEST_F(StoreRepairTest, ALongLogGetsPagesAndKeepsTheIntactOnes) {
   for (int64_t offset = 4; offset < 300; ++offset) upload_by(7, offset, {7});
   ASSERT_EQ(*repair(), 0);

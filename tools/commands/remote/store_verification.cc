@@ -20,7 +20,7 @@ constexpr size_t kProblemsShownMax = 20;  // of one partition
 constexpr int64_t kUnlistedUploadAgeMsMax = 10 * 60'000;
 
 // What resolves a problem.
-enum class Remedy { repair, deep_repair, unarchive, find_objects, wait };
+enum class Remedy { repair, deep_repair, unarchive, find_objects, replace_upload, wait };
 
 std::string remedy_text(Remedy remedy, const std::string& topic) {
   const std::string repair = "quokka remote repair --topic " + topic;
@@ -35,6 +35,10 @@ std::string remedy_text(Remedy remedy, const std::string& topic) {
     case Remedy::find_objects:
       return "If the objects of a gap come back, run " + repair +
              ". If they are lost, verify with --accept-gaps";
+    case Remedy::replace_upload:
+      return "A running leader uploads the records of an unusable upload again. Otherwise put back "
+             "intact objects, or give the records up with " +
+             repair + " --partition N --end-offset END --accept-gaps";
     case Remedy::wait:
       break;
   }
@@ -94,7 +98,10 @@ class PartitionCheck {
     for (const Finding& finding : findings_)
       if (still_applies(finding, after->manifest)) verdict.add(finding.text, finding.remedy);
     report_gaps(after->manifest, verdict);
-    if (after->exists()) report_unlisted(after->manifest, verdict);
+    if (after->exists()) {
+      if (const Status status = report_unlisted(after->manifest, verdict); !status)
+        return status.error();
+    }
     for (const SupersededManifest& entry : after->manifest.superseded) {
       verdict.notes.push_back("restore --superseded " + remote_layout::name_text(entry.name) +
                               " brings back the records of a superseded manifest");
@@ -121,8 +128,9 @@ class PartitionCheck {
   }
 
   // An upload that begins above the manifest's end proves that there was a later manifest.
-  void report_unlisted(const Manifest& now, PartitionVerdict& verdict) const {
-    std::optional<RemoteName> newest, foreign;
+  Status report_unlisted(const Manifest& now, PartitionVerdict& verdict) const {
+    std::vector<RemoteName> later;
+    std::optional<RemoteName> foreign;
     for (const auto& [key, object] : objects_) {
       const std::optional<RemoteName> name = remote_layout::parse_name(key);
       if (!name || !key.ends_with(remote_layout::kLog) || object.bytes == 0 ||
@@ -134,19 +142,40 @@ class PartitionCheck {
       if (!is_tiered_ || !may_continue(now, *name)) {
         if (is_old && is_complete) foreign = name;
       } else if (is_complete && (name->base > now.end || is_old)) {
-        newest = name;
+        later.push_back(*name);
       }
-    }
-    if (newest) {
-      verdict.add(fmt::format("the manifest is older than the objects: it ends at offset {}, and "
-                              "does not list {}",
-                              now.end.value, remote_layout::name_text(*newest)),
-                  Remedy::repair);
     }
     if (foreign) {
       verdict.notes.push_back("restore --superseded " + remote_layout::name_text(*foreign) +
                               " brings back the log that ends with this unlisted upload");
     }
+    return later.empty() ? Status() : report_later(now, later, verdict);
+  }
+
+  // A repair helps only if it can use one of the uploads, so they are downloaded until one is
+  // intact.
+  Status report_later(const Manifest& now, const std::vector<RemoteName>& later,
+                      PartitionVerdict& verdict) const {
+    UploadInventory inventory(store_, folder_);
+    if (Status status = inventory.refresh(); !status) return status;
+    for (auto name = later.rbegin(); name != later.rend(); ++name) {
+      if (!inventory.find(*name).is_archived) {
+        const Result<const ExaminedUpload*> upload = inventory.examine(*name);
+        if (!upload && !is_damage(upload.code())) return upload.error();
+        if (!upload || !(*upload)->can_end_log()) continue;
+      }
+      verdict.add(fmt::format("the manifest is older than the objects: it ends at offset {}, and "
+                              "does not list {}",
+                              now.end.value, remote_layout::name_text(*name)),
+                  Remedy::repair);
+      return {};
+    }
+    verdict.add(
+        fmt::format("the manifest ends at offset {}, and the upload {}, which ends at {}, is "
+                    "damaged or incomplete",
+                    now.end.value, remote_layout::name_text(later.back()), later.back().end.value),
+        Remedy::replace_upload);
+    return {};
   }
 
   static bool still_applies(const Finding& finding, const Manifest& now) {

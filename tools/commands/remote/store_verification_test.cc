@@ -55,6 +55,13 @@ TEST_F(StoreVerification, AManifestThatIsOlderThanTheObjectsIsFound) {
   EXPECT_THAT(verified(1), HasSubstr("quokka remote repair --topic t"));
 }
 
+TEST_F(StoreVerification, AnUploadThatNoRepairCanListGetsOtherAdvice) {
+  upload(name_at(4), batch());
+  put(key_at(4), "?");
+  now = {3'600'000};
+  EXPECT_THAT(verified(1), HasSubstr("--end-offset"));
+}
+
 TEST_F(StoreVerification, RecordsThatConsumersCannotReadAreFound) {
   store.set_archived(key_at(0));
   EXPECT_THAT(verified(1), HasSubstr(key_at(0) + " is archived"));

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "coord/remote/layout.h"
+#include "coord/remote/manifest_assembly.h"
 #include "coord/topics/restored_topic.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/untrusted_text.h"
@@ -32,7 +33,26 @@ struct PlannedTopic {
   std::vector<std::unique_ptr<ManifestRepair>> sources = {};  // one for each partition
   std::vector<RemoteExtent> extents = {};                     // of the partitions in the target
   LeaderEpoch highest_epoch = {};
+  Status examined = {};  // A failure of an existing topic does not hold up the others.
 };
+
+// The offsets from `from` on whose records the source has and the target lacks. The names decide,
+// because a restored topic gives the offsets after its copy to other records.
+std::vector<OffsetSpan> offsets_lacking(const RepairPlan& source, const RemoteSegments& target,
+                                        Offset from, bool accepts_gaps) {
+  std::vector<OffsetSpan> spans;
+  for (const RemoteSegment& segment : source.segments) {
+    Offset first = std::max({segment.name.base, source.manifest.start, from});
+    const auto own = std::ranges::upper_bound(target, first, {}, &RemoteSegment::end);
+    if (own != target.end() &&
+        (own->name == segment.name || (accepts_gaps && own->is_gap() && own->name.base <= first)))
+      first = own->end;
+    if (segment.bytes == 0 || first >= segment.end) continue;
+    if (spans.empty() || spans.back().end != first) spans.push_back({first, segment.end});
+    spans.back().end = segment.end;
+  }
+  return spans;
+}
 
 class Restore {
  public:
@@ -46,20 +66,37 @@ class Restore {
     if (status && order_.is_dry_run) {
       if (needs_take_over()) out_ << "The cluster would take over " << target_.url() << ".\n";
       out_ << "Nothing has been changed.\n";
-      return {};
+      return check_topics();
     }
     if (status && needs_take_over()) status = take_over();
     for (PlannedTopic& topic : topics_)
-      if (status) status = topic.definition ? copy_and_create(topic) : examine_existing(topic);
-    for (const PlannedTopic& topic : topics_) {
-      if (!status) break;
-      status = check_restored_topic(
-          cluster_, target_, {topic.stored, topic.definition, topic.extents}, order_.timeout, out_);
-    }
-    return status;
+      if (status && topic.definition) status = copy_and_create(topic);
+    return status ? check_topics() : status;
   }
 
  private:
+  // Returns the last failure, and prints the earlier ones.
+  Status check_topics() {
+    Status last;
+    for (const PlannedTopic& topic : topics_) {
+      Status status = topic.examined;
+      if (status && !order_.is_dry_run) {
+        status =
+            check_restored_topic(cluster_, target_, {topic.stored, topic.definition, topic.extents},
+                                 order_.timeout, out_);
+        // Each of the other topics could take the whole timeout too.
+        if (!status) {
+          if (!last) out_ << escape_controls(last.error().message) << ".\n";
+          return status;
+        }
+      }
+      if (status) continue;
+      if (!last) out_ << escape_controls(last.error().message) << ".\n";
+      last = status;
+    }
+    return last;
+  }
+
   bool needs_take_over() const { return owner_.marker.cluster_id != cluster_id_; }
 
   Status identify_stores() {
@@ -106,7 +143,12 @@ class Restore {
             "clients from creating it automatically",
             topic.name, (*existing)->str()));
       }
-      if (is_restored(topic)) topics_.push_back({topic});
+      if (is_restored(topic)) {
+        out_ << "Topic " << topic.name << " is in the cluster, so it is only checked." << std::endl;
+        PlannedTopic& planned = topics_.emplace_back(PlannedTopic{topic});
+        planned.examined = examine_existing(planned);
+        if (order_.superseded && !planned.examined) return planned.examined;
+      }
       if (*existing) continue;
       if (std::ranges::count(*catalog, topic.name, &CatalogTopic::name) > 1) {
         return invalid_request(fmt::format(
@@ -117,11 +159,12 @@ class Restore {
       if (Status status = plan_topic(topics_.emplace_back(PlannedTopic{topic})); !status)
         return status;
     }
+    std::stable_partition(topics_.begin(), topics_.end(),
+                          [](const auto& each) { return each.definition.has_value(); });
     if (!order_.superseded || has_superseded_) return {};
-    return invalid_request(fmt::format(
-        "No topic that is to be created has {}. quokka remote verify prints the names. If the "
-        "cluster has the topic, restore it into another cluster",
-        remote_layout::name_text(*order_.superseded)));
+    return invalid_request(
+        fmt::format("No selected topic has {}. quokka remote verify prints the names",
+                    remote_layout::name_text(*order_.superseded)));
   }
 
   Status plan_topic(PlannedTopic& topic) {
@@ -132,11 +175,15 @@ class Restore {
                                "--topic {0}, or select other topics",
                                stored.name, stored.document.error().message)};
     }
+    if (Status status = read_unassigned_logs(); !status) return status;
+    const std::map<int32_t, Offset> held = held_ends(stored);
     std::vector<RemoteExtent> extents;
     Status accepted;
     for (int32_t index = 0; index < stored.partitions; ++index) {
-      ManifestRepair& source = *topic.sources.emplace_back(std::make_unique<ManifestRepair>(
-          source_, stored.folder(index), RepairOptions{false, is_copy_, order_.superseded}));
+      RepairOptions options{false, is_copy_, order_.superseded};
+      options.unusable_lost_above = held.contains(index) ? held.at(index) : Offset(0);
+      ManifestRepair& source = *topic.sources.emplace_back(
+          std::make_unique<ManifestRepair>(source_, stored.folder(index), options));
       const Result<RepairPlan> repair = source.plan(cluster_.wall_now());
       if (!repair) return repair.error();
       print_repair_plan(stored.partition(index), *repair, out_);
@@ -150,17 +197,52 @@ class Restore {
     if (!definition) return definition.error();
     topic.definition = *definition;
     Status status = place(topic);
+    if (status) status = check_holders(*topic.definition, held);
     if (status) status = validate(topic);
     if (status) print_definition(*topic.definition);
     return status;
   }
 
-  Status place(PlannedTopic& topic) {
-    Status status = await_cluster(cluster_, order_.timeout, out_, [&]() -> Status {
+  Status read_unassigned_logs() {
+    return await_cluster(cluster_, order_.timeout, out_, [&]() -> Status {
       if (!unassigned_) unassigned_ = cluster_.unassigned_logs();
       return unassigned_ ? Status() : unassigned_.error();
     });
-    if (!status) return status;
+  }
+
+  // The highest log end offset of each partition that a running broker has a log of.
+  std::map<int32_t, Offset> held_ends(const CatalogTopic& topic) const {
+    std::map<int32_t, Offset> ends;
+    for (const auto& [broker, logs] : *unassigned_) {
+      for (const UnassignedLog& log : logs) {
+        if (log.topic_id != topic.id || log.partition.topic != topic.name) continue;
+        Offset& end = ends.try_emplace(log.partition.partition.value, log.end).first->second;
+        end = std::max(end, log.end);
+      }
+    }
+    return ends;
+  }
+
+  Status check_holders(const TopicDefinition& topic, const std::map<int32_t, Offset>& held) {
+    if (held.empty() && (is_copy_ || needs_take_over())) return {};
+    bool is_complete = true;
+    for (int32_t index = 0; index < topic.partitions; ++index) {
+      if (held.contains(index)) continue;
+      out_ << "No running broker has a log of " << topic.name << "-" << index << ".\n";
+      is_complete = false;
+    }
+    if (is_complete) return {};
+    out_ << "If brokers are down, the records of those partitions that were not uploaded are on "
+            "them, and the restored topic will lack those records."
+         << std::endl;
+    if (held.empty() || order_.accepts_gaps) return {};
+    return invalid_request("The running brokers have logs of only some partitions of topic " +
+                           topic.name +
+                           ". Start all brokers. To go on without the records that "
+                           "were not uploaded, add --accept-gaps");
+  }
+
+  Status place(PlannedTopic& topic) {
     topic.highest_epoch =
         place_on_unassigned_logs(*topic.definition, topic.stored.id, *unassigned_);
     if (!order_.superseded || topic.definition->assignment.empty()) return {};
@@ -260,24 +342,48 @@ class Restore {
     if (!configs) return configs.error();
     const bool is_tiered = boolean_in((*configs)["remote.storage.enable"]).value_or(false);
     for (int32_t index = 0; index < stored.partitions; ++index) {
-      const std::string folder = stored.folder(index);
-      if (is_tiered) {
-        ManifestRepair repair(target_, folder, {});
-        Result<RepairPlan> repaired = repair.plan(cluster_.wall_now());
-        if (repaired) print_repair_plan(stored.partition(index), *repaired, out_);
-        if (repaired) repaired = repair_partition(repair, order_.accepts_gaps, cluster_.wall_now());
-        if (!repaired) return repaired.error();
-        topic.extents.push_back(extent_of(*repaired));
-        if (repaired->replaced) continue;
-        topic.extents.pop_back();
-      }
-      // If the cluster's store has no log, the cluster must serve the records of the source.
-      Result<StoredManifest> read = read_manifest(target_, folder);
-      if (read && !read->exists()) read = read_manifest(source_, folder);
-      if (!read) return read.error();
-      topic.extents.push_back({read->manifest.start, read->manifest.end});
+      const Result<RemoteExtent> extent = examine_partition(stored, index, is_tiered);
+      if (!extent) return extent.error();
+      topic.extents.push_back(*extent);
     }
     return {};
+  }
+
+  // Returns the offsets that the cluster must serve. It writes nothing, because the topic is in
+  // use.
+  Result<RemoteExtent> examine_partition(const CatalogTopic& topic, int32_t index, bool is_tiered) {
+    const std::string folder = topic.folder(index);
+    const Result<StoredManifest> own =
+        is_tiered ? read_required_manifest(target_, folder) : read_manifest(target_, folder);
+    if (!own) return own.error();
+    Result<FlatManifest> flat = flatten_manifest(target_, folder, own->manifest);
+    if (!flat) return flat.error();
+    RepairPlan listed;
+    listed.manifest = own->manifest;
+    listed.segments = std::move(flat->segments);
+    if (!is_copy_ && !order_.superseded) return extent_of(listed);
+
+    const Result<RepairPlan> source =
+        ManifestRepair(source_, folder, {false, is_copy_, order_.superseded})
+            .plan(cluster_.wall_now());
+    if (!source) return source.error();
+    has_superseded_ |= source->has_history;
+    // Without a remote log, only the offsets can be compared. A recall leaves an empty manifest.
+    if (!is_tiered && !source->has_history) {
+      const Offset end = source->manifest.end;
+      return own->exists() ? RemoteExtent{end, end} : extent_of(*source);
+    }
+    // Retention may have deleted copied records. Superseded ones can lie below the start of a log.
+    const Offset from = source->has_history ? Offset(0) : listed.manifest.start;
+    const std::vector<OffsetSpan> lacking =
+        offsets_lacking(*source, listed.segments, from, order_.accepts_gaps);
+    if (lacking.empty()) return extent_of(listed);
+    return invalid_request(fmt::format(
+        "The cluster has {}, but not the records that {} has at the offsets {}. {}",
+        topic.partition(index).str(), source_.url(), offsets_text(lacking),
+        is_copy_
+            ? "Restore into another cluster, or delete the topic in this one and restore it again"
+            : "Restore into another cluster with its own prefix"));
   }
 
   TieredCluster& cluster_;

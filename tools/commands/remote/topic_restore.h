@@ -18,9 +18,10 @@ struct RestoreOrder {
   Duration timeout = Duration::seconds(300);  // of each wait for the cluster
 };
 
-// `target` is the store that the cluster's brokers use, and may be the same as `source`. All topics
+// `target` is the store that the cluster's brokers use, and may be the same as `source`. New topics
 // are checked before anything is written. A topic that the cluster already has with its id is only
-// repaired and checked, so another run continues one that was interrupted.
+// read and checked, after the others are created, so another run continues one that was
+// interrupted.
 Status restore_topics(TieredCluster& cluster, ObjectStore& source, ObjectStore& target,
                       const RestoreOrder& order, std::ostream& out);
 

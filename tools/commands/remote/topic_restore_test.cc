@@ -73,9 +73,67 @@ TEST_F(TopicRestore, ACopyLeavesTheSourceUnchangedAndIsMadeOnce) {
   EXPECT_GT(restored.first_leader_epoch, manifest.leader_epoch);
 
   const auto first = own.objects();
-  append(batch());
   EXPECT_TRUE(restore_into(own).ok());
   EXPECT_EQ(own.objects(), first);
+}
+
+TEST_F(TopicRestore, ASecondRestoreNamesTheRecordsThatTheFirstDidNotCopy) {
+  ASSERT_TRUE(restore_into(own).ok());
+  append(batch());
+  append(batch());
+  cluster.served[0].end = Offset(9);
+  for (const bool is_dry_run : {true, false}) {
+    order.is_dry_run = is_dry_run;
+    expect_rejected(own, "at the offsets 4 to 5. ");
+  }
+}
+
+TEST_F(TopicRestore, AnExistingTopicIsNotChangedAndHoldsUpNoOther) {
+  mark_as_new(store);
+  RemoteTopic lost = topic;
+  lost.name = "u";
+  lost.id = Uuid{3, 3};
+  put_topic(lost);
+  cluster.other_ids["t"] = topic.id;
+  cluster.configs = topic.configs;
+  order.accepts_gaps = true;
+  remove(key_at(2));
+  const auto before = store.objects();
+  ASSERT_TRUE(restore_into(store).ok());
+  EXPECT_EQ(store.objects(), before);
+  EXPECT_THAT(out.str(), ::testing::HasSubstr("Topic t is in the cluster"));
+
+  cluster.id.reset();
+  put(remote_layout::manifest_key(folder), "?");
+  expect_rejected(store, "manifest.json");
+  EXPECT_EQ(cluster.id, lost.id);
+}
+
+TEST_F(TopicRestore, AnUnusableUploadAfterAnOldManifestIsAGap) {
+  upload(name_at(4), batch());
+  store.set_archived(key_at(4));
+  expect_rejected(own, "lacks the offsets 4. ");
+  store.set_archived(key_at(4), false);
+  put(key_at(4), "?");
+  expect_rejected(own, "lacks the offsets 4. ");
+  EXPECT_FALSE(ManifestRepair(store, folder, {}).plan({})->is_needed());
+  order.accepts_gaps = true;
+  cluster.served[0].end = Offset(5);
+  ASSERT_TRUE(restore_into(own).ok());
+  EXPECT_EQ(read_manifest(own, folder)->manifest.end, Offset(5));
+}
+
+TEST_F(TopicRestore, PartitionsWithoutALogOnARunningBrokerAreNamed) {
+  mark_as_new(store);
+  order.is_dry_run = true;
+  ASSERT_TRUE(restore_into(store).ok());
+  EXPECT_THAT(out.str(), ::testing::HasSubstr("No running broker has a log of t-1."));
+  cluster.unassigned[BrokerId(1)] = {
+      {{"t", PartitionIndex(0)}, topic.id, LeaderEpoch(7), Offset(9)}};
+  order.is_dry_run = false;
+  expect_rejected(store, "only some partitions");
+  order.accepts_gaps = true;
+  EXPECT_TRUE(restore_into(store).ok());
 }
 
 TEST_F(TopicRestore, ATakeOverNeedsItsOptionAndWaitsForTheBrokers) {
@@ -176,12 +234,10 @@ TEST_F(TopicRestore, AnOldOrMissingManifestIsRepairedFirst) {
   EXPECT_EQ(read_manifest(own, folder)->manifest.end, Offset(5));
 
   mark_as_new(store);
-  for (const bool has_topic : {true, false}) {
-    if (!has_topic) cluster.id.reset();
-    put(remote_layout::manifest_key(folder), encode_manifest(old));
-    ASSERT_TRUE(restore_into(store).ok());
-    EXPECT_EQ(read_manifest(store, folder)->manifest.end, Offset(5));
-  }
+  cluster.id.reset();
+  put(remote_layout::manifest_key(folder), encode_manifest(old));
+  ASSERT_TRUE(restore_into(store).ok());
+  EXPECT_EQ(read_manifest(store, folder)->manifest.end, Offset(5));
 }
 
 TEST_F(TopicRestore, SupersededAndUnlistedRecordsComeBack) {
@@ -205,7 +261,10 @@ TEST_F(TopicRestore, SupersededAndUnlistedRecordsComeBack) {
     ASSERT_TRUE(restore_into(target).ok());
     EXPECT_EQ(read_manifest(target, folder)->manifest.segments.back(), wanted);
     EXPECT_EQ(*verify_store(target, {{}, VerifyDepth::content}, out), 0) << out.str();
+    EXPECT_TRUE(restore_into(target).ok()) << "a second run checks the topic";
   }
+  mark_as_new(store);
+  expect_rejected(store, "at the offsets 3. ");
 }
 
 TEST_F(TopicRestore, TheMostCompleteRemainingLogLeads) {
@@ -217,6 +276,7 @@ TEST_F(TopicRestore, TheMostCompleteRemainingLogLeads) {
                         {BrokerId(2), log(topic.id, 7, 50)},
                         {BrokerId(3), log(topic.id, 9, 20)},
                         {BrokerId(4), log(topic.id, 9, 30)}};
+  order.accepts_gaps = true;
   ASSERT_TRUE(restore_into(own).ok());
   EXPECT_EQ(created.assignment.at(0), (std::vector{BrokerId(4), BrokerId(3), BrokerId(2)}));
   EXPECT_EQ(created.assignment.at(1).size(), 3U);

@@ -1,4 +1,4 @@
-// A cluster with at most one topic, whose state a test sets.
+// A cluster with the state of one topic, which a test sets.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,9 @@ namespace quokka {
 struct ScriptedCluster final : TieredCluster {
   Result<std::string> cluster_id() override { return std::string("new"); }
   Result<std::string> store_url() override { return std::string("memory://store"); }
-  Result<std::optional<TopicId>> topic_id(const std::string&) override { return id; }
+  Result<std::optional<TopicId>> topic_id(const std::string& topic) override {
+    return other_ids.contains(topic) ? other_ids.at(topic) : id;
+  }
   Status create_topic(const TopicDefinition& topic, bool validate_only) override {
     return on_create(topic, validate_only);
   }
@@ -36,6 +38,7 @@ struct ScriptedCluster final : TieredCluster {
   }
 
   std::optional<TopicId> id;
+  std::map<std::string, TopicId> other_ids;  // of topics that share the rest of the state
   Properties configs;
   ReplicaSurvey replicas;
   std::vector<ServedOffsets> served;
