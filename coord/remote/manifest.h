@@ -41,7 +41,7 @@ struct RemoteSegment {
   int64_t max_timestamp = -1;  // -1 if no batch has a timestamp
   int64_t modified_ms = 0;     // Retention uses it if there is no timestamp.
   // The transaction index lists every aborted transaction that overlaps the segment, even if its
-  // marker is in a later one. The object is absent if there are none.
+  // marker is in a later one. If there are none, the object is absent or empty.
   int32_t aborted_transactions = 0;
   SegmentChecksums checksums;
   // The CRC in the header of the last batch of the .log object. It tells two histories apart whose
