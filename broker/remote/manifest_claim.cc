@@ -108,14 +108,21 @@ Status ManifestClaim::repair() {
 
 Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
   const Result<StoredUploads> uploads = load();
-  if (!uploads) return uploads.error();
   PartitionTier tier(file_.partition());
   const TierFacts facts = tier.facts();
+  const auto is_ahead = [&](const RemoteName& name) {
+    return name.end > facts.log_end && !manifest_rules::has_other_records(name, facts.epochs);
+  };
+  if (uploads.code() == kTieringConflict) {
+    // The manifest is damaged, but the objects still show whether the log is too short.
+    const auto all = list_uploads(file_.context().store, file_.folder(), Offset(0));
+    if (all && !has_complete_upload(*all, is_ahead) && facts.deferred_until) return {std::nullopt};
+    if (all) (void)tier.insist_on_waiting(file_.epoch());
+  }
+  if (!uploads) return uploads.error();
   Manifest next = *file_.manifest();
-  const bool is_old = has_complete_upload(*uploads, [&](const RemoteName& name) {
-    return name.end > std::max(facts.log_end, next.end) &&
-           !manifest_rules::has_other_records(name, facts.epochs);
-  });
+  const bool is_old = has_complete_upload(
+      *uploads, [&](const RemoteName& name) { return name.end > next.end && is_ahead(name); });
   if (next.end <= facts.log_end && !is_old) return {std::nullopt};
 
   Status status = tier.insist_on_waiting(file_.epoch());
@@ -190,7 +197,7 @@ Status ManifestClaim::claim() {
   }
 
   Manifest next = *file_.manifest();
-  status = reconcile(next, facts);
+  status = reconcile_with_last_gap(next, facts);
   if (!status) return status;
   if (const Offset from = manifest_rules::inline_base(next);
       from < manifest_rules::inline_base(*file_.manifest())) {
@@ -200,10 +207,31 @@ Status ManifestClaim::claim() {
   // The start offset of a manifest that has no record in common with the log may be that of another
   // history, and then says nothing about the objects below it.
   const Offset kept_from = next.empty() ? std::min(next.start, facts.log_start) : next.start;
-  status = reach_local_log(next, *uploads, facts);
+  const Offset listed_end = next.end;
+  const Status reached = reach_local_log(next, *uploads, facts);
+  // Consumers need not wait for the records before a hole.
+  const bool has_progress =
+      reached.code() == kTieringConflict && !next.empty() && next.end > listed_end;
+  if (!reached && !has_progress) return reached;
   next.retention = retention_record(facts.record);
-  if (status) status = commit(std::move(next), *std::move(uploads), kept_from);
+  status = commit(std::move(next), *std::move(uploads), kept_from);
+  if (status) status = reached;
   return status ? tier.raise_log_start(file_.epoch(), file_.manifest()->start) : status;
+}
+
+// Only the log knows the leader epochs of a gap at the end, and it may have some of its records.
+Status ManifestClaim::reconcile_with_last_gap(Manifest& next, const TierFacts& facts) {
+  const Offset gap_end = std::min(next.end, facts.local_start);
+  Offset gap_base = next.end;
+  for (auto each = next.segments.rbegin(); each != next.segments.rend() && each->is_gap(); ++each)
+    gap_base = std::max(each->name.base, next.start);
+  Status status = manifest_edits::truncate(next, gap_base, file_.pages());
+  if (status) status = reconcile(next, facts);
+  if (status && next.end >= gap_base && next.end < gap_end) {
+    manifest_edits::append(next, gap_segment(next.end, gap_end),
+                           manifest_rules::remote_epochs(facts.epochs));
+  }
+  return status;
 }
 
 // Removes the remote records that the leader's log does not have. If a second unclean election has

@@ -31,6 +31,7 @@ class ManifestClaim {
   Result<StoredUploads> load();
   // Returns false if the log has records that the remote log does not have.
   Result<bool> includes_log(const Manifest& next, const TierFacts& facts);
+  Status reconcile_with_last_gap(Manifest& next, const TierFacts& facts);
   Status reconcile(Manifest& next, const TierFacts& facts);
   Status reach_local_log(Manifest& next, const StoredUploads& uploads, const TierFacts& facts);
   // The unlisted uploads that end above `kept_from` begin their grace period.

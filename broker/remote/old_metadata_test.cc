@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "broker/remote/testing/tiered_broker.h"
+#include "coord/remote/manifest_edits.h"
 
 namespace quokka::testing {
 namespace {
@@ -188,15 +189,52 @@ TEST_F(OldMetadataTest, AHoleBelowTheLocalLogStopsTieringUntilItIsFilled) {
   const std::string lost = keys(".log").at(3), content = store.objects().at(lost);
   put(manifest_key, old);
   remove(lost);
-  const auto before = store.objects();
+  const auto before = keys(".log");
   a.lead(1);
   EXPECT_FALSE(a.work());
+  EXPECT_EQ(a.consume().size(), 12U);
   EXPECT_THAT(conflict_of(a), HasSubstr("no intact segment with offset 12"));
   EXPECT_THAT(conflict_of(a), HasSubstr("--accept-gaps --end-offset 20 --execute"));
-  EXPECT_EQ(store.objects(), before);
+  EXPECT_EQ(keys(".log"), before);
   put(lost, content);
   a.settle();
   EXPECT_EQ(a.consume().size(), 21U);
+}
+
+TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
+  offload(9);
+  const std::string old = stored_manifest();
+  const std::vector<std::string> kept = keys("");
+  a.lead(1);
+  a.produce(12);
+  a.settle();
+  for (const std::string& key : keys(""))
+    if (std::ranges::count(kept, key) == 0) remove(key);
+  put(manifest_key, old);
+  a.lead(2);
+  EXPECT_EQ(a.work().code(), kTieringConflict);
+  Manifest repaired = manifest();
+  manifest_edits::append(repaired, gap_segment(Offset(8), Offset(20)), {});
+  put(manifest_key, encode_manifest(repaired));
+  a.settle();
+  EXPECT_EQ(a.consume().size(), 9U);
+  EXPECT_TRUE(manifest().superseded.empty());
+}
+
+TEST_F(OldMetadataTest, AShortLogWaitsForTheRepairOfADamagedManifest) {
+  produce(6);
+  b.settle();
+  a.produce(15);
+  a.settle();
+  put(manifest_key, "damaged");
+  b.configure(&LogConfig::quokka_remote_leader_wait_ms, 3000);
+  b.restart();
+  b.lead(1);
+  EXPECT_FALSE(b.work());
+  b.on.loop.advance(Duration::seconds(3));
+  PartitionTier(*b.on.partition()).lead_if_overdue();
+  EXPECT_FALSE(b.on.produce());
+  EXPECT_THAT(conflict_of(b), HasSubstr("quokka remote repair"));
 }
 
 TEST_F(OldMetadataTest, T27AnUnlistedUploadStaysForTheGracePeriod) {

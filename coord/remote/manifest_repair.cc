@@ -142,8 +142,13 @@ class RepairPlanner {
     RemoteSegments& added = chain->segments;
     if (!current_ && !is_superseded_ && !added.empty()) {
       if (added.size() > 1 && added.front().is_gap()) added.erase(added.begin());
-      if (const Offset first = added.front().name.base; first > base_.start)
+      if (const Offset first = added.front().name.base; first > base_.start) {
         added.insert(added.begin(), unknown_prefix(base_.start, first));
+        note(
+            "No object has the offsets {} to {}. They are lost, unless retention or DeleteRecords "
+            "has removed them",
+            base_.start.value, first.value - 1);
+      }
     }
     for (RemoteSegment segment : listed_.segments) {
       segment.end = std::min(segment.end, chain->base);
@@ -168,9 +173,10 @@ class RepairPlanner {
       if (segment.aborted_transactions == 0) unproven_.insert(segment.name);
     }
     if (uploads == 0) return;
+    const auto first = std::ranges::find(chain.segments, false, &RemoteSegment::is_gap);
     note("Offsets {} to {} are in segments that the manifest does not list ({} in all)",
-         std::max(chain.segments.front().name.base, base_.start).value,
-         chain.segments.back().end.value - 1, uploads);
+         std::max(first->name.base, base_.start).value, chain.segments.back().end.value - 1,
+         uploads);
   }
 
   Status check_entries() {

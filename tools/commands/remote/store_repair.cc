@@ -65,8 +65,11 @@ class StoreRepair {
           store_, {order_.topics, VerifyDepth::listing, true, now_, order_.partition}, out_);
     }
     if (!rejection_) out_ << escape_controls(rejection_.error().message) << ".\n";
-    out_ << (is_needed_ ? "Nothing has been changed. To repair, add --execute.\n"
-                        : "There is nothing to repair.\n");
+    if (!is_needed_)
+      out_ << "There is nothing to repair.\n";
+    else
+      out_ << "Nothing has been changed. To repair, "
+           << (rejection_ ? "" : "follow that advice and ") << "add --execute.\n";
     return int64_t{is_needed_ || !rejection_ ? 1 : 0};
   }
 
@@ -99,7 +102,8 @@ class StoreRepair {
     // A deletion removes topic.json first.
     const bool may_be_deleted =
         topic.document.code() == kMissingObject && order_.topics.names.empty();
-    if (topic.is_untiered() || may_be_deleted) {
+    // A leader names the partition, and cannot update topic.json before the repair.
+    if ((topic.is_untiered() && !order_.partition) || may_be_deleted) {
       out_ << "Skipping topic " << topic.name << ". "
            << (may_be_deleted ? "It has no topic.json, as during a deletion. To repair it, name it "
                                 "with --topic."

@@ -23,7 +23,8 @@ constexpr int64_t kUnlistedUploadAgeMsMax = 10 * 60'000;
 enum class Remedy { repair, deep_repair, unarchive, find_objects, replace_upload, wait };
 
 std::string remedy_text(Remedy remedy, const std::string& topic) {
-  const std::string repair = "quokka remote repair --topic " + topic;
+  const std::string repair =
+      "quokka remote repair --topic " + topic + " --config server.properties";
   switch (remedy) {
     case Remedy::repair:
       return "Put back the missing objects that you have, and run " + repair;
