@@ -104,7 +104,7 @@ Result<Cleaning::State> Cleaning::take_step() {
 Status Cleaning::begin_map() {
   map_begun_ = true;
   if (plan_.segments == 0) return {};
-  // The search for each segment visits only these, so that the cost stays linear.
+  // The search for each segment visits only these.
   SegmentList with_aborts;
   for (const SegmentPtr& each : *plan_.view.segments) {
     if (each->sealed()) {

@@ -161,6 +161,15 @@ Result<bool> ManifestClaim::includes_log(const Manifest& next, const TierFacts& 
                  std::max(facts.local_start, next.start), facts.log_end, file_.pages());
   if (!stored) return stored.error();
   if (*stored >= facts.log_end) return true;
+  // If only a gap follows, the log has all records that still exist.
+  bool has_later_records = false;
+  const Status visited =
+      visit_segments(next, facts.log_end, file_.pages(), [&](const RemoteSegment& segment) {
+        has_later_records = !segment.is_gap();
+        return !has_later_records;
+      });
+  if (!visited) return visited.error();
+  if (!has_later_records) return false;
   return tiering_conflict(
       fmt::format("remote storage has records up to offset {}, but the leader's log ends at offset "
                   "{}. Its record at offset {} is missing in remote storage",
@@ -212,6 +221,8 @@ Status ManifestClaim::claim() {
   // Consumers need not wait for the records before a hole.
   const bool has_progress =
       reached.code() == kTieringConflict && !next.empty() && next.end > listed_end;
+  // The repair can use more uploads, for example those whose indexes it must rebuild.
+  if (reached.code() == kTieringConflict && !has_progress) (void)repair();
   if (!reached && !has_progress) return reached;
   next.retention = retention_record(facts.record);
   status = commit(std::move(next), *std::move(uploads), kept_from);

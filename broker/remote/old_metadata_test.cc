@@ -221,6 +221,18 @@ TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
   EXPECT_TRUE(manifest().superseded.empty());
 }
 
+TEST_F(OldMetadataTest, ALogThatEndsInsideTheLastGapLeadsFromThere) {
+  offload(10);
+  Manifest restored = manifest();
+  manifest_edits::append(restored, gap_segment(Offset(8), Offset(20)), {});
+  put(manifest_key, encode_manifest(restored));
+  b.configure(&LogConfig::quokka_remote_leader_wait_ms, 3000);
+  b.restart();
+  b.lead(1);
+  b.settle();
+  EXPECT_EQ(b.consume().size(), 10U);
+}
+
 TEST_F(OldMetadataTest, AShortLogWaitsForTheRepairOfADamagedManifest) {
   produce(6);
   b.settle();

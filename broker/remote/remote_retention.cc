@@ -30,8 +30,13 @@ Offset known_end(const Manifest& manifest) {
   return end;
 }
 
-// A recall fills a gap with a segment whose modification time is 0.
-bool lacks_records_of(const TierFacts& facts, const RemoteName& upload) {
+// A recall fills a gap with a segment whose modification time is 0. That still shows the gap if a
+// repair has closed it in the manifest since.
+bool lacks_records_of(const TierFacts& facts, const Manifest& manifest, const RemoteName& upload) {
+  const auto is_gap_in_it = [&](const RemoteSegment& entry) {
+    return entry.is_gap() && entry.name.base < upload.end && upload.base < entry.end;
+  };
+  if (std::ranges::any_of(manifest.segments, is_gap_in_it)) return true;
   const auto is_filler = [&](const SegmentPtr& segment) {
     return segment->sealed() && segment->seal()->modified_ms == 0 &&
            segment->base_offset() < upload.end && upload.base < segment->seal()->next_offset;
@@ -46,7 +51,8 @@ bool lacks_records_of(const TierFacts& facts, const RemoteName& upload) {
 
 bool may_skip_record(const Manifest& manifest, const TierFacts& facts) {
   return !facts.config->quokka_remote_recall ||
-         !lacks_records_of(facts, {manifest.start, manifest.end, LeaderEpoch(INT32_MAX), 0});
+         !lacks_records_of(facts, manifest,
+                           {manifest.start, manifest.end, LeaderEpoch(INT32_MAX), 0});
 }
 
 // A recall asks only to delete what the replicas have. Returns false if `next` has no room for the
@@ -57,8 +63,8 @@ bool keep_unrecalled(Manifest& next, const StoredUploads& uploads, const TierFac
     const auto keeps_it = [&found = name](const SupersededManifest& old) {
       return old.kept_from < std::min(old.name.end, found.end) && may_list(old, found);
     };
-    if (upload.log_bytes <= 0 || name.end <= facts.log_start || !lacks_records_of(facts, name) ||
-        std::ranges::any_of(next.superseded, keeps_it) ||
+    if (upload.log_bytes <= 0 || name.end <= facts.log_start ||
+        !lacks_records_of(facts, next, name) || std::ranges::any_of(next.superseded, keeps_it) ||
         std::ranges::count(next.unlisted, name, &UnlistedUpload::name) > 0)
       continue;
     if (next.unlisted.size() >= kUnlistedMax) return false;
@@ -189,7 +195,7 @@ Status RemoteRetention::release_for_purge(Manifest& next, Offset end, const Tier
     if (!is_recall || has_grace_ended(old.since_ms, context.settings.grace, now))
       old.kept_from = old.name.end;
   std::erase_if(next.unlisted, [&](const UnlistedUpload& each) {
-    return each.name.end <= end && !(is_recall && lacks_records_of(facts, each.name));
+    return each.name.end <= end && !(is_recall && lacks_records_of(facts, next, each.name));
   });
   if (!is_recall) return {};
   const auto uploads = list_uploads(context.store, file_.folder(), Offset(0));

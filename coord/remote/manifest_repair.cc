@@ -142,7 +142,11 @@ class RepairPlanner {
     RemoteSegments& added = chain->segments;
     if (!current_ && !is_superseded_ && !added.empty()) {
       if (added.size() > 1 && added.front().is_gap()) added.erase(added.begin());
-      if (const Offset first = added.front().name.base; first > base_.start) {
+      Offset first = added.front().name.base;
+      for (const auto& [name, reason] : history.rejected()) first = std::min(first, name.base);
+      if (first < added.front().name.base)
+        added.insert(added.begin(), gap_segment(first, added.front().name.base));
+      if (first > base_.start) {
         added.insert(added.begin(), unknown_prefix(base_.start, first));
         note(
             "No object has the offsets {} to {}. They are lost, unless retention or DeleteRecords "

@@ -173,7 +173,7 @@ class Filler final : public Codec {
     return present.contains(version_);
   }
   // Tags from 25 on are not Kafka's: see describe_cluster.h and leader_and_isr.h.
-  bool begin_tag(int number, Name, Versions present, bool) override { return full_ && number < 24 && present.contains(version_); }
+  bool begin_tag(int number, Name, Versions present, bool) override { return full_ && number < 20 && present.contains(version_); }
   void end_tag() override {}
 
   const bool full_;

@@ -62,6 +62,10 @@ RemoteExtent extent_of(const RepairPlan& plan) {
   RemoteExtent extent{manifest.end, manifest.end, 0, manifest.retention};
   const auto first = std::ranges::find_if(plan.segments, [](const auto& s) { return s.bytes > 0; });
   if (first == plan.segments.end()) return extent;
+  // A leader whose log ends inside a last gap continues from there.
+  extent.end = std::find_if(plan.segments.rbegin(), plan.segments.rend(), [](const auto& s) {
+                 return s.bytes > 0;
+               })->end;
   extent.first_record = std::max(first->name.base, manifest.start);
   extent.oldest_ms = first->max_timestamp >= 0 ? first->max_timestamp : first->modified_ms;
   return extent;
