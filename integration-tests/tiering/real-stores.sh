@@ -126,7 +126,9 @@ run_tests() {  # test program, stores...
   trap 'stop_daemons; rm -rf "$work"' EXIT
   for store in "$@"; do
     case $store in
-      minio) install_from_conda_forge minio minio-server $MINIO_VERSION || fail "MinIO is missing" ;;
+      minio)
+        install_from_conda_forge minio minio-server $MINIO_VERSION || fail "MinIO is missing"
+        ;;
       ceph)
         unpack_ceph
         start_ceph
