@@ -268,6 +268,21 @@ TEST_F(OldMetadataTest, T27AnUnlistedUploadStaysForTheGracePeriod) {
   EXPECT_TRUE(manifest().unlisted.empty());
 }
 
+TEST_F(OldMetadataTest, T27AnUnlistedUploadOutlastsTheLogStartOffset) {
+  a.settle();
+  produce(5);
+  disturb("put_if", "manifest.json");
+  EXPECT_FALSE(a.work());
+  heal();
+  const std::vector<std::string> unlisted = keys(".log");
+  ASSERT_EQ(unlisted.size(), 1U);
+  b.lead(1);
+  b.settle();
+  ASSERT_TRUE(b.on.partition()->delete_records(Offset(5)));
+  b.settle();
+  EXPECT_EQ(keys(".log"), unlisted);
+}
+
 TEST_F(OldMetadataTest, T26SupersededRecordsOutlastRetentionForTheGracePeriod) {
   produce(10);
   a.produce(11);

@@ -273,6 +273,22 @@ TEST_F(TieringTest, T22AFormerLeaderDoesNotDeleteTheUploadsOfItsSuccessor) {
   EXPECT_EQ(b.consume().size(), 10U);
 }
 
+// The successor of an unclean election uploads below the start offset of the former leader.
+TEST_F(TieringTest, T22ALateDeletionSparesTheUploadsOfALaterEpoch) {
+  produce(2);
+  a.produce(19);
+  a.settle();
+  ASSERT_TRUE(a.on.partition()->delete_records(Offset(16)));
+  disturb("remove", "");
+  EXPECT_FALSE(a.work());
+  heal();
+  b.lead(1);
+  b.produce(12);
+  b.settle();
+  (void)a.work();
+  EXPECT_EQ(b.consume().size(), 14U);
+}
+
 TEST_F(TieringTest, T23AFormerLeaderDoesNotWriteTheManifest) {
   produce(5);
   a.settle();
