@@ -221,8 +221,9 @@ Status ManifestClaim::claim() {
   // Consumers need not wait for the records before a hole.
   const bool has_progress =
       reached.code() == kTieringConflict && !next.empty() && next.end > listed_end;
-  // The repair can use more uploads, for example those whose indexes it must rebuild.
-  if (reached.code() == kTieringConflict && !has_progress) (void)repair();
+  // The repair can use more uploads, for example those whose indexes it must rebuild. Without a
+  // manifest, it would take missing first segments for expired ones.
+  if (reached.code() == kTieringConflict && !has_progress && file_.exists()) (void)repair();
   if (!reached && !has_progress) return reached;
   next.retention = retention_record(facts.record);
   status = commit(std::move(next), *std::move(uploads), kept_from);

@@ -201,6 +201,14 @@ TEST_F(OldMetadataTest, AHoleBelowTheLocalLogStopsTieringUntilItIsFilled) {
   EXPECT_EQ(a.consume().size(), 21U);
 }
 
+TEST_F(OldMetadataTest, ALeaderDoesNotAcceptTheLossOfTheFirstSegmentByItself) {
+  offload(21);
+  remove(manifest_key);
+  remove(keys(".log").front());
+  a.lead(1);
+  for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(a.work().code(), kTieringConflict);
+}
+
 TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
   offload(9);
   const std::string old = stored_manifest();
