@@ -25,7 +25,7 @@ class TopicConfigs {
 
   // The settings of the broker changed, which give topics their defaults.
   void set_broker(ConfigSources broker);
-  // The mtime of the config znode with the defaults of all brokers. It counts from the next set_broker() on.
+  // Records the mtime of /config/brokers/<default>. Topic configs use it after the next set_broker(), which brings the new defaults.
   void set_defaults_changed_ms(int64_t changed_ms);
   // False if they were the same before. `changed_ms` becomes LogConfig::changed_ms.
   bool set(const std::string& topic, Properties overrides, int64_t changed_ms = 0);

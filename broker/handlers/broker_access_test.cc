@@ -72,7 +72,7 @@ TEST_F(BrokerAccessTest, AFollowerListsOffsetsWheneverItMayFetch) {
   EXPECT_TRUE(lists_offsets("broker-2-fetcher", 2));
 }
 
-TEST_F(BrokerAccessTest, OnlyAnAclMakesABrokerAndADenialStillCounts) {
+TEST_F(BrokerAccessTest, BrokerAccessNeedsAnExplicitAclAndDenyAclsStillApply) {
   EXPECT_FALSE(lists_offsets("broker-2-share-lag")) << "the default allows ClusterAction to all";
   allow_cluster_action("User:broker");
   EXPECT_FALSE(lists_offsets("broker-2-share-lag"));

@@ -11,6 +11,7 @@ namespace {
 
 bool is_shorter(int64_t limit, int64_t than) { return limit >= 0 && (than < 0 || limit < than); }
 
+// Returns `record` with the retention limits and the modification time of `config`.
 TierRecord with_retention_of(const LogConfig& config, TierRecord record) {
   record.changed_ms = config.changed_ms;
   record.retention_ms = config.cleanup_delete ? std::max<int64_t>(-1, config.retention_ms) : -1;

@@ -12,9 +12,7 @@ bool may_delete(const DeletionGrounds& grounds, const std::optional<RemoteName>&
   if (!name || grounds.manifest == nullptr) return false;
   const Manifest& manifest = *grounds.manifest;
   if (guard_on("T22") && name->leader_epoch > manifest.leader_epoch) return false;
-  const auto keeps_it = [&](const SupersededManifest& old) {
-    return old.kept_from < std::min(old.name.end, name->end) && may_list(old, *name);
-  };
+  const auto keeps_it = [&](const SupersededManifest& old) { return protects(old, *name); };
   if (guard_on("T26") && std::ranges::any_of(manifest.superseded, keeps_it)) return false;
   const auto unlisted = std::ranges::find(manifest.unlisted, *name, &UnlistedUpload::name);
   if (unlisted != manifest.unlisted.end()) {

@@ -1,6 +1,7 @@
 // Decides every deletion of an object in remote storage. PURE.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 
@@ -36,6 +37,11 @@ bool may_delete(const DeletionGrounds& grounds, const std::optional<RemoteName>&
 // True if the object may belong to that superseded manifest.
 inline bool may_list(const SupersededManifest& old, const RemoteName& name) {
   return name.leader_epoch <= old.name.leader_epoch && name.base < old.name.end;
+}
+
+// True if the grace period of that superseded manifest protects the object.
+inline bool protects(const SupersededManifest& old, const RemoteName& name) {
+  return old.kept_from < std::min(old.name.end, name.end) && may_list(old, name);
 }
 
 inline bool has_grace_ended(int64_t since_ms, Duration grace, WallTime now) {

@@ -12,13 +12,13 @@
 namespace quokka {
 namespace {
 
-// A result of nullopt means that the batch proves nothing.
 struct BatchIdentity {
   Offset end;
   uint32_t crc = 0;
 
   bool operator==(const BatchIdentity&) const = default;
 };
+// It is nullopt if there is no batch that two replicas can compare.
 using FoundBatch = Result<std::optional<BatchIdentity>>;
 
 std::optional<BatchIdentity> identity_of(const BatchView& batch, Offset offset) {

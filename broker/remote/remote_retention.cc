@@ -49,7 +49,8 @@ bool lacks_records_of(const TierFacts& facts, const Manifest& manifest, const Re
          std::any_of(from, to, is_filler);
 }
 
-bool may_skip_record(const Manifest& manifest, const TierFacts& facts) {
+// After a recall over a gap, the manifest must first list the objects that the purge keeps.
+bool may_purge_without_write(const Manifest& manifest, const TierFacts& facts) {
   return !facts.config->quokka_remote_recall ||
          !lacks_records_of(facts, manifest,
                            {manifest.start, manifest.end, LeaderEpoch(INT32_MAX), 0});
@@ -61,7 +62,7 @@ bool keep_unrecalled(Manifest& next, const StoredUploads& uploads, const TierFac
                      WallTime now) {
   for (const auto& [name, upload] : uploads) {
     const auto keeps_it = [&found = name](const SupersededManifest& old) {
-      return old.kept_from < std::min(old.name.end, found.end) && may_list(old, found);
+      return protects(old, found);
     };
     if (upload.log_bytes <= 0 || name.end <= facts.log_start ||
         !lacks_records_of(facts, next, name) || std::ranges::any_of(next.superseded, keeps_it) ||
@@ -174,9 +175,8 @@ Status RemoteRetention::make_room(const TierFacts& facts) {
   PartitionTier tier(file_.partition());
   Status status = tier.check_leading(file_.epoch());
   if (!status || facts.conflict != ConfigConflict::none) return status;
-  // The purge after a recall must first record what stays.
   if (!facts.config->remote_storage_enable)
-    return facts.config->remote_log_delete_on_disable && may_skip_record(*manifest, facts)
+    return facts.config->remote_log_delete_on_disable && may_purge_without_write(*manifest, facts)
                ? remove_below(manifest->end)
                : Status();
   const Result<Offset> justified = justified_start(*manifest, facts);

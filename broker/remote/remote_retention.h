@@ -17,7 +17,7 @@ class RemoteRetention {
   Status expire(const TierFacts& facts);
   // Deletes what expire() and earlier leaders have left. The next call tries again after a failure.
   Status clean_up(const TierFacts& facts);
-  // Deletes expired segments without a write of the manifest.
+  // Deletes expired segments when the store is too full to accept a new manifest.
   Status make_room(const TierFacts& facts);
   // Serves remote.log.delete.on.disable. An empty manifest stays, because it fences former leaders.
   Status purge(const TierFacts& facts);

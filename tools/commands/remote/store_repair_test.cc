@@ -311,7 +311,7 @@ TEST_F(StoreRepairTest, ATopicWithoutItsDocumentMustBeNamed) {
   EXPECT_EQ(read_catalog(store, {})->at(0).document->configs.at("retention.ms"), "-1");
 }
 
-TEST(LiveRepair, ALeadersChangeAtAnyMomentIsKeptAndCausesNoGap) {
+TEST(LiveRepair, KeepsAConcurrentManifestWriteAndAddsNoGap) {
   bool has_acted = true;
   for (int call = 0; std::exchange(has_acted, false); ++call) {
     SampleStore sample;
