@@ -22,6 +22,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/log/append_rules.h"
 #include "broker/log/producer_batches.h"
 #include "broker/metrics/traffic.h"
 #include "broker/replica/append_queue.h"
@@ -135,21 +136,6 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   bool watched_ = false;
   Loop::TimerId timer_ = 0;
 };
-
-AppendRules append_rules(const LogConfig& config) {
-  AppendRules rules;
-  if (config.compression) {
-    const CompressionCodec codec = *config.compression;
-    const int32_t level = codec == CompressionCodec::GZIP ? config.gzip_level : codec == CompressionCodec::LZ4 ? config.lz4_level : config.zstd_level;
-    rules.compression = Compression{codec, level};
-  }
-  rules.timestamp_type = config.timestamp_type;
-  rules.timestamp_before_max_ms = config.timestamp_before_max_ms;
-  rules.timestamp_after_max_ms = config.timestamp_after_max_ms;
-  rules.compacted = config.cleanup_compact;
-  rules.batch_bytes_max = config.max_message_bytes;
-  return rules;
-}
 
 // One outcome a partition, those of a topic side by side. Of a partition that is named twice the last records count that the version allows; the
 // answer tells the refusal of others all the same, as Kafka's does.
@@ -378,7 +364,7 @@ void Produce::append(size_t index, const ClusterView& view) {
   limits.decompressed_bytes_max = std::min(limits.decompressed_bytes_max, decompressed_left_);
   const uint64_t before = (*scratch).decompressed_bytes();
   Validation validation =
-      validate_append(writable, partition->name(), append_rules(*permit->config), AppendOrigin::CLIENT, loop_.wall_now(), limits, *scratch);
+      validate_append(writable, partition->name(), append_rules(*permit->config, RecordAuthor::client), AppendOrigin::CLIENT, loop_.wall_now(), limits, *scratch);
   decompressed_left_ -= std::min<uint64_t>(decompressed_left_, (*scratch).decompressed_bytes() - before);
   if (auto* refused = std::get_if<AppendRefused>(&validation)) {
     if (refused->message_in_response) outcome.message = std::move(refused->message);

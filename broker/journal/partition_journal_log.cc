@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/log/append_rules.h"
 #include "protocol/records/validate.h"
 
 namespace quokka {
@@ -11,15 +12,6 @@ namespace quokka {
 namespace {
 
 constexpr int16_t kAcksAll = -1;
-
-AppendRules rules_of(const LogConfig& config) {
-  AppendRules rules;
-  if (config.compression) rules.compression = Compression{*config.compression, std::nullopt};
-  rules.timestamp_type = config.timestamp_type;
-  rules.compacted = config.cleanup_compact;
-  rules.batch_bytes_max = config.max_message_bytes;
-  return rules;
-}
 
 // Waits at the partition until the high watermark is far enough, looking again each time it moves.
 class HighWatermarkWait final : public FetchWaiter, public std::enable_shared_from_this<HighWatermarkWait> {
@@ -55,7 +47,8 @@ Result<JournalLog::Appended> PartitionJournalLog::append(LeaderEpoch epoch, std:
   if (permit->leader_epoch != epoch)
     return Error{ErrorCode::FENCED_LEADER_EPOCH, partition_->name().str() + " is led under another epoch than " + std::to_string(epoch.value)};
   DecompressionScratch scratch;
-  Validation validation = validate_append(batch, partition_->name(), rules_of(*permit->config), AppendOrigin::COORDINATOR, clock_.wall_now(), {}, scratch);
+  Validation validation = validate_append(batch, partition_->name(), append_rules(*permit->config, RecordAuthor::broker),
+                                          AppendOrigin::COORDINATOR, clock_.wall_now(), {}, scratch);
   if (const auto* refused = std::get_if<AppendRefused>(&validation)) return Error{refused->code, refused->message};
   BatchToAppend valid = std::get<BatchToAppend>(std::move(validation));
 

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/log/append_rules.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/produce.h"
 
@@ -90,12 +91,7 @@ void DeadLetterProducer::append_here(const TopicPartition& target, TopicId topic
   if (!permit) return reached(permit.code());
   const auto local = std::make_shared<dead_letter_producer::LocalAppend>(
       std::move(batch), target.topic, ports_.traffic, std::move(reached));
-  const LogConfig& config = *permit->config;
-  AppendRules rules;
-  if (config.compression) rules.compression = Compression{*config.compression, std::nullopt};
-  rules.timestamp_type = config.timestamp_type;
-  rules.compacted = config.cleanup_compact;
-  rules.batch_bytes_max = config.max_message_bytes;
+  const AppendRules rules = append_rules(*permit->config, RecordAuthor::broker);
   Validation validation = validate_append(local->batch(), target, rules, AppendOrigin::CLIENT,
                                           ports_.loop.wall_now(), {}, scratch_);
   if (const auto* rejected = std::get_if<AppendRefused>(&validation))
