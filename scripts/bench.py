@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures Quokka and Apache Kafka on this machine. See --help and docs/benchmarks.md."""
+"""Measures Quokka and Apache Kafka on this machine. See --help and docs/reference/benchmarks.md."""
 
 import sys
 

@@ -10,8 +10,8 @@ namespace quokka {
 // One line for each problem, and a last line with their numbers. `path` names the properties file.
 std::string check_report(const CheckedConfig& checked, const std::string& path);
 
-// One line with a JSON object, which `quokka preflight` reads. docs/configuration.md lists its
-// members. A member that cannot be computed because of an error is null.
+// One line with a JSON object, which `quokka preflight` reads. docs/guides/configuration.md lists
+// its members. A member that cannot be computed because of an error is null.
 std::string check_report_json(const CheckedConfig& checked);
 
 }  // namespace quokka

@@ -13,7 +13,7 @@ namespace quokka {
 struct CommandLine {
   bool help = false;
   bool version = false;
-  bool config_reference = false;  // print docs/configuration-reference.md
+  bool config_reference = false;  // print docs/reference/configuration-reference.md
   bool check = false;             // list the problems of the configs instead of starting
   bool json = false;              // with `check`
   int config_error_status = 1;    // the exit status of a start that fails because of a wrong config

@@ -17,7 +17,7 @@ constexpr std::string_view kIntroduction =
 This page lists every broker and topic config of Apache Kafka 3.9, those of Kafka 4.4 for consumer
 groups and share groups, the [group configs](#group-configs), Quokka's own keys, the
 [authorizer's keys](#authorization), [quotas](#client-quotas) and [JVM options](#jvm-options).
-[Configuration](configuration.md) explains files, precedence and validation. The page is generated
+[Configuration](../guides/configuration.md) explains files, precedence and validation. The page is generated
 by `quokka-broker --config-reference`.
 
 The column **dynamic** shows whether `kafka-configs.sh` can set a key as a dynamic config:
@@ -182,7 +182,7 @@ std::string table_of(const KeyTable& table) {
   const bool of_groups = &table == &kGroupConfigKeys, of_topics = &table == &kTopicKeys || of_groups;
   std::string text = "\n## " + std::string(table.subject) + "\n\n";
   if (of_groups)
-    text += "All [group configs](groups.md#group-configs) are dynamic. A group that does not set a key "
+    text += "All [group configs](../internals/groups.md#group-configs) are dynamic. A group that does not set a key "
             "inherits the value of\nthe broker key. The `min` and `max` variants of that key bound "
             "the group's value.\n\n";
   else if (of_topics)
@@ -205,7 +205,7 @@ constexpr std::string_view kAuthorizerKeys = R"(
 ## Authorization
 
 These keys belong to the authorizer that `authorizer.class.name` enables. They are read at startup,
-from `server.properties` only. [Security](security.md#authorization-with-acls) explains ACLs.
+from `server.properties` only. [Security](../guides/security.md#authorization-with-acls) explains ACLs.
 
 | key | default | status | meaning |
 |---|---|---|---|
@@ -219,7 +219,7 @@ constexpr std::string_view kOtherKeys = R"(
 ## Client quotas
 
 Quotas are dynamic configs of users, client ids and IP addresses. Each applies per broker, and none
-is set by default. [Operations](operations.md#limit-clients) shows how to set them.
+is set by default. [Operations](../guides/operations.md#limit-clients) shows how to set them.
 
 | key | entity type | meaning |
 |---|---|---|
@@ -235,7 +235,7 @@ Kafka 3.0 removed these keys. Each gives a warning with its replacement.
 
 | key | status | meaning |
 |---|---|---|
-| `host.name`, `port` | obeyed in a cluster [taken over from Kafka 2](take-over.md#kafka-2) | The address of the PLAINTEXT listener, if `listeners` is not set. |
+| `host.name`, `port` | obeyed in a cluster [taken over from Kafka 2](../guides/take-over.md#kafka-2) | The address of the PLAINTEXT listener, if `listeners` is not set. |
 | `advertised.host.name`, `advertised.port` | the same | Its advertised address, if `advertised.listeners` is not set. |
 | `quota.producer.default`, `quota.consumer.default` | no effect | Use a default [client quota](#client-quotas). |
 
@@ -244,7 +244,7 @@ Kafka 3.0 removed these keys. Each gives a warning with its replacement.
 | key | default | status | meaning |
 |---|---|---|---|
 | `sasl.oauthbearer.header.urlencode` | `false` | obeyed | Whether the client id and secret are URL-encoded in token requests. It needs the prefix of the inter-broker listener. |
-| `config.providers`, `config.providers.*` | | obeyed | [Config providers](configuration.md#config-providers) for variables, files and directories. Other classes are rejected. |
+| `config.providers`, `config.providers.*` | | obeyed | [Config providers](../guides/configuration.md#config-providers) for variables, files and directories. Other classes are rejected. |
 | `rsm.config.*`, `rlmm.config.*`, `kafka.metrics.*`, `metrics.*`, `log4j.*` | | no effect | Configs of Java plugins. |
 | `enable.fips`, `confluent.tier.enable`, `confluent.tier.feature` | `false` | rejected | FIPS mode and tiered storage of Confluent Server. |
 | `confluent.authorizer.access.rule.providers` | `ZK_ACL` | rejected | RBAC and centralized ACLs of Confluent Server. |
@@ -257,7 +257,7 @@ std::string jvm_option_table() {
 ## JVM options
 
 These `-D` options change what Kafka does, so Quokka reads them from the same
-[environment variables](configuration.md#environment-variables). The first matching row applies.
+[environment variables](../guides/configuration.md#environment-variables). The first matching row applies.
 A rejected option fails startup if the broker uses the feature that the option restricts. A lost option
 causes a warning.
 

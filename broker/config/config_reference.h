@@ -1,4 +1,4 @@
-// The page docs/configuration-reference.md, made from the declarations of keys.
+// The page docs/reference/configuration-reference.md, made from the declarations of keys.
 #pragma once
 
 #include <string>

@@ -127,8 +127,8 @@ TEST(DeclarationsTest, SomebodyReadsWhatIsDeclaredToHaveAnEffect) {
 }
 
 TEST(DeclarationsTest, TheReferencePageIsMadeFromThem) {
-  EXPECT_TRUE(contents("docs/configuration-reference.md") == config_reference())
-      << "the page is stale: build/release/quokka-broker --config-reference > docs/configuration-reference.md";
+  EXPECT_TRUE(contents("docs/reference/configuration-reference.md") == config_reference())
+      << "the page is stale: build/release/quokka-broker --config-reference > docs/reference/configuration-reference.md";
 }
 
 // The string literals in `source` that have the form of a config key, such as "super.users".

@@ -1,5 +1,5 @@
 // The free space of one log directory, and the reserve that keeps the broker working when it runs
-// out. docs/operations.md describes what each SpaceLevel stops.
+// out. docs/guides/operations.md describes what each SpaceLevel stops.
 #pragma once
 
 #include <atomic>

@@ -29,7 +29,7 @@ TEST_F(TieringTest, AnIdlePartitionSendsNoRequests) {
   b.settle();
 }
 
-// docs/tiered-storage.md computes the cost from these numbers.
+// docs/guides/tiered-storage.md computes the cost from these numbers.
 TEST_F(TieringTest, ASegmentCostsTheLeaderFourWritesAndThreeReads) {
   a.settle();
   const auto writes = [this] { return store.calls("put") + store.calls("put_if"); };

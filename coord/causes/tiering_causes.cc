@@ -131,7 +131,7 @@ Problem set_aside_records(const PartitionTiering& partition, const SetAsideRecor
                       records.start.value, records.end.value - 1,
                       duration_text(Duration::millis(records.kept_until.ms - now.ms))),
           fmt::format("If you need them, see \"Records that were set aside\" in "
-                      "docs/remote-commands.md. Their name is {}.",
+                      "docs/reference/remote-commands.md. Their name is {}.",
                       records.name)};
 }
 
@@ -261,13 +261,14 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
       found.push_back(tiering_causes::store_outage(facts, *facts.store.error, now));
   }
   if (facts.topic_deletion_error && !facts.store.error && !question.topic)
-    found.push_back({"remote-topic-deletion-fails", Severity::warning, brokers_text({facts.broker}),
-                     std::nullopt,
-                     "The controller cannot delete the objects of the deleted " +
-                         tiering_causes::sentence(*facts.topic_deletion_error),
-                     "Give the brokers the permissions of docs/object-stores.md, and check the "
-                     "bucket for an object lock. "
-                     "The controller retries by itself."});
+    found.push_back(
+        {"remote-topic-deletion-fails", Severity::warning, brokers_text({facts.broker}),
+         std::nullopt,
+         "The controller cannot delete the objects of the deleted " +
+             tiering_causes::sentence(*facts.topic_deletion_error),
+         "Give the brokers the permissions of docs/guides/object-stores.md, and check the "
+         "bucket for an object lock. "
+         "The controller retries by itself."});
   for (const auto& [path, forecast] : facts.forecasts)
     if (directories.contains(path))
       found.push_back(tiering_causes::filling_disk(facts.broker, path, forecast));

@@ -1,4 +1,4 @@
-// The JSON documents of tiered storage (docs/remote-format.md).
+// The JSON documents of tiered storage (docs/reference/remote-format.md).
 //
 // A parser accepts any bytes. It returns CORRUPT_MESSAGE with the name of the bad field, or
 // UNSUPPORTED_VERSION for the document of a later release. `where` names the object in errors.

@@ -1,4 +1,5 @@
-// The description of a partition's remote log. docs/remote-format.md specifies its stored form.
+// The description of a partition's remote log. docs/reference/remote-format.md specifies its stored
+// form.
 #pragma once
 
 #include <cstdint>

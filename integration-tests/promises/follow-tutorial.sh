@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: follow-tutorial.sh
 #
-# Follows docs/tutorial.md in a temporary directory. It saves each `cpp` block under the name in its
+# Follows docs/guides/tutorial.md in a temporary directory. It saves each `cpp` block under the name in its
 # first line and runs each `sh` block. A `text` block is the exact standard output of the block
 # before it.
 #
@@ -69,7 +69,7 @@ follow_block() { # language, text
 }
 
 cd "$work"
-mapfile -t lines < "$tree/docs/tutorial.md"
+mapfile -t lines < "$tree/docs/guides/tutorial.md"
 language="" block=""
 for line in "${lines[@]}"; do
   case $line in

@@ -1,4 +1,4 @@
-// The programs of docs/tutorial.md compile, and its commands print what the page shows.
+// The programs of docs/guides/tutorial.md compile, and its commands print what the page shows.
 #include <gtest/gtest.h>
 
 #include "integration-tests/promises/stored_cluster.h"

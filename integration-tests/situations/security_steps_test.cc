@@ -1,5 +1,5 @@
-// Follows the steps in docs/security.md literally, from a plaintext cluster to TLS, SCRAM and ACLs,
-// while clients produce.
+// Follows the steps in docs/guides/security.md literally, from a plaintext cluster to TLS, SCRAM
+// and ACLs, while clients produce.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -18,7 +18,7 @@
 namespace quokka {
 namespace {
 
-constexpr const char* kPage = "docs/security.md";
+constexpr const char* kPage = "docs/guides/security.md";
 
 // Returns the page's code lines by step number. Key 0 holds the code after the last step.
 std::map<int, std::vector<std::string>> code_of_steps() {

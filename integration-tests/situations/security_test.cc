@@ -94,8 +94,8 @@ bool all_in_sync(const LocalCluster& cluster, const std::string& topic, size_t r
   return true;
 }
 
-// This follows docs/security.md. Until the last broker has the new config, both listeners carry
-// inter-broker requests.
+// This follows docs/guides/security.md. Until the last broker has the new config, both listeners
+// carry inter-broker requests.
 TEST(Security, ARunningClusterMovesToASecureListenerBrokerByBroker) {
   const Certificates certificates;
   ClusterOptions options = secured(certificates);

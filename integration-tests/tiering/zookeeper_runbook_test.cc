@@ -1,5 +1,5 @@
-// Follows "Restore ZooKeeper from a backup" in docs/troubleshooting.md, with the commands that
-// stand there, in a cluster with tiered topics and a share group.
+// Follows "Restore ZooKeeper from a backup" in docs/guides/troubleshooting.md, with the commands
+// that stand there, in a cluster with tiered topics and a share group.
 #include <fmt/core.h>
 #include <gmock/gmock.h>
 
@@ -21,7 +21,7 @@ constexpr int kWaitMs = 60'000;
 
 // Returns the commands of each numbered step that has some.
 std::map<int, std::string> runbook_commands() {
-  std::ifstream page("docs/troubleshooting.md");
+  std::ifstream page("docs/guides/troubleshooting.md");
   std::map<int, std::string> commands;
   bool is_in_section = false;
   int step = 0;

@@ -31,7 +31,7 @@ class ProbeRun {
  private:
   Error defect(const std::string& finding) const {
     return invalid_config(store_.url() + " " + finding +
-                          ". docs/object-stores.md lists what a store must provide");
+                          ". docs/guides/object-stores.md lists what a store must provide");
   }
 
   Result<std::vector<std::string>> probe_keys() {

@@ -21,7 +21,7 @@ debug=$(fingerprints debug)
 release=$(fingerprints release)
 if ! diff <(echo "$debug") <(echo "$release"); then
   echo "These seeds run differently in the debug (<) and the release (>) build."
-  echo "docs/testing.md#simulation explains how to find the cause."
+  echo "docs/internals/testing.md#simulation explains how to find the cause."
   exit 1
 fi
 echo "The seeds $seeds give the same runs in the debug and the release build."

@@ -3,7 +3,7 @@
 #
 # The entry point of the container. It runs the broker with the options, or a command such as
 # kafka-topics.sh. It derives the broker's configs from the variables, files and volumes that the
-# images of Confluent, Bitnami, wurstmeister and Apache use. docs/containers.md lists them.
+# images of Confluent, Bitnami, wurstmeister and Apache use. docs/guides/containers.md lists them.
 #
 # QUOKKA_CONTAINER_ROOT is put before the image's own paths, so that tests need no container.
 set -euo pipefail

@@ -12,7 +12,7 @@
 namespace quokka {
 
 struct KeyTable {
-  std::string_view subject;  // heading in docs/configuration-reference.md
+  std::string_view subject;  // heading in docs/reference/configuration-reference.md
   std::span<const ConfigKey> keys;
 };
 

@@ -1,5 +1,5 @@
 // Resolves the configs, the AWS_* variables and the AWS profile into the settings of an S3 store.
-// docs/object-stores.md has the order of precedence.
+// docs/guides/object-stores.md has the order of precedence.
 #pragma once
 
 #include <functional>
