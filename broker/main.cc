@@ -18,7 +18,7 @@
 #include "broker/check/start_check.h"
 #include "broker/config/command_line.h"
 #include "broker/config/config_reference.h"
-#include "broker/zookeeper_access.h"
+#include "broker/runtime/zookeeper_access.h"
 #include "protocol/base/log.h"
 #include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"

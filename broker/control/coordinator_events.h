@@ -3,7 +3,7 @@
 
 #include "broker/group/group_coordinator.h"
 #include "broker/replica/replica_table.h"
-#include "broker/share_state/share_coordinator.h"
+#include "broker/queues/state/share_coordinator.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "protocol/base/topic_name.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/group/group_records.h"
-#include "broker/group/share/share_records.h"
+#include "broker/queues/groups/share_records.h"
 #include "broker/journal/coordinator_shards.h"
 #include "protocol/base/log.h"
 

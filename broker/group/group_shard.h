@@ -9,7 +9,7 @@
 
 #include "broker/group/deleted_topic_offsets.h"
 #include "broker/group/group_core.h"
-#include "broker/group/share/share_shard.h"
+#include "broker/queues/groups/share_shard.h"
 #include "broker/group/view_topics.h"
 #include "broker/journal/journal.h"
 

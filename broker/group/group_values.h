@@ -10,7 +10,7 @@
 
 #include "broker/group/consumer/consumer_values.h"
 #include "broker/group/consumer/group_state.h"
-#include "broker/group/share/share_values.h"
+#include "broker/queues/groups/share_values.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"

@@ -10,7 +10,7 @@
 
 #include "broker/group/gathered_groups.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/group/share/shown_group_id.h"
+#include "broker/queues/groups/shown_group_id.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/security/authorized_operations.h"

@@ -13,7 +13,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/security/audited_changes.h"
-#include "broker/share_state/share_coordinator.h"
+#include "broker/queues/state/share_coordinator.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/view/cluster_view.h"

@@ -12,7 +12,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/metrics/traffic.h"
 #include "broker/replica/replica_table.h"
-#include "broker/share_state/share_coordinator.h"
+#include "broker/queues/state/share_coordinator.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/controller/runner.h"
 #include "coord/view/cluster_view.h"

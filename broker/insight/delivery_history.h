@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "broker/share/share_status.h"
+#include "broker/queues/delivery/share_status.h"
 #include "coord/causes/delivery_causes.h"
 
 namespace quokka {

@@ -10,7 +10,7 @@
 #include "broker/config/kafka4_features.h"
 #include "broker/insight/ask_broker.h"
 #include "broker/journal/coordinator_partition.h"
-#include "broker/share_state/share_coordinator.h"
+#include "broker/queues/state/share_coordinator.h"
 #include "coord/causes/problem_messages.h"
 #include "protocol/base/topic_name.h"
 

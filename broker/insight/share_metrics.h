@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "broker/metrics/registry.h"
-#include "broker/share/share_status.h"
+#include "broker/queues/delivery/share_status.h"
 
 namespace quokka {
 

@@ -7,7 +7,7 @@
 #include "broker/insight/delivery_history.h"
 #include "broker/insight/lookup.h"
 #include "broker/metrics/registry.h"
-#include "broker/share/share_status.h"
+#include "broker/queues/delivery/share_status.h"
 #include "broker/subsystem/subsystem.h"
 #include "protocol/base/mutex.h"
 

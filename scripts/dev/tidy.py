@@ -11,6 +11,7 @@ import sys
 # Who may include whom. A folder may always include itself; "*" stands for all folders below. The longest matching row counts.
 BROKER_LOG = ["protocol/*", "broker/disk", "broker/producer", "broker/epochs"]
 BROKER_REPLICA = BROKER_LOG + ["coord/*", "broker/log", "broker/config", "broker/metrics", "broker/request"]
+QUEUE_DELIVERY = BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/fetch", "broker/queues/state", "broker/security", "broker/subsystem"]
 INCLUDES = {
     "protocol/base": [],
     "protocol/wire": ["protocol/base"],
@@ -41,22 +42,25 @@ INCLUDES = {
     "broker/peers": BROKER_REPLICA + ["broker/replica", "broker/quota"],
     "broker/replica": BROKER_REPLICA,
     "broker/journal": BROKER_REPLICA + ["broker/replica"],
-    "broker/share_state": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
-    "broker/share": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/fetch", "broker/share_state", "broker/security", "broker/subsystem"],
-    "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/share_state"],
+    "broker/queues/state": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
+    "broker/queues/groups": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/group/consumer", "broker/queues/state"],
+    "broker/queues/delivery": QUEUE_DELIVERY,
+    "broker/queues/dead_letters": QUEUE_DELIVERY + ["broker/queues/delivery"],
+    "broker/queues": QUEUE_DELIVERY + ["broker/journal", "broker/group", "broker/handlers", "broker/quota", "broker/topics"],
+    "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/queues/groups", "broker/queues/state"],
     "broker/txn": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
     "broker/fetch": BROKER_REPLICA + ["broker/replica", "broker/quota"],
 
     "broker/topics": BROKER_REPLICA + ["broker/security"],
 
-    "broker/control": BROKER_REPLICA + ["broker/security", "broker/subsystem", "broker/replica", "broker/group", "broker/txn", "broker/share", "broker/share_state"],
+    "broker/control": BROKER_REPLICA + ["broker/security", "broker/subsystem", "broker/replica", "broker/group", "broker/txn", "broker/queues/state"],
 
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
-    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
+    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues/state", "broker/queues/groups"],
     "broker/remote": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/fetch"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
-    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers", "broker/share", "broker/share_state"],
-    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/remote", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/share", "broker/share_state"],
+    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers", "broker/queues"],
+    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/remote", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
     "tools/cli": ["protocol/*", "coord/*"],
     "tools/client": ["protocol/*", "tools/cli"],
@@ -67,7 +71,7 @@ INCLUDES = {
 }
 
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/remote/(manifest|manifest_edits|tiering_status)\.|broker/remote/(manifest_rules|deletion_rule|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower|lagging_followers)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/share/(core/|share_status\.|dead_letter_writer\.)|broker/share_state/(share_state|state_batches|\w*core)\.|broker/group/share/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
+PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/remote/(manifest|manifest_edits|tiering_status)\.|broker/remote/(manifest_rules|deletion_rule|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower|lagging_followers)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/queues/delivery/(core/|share_status\.|dead_letter_writer\.)|broker/queues/state/(share_state|state_batches|\w*core)\.|broker/queues/groups/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
 PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
 PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)
