@@ -30,7 +30,7 @@ ifneq ($(VARIANT),release)
 else ifeq ($(WERROR),1)
   CXXFLAGS += $(WARNINGS) -Werror
 endif
-LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lxxhash -lzstd -lpcre2-8 -lre2 -lspdlog -lfmt -lssl -lcrypto -lpthread
+LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lxxhash -lzstd -lpcre2-8 -lre2 -lpugixml -lspdlog -lfmt -lssl -lcrypto -lpthread
 
 # Tests are compiled without optimization, which halves their build time.
 TEST_CXXFLAGS :=

@@ -36,7 +36,7 @@ build_packages() {
   # shellcheck disable=SC2046
   echo g++ make pkg-config $(boost_packages "$1") libzookeeper-mt-dev libisal-dev zlib1g-dev libsnappy-dev liblz4-dev libzstd-dev \
     libspdlog-dev libfmt-dev libxxhash-dev libcurl4-openssl-dev libpcre2-dev libssl-dev libkrb5-dev \
-    libre2-dev
+    libre2-dev libpugixml-dev
 }
 
 # What runs a ZooKeeper server and a first client.

@@ -83,6 +83,7 @@ LIBRARIES = [
     (re.compile(r"^zookeeper"), re.compile(r"^coord/session/.*\.cc$")),
     (re.compile(r"^curl/"), re.compile(r"^protocol/client/libcurl\.h$")),
     (re.compile(r"^re2/"), re.compile(r"^protocol/base/re2_pattern\.cc$")),
+    (re.compile(r"^pugi"), re.compile(r"^protocol/objects/s3/xml_element\.cc$")),
     (re.compile(r"^xxhash"), re.compile(r"^protocol/records/compression(_test)?\.cc$")),
     (re.compile(r"^boost/(asio|beast)"), re.compile(r"^(broker/(net|admin)|protocol/client|tools|integration-tests)/")),
     (re.compile(r"^boost/property_tree"), re.compile(r"^protocol/objects/s3/xml_element\.cc$")),
