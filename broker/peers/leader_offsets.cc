@@ -1,5 +1,8 @@
 #include "broker/peers/leader_offsets.h"
 
+#include <map>
+#include <set>
+
 #include "broker/producer/producer_snapshot.h"
 #include "protocol/messages/list_offsets.h"
 
@@ -8,22 +11,42 @@ namespace {
 
 using ListedOffset = ListOffsetsResponse::ListOffsetsTopicResponse::ListOffsetsPartitionResponse;
 
-constexpr int64_t kEarliestLocalTimestamp = -4;
 constexpr int16_t kVersionOfEarliestLocal = 8;
+
+// Owns the arrays of the request. The topic names are borrowed from the lookup.
+class OffsetLookupRequest {
+ public:
+  explicit OffsetLookupRequest(const OffsetLookup& lookup) {
+    std::set<std::pair<std::string_view, PartitionIndex>> distinct;
+    for (const TopicPartition& each : lookup.partitions)
+      distinct.emplace(each.topic, each.partition);
+    for (const auto& [topic, index] : distinct)
+      partitions_[topic].push_back({index, lookup.leader_epoch, lookup.timestamp});
+    for (const auto& [topic, listed] : partitions_) topics_.push_back({topic, listed});
+    message_.replica_id = lookup.replica_id;
+    message_.isolation_level = lookup.is_read_committed ? 1 : 0;
+    message_.topics = topics_;
+    message_.include_remote_prefix =
+        lookup.replica_id.value >= 0 && lookup.timestamp == OffsetLookup::kEarliestLocal;
+  }
+  const ListOffsetsRequest& message() const { return message_; }
+
+ private:
+  using Topic = ListOffsetsRequest::ListOffsetsTopic;
+
+  std::map<std::string_view, std::vector<Topic::ListOffsetsPartition>> partitions_;
+  std::vector<Topic> topics_;
+  ListOffsetsRequest message_;
+};
 
 void list_leader_offset(const LeaderQuery& query, int16_t version, int64_t timestamp,
                         Function<void(const Result<ListedOffset>&)> done) {
   if (query.connection == nullptr)
     return done(Error{ErrorCode::BROKER_NOT_AVAILABLE, "the leader is not registered"});
-  std::vector<ListOffsetsRequest::ListOffsetsTopic::ListOffsetsPartition> partitions{
-      {query.partition.partition, query.leader_epoch, timestamp}};
-  std::vector<ListOffsetsRequest::ListOffsetsTopic> topics{{query.partition.topic, partitions}};
-  ListOffsetsRequest request;
-  request.replica_id = query.follower;
-  request.topics = topics;
-  request.include_remote_prefix = timestamp == kEarliestLocalTimestamp;
+  const OffsetLookup lookup{
+      {query.partition}, timestamp, query.follower, false, query.leader_epoch};
   send<ListOffsetsResponse>(
-      *query.connection, request, version,
+      *query.connection, OffsetLookupRequest(lookup).message(), version,
       [done = std::move(done)](Result<Answer<ListOffsetsResponse>> response) mutable {
         if (!response) return done(response.error());
         const auto& found = response->message.topics;
@@ -52,6 +75,21 @@ Result<RemotePrefix> decode_remote_prefix(const ListedOffset& listed) {
 
 }  // namespace
 
+void request_offsets(BrokerClient& client, Recipient recipient, const OffsetLookup& lookup,
+                     const SendOptions& options, Function<void(Result<PartitionOffsets>)> done) {
+  client.send<ListOffsetsResponse>(
+      std::move(recipient), OffsetLookupRequest(lookup).message(), options,
+      [done = std::move(done)](const Result<Answer<ListOffsetsResponse>>& response) mutable {
+        if (!response) return done(response.error());
+        PartitionOffsets offsets;
+        for (const auto& topic : response->message.topics)
+          for (const ListedOffset& each : topic.partitions)
+            offsets.push_back(
+                {{std::string(topic.name), each.partition_index}, each.error_code, each.offset});
+        done(std::move(offsets));
+      });
+}
+
 void request_leader_offset(const LeaderQuery& query, int16_t version, int64_t timestamp,
                            Function<void(Result<Offset>)> done) {
   list_leader_offset(query, version, timestamp,
@@ -61,7 +99,7 @@ void request_leader_offset(const LeaderQuery& query, int16_t version, int64_t ti
 }
 
 void request_remote_prefix(const LeaderQuery& query, Function<void(Result<RemotePrefix>)> done) {
-  list_leader_offset(query, kVersionOfEarliestLocal, kEarliestLocalTimestamp,
+  list_leader_offset(query, kVersionOfEarliestLocal, OffsetLookup::kEarliestLocal,
                      [done = std::move(done)](const Result<ListedOffset>& listed) mutable {
                        done(listed ? decode_remote_prefix(*listed) : listed.error());
                      });

@@ -15,7 +15,7 @@
 #include "broker/config/protocol_version.h"
 #include "broker/config/topic_configs.h"
 #include "broker/metrics/registry.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/security/security_settings.h"
 #include "broker/subsystem/ports.h"
 #include "broker/subsystem/services.h"
@@ -77,6 +77,11 @@ class NodeContext {
             capped(config_.socket_connection_setup_timeout_max_ms),
             login_of_brokers(configuration_.get()->sources, config_.listeners),
             !is_protocol_version_at_least(config_.inter_broker_protocol_version, "3.0-IV0")};
+  }
+
+  // Returns a client with connections of its own, for use on the coordination loop.
+  BrokerClient broker_client(const std::string& purpose, Duration request_timeout) const {
+    return {loop(), streams(), view_, link_settings(purpose, request_timeout)};
   }
 
   // Adapts `link` to the control plane listener. Returns nullopt if there is none.
