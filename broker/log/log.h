@@ -24,6 +24,7 @@
 #include "broker/log/log_offsets.h"
 #include "broker/log/log_reader.h"
 #include "broker/log/log_retention.h"
+#include "broker/log/log_tiering.h"
 #include "broker/log/log_topic.h"
 #include "broker/log/log_truncation.h"
 #include "broker/log/producer_recovery.h"
@@ -85,6 +86,7 @@ class Log {
   LogRetention& retention() { return retention_; }
   LogCompaction& compaction() { return compaction_; }
   const LogCompaction& compaction() const { return compaction_; }
+  LogTiering& tiering() { return tiering_; }
   LogFlusher& flusher() { return flusher_; }
   LogTopic& topic() { return topic_; }
 
@@ -141,7 +143,6 @@ class Log {
 
  private:
   friend class LogLoader;
-  friend class LogTiering;
 
   Log(Disk& disk, Opening opening);
   Status refuse_append() const;
@@ -169,6 +170,7 @@ class Log {
   LogCompaction compaction_{files_, local_, offsets_, config_};
   LogTruncation truncation_{files_, local_, offsets_, epochs_, producer_recovery_, compaction_};
   LogRetention retention_{files_, local_, offsets_, producers_, compaction_, tier_mark_, config_};
+  LogTiering tiering_{files_, local_, compaction_, tier_mark_};
   LogFlusher flusher_{files_, local_, epochs_, producers_, topic_, tier_mark_};
   LogReader reader_{files_, local_, offsets_, epochs_};
 };

@@ -85,7 +85,7 @@ Status LogCopy::truncate(const Original& original, WallTime now) {
   if (*cut_ > local_log_start(copy)) {
     status = copy.truncation().truncate_to(*cut_, now);
   } else if (original.remote) {
-    status = LogTiering(copy).restart_after(*original.remote, now);
+    status = copy.truncation().restart_after(*original.remote, now);
   } else {
     status = copy.truncation().truncate_fully_and_start_at(original.log_start, now);
   }

@@ -1,23 +1,14 @@
 // Moves the border between the local and the remote records of a log.
 #pragma once
 
-#include <vector>
-
 #include "broker/log/local_log.h"
-#include "broker/log/log_epochs.h"
-#include "broker/log/log_offsets.h"
+#include "broker/log/log_compaction.h"
+#include "broker/log/log_truncation.h"
 #include "broker/log/tier_mark.h"
 
 namespace quokka {
 
 class Log;
-
-// All that a replica must know about the records in [log_start, end) if it does not store them.
-struct RemotePrefix {
-  Offset log_start, end;
-  LeaderEpochs epochs;
-  std::vector<ProducerEntry> producers;
-};
 
 // The first offset that clients may read and that is on the local disk.
 Offset local_log_start(const Log& log);
@@ -25,22 +16,18 @@ Offset local_log_start(const Log& log);
 RemotePrefix remote_prefix_of(const Log& log);
 
 // Removes and adds segments at the start of the local log, while the log start offset stays. It
-// does not know the object store: the caller proves that records are uploaded. It is a short-lived
-// view of a Log, for a pool thread that holds the partition lock.
+// does not know the object store: the caller proves that records are uploaded. Log owns it, and
+// all calls need the partition lock. Those that rename files run on a pool thread.
 class LogTiering {
  public:
   // The suffix of a segment's files while they are downloaded. A start deletes such files.
   static constexpr std::string_view kDownloading = ".cleaned";
 
-  explicit LogTiering(Log& log) : log_(log) {}
+  LogTiering(LogFiles& files, LocalLog& local, const LogCompaction& compaction, TierMark& mark)
+      : files_(files), local_(local), compaction_(compaction), mark_(mark) {}
 
   // After a change of its record, Log::set_config must be called with TierMark::wanted().
-  TierMark& mark();
-
-  // Discards all local records. The log then continues after `prefix`. As after any truncation,
-  // LogUpkeep::finish_truncation must follow. No flush may be in progress, since it writes the same
-  // files.
-  Status restart_after(const RemotePrefix& prefix, WallTime now);
+  TierMark& mark() { return mark_; }
 
   // Takes `oldest`, which the caller has pinned, out of the log and renames its .log file. It does
   // nothing if that is no longer the oldest segment.
@@ -57,7 +44,10 @@ class LogTiering {
   Status prepend(Offset base, const Segment::Seal& seal);
 
  private:
-  Log& log_;
+  LogFiles& files_;
+  LocalLog& local_;
+  const LogCompaction& compaction_;
+  TierMark& mark_;
 };
 
 }  // namespace quokka

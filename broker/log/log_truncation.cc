@@ -4,6 +4,8 @@
 #include <iterator>
 
 #include "broker/log/batch_scanner.h"
+#include "broker/log/log_names.h"
+#include "broker/producer/producer_snapshot.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -129,6 +131,47 @@ Status LogTruncation::truncate_fully_and_start_at(Offset offset, WallTime now,
   if (!file) return files_.fail(file.error());
   local_.assign({});
   return local_.start_segment(offset, *std::move(file), now);
+}
+
+Status LogTruncation::restart_after(const RemotePrefix& prefix, WallTime now) {
+  Disk& disk = files_.disk();
+  if (Status status = files_.refuse_if_fenced(); !status) return status;
+  // No batch can restore this state after a crash. It is written before any segment is removed, so
+  // that a full disk leaves the log as it was.
+  const std::pair<std::string, std::string> state[] = {
+      {files_.path_of("leader-epoch-checkpoint"), prefix.epochs.encode()},
+      {files_.path_of(segment_file_name(prefix.end, ".snapshot")),
+       encode_producer_snapshot(prefix.producers)}};
+  const auto write = [&]() -> Status {
+    for (const auto& [path, content] : state) {
+      const auto file = disk.open(path + ".tmp", Disk::Open::create_empty);
+      Status written = file ? (*file)->write_at(bytes_of(content), 0) : file.error();
+      if (written) written = (*file)->sync();
+      if (!written) return files_.refuse(written.error());
+    }
+    return {};
+  };
+  const auto install = [&] {
+    Status installed;
+    for (const auto& [path, content] : state) {
+      if (installed) installed = disk.rename(path + ".tmp", path);
+      if (installed) installed = disk.sync_directory(files_.directory());
+    }
+    return installed;
+  };
+  Status status = write();
+  if (status) status = truncate_fully_and_start_at(prefix.end, now, install);
+  if (!status && !files_.fenced()) {
+    for (const auto& [path, content] : state) (void)disk.remove(path + ".tmp");
+    return status;
+  }
+  // Even a log that has failed is checkpointed, and a log start offset that is too high would
+  // delete the remote records.
+  offsets_.load_log_start(std::min(prefix.log_start, offsets_.log_start()));
+  if (!status) return status;
+  epochs_.load(prefix.epochs, true);
+  producers_.load(prefix.producers, now);
+  return {};
 }
 
 Status LogTruncation::open_segment_of(Offset offset) const {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "broker/log/local_log.h"
 #include "broker/log/log_compaction.h"
@@ -17,6 +18,13 @@
 #include "protocol/base/time.h"
 
 namespace quokka {
+
+// All that a replica must know about the records in [log_start, end) if it does not store them.
+struct RemotePrefix {
+  Offset log_start, end;
+  LeaderEpochs epochs;
+  std::vector<ProducerEntry> producers;
+};
 
 // Truncates the segments of a log together with its offsets, leader epochs and producer state. Log
 // owns it. It runs on a pool thread and holds the partition lock during its I/O, which is
@@ -40,6 +48,9 @@ class LogTruncation {
   // segment on the disk, so a restart never finds the new segment without the files that it wrote.
   Status truncate_fully_and_start_at(Offset offset, WallTime now,
                                      const std::function<Status()>& write_state = nullptr);
+  // Removes all local records. The log then continues after `prefix`. No flush may be in progress,
+  // since it writes the same files.
+  Status restart_after(const RemotePrefix& prefix, WallTime now);
   // Returns the lowest offset that the log was truncated to since the last call: -1 after a full
   // truncation, nullopt if there was none. A copy of the log (LogCopy) follows it.
   std::optional<Offset> take_truncation() { return std::exchange(truncated_to_, std::nullopt); }

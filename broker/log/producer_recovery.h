@@ -30,6 +30,10 @@ class ProducerRecovery {
   Status on_truncated(Offset end, WallTime now);
   // Forgets all producers, because the log was emptied and now starts at `offset`.
   void on_restarted_at(Offset offset);
+  // Takes the state of producers whose batches are only in remote storage.
+  void load(const std::vector<ProducerEntry>& entries, WallTime now) {
+    producers_.load(entries, now);
+  }
 
  private:
   // Loads the newest valid snapshot at or below the log end offset and replays the batches after

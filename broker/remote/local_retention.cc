@@ -66,13 +66,13 @@ Result<RemovedSegments> LocalRetention::remove(const SegmentPtr& segment) {
   {
     const MutexLock lock(*shared.mutex);
     log = shared.log;
-    if (is_copying(*log->config())) removed = LogTiering(*log).remove_uploaded(segment);
+    if (is_copying(*log->config())) removed = log->tiering().remove_uploaded(segment);
   }
   if (!removed || removed->segments == 0) return removed;
   const Status synced = log->files().disk().sync_directory(log->files().directory());
   const MutexLock lock(*shared.mutex);
   if (shared.log != log) return removed;
-  const Status status = LogTiering(*log).finish_removal(*segment, synced, *removed);
+  const Status status = log->tiering().finish_removal(*segment, synced, *removed);
   if (!status) return status.error();
   return removed;
 }

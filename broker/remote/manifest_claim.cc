@@ -108,7 +108,7 @@ Status ManifestClaim::repair() {
 
 Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
   const Result<StoredUploads> uploads = load();
-  PartitionTier tier(file_.partition());
+  const PartitionTier tier(file_.partition());
   const TierFacts facts = tier.facts();
   const auto is_ahead = [&](const RemoteName& name) {
     return name.end > facts.log_end && !manifest_rules::has_other_records(name, facts.epochs);
@@ -117,7 +117,7 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
     // The manifest is damaged, but the objects still show whether the log is too short.
     const auto all = list_uploads(file_.context().store, file_.folder(), Offset(0));
     if (all && !has_complete_upload(*all, is_ahead) && facts.deferred_until) return {std::nullopt};
-    if (all) (void)tier.insist_on_waiting(file_.epoch());
+    if (all) (void)file_.partition().insist_on_waiting(file_.epoch());
   }
   if (!uploads) return uploads.error();
   Manifest next = *file_.manifest();
@@ -125,7 +125,7 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
       *uploads, [&](const RemoteName& name) { return name.end > next.end && is_ahead(name); });
   if (next.end <= facts.log_end && !is_old) return {std::nullopt};
 
-  Status status = tier.insist_on_waiting(file_.epoch());
+  Status status = file_.partition().insist_on_waiting(file_.epoch());
   if (status && is_old) status = repair();
   if (status && is_old) status = file_.load();
   if (status) status = file_.check_epoch();
@@ -183,7 +183,7 @@ Status ManifestClaim::claim() {
   Result<StoredUploads> uploads = load();
   if (!uploads) return uploads.error();
   // The log is examined after the store, so that it has all records that were uploaded.
-  PartitionTier tier(file_.partition());
+  const PartitionTier tier(file_.partition());
   const TierFacts facts = tier.facts();
   LeaderEpoch upload_epoch;
   for (const auto& [name, upload] : *uploads)
@@ -228,7 +228,8 @@ Status ManifestClaim::claim() {
   next.retention = retention_record(facts.record);
   status = commit(std::move(next), *std::move(uploads), kept_from);
   if (status) status = reached;
-  return status ? tier.raise_log_start(file_.epoch(), file_.manifest()->start) : status;
+  return status ? file_.partition().raise_log_start(file_.epoch(), file_.manifest()->start)
+                : status;
 }
 
 // Only the log knows the leader epochs of a gap at the end, and it may have some of its records.

@@ -152,7 +152,7 @@ Status RemoteRetention::expire(const TierFacts& facts) {
     log_info("Deleting {} remote segments of {} with {} bytes; the log start offset is {} now",
              segments, file_.partition().name(), before->bytes() - after.bytes(), after.start);
   }
-  return PartitionTier(file_.partition()).raise_log_start(file_.epoch(), after.start);
+  return file_.partition().raise_log_start(file_.epoch(), after.start);
 }
 
 Status RemoteRetention::remove_below(Offset start) {
@@ -172,7 +172,7 @@ Status RemoteRetention::clean_up(const TierFacts& facts) {
 
 Status RemoteRetention::make_room(const TierFacts& facts) {
   const ManifestPtr manifest = file_.manifest();
-  PartitionTier tier(file_.partition());
+  const PartitionTier tier(file_.partition());
   Status status = tier.check_leading(file_.epoch());
   if (!status || facts.conflict != ConfigConflict::none) return status;
   if (!facts.config->remote_storage_enable)
@@ -183,7 +183,7 @@ Status RemoteRetention::make_room(const TierFacts& facts) {
   if (!justified) return justified.error();
   const Offset common = manifest_rules::common_end(*manifest, facts.epochs, facts.log_end);
   const Offset start = std::max(manifest->start, std::min(*justified, common));
-  if (start <= common) status = tier.raise_log_start(file_.epoch(), start);
+  if (start <= common) status = file_.partition().raise_log_start(file_.epoch(), start);
   return status ? remove_below(start) : status;
 }
 

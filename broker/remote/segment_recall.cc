@@ -200,7 +200,7 @@ Status recall_segment(TierContext& context, const Partition& partition, const Ti
     const bool is_same_log =
         shared.log == log && log->log_start() < end && log->local().start_offset() == end &&
         manifest_rules::common_end(manifest, log->epochs().entries(), end) == end;
-    status = is_same_log ? LogTiering(*log).prepend(segment.name.base, *seal)
+    status = is_same_log ? log->tiering().prepend(segment.name.base, *seal)
                          : Error{ErrorCode::FENCED_LEADER_EPOCH, "the log has changed"};
   }
   if (!status) download.discard();

@@ -39,7 +39,7 @@ TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
   const bool has_id = !partition_->topic_id().is_zero();
   if (facts.role == TierFacts::Role::deferred_leader &&
       (!facts.config->remote_storage_enable || !has_id))
-    return {report(tier.resume_leading(facts.leader_epoch, std::nullopt))};
+    return {report(tier.resume_leading(facts.leader_epoch))};
   if (!has_id) {
     return {report(invalid_config(
         "the topic has no id. Raise inter.broker.protocol.version to 2.8 or higher"))};
@@ -78,7 +78,12 @@ ManifestWriter& TieredPartition::writer_for(const TierFacts& facts) {
 Status TieredPartition::resume_leading(const TierFacts& facts) {
   const auto remote = writer_for(facts).resume();
   if (!remote) return remote.error();
-  return PartitionTier(*partition_).resume_leading(facts.leader_epoch, *remote);
+  PartitionTier tier(*partition_);
+  const Status restarted = *remote
+                               ? tier.restart_after(facts.leader_epoch, **remote,
+                                                    context_.directories.upkeep(), context_.loop)
+                               : Status();
+  return restarted ? tier.resume_leading(facts.leader_epoch) : restarted;
 }
 
 void TieredPartition::drop_stale_writer(const TierFacts& facts) {

@@ -90,7 +90,7 @@ void Partition::defer_if_unsure(const PartitionRole& role) {
   const bool was_deferred = std::exchange(deferred_role_, nullptr) != nullptr;
   if (!config.remote_storage_enable || is_internal_topic(name_.topic) || role.leader_epoch.value == 0 || leading_) return;
   // A log in conflict is tiered even on a broker without a store, where nothing would end the wait.
-  if (config.quokka_remote_leader_wait_ms == 0 && !LogTiering(*log_->log).mark().wanted()->remote_storage_enable) return;
+  if (config.quokka_remote_leader_wait_ms == 0 && !log_->log->tiering().mark().wanted()->remote_storage_enable) return;
   if (!was_deferred) deferred_full_ = {};
   const bool is_empty = log.log_start() == log.log_end() && log.epochs().entries().empty();
   if (is_empty && !follower_.has_caught_up()) {
@@ -118,7 +118,7 @@ void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
   if (!leading_ || leading_->committed().leader_epoch.next() != role.leader_epoch) lagging_ = {};
   log.compaction().purged().limit_to(log.log_end());
   leading_.emplace(std::move(leader));
-  LogTiering(log).mark().set_leading(true);
+  log.tiering().mark().set_leading(true);
   update_purge_limit();
   reassigning_ = role.reassigning;
   adding_ = role.adding;
@@ -129,9 +129,31 @@ void Partition::start_leading(const PartitionRole& role, Afterwards& after) {
   want_flush(after);
 }
 
-void Partition::end_deferral(Afterwards& after) {
-  start_leading(*std::exchange(deferred_role_, nullptr), after);
-  collect(leading_->on_full_replicas(deferred_full_, surroundings_.clock.now()), after);
+// The analysis cannot know that `locked` is *log_.
+RoleState Partition::role_state(const PartitionLog& /*locked*/) const NO_THREAD_SAFETY_ANALYSIS {
+  if (deferred_role_)
+    return {RoleState::Role::deferred_leader, leader_epoch_, deferred_until_, deferred_until_ && *deferred_until_ <= surroundings_.clock.now()};
+  if (leading_) return {RoleState::Role::leader, leader_epoch_, std::nullopt};
+  return {following_ ? RoleState::Role::follower : RoleState::Role::none, leader_epoch_, std::nullopt};
+}
+
+Status Partition::insist_on_waiting(LeaderEpoch epoch) {
+  const StateLock lock(*log_->mutex);
+  if (!deferred_role_ || leader_epoch_ != epoch) return role_has_changed(name_);
+  deferred_until_.reset();
+  return {};
+}
+
+bool Partition::end_deferral_if(const std::function<bool(const RoleState&)>& is_due) {
+  Afterwards after;
+  {
+    const MutexLock lock(*log_->mutex);
+    if (!deferred_role_ || !is_due(role_state(*log_))) return false;
+    start_leading(*std::exchange(deferred_role_, nullptr), after);
+    collect(leading_->on_full_replicas(deferred_full_, surroundings_.clock.now()), after);
+  }
+  perform(std::move(after));
+  return true;
 }
 
 Result<bool> Partition::make_follower(const PartitionRole& role) {
@@ -143,7 +165,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
     leading_.reset();
     deferred_role_.reset();
-    LogTiering(*log_->log).mark().set_leading(false);
+    log_->log->tiering().mark().set_leading(false);
     update_purge_limit();
     // Without a leader there is nothing to compare with, and the controller may ask for the epochs yet.
     const bool forgot_epochs = role.leader.value >= 0 && log_->log->follow_epoch(role.leader_epoch);
@@ -534,7 +556,7 @@ Result<Offset> Partition::delete_records(Offset before) {
     target = before.value == -1 ? log.high_watermark() : before;
     if (target.value < 0) return Error{ErrorCode::OFFSET_OUT_OF_RANGE, "the offset " + std::to_string(before.value) + " is negative"};
     if (const Status status = raise_log_start(target, after); !status) return status.error();
-    TierMark& mark = LogTiering(log).mark();
+    TierMark& mark = log.tiering().mark();
     if (std::optional<TierRecord> record = mark.record()) {
       record->requested_start = std::max(record->requested_start, target);
       mark.set_record(record);
@@ -542,6 +564,19 @@ Result<Offset> Partition::delete_records(Offset before) {
   }
   perform(std::move(after));
   return target;
+}
+
+Status Partition::raise_log_start(LeaderEpoch epoch, Offset offset) {
+  Afterwards after;
+  {
+    const StateLock lock(*log_->mutex);
+    if (!leading_ || leader_epoch_ != epoch) return role_has_changed(name_);
+    offset = std::min(offset, log_->log->high_watermark());
+    if (offset <= log_->log->log_start()) return {};
+    if (Status status = raise_log_start(offset, after); !status) return status;
+  }
+  perform(std::move(after));
+  return {};
 }
 
 Status Partition::raise_log_start(Offset offset, Afterwards& after) {

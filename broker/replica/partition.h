@@ -7,6 +7,7 @@
 // While this broker follows, PartitionFollower appends to the log and truncates it.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -23,6 +24,7 @@
 #include "broker/replica/lost_registrations.h"
 #include "broker/replica/parked_requests.h"
 #include "broker/replica/partition_follower.h"
+#include "broker/replica/role_state.h"
 #include "coord/state_change/state_change_log.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
@@ -244,9 +246,18 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   State state() const EXCLUDES(*log_->mutex);
 
- private:
-  friend class PartitionTier;
+  // --- The role, for tiered storage (PartitionTier). A method with a leader epoch fails with
+  // role_has_changed() if the replica no longer has its role of that epoch.
+  // `locked` is *log(), whose lock the caller holds so that it sees the role and the log together.
+  RoleState role_state(const PartitionLog& locked) const REQUIRES(*locked.mutex);
+  // Raises a leader's log start offset, at most to the high watermark.
+  Status raise_log_start(LeaderEpoch epoch, Offset offset) EXCLUDES(*log_->mutex);
+  // Makes a deferred leader wait without a time limit.
+  Status insist_on_waiting(LeaderEpoch epoch) EXCLUDES(*log_->mutex);
+  // Pool. Makes a deferred leader lead if `is_due`, which runs under the lock. Returns whether it did.
+  bool end_deferral_if(const std::function<bool(const RoleState&)>& is_due) EXCLUDES(*log_->mutex);
 
+ private:
   // What is to be done after unlocking.
   struct Afterwards {
     std::optional<IsrProposal> proposal;
@@ -259,7 +270,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
   Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
   void defer_if_unsure(const PartitionRole& role) REQUIRES(*log_->mutex);
-  void end_deferral(Afterwards& after) REQUIRES(*log_->mutex);
   void start_leading(const PartitionRole& role, Afterwards& after) REQUIRES(*log_->mutex);
   Status raise_log_start(Offset offset, Afterwards& after) REQUIRES(*log_->mutex);
   Leader::Settings leader_settings(const LogConfig& config) const;
@@ -294,7 +304,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ControllerEpoch controller_epoch_ GUARDED_BY(*log_->mutex);
   std::optional<Leader> leading_ GUARDED_BY(*log_->mutex);     // at most one of the two
   std::optional<Follower> following_ GUARDED_BY(*log_->mutex);
-  std::unique_ptr<PartitionRole> deferred_role_ GUARDED_BY(*log_->mutex);  // see TierFacts::Role::deferred_leader
+  std::unique_ptr<PartitionRole> deferred_role_ GUARDED_BY(*log_->mutex);  // see RoleState::Role::deferred_leader
   std::optional<MonoTime> deferred_until_ GUARDED_BY(*log_->mutex);        // nullopt if it waits for as long as it takes
   FullReplicas deferred_full_ GUARDED_BY(*log_->mutex);
   BrokerEpoch role_registration_ GUARDED_BY(*log_->mutex);  // in which the controller gave or confirmed the role last; -1 if it did not say

@@ -295,7 +295,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
     parked_.release_consumers(released);
   }
   // The leader may not know that the config is old, and may have applied its retention.
-  if (LogTiering(log).mark().is_disputed()) return {};
+  if (log.tiering().mark().is_disputed()) return {};
   const Offset log_start = std::min(leader_log_start, log.high_watermark());
   return log_start > log.log_start() ? log.retention().raise_log_start(log_start) : Status();
 }
@@ -445,7 +445,7 @@ Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePref
       return invalid_config("the leader uses tiered storage, but it is not enabled on this broker");
     following_->on_truncated();
     has_caught_up_ = false;
-    if (Status status = LogTiering(log).restart_after(remote, clock_.wall_now()); !status)
+    if (Status status = log.truncation().restart_after(remote, clock_.wall_now()); !status)
       return status;
   }
   log_info("Replicating {} from offset {}: the records from offset {} on are in remote storage",

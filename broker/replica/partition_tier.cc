@@ -1,28 +1,27 @@
 #include "broker/replica/partition_tier.h"
 
-#include <algorithm>
-
 namespace quokka {
 
+RoleState PartitionTier::role() const {
+  const StateLock lock(*shared_.mutex);
+  return partition_.role_state(shared_);
+}
+
 bool PartitionTier::has_work() const {
-  const StateLock lock(*partition_.log_->mutex);
-  const LogConfig& config = *partition_.log_->log->config();
+  const StateLock lock(*shared_.mutex);
+  const LogConfig& config = *shared_.log->config();
   return config.remote_storage_enable || config.remote_log_delete_on_disable ||
-         partition_.deferred_role_;
+         partition_.role_state(shared_).role == RoleState::Role::deferred_leader;
 }
 
 TierFacts PartitionTier::facts() const {
-  const StateLock lock(*partition_.log_->mutex);
-  const Log& log = *partition_.log_->log;
+  const StateLock lock(*shared_.mutex);
+  Log& log = *shared_.log;
   TierFacts facts;
-  if (partition_.following_) facts.role = TierFacts::Role::follower;
-  if (partition_.leading_) facts.role = TierFacts::Role::leader;
-  if (partition_.deferred_role_) facts.role = TierFacts::Role::deferred_leader;
-  if (log.files().fenced()) facts.role = TierFacts::Role::none;
-  facts.leader_epoch = partition_.leader_epoch_;
-  if (partition_.deferred_role_) facts.deferred_until = partition_.deferred_until_;
+  static_cast<RoleState&>(facts) = partition_.role_state(shared_);
+  if (log.files().fenced()) facts.role = RoleState::Role::none;
   facts.config = log.config();
-  const TierMark& mark = LogTiering(*partition_.log_->log).mark();
+  const TierMark& mark = log.tiering().mark();
   facts.conflict = mark.conflict();
   facts.record = mark.record().value_or(TierRecord());
   facts.log_start = log.log_start();
@@ -37,92 +36,49 @@ TierFacts PartitionTier::facts() const {
   return facts;
 }
 
-Error PartitionTier::fenced() const {
-  return {ErrorCode::FENCED_LEADER_EPOCH, "the leader of " + partition_.name().str() + " changed"};
-}
-
 Status PartitionTier::check_leading(LeaderEpoch epoch) const {
-  const StateLock lock(*partition_.log_->mutex);
-  return partition_.leading_ && partition_.leader_epoch_ == epoch ? Status() : fenced();
+  return role().is(RoleState::Role::leader, epoch) ? Status() : role_has_changed(partition_.name());
 }
 
 Status PartitionTier::check_elected(LeaderEpoch epoch) const {
-  const StateLock lock(*partition_.log_->mutex);
-  const bool is_elected = partition_.leading_ || partition_.deferred_role_;
-  return is_elected && partition_.leader_epoch_ == epoch ? Status() : fenced();
-}
-
-Status PartitionTier::raise_log_start(LeaderEpoch epoch, Offset offset) {
-  Partition::Afterwards after;
-  {
-    const StateLock lock(*partition_.log_->mutex);
-    if (!partition_.leading_ || partition_.leader_epoch_ != epoch) return fenced();
-    const Log& log = *partition_.log_->log;
-    offset = std::min(offset, log.high_watermark());
-    if (offset <= log.log_start()) return {};
-    if (Status status = partition_.raise_log_start(offset, after); !status) return status;
-  }
-  partition_.perform(std::move(after));
-  return {};
-}
-
-Status PartitionTier::insist_on_waiting(LeaderEpoch epoch) {
-  const StateLock lock(*partition_.log_->mutex);
-  if (!partition_.deferred_role_ || partition_.leader_epoch_ != epoch) return fenced();
-  partition_.deferred_until_.reset();
-  return {};
-}
-
-bool PartitionTier::is_overdue() const {
-  const StateLock lock(*partition_.log_->mutex);
-  return partition_.deferred_role_ && partition_.deferred_until_ &&
-         *partition_.deferred_until_ <= partition_.surroundings_.clock.now();
+  const RoleState state = role();
+  if (state.is(RoleState::Role::leader, epoch) || state.is(RoleState::Role::deferred_leader, epoch))
+    return {};
+  return role_has_changed(partition_.name());
 }
 
 void PartitionTier::lead_if_overdue() {
-  if (!is_overdue()) return;
-  Partition::Afterwards after;
-  {
-    const MutexLock lock(*partition_.log_->mutex);
-    if (!partition_.deferred_role_ || !partition_.deferred_until_) return;
-    partition_.end_deferral(after);
-  }
-  partition_.perform(std::move(after));
+  if (is_overdue())
+    partition_.end_deferral_if(
+        [](const RoleState& state) { return state.deferred_until.has_value(); });
 }
 
 void PartitionTier::update_record(const std::function<void(TierRecord&)>& change) {
-  const StateLock lock(*partition_.log_->mutex);
-  Log& log = *partition_.log_->log;
-  TierMark& mark = LogTiering(log).mark();
+  const StateLock lock(*shared_.mutex);
+  Log& log = *shared_.log;
+  TierMark& mark = log.tiering().mark();
   TierRecord record = mark.record().value_or(TierRecord());
   change(record);
   if (mark.record() || record != TierRecord()) mark.set_record(record);
   log.set_config(mark.wanted());
 }
 
-Status PartitionTier::resume_leading(LeaderEpoch epoch, const std::optional<RemotePrefix>& remote) {
-  Partition::Surroundings& surroundings = partition_.surroundings_;
-  if (remote) {
-    {
-      const MutexLock lock(*partition_.log_->mutex);
-      while (partition_.log_->log->flusher().flushing()) partition_.log_->await_flush_event();
-      if (!partition_.deferred_role_ || partition_.leader_epoch_ != epoch) return fenced();
-      LogTiering log(*partition_.log_->log);
-      if (Status status = log.restart_after(*remote, surroundings.clock.wall_now()); !status)
-        return status;
-    }
-    if (Status status = surroundings.directories.upkeep().finish_truncation(partition_.log_);
-        !status)
+Status PartitionTier::restart_after(LeaderEpoch epoch, const RemotePrefix& remote,
+                                    LogUpkeep& upkeep, Loop& clock) {
+  {
+    const MutexLock lock(*shared_.mutex);
+    while (shared_.log->flusher().flushing()) shared_.await_flush_event();
+    if (!partition_.role_state(shared_).is(RoleState::Role::deferred_leader, epoch))
+      return role_has_changed(partition_.name());
+    if (Status status = shared_.log->truncation().restart_after(remote, clock.wall_now()); !status)
       return status;
   }
-  Partition::Afterwards after;
-  {
-    const MutexLock lock(*partition_.log_->mutex);
-    if (!partition_.deferred_role_ || partition_.leader_epoch_ != epoch) return fenced();
-    partition_.end_deferral(after);
-  }
-  partition_.perform(std::move(after));
-  return {};
+  return upkeep.finish_truncation(partition_.log());
+}
+
+Status PartitionTier::resume_leading(LeaderEpoch epoch) {
+  const auto has_epoch = [epoch](const RoleState& state) { return state.leader_epoch == epoch; };
+  return partition_.end_deferral_if(has_epoch) ? Status() : role_has_changed(partition_.name());
 }
 
 }  // namespace quokka

@@ -3,26 +3,12 @@
 
 #include <optional>
 
-#include "broker/log/log_tiering.h"
 #include "broker/replica/partition.h"
 
 namespace quokka {
 
 // The state of a replica and its log, taken in one hold of the partition lock.
-struct TierFacts {
-  enum class Role {
-    none,
-    follower,
-    leader,
-    // Its log may be shorter than the remote one, as after a restore or the loss of its disk. It
-    // serves no requests until resume_leading(), because new records would reuse remote offsets.
-    deferred_leader,
-  };
-
-  Role role = Role::none;
-  LeaderEpoch leader_epoch;
-  // A deferred leader may lead without an answer from the store from this time on.
-  std::optional<MonoTime> deferred_until;
+struct TierFacts : RoleState {
   LogConfigPtr config;
   ConfigConflict conflict = ConfigConflict::none;
   TierRecord record;
@@ -36,7 +22,7 @@ struct TierFacts {
 // the replica no longer has the role of that epoch.
 class PartitionTier {
  public:
-  explicit PartitionTier(Partition& partition) : partition_(partition) {}
+  explicit PartitionTier(Partition& partition) : partition_(partition), shared_(*partition.log()) {}
 
   // Any thread may call these.
   bool has_work() const;
@@ -44,24 +30,25 @@ class PartitionTier {
   Status check_leading(LeaderEpoch epoch) const;
   // It also accepts a deferred leader.
   Status check_elected(LeaderEpoch epoch) const;
-  // Raises the log start offset, at most to the high watermark.
-  Status raise_log_start(LeaderEpoch epoch, Offset offset);
-  // Makes a deferred leader wait for resume_leading() without a time limit.
-  Status insist_on_waiting(LeaderEpoch epoch);
   // True for a deferred leader whose time limit has passed.
-  bool is_overdue() const;
+  bool is_overdue() const { return role().is_overdue; }
   // Changes the record of a tiered log, and decides again whether its config is in conflict.
   void update_record(const std::function<void(TierRecord&)>& change);
 
   // Runs on a pool thread. It does nothing unless is_overdue().
   void lead_if_overdue();
-  // Runs on a pool thread. The log continues after `remote`, if that is set.
-  Status resume_leading(LeaderEpoch epoch, const std::optional<RemotePrefix>& remote);
+  // Runs on a pool thread. Discards a deferred leader's records, so that its log continues after
+  // `remote`.
+  Status restart_after(LeaderEpoch epoch, const RemotePrefix& remote, LogUpkeep& upkeep,
+                       Loop& clock);
+  // Runs on a pool thread. Makes a deferred leader lead.
+  Status resume_leading(LeaderEpoch epoch);
 
  private:
-  Error fenced() const;
+  RoleState role() const;
 
   Partition& partition_;
+  PartitionLog& shared_;
 };
 
 }  // namespace quokka

@@ -1,4 +1,4 @@
-"""Checks the size of classes and folders, and that no two headers define the same type.
+"""Checks the size of classes and folders, friends, and that no two headers define the same type.
 
 Prints one line for each offence, and exits with 1 if there is any. With --list it prints the size
 of every class instead.
@@ -17,11 +17,23 @@ SUBSYSTEM_FIELDS_MAX = 20
 OTHER_HANDLER_FILES_MAX = 8
 COLUMNS_MAX = 100
 
-# These classes are wider than the limit. They may shrink but not grow.
+# The limit is a hint that a class has two jobs. A class that has only one may be listed here with
+# its width: one more public method is better than a friend, which hides the width.
 WIDER_CLASSES: dict[str, int] = {
     "quokka::Group": 36,
-    "quokka::Partition": 31,
+    "quokka::Log": 31,
+    "quokka::Partition": 35,
     "quokka::ZookeeperClient::Core": 31,
+}
+
+# A friend class must be defined in the header that names it or in that header's source, so that
+# the two are read together. These are the exceptions. The list may shrink but not grow.
+DISTANT_FRIENDS: dict[str, tuple[str, ...]] = {
+    "broker/log/flush.h": ("LogFlusher", "UnsyncedChanges"),
+    "broker/log/log.h": ("LogLoader",),
+    "broker/log/log_read.h": ("LogReader",),
+    "broker/log/open_segments.h": ("SegmentFile",),
+    "broker/log/segment_file.h": ("OpenSegments",),
 }
 
 IGNORED_TEXT = re.compile(
@@ -118,7 +130,8 @@ def class_offences(classes: list[ClassSize]) -> Iterator[str]:
         if size.public_methods > limit:
             yield (
                 f"{size.file}: {size.name} has {size.public_methods} public methods, and the "
-                f"limit is {limit}: move one of its jobs to a class of its own"
+                f"limit is {limit}: move one of its jobs to a class of its own, or list it in "
+                "WIDER_CLASSES if it has only one"
             )
         is_node = size.name == "quokka::Node" or size.name.startswith("quokka::Node::")
         limit = NODE_FIELDS_MAX if is_node else SUBSYSTEM_FIELDS_MAX
@@ -127,6 +140,18 @@ def class_offences(classes: list[ClassSize]) -> Iterator[str]:
                 f"{size.file}: {size.name} has {size.fields} fields, and the limit is {limit}: "
                 "add a subsystem"
             )
+
+
+def friend_offences(texts: dict[str, str]) -> Iterator[str]:
+    for file in filter(is_product, texts):
+        code = texts[file] + texts.get(file.removesuffix(".h") + ".cc", "")
+        for name in re.findall(r"^ *friend (?:class|struct) (\w+);", texts[file], re.MULTILINE):
+            is_defined = re.search(rf"\b(class|struct) [\w :]*\b{name}\b[^;(]*{{", code)
+            if not is_defined and name not in DISTANT_FRIENDS.get(file, ()):
+                yield (
+                    f"{file}: the friend {name} is defined in another file: give it public "
+                    "methods, or references to the parts that it needs"
+                )
 
 
 def folder_offences(files: list[str]) -> Iterator[str]:
@@ -171,7 +196,12 @@ def main() -> int:
         for size in sorted(classes, key=lambda size: size.public_methods):
             print(f"{size.public_methods} public methods, {size.fields} fields: {size.name}")
         return 0
-    offences = [*class_offences(classes), *folder_offences(files), *column_offences(texts)]
+    offences = [
+        *class_offences(classes),
+        *friend_offences(texts),
+        *folder_offences(files),
+        *column_offences(texts),
+    ]
     for offence in offences:
         print(offence)
     return 1 if offences else 0
