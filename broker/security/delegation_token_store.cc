@@ -7,7 +7,6 @@
 
 #include "broker/config/config_key.h"
 #include "broker/config/protocol_version.h"
-#include "coord/configs/notified_write.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
@@ -16,8 +15,6 @@
 
 namespace quokka {
 namespace {
-
-constexpr int kTokenAttemptsMax = 10;
 
 // Adds the span to the time, and saturates at the largest value, which means "never".
 int64_t later(int64_t time_ms, int64_t span_ms) {
@@ -37,12 +34,6 @@ Status check_extension(const DelegationTokens::Token& token, const std::string& 
   if (!may_have_expired && token.has_expired(now))
     return Error{ErrorCode::DELEGATION_TOKEN_EXPIRED, "the delegation token has expired"};
   return {};
-}
-
-// Another broker changed the token first, or it is unknown whether the write succeeded.
-bool must_look_again(ZkOutcome outcome) {
-  return outcome == ZkOutcome::bad_version || outcome == ZkOutcome::no_node ||
-         outcome == ZkOutcome::connection_loss;
 }
 
 Notification token_notification(const std::string& id) {
@@ -77,21 +68,11 @@ void audit_token_change(const std::string& change, const std::optional<Requester
 
 }  // namespace
 
-struct DelegationTokenStore::Creation {
-  TokenPtr token;
-  Requester requester;
-  Function<void(Result<TokenPtr>)> done;
-  int attempts = 0;
-};
-
 struct DelegationTokenStore::Change {
-  std::string id, path;
-  std::optional<Requester> requester;
-  TokenPtr before;  // as the last attempt has read it
+  std::string id;
   Decision decide;
-  ExpiryDone done;
-  int attempts = 0;
-  bool may_be_removed = false;  // the response to a delete was lost
+  // The token as the last attempt has read and written it. `after` is nullptr for a removal.
+  TokenPtr before{}, after{};
 };
 
 DelegationTokenStore::DelegationTokenStore(Settings settings, const Ports& ports)
@@ -101,20 +82,12 @@ DelegationTokenStore::DelegationTokenStore(Settings settings, const Ports& ports
       random_(ports.random),
       tokens_(ports.tokens),
       changes_(ports.session, ports.loop, std::string(znodes::kDelegationTokenChanges),
-               "token_change_") {
+               "token_change_"),
+      session_scope_(ports.loop) {
   session_.add_listener(*this);
 }
 
 DelegationTokenStore::~DelegationTokenStore() { session_.remove_listener(*this); }
-
-template <class F>
-auto DelegationTokenStore::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_,
-          f = std::move(f)](auto&&... arguments) mutable {
-    const auto current = weak.lock();
-    if (current && *current == round) f(std::forward<decltype(arguments)>(arguments)...);
-  };
-}
 
 void DelegationTokenStore::start(Function<void(Status)> done) {
   if (!enabled()) return done({});
@@ -127,7 +100,7 @@ void DelegationTokenStore::start(Function<void(Status)> done) {
 }
 
 void DelegationTokenStore::on_session(SessionEvent event) {
-  if (event == SessionEvent::expired) ++*round_;
+  if (event == SessionEvent::expired) session_scope_.restart();
   // Notifications are deleted after 15 minutes, and the broker may have had no session for longer.
   // So a new session reloads all tokens.
   if (event == SessionEvent::established && started_) load();
@@ -137,13 +110,14 @@ void DelegationTokenStore::load() {
   const std::string path(znodes::kDelegationTokens);
   session_.get_children(
       path, Watch::no,
-      guarded(
+      session_scope_.bind(
           [this, path](ZkOutcome outcome, const std::vector<std::string>& ids, const ZnodeStat&) {
             if (outcome == ZkOutcome::session_expired) return;
             if (outcome == ZkOutcome::no_node) {
               forget_all_except({});
-              return ensure_path(session_, path,
-                                 guarded([this](const Status& status) { on_loaded(status); }));
+              return ensure_path(session_, path, session_scope_.bind([this](const Status& status) {
+                on_loaded(status);
+              }));
             }
             if (outcome != ZkOutcome::ok) return on_loaded(zookeeper_error("list", path, outcome));
             // Tokens that this broker creates from now on are added after this call, which does not
@@ -186,8 +160,8 @@ void DelegationTokenStore::read(const std::string& id, Task done) {
   const std::string path = znodes::delegation_token_path(id);
   session_.get(
       path, Watch::no,
-      guarded([this, id, path, done = std::move(done)](ZkOutcome outcome, const ZnodeData& data,
-                                                       const ZnodeStat&) mutable {
+      session_scope_.bind([this, id, path, done = std::move(done)](
+                              ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
         if (outcome == ZkOutcome::session_expired) return;
         if (outcome == ZkOutcome::no_node) {
           forget(id);
@@ -271,30 +245,24 @@ void DelegationTokenStore::create(Wish wish, Function<void(Result<TokenPtr>)> do
   details.max_timestamp_ms = later(now, lifetime_ms);
   details.expiry_timestamp_ms =
       std::min(details.max_timestamp_ms, later(now, settings_.renewal_ms));
-  create(std::make_shared<Creation>(
-      Creation{with_hmac(std::move(details)), std::move(wish.audited_as), std::move(done)}));
-}
-
-void DelegationTokenStore::create(const std::shared_ptr<Creation>& creation) {
-  const znodes::DelegationToken& details = creation->token->details;
-  const std::string path = znodes::delegation_token_path(details.token_id);
-  ++creation->attempts;
-  const Notification notification = token_notification(details.token_id);
-  write_and_notify(
-      session_, {ZkOp::create(path, encoded(details))}, notification,
-      [this, creation, path](const MultiResult& result) {
-        const ZkOutcome outcome = result.outcome;
-        if (outcome == ZkOutcome::connection_loss && creation->attempts < kTokenAttemptsMax)
-          return create(creation);
-        // The id is new, so an existing znode was written by an earlier attempt whose response was
-        // lost.
-        const bool is_there = outcome == ZkOutcome::ok ||
-                              (outcome == ZkOutcome::node_exists && creation->attempts > 1);
-        if (!is_there) return creation->done(zookeeper_error("create", path, outcome));
-        tokens_.set(creation->token);
-        audit_request(describe_token_change(nullptr, creation->token), creation->requester);
-        creation->done(creation->token);
-      });
+  const TokenPtr token = with_hmac(std::move(details));
+  const std::string& id = token->details.token_id;
+  const auto add =
+      [id, data = encoded(token->details)](const StoredZnode& stored) -> Result<ZnodeWrite> {
+    if (stored.exists) return zookeeper_error("create", stored.path, ZkOutcome::node_exists);
+    // The id is new, so no other broker creates this znode.
+    return ZnodeWrite{.ops = {stored.put(data)},
+                      .notification = token_notification(id),
+                      .was_performed = [](const StoredZnode& again) { return again.exists; }};
+  };
+  compare_and_set(session_, znodes::delegation_token_path(id), add,
+                  [this, token, requester = std::move(wish.audited_as),
+                   done = std::move(done)](const Status& status) mutable {
+                    if (!status) return done(status.error());
+                    tokens_.set(token);
+                    audit_request(describe_token_change(nullptr, token), requester);
+                    done(token);
+                  });
 }
 
 void DelegationTokenStore::renew(const Extension& extension, ExpiryDone done) {
@@ -358,77 +326,49 @@ void DelegationTokenStore::check_expiry(bool is_controller) {
 
 void DelegationTokenStore::change(std::string id, std::optional<Requester> requester,
                                   Decision decide, ExpiryDone done) {
-  auto wanted = std::make_shared<Change>();
-  wanted->path = znodes::delegation_token_path(id);
-  wanted->id = std::move(id);
-  wanted->requester = std::move(requester);
-  wanted->decide = std::move(decide);
-  wanted->done = std::move(done);
-  change(wanted);
+  const auto wanted = std::make_shared<Change>(Change{std::move(id), std::move(decide)});
+  auto finish = [this, wanted, requester = std::move(requester),
+                 done = std::move(done)](const Status& status) mutable {
+    if (!status) return done(status.error());
+    const TokenPtr& after = wanted->after;
+    if (after != wanted->before) {
+      if (after)
+        tokens_.set(after);
+      else
+        tokens_.remove(wanted->id);
+      audit_token_change(describe_token_change(wanted->before, after), requester);
+    }
+    done(after ? after->details.expiry_timestamp_ms : loop_.wall_now().ms);
+  };
+  compare_and_set(
+      session_, znodes::delegation_token_path(wanted->id),
+      [this, wanted](const StoredZnode& stored) { return attempt(*wanted, stored); },
+      std::move(finish));
 }
 
-// Reads the token first, because other brokers change it too.
-void DelegationTokenStore::change(const std::shared_ptr<Change>& wanted) {
-  if (++wanted->attempts > kTokenAttemptsMax)
-    return wanted->done(
-        Error{ErrorCode::UNKNOWN_SERVER_ERROR,
-              "Failed to update " + wanted->path + ": others change it all the time"});
-  session_.get(
-      wanted->path, Watch::no,
-      [this, wanted](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-        if (outcome == ZkOutcome::no_node) {
-          if (!wanted->may_be_removed) {
-            forget(wanted->id);
-            return wanted->done(not_found());
-          }
-          tokens_.remove(wanted->id);
-          audit_token_change(describe_token_change(wanted->before, nullptr), wanted->requester);
-          return wanted->done(loop_.wall_now().ms);
-        }
-        const Result<TokenPtr> token = outcome == ZkOutcome::ok
-                                           ? take(wanted->id, data)
-                                           : zookeeper_error("read", wanted->path, outcome);
-        if (!token) return wanted->done(token.error());
-        wanted->before = *token;
-        const Result<std::optional<int64_t>> expiry_ms = wanted->decide(**token);
-        if (!expiry_ms) return wanted->done(expiry_ms.error());
-        if (!*expiry_ms) return remove(wanted, stat.version);
-        if (**expiry_ms == (*token)->details.expiry_timestamp_ms) return wanted->done(**expiry_ms);
-        znodes::DelegationToken changed = (*token)->details;
-        changed.expiry_timestamp_ms = **expiry_ms;
-        write(wanted, with_hmac(std::move(changed)), stat.version);
-      });
-}
-
-void DelegationTokenStore::write(const std::shared_ptr<Change>& wanted, const TokenPtr& token,
-                                 int32_t version) {
-  const ZkOp op = ZkOp::set(wanted->path, encoded(token->details), version);
-  write_and_notify(session_, {op}, token_notification(wanted->id),
-                   [this, wanted, token](const MultiResult& result) {
-                     const ZkOutcome outcome = result.outcome;
-                     if (must_look_again(outcome)) return change(wanted);
-                     if (outcome != ZkOutcome::ok)
-                       return wanted->done(zookeeper_error("write", wanted->path, outcome));
-                     tokens_.set(token);
-                     audit_token_change(describe_token_change(wanted->before, token),
-                                        wanted->requester);
-                     wanted->done(token->details.expiry_timestamp_ms);
-                   });
-}
-
-void DelegationTokenStore::remove(const std::shared_ptr<Change>& wanted, int32_t version) {
-  write_and_notify(session_, {ZkOp::remove(wanted->path, version)}, token_notification(wanted->id),
-                   [this, wanted](const MultiResult& result) {
-                     const ZkOutcome outcome = result.outcome;
-                     wanted->may_be_removed |= outcome == ZkOutcome::connection_loss;
-                     if (must_look_again(outcome)) return change(wanted);
-                     if (outcome != ZkOutcome::ok)
-                       return wanted->done(zookeeper_error("remove", wanted->path, outcome));
-                     tokens_.remove(wanted->id);
-                     audit_token_change(describe_token_change(wanted->before, nullptr),
-                                        wanted->requester);
-                     wanted->done(loop_.wall_now().ms);
-                   });
+// Decides on the stored token instead of the cached one, because other brokers change it too.
+Result<ZnodeWrite> DelegationTokenStore::attempt(Change& wanted, const StoredZnode& stored) {
+  if (!stored.exists) {
+    forget(wanted.id);
+    return not_found();
+  }
+  const Result<TokenPtr> token = take(wanted.id, stored.data);
+  if (!token) return token.error();
+  wanted.before = wanted.after = *token;
+  const Result<std::optional<int64_t>> expiry_ms = wanted.decide(**token);
+  if (!expiry_ms) return expiry_ms.error();
+  if (!*expiry_ms) {
+    wanted.after = nullptr;
+    return ZnodeWrite{.ops = {stored.remove()},
+                      .notification = token_notification(wanted.id),
+                      .was_performed = [](const StoredZnode& again) { return !again.exists; }};
+  }
+  if (**expiry_ms == (*token)->details.expiry_timestamp_ms) return ZnodeWrite();
+  znodes::DelegationToken changed = (*token)->details;
+  changed.expiry_timestamp_ms = **expiry_ms;
+  wanted.after = with_hmac(std::move(changed));
+  return ZnodeWrite{.ops = {stored.put(encoded(wanted.after->details))},
+                    .notification = token_notification(wanted.id)};
 }
 
 DelegationTokenStore::Settings delegation_token_settings(const BrokerConfig& config) {

@@ -16,8 +16,8 @@
 #include "broker/security/delegation_tokens.h"
 #include "coord/audit/change_audit.h"
 #include "coord/configs/change_notifications.h"
-#include "coord/session/zookeeper_session.h"
-#include "protocol/base/loop.h"
+#include "coord/session/compare_and_set.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -86,7 +86,6 @@ class DelegationTokenStore final : public ZookeeperListener {
 
  private:
   std::string encoded(const znodes::DelegationToken& details) const;
-  struct Creation;
   struct Change;
   // Takes the token as it is stored in ZooKeeper, and returns its new expiry time, or nullopt to
   // remove it.
@@ -101,14 +100,9 @@ class DelegationTokenStore final : public ZookeeperListener {
   void forget(const std::string& id);
   void forget_all_except(const std::vector<std::string>& ids);
   TokenPtr with_hmac(znodes::DelegationToken details) const;
-  void create(const std::shared_ptr<Creation>& creation);
   // `requester` is nullopt if the controller removes an expired token.
   void change(std::string id, std::optional<Requester> requester, Decision decide, ExpiryDone done);
-  void change(const std::shared_ptr<Change>& change);
-  void write(const std::shared_ptr<Change>& change, const TokenPtr& token, int32_t version);
-  void remove(const std::shared_ptr<Change>& change, int32_t version);
-  template <class F>
-  auto guarded(F f);
+  Result<ZnodeWrite> attempt(Change& wanted, const StoredZnode& stored);
 
   const Settings settings_;
   ZookeeperSession& session_;
@@ -119,7 +113,7 @@ class DelegationTokenStore final : public ZookeeperListener {
   bool started_ = false;
   Function<void(Status)> on_started_;          // set until the first load completes
   std::optional<MonoTime> expiry_checked_at_;  // set while this broker is the controller
-  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // changes with each session
+  Scope session_scope_;                        // restarts when the session expires
 };
 
 // Reads the delegation.token.* configs.

@@ -5,16 +5,12 @@
 
 #include "broker/security/access_names.h"
 #include "broker/security/audited_changes.h"
-#include "coord/configs/notified_write.h"
+#include "coord/session/compare_and_set.h"
 #include "coord/session/ensure_path.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 namespace {
-
-// A broker has one write of a resource in flight, so each conflict means that another broker has
-// succeeded.
-constexpr int kAttemptsMax = 200;
 
 znodes::PatternType pattern_of(PatternKind kind) {
   return kind == PatternKind::prefixed ? znodes::PatternType::prefixed
@@ -77,16 +73,11 @@ Notification acl_notification(const ResourcePattern& resource) {
   return {parent + "/acl_changes_", encode(change)};
 }
 
-// `version` is nullopt if the znode does not exist.
-std::vector<ZkOp> acl_write(const std::string& path, const std::vector<AccessRule>& rules,
-                            std::optional<int32_t> version) {
-  if (rules.empty())
-    return version ? std::vector{ZkOp::remove(path, *version)} : std::vector<ZkOp>();
+std::vector<ZkOp> acl_write(const StoredZnode& stored, const std::vector<AccessRule>& rules) {
+  if (rules.empty()) return stored.exists ? std::vector{stored.remove()} : std::vector<ZkOp>();
   std::vector<znodes::AclEntry> entries;
   for (const AccessRule& rule : rules) entries.push_back(entry_of(rule));
-  std::string data = znodes::encode_acls(entries);
-  return {version ? ZkOp::set(path, std::move(data), *version)
-                  : ZkOp::create(path, std::move(data))};
+  return {stored.put(znodes::encode_acls(entries))};
 }
 
 }  // namespace
@@ -100,31 +91,38 @@ struct RuleStore::Loading {
 
 struct RuleStore::Editing {
   ResourcePattern resource;
-  std::string path;
   std::vector<QueuedEdit> edits;
-  int attempts = 0;
+  std::vector<AccessRule> rules{};  // the result of the edits in the last attempt
+
+  Result<ZnodeWrite> attempt(const StoredZnode& stored) {
+    Result<std::vector<AccessRule>> before =
+        stored.exists ? rules_in(stored.path, stored.data) : std::vector<AccessRule>();
+    if (!before) return before.error();
+    rules = *before;
+    for (QueuedEdit& each : edits) rules = each.edit(std::move(rules));
+    std::sort(before->begin(), before->end());
+    std::sort(rules.begin(), rules.end());
+    rules.erase(std::unique(rules.begin(), rules.end()), rules.end());
+    // The znode may have been written without a notification, so the brokers are notified even if
+    // nothing changes.
+    const bool is_unchanged = stored.exists && rules == *before;
+    return ZnodeWrite{.ops = is_unchanged ? std::vector{stored.check()} : acl_write(stored, rules),
+                      .notification = acl_notification(resource)};
+  }
 };
 
 RuleStore::RuleStore(ZookeeperSession& session, Loop& loop, Pool& pool, Authorizer& authorizer)
     : session_(session),
-      loop_(loop),
       pool_(pool),
       authorizer_(authorizer),
       literal_changes_(session, loop, std::string(znodes::kAclChanges), "acl_changes_"),
-      prefixed_changes_(session, loop, std::string(znodes::kExtendedAclChanges), "acl_changes_") {
+      prefixed_changes_(session, loop, std::string(znodes::kExtendedAclChanges), "acl_changes_"),
+      scope_(loop),
+      session_scope_(loop) {
   session_.add_listener(*this);
 }
 
 RuleStore::~RuleStore() { session_.remove_listener(*this); }
-
-template <class F>
-auto RuleStore::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_,
-          f = std::move(f)](auto&&... arguments) mutable {
-    const auto current = weak.lock();
-    if (current && *current == round) f(std::forward<decltype(arguments)>(arguments)...);
-  };
-}
 
 void RuleStore::start(Function<void(Status)> done) {
   started_ = true;
@@ -143,7 +141,7 @@ void RuleStore::start(Function<void(Status)> done) {
 }
 
 void RuleStore::on_session(SessionEvent event) {
-  if (event == SessionEvent::expired) ++*round_;
+  if (event == SessionEvent::expired) session_scope_.restart();
   // Notifications are deleted after 15 minutes, and the broker may have had no session for longer.
   // So a new session reloads all ACLs.
   if (event == SessionEvent::established && started_) load();
@@ -162,10 +160,12 @@ void RuleStore::load_type(const std::shared_ptr<Loading>& loading, PatternKind k
   const std::string path = znodes::acl_type_path(pattern_of(kind), type);
   session_.get_children(
       path, Watch::no,
-      guarded([this, loading, kind, type, path](
-                  ZkOutcome outcome, const std::vector<std::string>& names, const ZnodeStat&) {
+      session_scope_.bind([this, loading, kind, type, path](ZkOutcome outcome,
+                                                            const std::vector<std::string>& names,
+                                                            const ZnodeStat&) {
         if (outcome == ZkOutcome::no_node)
-          return ensure_path(session_, path, guarded([this, loading](const Status& status) {
+          return ensure_path(session_, path,
+                             session_scope_.bind([this, loading](const Status& status) {
                                if (!status) loading->outcome = status;
                                finish_part(loading);
                              }));
@@ -204,20 +204,21 @@ void RuleStore::on_loaded(const Status& status) {
 void RuleStore::read(const ResourcePattern& resource,
                      Function<void(std::optional<Authorizer::Change>)> done) {
   const std::string path = znode_of(resource);
-  session_.get(path, Watch::no,
-               guarded([this, resource, path, done = std::move(done)](
-                           ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
-                 if (outcome == ZkOutcome::session_expired) return done(std::nullopt);
-                 if (outcome == ZkOutcome::no_node) return done(Authorizer::Change(resource, {}));
-                 if (outcome != ZkOutcome::ok) literal_changes_.reload_later();
-                 Result<std::vector<AccessRule>> rules =
-                     outcome == ZkOutcome::ok ? rules_in(path, data)
-                                              : zookeeper_error("read", path, outcome);
-                 if (!rules)
-                   log_error("Everything is denied on {} {}: {}", name(resource.type),
-                             resource.name, rules.error().message);
-                 done(Authorizer::Change(resource, rules ? *std::move(rules) : nothing_allowed()));
-               }));
+  session_.get(
+      path, Watch::no,
+      session_scope_.bind([this, resource, path, done = std::move(done)](
+                              ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
+        if (outcome == ZkOutcome::session_expired) return done(std::nullopt);
+        if (outcome == ZkOutcome::no_node) return done(Authorizer::Change(resource, {}));
+        if (outcome != ZkOutcome::ok) literal_changes_.reload_later();
+        Result<std::vector<AccessRule>> rules = outcome == ZkOutcome::ok
+                                                    ? rules_in(path, data)
+                                                    : zookeeper_error("read", path, outcome);
+        if (!rules)
+          log_error("Everything is denied on {} {}: {}", name(resource.type), resource.name,
+                    rules.error().message);
+        done(Authorizer::Change(resource, rules ? *std::move(rules) : nothing_allowed()));
+      }));
 }
 
 void RuleStore::on_changes(PatternKind kind,
@@ -287,69 +288,20 @@ void RuleStore::write_queued(const ResourcePattern& resource) {
     queued_.erase(queue);
     return;
   }
-  attempt(std::make_shared<Editing>(
-      Editing{resource, znode_of(resource), std::exchange(queue->second, {})}));
-}
-
-void RuleStore::fail(const std::shared_ptr<Editing>& editing, const Error& error) {
-  write_queued(editing->resource);
-  for (QueuedEdit& each : editing->edits) each.done(error);
-}
-
-void RuleStore::attempt(std::shared_ptr<Editing> editing) {
-  if (++editing->attempts > kAttemptsMax)
-    return fail(editing,
-                {ErrorCode::UNKNOWN_SERVER_ERROR, "Failed to update ACLs for " + editing->path +
-                                                      ": others change them all the time"});
-  session_.get(editing->path, Watch::no,
-               [this, editing](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-                 if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node)
-                   return fail(editing, zookeeper_error("read", editing->path, outcome));
-                 const bool exists = outcome == ZkOutcome::ok;
-                 Result<std::vector<AccessRule>> now =
-                     exists ? rules_in(editing->path, data) : std::vector<AccessRule>();
-                 if (!now) return fail(editing, now.error());
-                 std::vector<AccessRule> before = *now, rules = *std::move(now);
-                 for (QueuedEdit& each : editing->edits) rules = each.edit(std::move(rules));
-                 std::sort(before.begin(), before.end());
-                 std::sort(rules.begin(), rules.end());
-                 rules.erase(std::unique(rules.begin(), rules.end()), rules.end());
-                 // The znode may have been written without a notification, so the brokers are
-                 // notified even if nothing changes.
-                 std::vector<ZkOp> ops =
-                     exists && rules == before
-                         ? std::vector{ZkOp::check(editing->path, stat.version)}
-                         : acl_write(editing->path, rules,
-                                     exists ? std::optional(stat.version) : std::nullopt);
-                 write(editing, std::move(ops), std::move(rules));
-               });
-}
-
-void RuleStore::write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops,
-                      std::vector<AccessRule> rules) {
-  auto written = [this, editing, rules = std::move(rules)](const MultiResult& result) mutable {
-    const ZkOutcome outcome = result.outcome;
-    // After a connection loss it is unknown whether the ACLs were written. The next attempt reads
-    // the znode again.
-    if (outcome == ZkOutcome::bad_version || outcome == ZkOutcome::node_exists ||
-        outcome == ZkOutcome::connection_loss)
-      return attempt(editing);
-    // Either the znode has been removed, or its parent is missing.
-    if (outcome == ZkOutcome::no_node) {
-      return ensure_path(session_, editing->path.substr(0, editing->path.rfind('/')),
-                         [this, editing](const Status& status) {
-                           status ? attempt(editing) : fail(editing, status.error());
-                         });
-    }
-    if (outcome != ZkOutcome::ok)
-      return fail(editing, zookeeper_error("write", editing->path, outcome));
-    apply({{editing->resource, std::move(rules)}}, false, [editing] {
-      for (QueuedEdit& each : editing->edits) each.done({});
-    });
-    write_queued(editing->resource);
+  const auto editing =
+      std::make_shared<Editing>(Editing{resource, std::exchange(queue->second, {})});
+  const auto finish = [editing](const Status& status) {
+    for (QueuedEdit& each : editing->edits) each.done(status);
   };
-  write_and_notify(session_, std::move(ops), acl_notification(editing->resource),
-                   std::move(written));
+  compare_and_set(
+      session_, znode_of(resource),
+      [editing](const StoredZnode& stored) { return editing->attempt(stored); },
+      scope_.bind([this, editing, finish](const Status& status) {
+        if (status)
+          apply({{editing->resource, std::move(editing->rules)}}, false, [finish] { finish({}); });
+        write_queued(editing->resource);
+        if (!status) finish(status);
+      }));
 }
 
 void RuleStore::apply(std::vector<Authorizer::Change> changes, bool replaces_all, Task done) {
@@ -372,22 +324,22 @@ void RuleStore::apply_pending() {
   applying_ = true;
   auto batch = std::make_shared<Pending>(std::exchange(pending_, {}));
   const bool is_starting = static_cast<bool>(on_started_);
-  pool_.run([this, batch, is_starting, alive = std::weak_ptr<uint64_t>(round_)] {
+  const auto update = [&authorizer = authorizer_, batch, is_starting] {
     std::vector<std::string> descriptions;
     if (!is_starting)
       descriptions =
-          describe_pending_acls(*authorizer_.rules(), batch->changes, batch->replaces_all);
+          describe_pending_acls(*authorizer.rules(), batch->changes, batch->replaces_all);
     if (batch->replaces_all)
-      authorizer_.replace_all(batch->changes);
-    else if (changes_anything(*authorizer_.rules(), batch->changes))
-      authorizer_.change(batch->changes);
+      authorizer.replace_all(batch->changes);
+    else if (changes_anything(*authorizer.rules(), batch->changes))
+      authorizer.change(batch->changes);
     for (const std::string& each : descriptions) audit_observation(each);
-    loop_.post([this, batch, alive] {
-      if (alive.expired()) return;
-      applying_ = false;
-      for (Task& done : batch->done) done();
-      apply_pending();
-    });
+    return batch;
+  };
+  scope_.on_pool(pool_, update, [this](const std::shared_ptr<Pending>& applied) {
+    applying_ = false;
+    for (Task& done : applied->done) done();
+    apply_pending();
   });
 }
 

@@ -16,7 +16,7 @@
 #include "coord/audit/change_audit.h"
 #include "coord/configs/change_notifications.h"
 #include "coord/session/zookeeper_session.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -57,17 +57,10 @@ class RuleStore final : public ZookeeperListener {
   void read(const ResourcePattern& resource,
             Function<void(std::optional<Authorizer::Change>)> done);
   void write_queued(const ResourcePattern& resource);
-  void attempt(std::shared_ptr<Editing> editing);
-  void write(const std::shared_ptr<Editing>& editing, std::vector<ZkOp> ops,
-             std::vector<AccessRule> rules);
-  void fail(const std::shared_ptr<Editing>& editing, const Error& error);
   void apply(std::vector<Authorizer::Change> changes, bool replaces_all, Task done);
   void apply_pending();
-  template <class F>
-  auto guarded(F f);
 
   ZookeeperSession& session_;
-  Loop& loop_;
   Pool& pool_;
   Authorizer& authorizer_;
   ChangeNotifications literal_changes_, prefixed_changes_;
@@ -91,7 +84,8 @@ class RuleStore final : public ZookeeperListener {
   };
   Pending pending_;
   bool applying_ = false;
-  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // changes with each session
+  Scope scope_;
+  Scope session_scope_;  // restarts when the session expires
 };
 
 }  // namespace quokka

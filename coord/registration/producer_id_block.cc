@@ -1,53 +1,49 @@
 #include "coord/registration/producer_id_block.h"
 
+#include <memory>
 #include <utility>
 
+#include "coord/session/compare_and_set.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/paths.h"
 
 namespace quokka {
+namespace {
+
+Result<znodes::ProducerIdBlock> block_after(const StoredZnode& now, BrokerId owner) {
+  if (!now.exists) return zookeeper_error("read", now.path, ZkOutcome::no_node);
+  return znodes::next_producer_id_block(now.data.value_or(""), owner);
+}
+
+}  // namespace
 
 void claim_producer_id_block(ZookeeperSession& session, BrokerId self,
                              Function<void(Result<znodes::ProducerIdBlock>)> done) {
-  const std::string path(znodes::kProducerIdBlock);
-  auto on_read = [&session, self, path, done = std::move(done)](
-                     ZkOutcome read, const ZnodeData& data, const ZnodeStat& stat) mutable {
-    if (read != ZkOutcome::ok) return done(zookeeper_error("read", path, read));
-    const Result<znodes::ProducerIdBlock> next =
-        znodes::next_producer_id_block(data.value_or(""), self);
-    if (!next) return done(next.error());
-    auto on_written = [&session, self, path, next, done = std::move(done)](
-                          ZkOutcome written, const ZnodeStat&) mutable {
-      // A write with an unknown outcome may waste a block, but never hands one out twice.
-      if (written == ZkOutcome::bad_version || written == ZkOutcome::connection_loss)
-        return claim_producer_id_block(session, self, std::move(done));
-      if (written != ZkOutcome::ok) return done(zookeeper_error("write", path, written));
-      done(next);
-    };
-    session.set(path, znodes::encode(*next), stat.version, std::move(on_written));
+  const auto claimed = std::make_shared<znodes::ProducerIdBlock>();
+  const auto claim = [self, claimed](const StoredZnode& now) -> Result<ZnodeWrite> {
+    const Result<znodes::ProducerIdBlock> next = block_after(now, self);
+    if (!next) return next.error();
+    *claimed = *next;
+    // A write with an unknown outcome never counts as performed. That may waste a block, but never
+    // hands one out twice.
+    return ZnodeWrite{.ops = {now.put(znodes::encode(*next))}};
   };
-  session.get(path, Watch::no, std::move(on_read));
+  compare_and_set(session, std::string(znodes::kProducerIdBlock), claim,
+                  [claimed, done = std::move(done)](const Status& status) mutable {
+                    status ? done(*claimed) : done(status.error());
+                  });
 }
 
 void skip_producer_ids(ZookeeperSession& session, int64_t last, Function<void(Status)> done) {
-  const std::string path(znodes::kProducerIdBlock);
-  auto on_read = [&session, last, path, done = std::move(done)](
-                     ZkOutcome read, const ZnodeData& data, const ZnodeStat& stat) mutable {
-    if (read != ZkOutcome::ok) return done(zookeeper_error("read", path, read));
-    const auto next = znodes::next_producer_id_block(data.value_or(""), BrokerId(0));
-    if (!next) return done(next.error());
-    if (next->first > last) return done({});
-    auto on_written = [&session, last, path, done = std::move(done)](ZkOutcome written,
-                                                                     const ZnodeStat&) mutable {
-      if (written == ZkOutcome::bad_version || written == ZkOutcome::connection_loss)
-        return skip_producer_ids(session, last, std::move(done));
-      done(written == ZkOutcome::ok ? Status() : zookeeper_error("write", path, written));
-    };
+  const auto skip = [last](const StoredZnode& now) -> Result<ZnodeWrite> {
+    const Result<znodes::ProducerIdBlock> next = block_after(now, BrokerId(0));
+    if (!next) return next.error();
+    if (next->first > last) return ZnodeWrite();
     // Kafka rejects a block with a negative broker id, or with more ids than an int can count.
     const znodes::ProducerIdBlock unused{BrokerId(0), last, last};
-    session.set(path, znodes::encode(unused), stat.version, std::move(on_written));
+    return ZnodeWrite{.ops = {now.put(znodes::encode(unused))}};
   };
-  session.get(path, Watch::no, std::move(on_read));
+  compare_and_set(session, std::string(znodes::kProducerIdBlock), skip, std::move(done));
 }
 
 }  // namespace quokka

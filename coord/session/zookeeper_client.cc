@@ -614,6 +614,9 @@ ZookeeperClient::~ZookeeperClient() {
 }
 
 void ZookeeperClient::close(Task done) { core_->close(std::move(done)); }
+void ZookeeperClient::call_after(Duration delay, Task task) {
+  core_->loop.call_after(delay, core_->task([t = std::move(task)](Core&) mutable { t(); }));
+}
 size_t ZookeeperClient::session_count() const { return core_->sessions.size(); }
 void ZookeeperClient::add_listener(ZookeeperListener& listener) { core_->listeners.push_back(&listener); }
 void ZookeeperClient::remove_listener(ZookeeperListener& listener) { std::erase(core_->listeners, &listener); }

@@ -75,6 +75,7 @@ class ZookeeperClient final : public ZookeeperSession {
   void exists(std::string path, Watch watch, StatDone done) override;
   void get(std::string path, Watch watch, DataDone done) override;
   void get_children(std::string path, Watch watch, ChildrenDone done) override;
+  void call_after(Duration delay, Task task) override;
   // The session file goes too.
   void close(Task done) override;
 

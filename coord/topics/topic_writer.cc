@@ -8,6 +8,7 @@
 #include "coord/registration/producer_id_block.h"
 #include "coord/remote/documents.h"
 #include "coord/remote/layout.h"
+#include "coord/session/compare_and_set.h"
 #include "coord/session/ensure_path.h"
 #include "coord/topics/placement.h"
 #include "coord/znodes/config.h"
@@ -201,26 +202,7 @@ bool holds(const znodes::Topic& topic, const znodes::ReplicaLists& added) {
   });
 }
 
-// `after_loss`: an earlier attempt may have been performed.
-void add_partitions_once(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, bool after_loss, Done done) {
-  read_topic(session, name, [&session, name, added = std::move(added), after_loss, d = std::move(done)](Result<StoredTopic> stored) mutable {
-    if (!stored.ok()) return d(stored.error());
-    if (after_loss && holds(stored->topic, added)) return d(Status());
-    Status allowed = check_addition(name, stored->topic, added);
-    if (!allowed.ok()) return d(std::move(allowed));
-    znodes::Topic topic = std::move(stored->topic);
-    topic.partitions.insert(added.begin(), added.end());
-    session.set(znodes::topic_path(name), znodes::encode(topic), stored->version,
-                [&session, name, a = std::move(added), after_loss, d2 = std::move(d)](ZkOutcome outcome, const ZnodeStat&) mutable {
-                  if (outcome == ZkOutcome::ok) return d2(Status());
-                  const bool is_lost = outcome == ZkOutcome::connection_loss;
-                  if (is_lost || outcome == ZkOutcome::bad_version) {
-                    return add_partitions_once(session, name, std::move(a), after_loss || is_lost, std::move(d2));
-                  }
-                  d2(zookeeper_error("write", znodes::topic_path(name), outcome));
-                });
-  });
-}
+Error unknown_topic(const std::string& name) { return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic '" + name + "' does not exist."}; }
 
 void create_deletion(ZookeeperSession& session, const std::string& name, Done done) {
   session.create(znodes::delete_topic_path(name), std::nullopt, CreateMode::persistent,
@@ -258,9 +240,7 @@ void read_topic(ZookeeperSession& session, const std::string& name, Function<voi
   const bool is_legal = is_valid_topic_name(name);
   session.get(is_legal ? znodes::topic_path(name) : "/", Watch::no,
               [name, is_legal, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
-                if (!is_legal || outcome == ZkOutcome::no_node) {
-                  return d(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic '" + name + "' does not exist."});
-                }
+                if (!is_legal || outcome == ZkOutcome::no_node) return d(unknown_topic(name));
                 if (outcome != ZkOutcome::ok) return d(zookeeper_error("read", znodes::topic_path(name), outcome));
                 Result<znodes::Topic> topic = znodes::parse_topic(name, data.value_or(""));
                 if (!topic.ok()) return d(topic.error());
@@ -279,7 +259,20 @@ void list_topics(ZookeeperSession& session, Function<void(Result<std::vector<std
 }
 
 void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Done done) {
-  add_partitions_once(session, name, std::move(added), false, std::move(done));
+  const bool is_legal = is_valid_topic_name(name);
+  auto add = [name, is_legal, added = std::move(added)](const StoredZnode& now) -> Result<ZnodeWrite> {
+    if (!is_legal || !now.exists) return unknown_topic(name);
+    Result<znodes::Topic> topic = znodes::parse_topic(name, now.data.value_or(""));
+    if (!topic.ok()) return topic.error();
+    if (const Status allowed = check_addition(name, *topic, added); !allowed.ok()) return allowed.error();
+    topic->partitions.insert(added.begin(), added.end());
+    const auto has_them = [name, added](const StoredZnode& later) {
+      const Result<znodes::Topic> stored = znodes::parse_topic(name, later.data.value_or(""));
+      return stored.ok() && holds(*stored, added);
+    };
+    return ZnodeWrite{.ops = {now.put(znodes::encode(*topic))}, .was_performed = has_them};
+  };
+  compare_and_set(session, is_legal ? znodes::topic_path(name) : "/", std::move(add), std::move(done));
 }
 
 void request_topic_deletion(ZookeeperSession& session, const std::string& name, Done done) {

@@ -341,14 +341,8 @@ FakeSession::FakeSession(FakeZookeeper& server, Loop& loop, int32_t session_time
 }
 
 FakeSession::~FakeSession() {
-  *alive_ = false;
+  scope_.close();
   if (connected_) server_.disconnect(id_);
-}
-
-void FakeSession::post(Task task) {
-  loop_.post([alive = alive_, t = std::move(task)]() mutable {
-    if (*alive) t();
-  });
 }
 
 void FakeSession::establish() {
@@ -434,7 +428,7 @@ void FakeSession::close(Task done) {
   if (done) loop_.post(std::move(done));
   if (closed_) return;
   closed_ = true;
-  *alive_ = false;  // answers that are already posted are dropped
+  scope_.close();  // answers that are already posted are dropped
   const int64_t id = std::exchange(id_, 0);
   connected_ = told_connected_ = false;
   told_id_ = 0;

@@ -12,6 +12,7 @@
 
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -145,6 +146,7 @@ class FakeSession final : public ZookeeperSession {
   void exists(std::string path, Watch watch, StatDone done) override;
   void get(std::string path, Watch watch, DataDone done) override;
   void get_children(std::string path, Watch watch, ChildrenDone done) override;
+  void call_after(Duration delay, Task task) override { scope_.call_after(delay, std::move(task)); }
   // Ephemerals go at once.
   void close(Task done) override;
 
@@ -169,7 +171,7 @@ class FakeSession final : public ZookeeperSession {
   void write(std::vector<ZkOp> ops, MultiDone done);
   void schedule();
   void step();
-  void post(Task task);
+  void post(Task task) { scope_.post(std::move(task)); }
   void post_session(SessionEvent event, int64_t id, bool connected);
   void post_watch(WatchEvent event, const std::string& path);
   void establish();
@@ -178,7 +180,7 @@ class FakeSession final : public ZookeeperSession {
   FakeZookeeper& server_;
   Loop& loop_;
   const int32_t timeout_ms_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
   std::vector<ZookeeperListener*> listeners_;
   std::vector<std::unique_ptr<Operation>> queue_;
   std::set<int64_t> own_ids_;
