@@ -7,7 +7,6 @@
 #include "broker/replica/replica_table.h"
 #include "coord/balance/balance_json.h"
 #include "protocol/base/log.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace quokka {
@@ -48,10 +47,8 @@ Result<BalanceReport> report_in(const Result<Answer<DescribeClusterResponse>>& a
 
 BalanceSubsystem::BalanceSubsystem(NodeContext& context)
     : context_(context),
-      requests_(context.loop(), context.streams(), context.view(),
-                context.link_settings("balancer", BrokerRequests::kTimeout)),
-      controller_link_(context.loop(), context.streams(), context.view(),
-                       context.link_settings("balancer", balance_subsystem::kReportTimeout)),
+      requests_(context),
+      controller_client_(context.broker_client("balancer", balance_subsystem::kReportTimeout)),
       watch_(context.services().get<ZookeeperSession>(), [this] { apply_intentions(); }),
       shell_(context, requests_, watch_) {
   context.services().provide(static_cast<Balancer&>(*this));
@@ -156,13 +153,12 @@ void BalanceSubsystem::ask_controller(BalanceQuery query, Reported done) {
     // Kafka before 2.8 would close the connection.
     if (balance_subsystem::has_kafka_controller(*view))
       return done(controller_has_no_balancer(controller));
-    ClientConnection* connection = controller_link_.to(controller);
-    if (connection == nullptr)
+    if (!controller_client_.has_route(Recipient::controller()))
       return done(Error{ErrorCode::NOT_CONTROLLER, "The cluster has no controller at the moment."});
     DescribeClusterRequest request;
     request.balance_query = static_cast<int8_t>(query);
-    send<DescribeClusterResponse>(
-        *connection, request, 0,
+    controller_client_.send<DescribeClusterResponse>(
+        Recipient::controller(), request, {0},
         [controller,
          done = std::move(done)](const Result<Answer<DescribeClusterResponse>>& answer) mutable {
           done(balance_subsystem::report_in(answer, controller));

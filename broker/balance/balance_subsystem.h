@@ -34,7 +34,7 @@ class BalanceSubsystem final : public Subsystem, public Balancer {
 
   NodeContext& context_;
   BrokerRequests requests_;
-  BrokerLink controller_link_;
+  BrokerClient controller_client_;
   IntentionWatch watch_;
   BalancerShell shell_;
   std::optional<PartitionRates> rates_;

@@ -8,9 +8,7 @@
 
 #include "broker/request/gathering.h"
 #include "protocol/base/log.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
-#include "protocol/messages/api_versions.h"
 #include "protocol/messages/describe_log_dirs.h"
 
 namespace quokka {
@@ -21,13 +19,6 @@ using IndexesByTopic = std::map<std::string_view, std::vector<PartitionIndex>>;
 
 // The version of Kafka 3.9. Later ones add nothing that the balancer uses.
 constexpr int16_t kDescribeLogDirsVersionMax = 4;
-
-int16_t version_of_describe_log_dirs(const ApiVersionsResponse& response) {
-  for (const ApiVersionsResponse::ApiVersion& api : response.api_keys)
-    if (api.api_key == static_cast<int16_t>(ApiKey::DESCRIBE_LOG_DIRS))
-      return std::clamp<int16_t>(api.max_version, 0, kDescribeLogDirsVersionMax);
-  return 0;
-}
 
 BrokerSurvey survey_of(const DescribeLogDirsResponse& response) {
   BrokerSurvey survey{response.has_rates};
@@ -48,7 +39,7 @@ BrokerSurvey survey_of(const DescribeLogDirsResponse& response) {
   return survey;
 }
 
-void send_describe_log_dirs(ClientConnection& connection, int16_t version,
+void send_describe_log_dirs(BrokerClient& client, BrokerId broker, int16_t version,
                             const std::set<TopicPartition>& partitions,
                             Function<void(std::optional<BrokerSurvey>)> done) {
   IndexesByTopic indexes;
@@ -59,8 +50,8 @@ void send_describe_log_dirs(ClientConnection& connection, int16_t version,
   request.include_rates = true;
   request.topics = std::nullopt;
   if (!topics.empty()) request.topics = topics;
-  send<DescribeLogDirsResponse>(
-      connection, request, version,
+  client.send<DescribeLogDirsResponse>(
+      broker, request, {version},
       [done = std::move(done)](Result<Answer<DescribeLogDirsResponse>> answer) mutable {
         done(answer ? std::optional(survey_of(answer->message)) : std::nullopt);
       });
@@ -86,24 +77,20 @@ void log_failed_placements(BrokerId broker,
 // Only version 4 reports free space, and an older Kafka closes the connection if it gets that one.
 void BrokerRequests::describe_log_dirs(BrokerId broker, std::set<TopicPartition> partitions,
                                        Function<void(std::optional<BrokerSurvey>)> done) {
-  ClientConnection* connection = links_.to(broker);
-  if (connection == nullptr) return done(std::nullopt);
-  send<ApiVersionsResponse>(
-      *connection, ApiVersionsRequest(), 0,
-      [this, broker, partitions = std::move(partitions),
-       done = std::move(done)](Result<Answer<ApiVersionsResponse>> answer) mutable {
-        ClientConnection* again = answer ? links_.to(broker) : nullptr;
-        if (again == nullptr) return done(std::nullopt);
-        broker_requests::send_describe_log_dirs(
-            *again, broker_requests::version_of_describe_log_dirs(answer->message), partitions,
-            std::move(done));
-      });
+  client_.pick_version(broker, ApiKey::DESCRIBE_LOG_DIRS,
+                       broker_requests::kDescribeLogDirsVersionMax,
+                       [this, broker, partitions = std::move(partitions),
+                        done = std::move(done)](Result<int16_t> version) mutable {
+                         if (!version) return done(std::nullopt);
+                         broker_requests::send_describe_log_dirs(client_, broker, *version,
+                                                                 partitions, std::move(done));
+                       });
 }
 
 void BrokerRequests::survey(const Targets& targets, Duration timeout, Function<void(Survey)> done) {
   const auto survey = std::make_shared<Survey>();
   const auto gathering = Gathering::begin(
-      loop_, [survey, done = std::move(done)]() mutable { done(std::move(*survey)); });
+      client_.loop(), [survey, done = std::move(done)]() mutable { done(std::move(*survey)); });
   gathering->end_within(timeout);
   for (const auto& [id, partitions] : targets) {
     survey->silent.insert(id);
@@ -123,10 +110,9 @@ void BrokerRequests::place(const std::vector<MoveActions::Placement>& placements
   std::map<BrokerId, std::map<std::string_view, broker_requests::IndexesByTopic>> wanted;
   for (const auto& [tp, directory] : placements)
     wanted[directory.broker][directory.path][tp.topic].push_back(tp.partition);
-  const auto gathering = Gathering::begin(loop_, std::move(done));
+  const auto gathering = Gathering::begin(client_.loop(), std::move(done));
   for (const auto& [id, paths] : wanted) {
-    ClientConnection* connection = links_.to(id);
-    if (connection == nullptr) continue;
+    if (!client_.has_route(id)) continue;
     std::deque<std::vector<Directory::AlterReplicaLogDirTopic>> topics;
     std::vector<Directory> directories;
     for (const auto& [path, indexes] : paths) {
@@ -137,12 +123,10 @@ void BrokerRequests::place(const std::vector<MoveActions::Placement>& placements
     AlterReplicaLogDirsRequest request;
     request.dirs = directories;
     request.is_from_balancer = true;
-    send<AlterReplicaLogDirsResponse>(
-        *connection, request, 2,
-        [broker = id, answered = gathering->expect()](
-            const Result<Answer<AlterReplicaLogDirsResponse>>& answer) mutable {
+    client_.send<AlterReplicaLogDirsResponse>(
+        id, request, {2}, *gathering,
+        [broker = id](const Result<Answer<AlterReplicaLogDirsResponse>>& answer) {
           broker_requests::log_failed_placements(broker, answer);
-          answered();
         });
   }
   gathering->all_are_asked();

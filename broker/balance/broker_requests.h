@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/subsystem/node_context.h"
 #include "coord/balance/move_executor.h"
 #include "coord/balance/survey.h"
 
@@ -20,9 +20,8 @@ class BrokerRequests {
   // An empty set asks for all replicas of the broker.
   using Targets = std::map<BrokerId, std::set<TopicPartition>>;
 
-  // The references must outlive this object.
-  BrokerRequests(Loop& loop, Streams& streams, const ViewHolder& view, const LinkSettings& link)
-      : loop_(loop), links_(loop, streams, view, link) {}
+  explicit BrokerRequests(const NodeContext& context)
+      : client_(context.broker_client("balancer", kTimeout)) {}
 
   // Ends within `timeout`.
   void survey(const Targets& targets, Duration timeout, Function<void(Survey)> done);
@@ -33,8 +32,7 @@ class BrokerRequests {
   void describe_log_dirs(BrokerId broker, std::set<TopicPartition> partitions,
                          Function<void(std::optional<BrokerSurvey>)> done);
 
-  Loop& loop_;
-  BrokerLinks links_;
+  BrokerClient client_;
 };
 
 }  // namespace quokka

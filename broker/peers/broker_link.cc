@@ -3,6 +3,7 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
 
 ClientSettings connection_settings(const LinkSettings& link, const std::string& host, int32_t port) {
   ClientSettings settings;
@@ -12,8 +13,11 @@ ClientSettings connection_settings(const LinkSettings& link, const std::string& 
   settings.connect_timeout = link.connect_timeout;
   settings.connect_timeout_max = link.connect_timeout_max;
   settings.request_timeout = link.request_timeout;
+  settings.response_bytes_max = link.response_bytes_max;
   return settings;
 }
+
+}  // namespace
 
 ClientConnection* BrokerLink::to(BrokerId id) {
   const ClusterViewPtr view = view_.get();

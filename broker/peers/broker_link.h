@@ -19,10 +19,8 @@ struct LinkSettings {
   Duration connect_timeout_max = Duration::seconds(30);  // connect_timeout grows to it while attempts fail
   std::string user{};                                    // the principal by which this broker logs in, for log lines; "" if it is not known
   bool may_reach_kafka2 = false;                         // the protocol version is below 3.0, so requests of Kafka 3 must not be sent
+  size_t response_bytes_max = ClientSettings().response_bytes_max;
 };
-
-// Returns the settings of a connection to the broker at this address.
-ClientSettings connection_settings(const LinkSettings& link, const std::string& host, int32_t port);
 
 // The loop's own thread only.
 class BrokerLink {

@@ -1,7 +1,6 @@
 #include "broker/peers/broker_recognition.h"
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <list>
 #include <utility>
 
 #include "coord/znodes/broker.h"
@@ -9,7 +8,6 @@
 #include "protocol/base/ip_address.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/describe_configs.h"
 
 namespace quokka {
@@ -55,17 +53,20 @@ std::set<std::string> source_addresses(const Addresses& resolved) {
 }  // namespace
 
 struct BrokerRecognition::Survey {
+  Survey(const Ports& ports, LinkSettings link)
+      : client(ports.loop, ports.streams, view, std::move(link)) {}
+
   size_t pending_steps = 0;
-  std::list<ClientConnection> connections;
+  ClusterUpdate unknown;  // the brokers whose listeners are requested
+  ViewHolder view;
+  BrokerClient client;
   std::set<BrokerEpoch> registrations;
 };
 
 BrokerRecognition::BrokerRecognition(Settings settings, Ports ports)
     : settings_(std::move(settings)), ports_(ports), resolver_(ports.loop, ports.lookups) {}
 
-BrokerRecognition::~BrokerRecognition() {
-  if (timer_ != 0) ports_.loop.cancel(timer_);
-}
+BrokerRecognition::~BrokerRecognition() = default;
 
 void BrokerRecognition::check(std::string listener, std::string address, Verdict verdict) {
   Check check{std::move(listener), std::move(address), std::move(verdict)};
@@ -73,7 +74,7 @@ void BrokerRecognition::check(std::string listener, std::string address, Verdict
   if (matches(check)) return check.verdict(true);
   if (current_.size() + next_.size() >= kWaitingMax) return check.verdict(false);
   next_.push_back(std::move(check));
-  if (timer_ == 0) begin_survey();
+  if (!timer_.is_pending()) begin_survey();
 }
 
 void BrokerRecognition::close() {
@@ -87,21 +88,19 @@ void BrokerRecognition::close() {
 template <class Step>
 auto BrokerRecognition::survey_step(Step step) {
   ++survey_->pending_steps;
-  return [this, weak = std::weak_ptr(survey_), step = std::move(step)](auto&&... results) {
-    const SurveyPtr survey = weak.lock();
-    if (!survey) return;
+  return scope_.bind([this, step = std::move(step)](auto&&... results) {
     step(std::forward<decltype(results)>(results)...);
-    if (--survey->pending_steps > 0) return;
-    // A connection must not be destroyed inside its own callback.
-    ports_.loop.cancel(timer_);
-    timer_ = ports_.loop.call_after(Duration(), [this] { end_survey(); });
-  };
+    // The survey ends later, because its client may be calling.
+    if (--survey_->pending_steps == 0) timer_.call_after(Duration(), [this] { end_survey(); });
+  });
 }
 
 void BrokerRecognition::begin_survey() {
   current_ = std::exchange(next_, {});
-  survey_ = std::make_shared<Survey>();
-  timer_ = ports_.loop.call_after(kSurveyTimeout, [this] { end_survey(); });
+  LinkSettings link = settings_.link;
+  link.response_bytes_max = kDescribeConfigsBytesMax;
+  survey_ = std::make_unique<Survey>(ports_, std::move(link));
+  timer_.call_after(kSurveyTimeout, [this] { end_survey(); });
   ports_.session.get_children(
       std::string(znodes::kBrokerIds), Watch::no,
       survey_step([this](ZkOutcome, const std::vector<std::string>& children, const ZnodeStat&) {
@@ -127,14 +126,13 @@ void BrokerRecognition::read_registration(BrokerId id) {
 }
 
 void BrokerRecognition::ask_for_listeners(const BrokerView& broker) {
-  const Endpoint* endpoint = broker.endpoint(settings_.link.listener);
-  if (endpoint == nullptr)
+  survey_->unknown.brokers.push_back(broker);
+  survey_->view.apply(survey_->unknown);
+  if (!survey_->client.has_route(broker.id))
     return log_warn_every(Duration::seconds(60),
                           "Cannot find out which listeners broker {} uses, because it does not "
                           "advertise {}. Add a listener to all brokers before any of them uses it",
                           broker.id, settings_.link.listener);
-  ClientSettings client = connection_settings(settings_.link, endpoint->host, endpoint->port);
-  client.response_bytes_max = kDescribeConfigsBytesMax;
 
   const std::string id = std::to_string(broker.id.value);
   const std::vector<std::string_view> keys{kInterBrokerKey, kProtocolKey, kControlPlaneKey};
@@ -142,9 +140,8 @@ void BrokerRecognition::ask_for_listeners(const BrokerView& broker) {
       {kBrokerResourceType, id, Array<std::string_view>(keys)}};
   DescribeConfigsRequest request;
   request.resources = resources;
-  send<DescribeConfigsResponse>(
-      survey_->connections.emplace_back(ports_.loop, ports_.streams, std::move(client)), request,
-      kDescribeConfigsVersion,
+  survey_->client.send<DescribeConfigsResponse>(
+      broker.id, request, {kDescribeConfigsVersion},
       survey_step([this, broker](const Result<Answer<DescribeConfigsResponse>>& answer) {
         const Result<ListenerNames> listeners = listeners_in(answer);
         if (!listeners)
@@ -189,11 +186,11 @@ void BrokerRecognition::accept_matches() {
 }
 
 void BrokerRecognition::end_survey() {
-  const SurveyPtr survey = std::exchange(survey_, nullptr);
+  scope_.restart();
+  const std::unique_ptr<Survey> survey = std::move(survey_);
   std::erase_if(listeners_of_,
                 [&](const auto& each) { return !survey->registrations.contains(each.first); });
-  timer_ = ports_.loop.call_after(kSurveyPause, [this] {
-    timer_ = 0;
+  timer_.call_after(kSurveyPause, [this] {
     addresses_.clear();
     if (!next_.empty()) begin_survey();
   });

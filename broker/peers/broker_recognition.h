@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/client/name_resolver.h"
 
@@ -63,7 +63,6 @@ class BrokerRecognition {
   };
   using ListenerNames = std::set<std::string>;
   struct Survey;
-  using SurveyPtr = std::shared_ptr<Survey>;
 
   template <class Step>
   auto survey_step(Step step);
@@ -82,10 +81,11 @@ class BrokerRecognition {
   std::map<BrokerEpoch, ListenerNames> listeners_of_;
   // The findings of the current or latest survey: the brokers' addresses for each listener.
   std::map<std::string, std::set<std::string>> addresses_;
-  SurveyPtr survey_;            // null unless a survey is in progress
-  Loop::TimerId timer_ = 0;     // ends the survey or the pause; 0 if there is neither
-  std::vector<Check> current_;  // arrived before the survey began
-  std::vector<Check> next_;     // arrived later
+  std::unique_ptr<Survey> survey_;  // null unless a survey is in progress
+  Scope scope_{ports_.loop};        // restarts at the end of each survey
+  Scope::Timer timer_{scope_};      // ends the survey or the pause
+  std::vector<Check> current_;      // arrived before the survey began
+  std::vector<Check> next_;         // arrived later
   bool is_closed_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include "broker/peers/refused_broker.h"
 #include "protocol/base/log.h"
+#include "protocol/base/scope.h"
 #include "protocol/messages/api_table.h"
 
 namespace quokka {
@@ -11,11 +12,13 @@ struct ControllerPeers::Queue {
     ControlRequest request;
     Answered answered;
   };
+  Queue(Loop& loop, PeerAddress to) : address(std::move(to)), scope(loop) {}
   PeerAddress address;
   std::deque<Entry> entries;
   std::unique_ptr<ClientConnection> connection;
   bool in_flight = false;
   bool falls_back = false;  // the first entry has just failed on the control plane
+  Scope scope;
 };
 
 ControllerPeers::ControllerPeers(Loop& loop, Streams& streams, Streams& control_plane, Settings settings)
@@ -24,16 +27,14 @@ ControllerPeers::ControllerPeers(Loop& loop, Streams& streams, Streams& control_
 ControllerPeers::~ControllerPeers() = default;
 
 void ControllerPeers::set_brokers(const std::vector<PeerAddress>& brokers) {
-  std::map<BrokerId, QueuePtr> kept;
+  std::map<BrokerId, std::unique_ptr<Queue>> kept;
   for (const PeerAddress& address : brokers) {
     const auto found = queues_.find(address.id);
     if (found != queues_.end() && found->second->address.epoch == address.epoch) {
       found->second->address = address;
-      kept[address.id] = found->second;
+      kept.insert(queues_.extract(found));
     } else {
-      auto queue = std::make_shared<Queue>();
-      queue->address = address;
-      kept[address.id] = std::move(queue);
+      kept[address.id] = std::make_unique<Queue>(loop_, address);
     }
   }
   queues_.swap(kept);
@@ -44,16 +45,14 @@ void ControllerPeers::send(BrokerId to, ControlRequest request, Answered answere
   if (found == queues_.end()) return;
   found->second->entries.push_back({std::move(request), std::move(answered)});
   // Nothing is called inline, and a failing connection must not be asked within its own call.
-  advance_soon(found->second);
+  advance_soon(found->second.get());
 }
 
-void ControllerPeers::advance_soon(const QueuePtr& queue) {
-  loop_.post([this, weak = std::weak_ptr(queue)] {
-    if (const QueuePtr alive = weak.lock()) advance(alive);
-  });
+void ControllerPeers::advance_soon(Queue* queue) {
+  queue->scope.post([this, queue] { advance(queue); });
 }
 
-void ControllerPeers::advance(const QueuePtr& queue) {
+void ControllerPeers::advance(Queue* queue) {
   if (queue->in_flight || queue->entries.empty()) return;
   PeerAddress address = queue->address;
   if (queue->falls_back && address.fallback) {
@@ -84,33 +83,29 @@ void ControllerPeers::advance(const QueuePtr& queue) {
   out.body.append_borrowed(bytes_of(request.head));
   if (request.tail) out.body.append_borrowed(bytes_of(*request.tail));
   queue->in_flight = true;
-  queue->connection->send(std::move(out), [this, weak = std::weak_ptr(queue)](Result<ClientResponse> in) {
-    const QueuePtr alive = weak.lock();
-    if (!alive) return;
-    alive->in_flight = false;
-    alive->falls_back = !in && !alive->falls_back && alive->address.fallback;
-    if (alive->falls_back) return advance_soon(alive);
+  queue->connection->send(std::move(out), queue->scope.bind([this, queue](Result<ClientResponse> in) {
+    queue->in_flight = false;
+    queue->falls_back = !in && !queue->falls_back && queue->address.fallback;
+    if (queue->falls_back) return advance_soon(queue);
     if (!in) {
-      const std::string& host = alive->address.host;
+      const std::string& host = queue->address.host;
       log_warn_every(Duration::seconds(5), "The controller failed to send {} to broker {} ({}:{}). Retrying. Cause: {}",
-                     name(static_cast<ApiKey>(alive->entries.front().request.api_key)), alive->address.id, host, alive->address.port,
+                     name(static_cast<ApiKey>(queue->entries.front().request.api_key)), queue->address.id, host, queue->address.port,
                      in.error().message);
-      loop_.call_after(settings_.retry_pause, [this, weak] {
-        if (const QueuePtr again = weak.lock()) advance(again);
-      });
-      return;
+      return queue->scope.call_after(settings_.retry_pause, [this, queue] { advance(queue); });
     }
-    Queue::Entry done = std::move(alive->entries.front());
-    alive->entries.pop_front();
+    Queue::Entry done = std::move(queue->entries.front());
+    queue->entries.pop_front();
     // All answers of brokers to their controller begin with the error.
     const Bytes body = in->body();
     if (body.size() >= 2)
-      report_refusal(static_cast<ErrorCode>(load_be<int16_t>(body.data())), alive->address.id, static_cast<ApiKey>(done.request.api_key),
+      report_refusal(static_cast<ErrorCode>(load_be<int16_t>(body.data())), queue->address.id, static_cast<ApiKey>(done.request.api_key),
                      settings_.user);
+    const Scope::Ticket ticket = queue->scope.ticket();
     done.answered(body);
     // The next request may replace the connection, which must not be destroyed inside its own callback.
-    advance_soon(alive);
-  });
+    if (ticket.is_valid()) advance_soon(queue);
+  }));
 }
 
 }  // namespace quokka

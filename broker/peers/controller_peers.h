@@ -31,15 +31,14 @@ class ControllerPeers final : public Peers {
 
  private:
   struct Queue;
-  using QueuePtr = std::shared_ptr<Queue>;
-  void advance(const QueuePtr& queue);
-  void advance_soon(const QueuePtr& queue);
+  void advance(Queue* queue);
+  void advance_soon(Queue* queue);
 
   Loop& loop_;
   Streams& streams_;
   Streams& control_plane_;
   const Settings settings_;
-  std::map<BrokerId, QueuePtr> queues_;
+  std::map<BrokerId, std::unique_ptr<Queue>> queues_;
 };
 
 }  // namespace quokka

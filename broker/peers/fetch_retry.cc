@@ -1,7 +1,5 @@
 #include "broker/peers/fetch_retry.h"
 
-#include <algorithm>
-
 namespace quokka {
 
 namespace {
@@ -20,11 +18,9 @@ FetchRetry::Decision FetchRetry::on_refused(ErrorCode error, MonoTime now, Durat
   if (!passes_by_itself(error)) return {backoff, true};
   if (!refused_since_) {
     refused_since_ = now;
-    rest_ = std::min(kFirstRest, backoff);
-  } else {
-    rest_ = std::min(rest_ + rest_, backoff);
+    rests_ = {kFirstRest, backoff};
   }
-  return {rest_, now - *refused_since_ >= kQuietMax};
+  return {rests_.next_delay(), now - *refused_since_ >= kQuietMax};
 }
 
 }  // namespace quokka

@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/time.h"
 
@@ -26,7 +27,7 @@ class FetchRetry {
 
  private:
   std::optional<MonoTime> refused_since_;
-  Duration rest_;
+  Backoff rests_;
 };
 
 }  // namespace quokka

@@ -35,10 +35,10 @@ ProposalOutcome outcome_of(ErrorCode error) {
 
 IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop& loop, ControllerChannel& channel, ZookeeperSession& session,
                          int16_t version)
-    : self_(self), version_(version), broker_epoch_(broker_epoch), loop_(loop), channel_(channel), session_(session) {}
+    : self_(self), version_(version), broker_epoch_(broker_epoch), scope_(loop), channel_(channel), session_(session) {}
 
 void IsrProposer::propose(PartitionPtr partition, IsrProposal proposal) {
-  loop_.post([this, partition = std::move(partition), proposal = std::move(proposal)]() mutable {
+  scope_.post([this, partition = std::move(partition), proposal = std::move(proposal)]() mutable {
     add({std::move(partition), std::move(proposal)});
     flush();
   });
@@ -96,16 +96,11 @@ void IsrProposer::look_whether_written(Item item) {
 }
 
 void IsrProposer::flush_later() {
-  if (pausing_) return;
-  pausing_ = true;
-  loop_.call_after(kPause, [this] {
-    pausing_ = false;
-    flush();
-  });
+  if (!pause_.is_pending()) pause_.call_after(kPause, [this] { flush(); });
 }
 
 void IsrProposer::flush() {
-  if (in_flight_ || pausing_ || waiting_.empty()) return;
+  if (in_flight_ || pause_.is_pending() || waiting_.empty()) return;
   if (broker_epoch_.load() < 0) return flush_later();
   std::map<BrokerId, Items> unverified;
   for (auto at = waiting_.begin(); at != waiting_.end();) {
@@ -180,7 +175,7 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
   if (error != ErrorCode::NONE || response == nullptr) {
     log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}). Retrying",
                    items.size(), name(error));
-    if (!pausing_) flush_later();
+    flush_later();
     for (auto& [name, item] : items)
       item.partition->on_isr_written(item.proposal, guard_on("H12 b") ? ProposalOutcome::unknown : ProposalOutcome::superseded, std::nullopt);
     return;

@@ -47,12 +47,12 @@ class IsrProposer final : public IsrProposals {
   const BrokerId self_;
   const int16_t version_;
   std::atomic<int64_t>& broker_epoch_;
-  Loop& loop_;
+  Scope scope_;
   ControllerChannel& channel_;
   ZookeeperSession& session_;
   Items waiting_;
   bool in_flight_ = false;
-  bool pausing_ = false;
+  Scope::Timer pause_{scope_};
 };
 
 }  // namespace quokka

@@ -38,15 +38,15 @@ void ProducerIds::next(Function<void(Result<ProducerId>)> done) {
     if (!taken && !full) waiting_.push_back(std::move(done));
     ask = must_ask();
   }
-  if (ask) loop_.post([this] { ask_controller(); });
+  if (ask) scope_.post([this] { ask_controller(); });
   if (taken) done(id);
   else if (full) done(none_in_time());
 }
 
 void ProducerIds::ask_controller() {
-  patience_ = loop_.call_after(kWaitMax, [this] { refuse_waiting(); });
+  patience_.call_after(kWaitMax, [this] { refuse_waiting(); });
   allocate_([this](Result<ProducerIdBlock> block) {
-    loop_.post([this, got = std::move(block)]() mutable { on_block(std::move(got)); });
+    scope_.post([this, got = std::move(block)]() mutable { on_block(std::move(got)); });
   });
 }
 
@@ -60,10 +60,10 @@ void ProducerIds::refuse_waiting() {
 }
 
 void ProducerIds::on_block(Result<ProducerIdBlock> block) {
-  loop_.cancel(patience_);
+  patience_.cancel();
   if (!block || block->count <= 0) {
     refuse_waiting();
-    loop_.call_after(kRetryAfter, [this] { ask_controller(); });
+    scope_.call_after(kRetryAfter, [this] { ask_controller(); });
     return;
   }
   std::vector<std::pair<Function<void(Result<ProducerId>)>, ProducerId>> served;

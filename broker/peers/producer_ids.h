@@ -7,9 +7,9 @@
 
 #include "protocol/base/function.h"
 #include "protocol/base/ids.h"
-#include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -24,7 +24,7 @@ class ProducerIds {
   using Allocate = Function<void(Function<void(Result<ProducerIdBlock>)>)>;
 
   // The loop outlives this, and stops before it goes.
-  ProducerIds(Allocate allocate, Loop& loop) : allocate_(std::move(allocate)), loop_(loop) {}
+  ProducerIds(Allocate allocate, Loop& loop) : allocate_(std::move(allocate)), scope_(loop) {}
 
   // Any thread; the answer comes at once or when a block is there. COORDINATOR_LOAD_IN_PROGRESS, as Kafka says, if none comes in time.
   void next(Function<void(Result<ProducerId>)> done);
@@ -45,8 +45,8 @@ class ProducerIds {
 
   // The loop's own.
   Allocate allocate_;
-  Loop& loop_;
-  Loop::TimerId patience_ = 0;
+  Scope scope_;
+  Scope::Timer patience_{scope_};
 
   Mutex mutex_;
   ProducerIdBlock current_ GUARDED_BY(mutex_);

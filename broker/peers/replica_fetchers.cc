@@ -14,6 +14,7 @@
 #include "broker/replica/replica_space.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
+#include "protocol/base/scope.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/fetch.h"
 
@@ -33,7 +34,7 @@ constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is
 }  // namespace
 
 // On the loop of its lane.
-class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
+class ReplicaFetchers::Fetcher {
  public:
   // `fetchers` outlives what runs on the loop.
   Fetcher(ReplicaFetchers& fetchers, const Key& key, bool by_id, Lane lane)
@@ -46,7 +47,8 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
         by_id_(by_id),
         link_(lane.loop, lane.streams, ports_.view, settings_.link) {}
 
-  Loop& loop() { return loop_; }
+  // Any thread.
+  void post(Task task) { scope_.post(std::move(task)); }
 
   void add(PartitionPtr partition, uint64_t turn) {
     const TopicPartition name = partition->name();
@@ -115,25 +117,17 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   void wake() {
     if (!in_flight_ && !waking_) {
       waking_ = true;
-      loop_.post([weak = weak_from_this()] {
-        if (const auto self = weak.lock()) {
-          self->waking_ = false;
-          self->fetch();
-        }
+      scope_.post([this] {
+        waking_ = false;
+        fetch();
       });
     }
   }
   // The earliest time of several counts.
   void wake_at(MonoTime when) {
-    if (timer_ != 0 && timer_at_ <= when) return;
-    if (timer_ != 0) loop_.cancel(timer_);
+    if (timer_.is_pending() && timer_at_ <= when) return;
     timer_at_ = when;
-    timer_ = loop_.call_at(when, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) {
-        self->timer_ = 0;
-        self->wake();
-      }
-    });
+    timer_.call_at(when, [this] { wake(); });
   }
 
   void end_session() {
@@ -196,14 +190,14 @@ class ReplicaFetchers::Fetcher : public std::enable_shared_from_this<Fetcher> {
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
   DiskWait disk_wait_;
-  bool has_disk_timer_ = false;
   // The disks that are appending a response, each with the partitions (and their turns) that were left out of later ones.
   std::map<const void*, std::vector<std::pair<TopicPartition, uint64_t>>> blocked_disks_;
   bool in_flight_ = false;
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
   bool reports_progress_ = false;  // the last request has a higher fetch offset for some partition than the one before
-  Loop::TimerId timer_ = 0;
+  Scope scope_{loop_};
+  Scope::Timer timer_{scope_}, disk_timer_{scope_};
   MonoTime timer_at_;
   Mutex rate_mutex_;
   ByteRate responses_ GUARDED_BY(rate_mutex_){6, Duration::seconds(5)};
@@ -224,13 +218,13 @@ void ReplicaFetchers::Fetcher::pass_on_partitions() {
     auto& [name, followed] = *at;
     const bool is_busy = (guard_on("H7 e") && followed.truncating) || followed.appending || followed.syncing;
     if (is_busy) all = false;
-    const FetcherPtr next = is_busy ? nullptr : fetchers_.successor(name, followed.turn, key_, by_id_);
+    Fetcher* const next = is_busy ? nullptr : fetchers_.successor(name, followed.turn, key_, by_id_);
     if (!next) {
       ++at;
       continue;
     }
     if (followed.in_session) forgotten_.emplace(name, followed.partition->topic_id());
-    next->loop().post([next, name = name, moved = std::move(followed)]() mutable { next->take_over(name, std::move(moved)); });
+    next->post([next, name = name, moved = std::move(followed)]() mutable { next->take_over(name, std::move(moved)); });
     changed_.erase(name);
     at = partitions_.erase(at);
   }
@@ -389,10 +383,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   request.session_id = session_id_;
   request.session_epoch = session_epoch_;
   in_flight_ = true;
-  send<FetchResponse>(*connection, request, version,
-                          [weak = weak_from_this()](Result<Answer<FetchResponse>> answer) {
-                            if (const auto self = weak.lock()) self->on_fetched(std::move(answer));
-                          });
+  send<FetchResponse>(*connection, request, version, scope_.bind([this](Result<Answer<FetchResponse>> answer) { on_fetched(std::move(answer)); }));
   forgotten_.clear();  // told now; a failed request ends the session anyway
 }
 
@@ -525,19 +516,17 @@ void ReplicaFetchers::Fetcher::append(const std::shared_ptr<const Answer<FetchRe
     return;
   }
   blocked_disks_.try_emplace(disk);
-  loop_.run_disk_work(disk, [weak = weak_from_this(), &loop = loop_, answer, disk, appends = std::move(appends),
-                             round = disk_wait_.begin(loop_.now())]() mutable {
+  auto then = scope_.bind([this, disk, round = disk_wait_.begin(loop_.now())](const std::vector<Append>& appended) {
+    on_disk_appended(disk, appended);
+    on_disk_done(round);
+  });
+  loop_.run_disk_work(disk, [&loop = loop_, answer, appends = std::move(appends), then = std::move(then)]() mutable {
     for (Append& each : appends) {
       each.status = each.partition->follower().append_fetched(each.sent_under, *each.data->records.bytes, each.data->high_watermark,
                                                               each.data->log_start_offset, each.data->purged_end);
       each.partition->log()->end_queued_appends(1);
     }
-    loop.post([weak, answer = std::move(answer), disk, appends = std::move(appends), round] {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->on_disk_appended(disk, appends);
-      self->on_disk_done(round);
-    });
+    loop.post([answer = std::move(answer), appends = std::move(appends), then = std::move(then)]() mutable { then(appends); });
   });
 }
 
@@ -571,16 +560,11 @@ void ReplicaFetchers::Fetcher::on_appended(const TopicPartition& name, Followed&
 
 bool ReplicaFetchers::Fetcher::await_sync(Followed& followed) {
   if (followed.syncing) return true;
-  const PartitionPtr& partition = followed.partition;
-  followed.syncing = partition->follower().await_sync([weak = weak_from_this(), &loop = loop_, name = partition->name(), turn = followed.turn,
-                                                       round = disk_wait_.round()](ErrorCode) {
-    loop.post([weak, name, turn, round] {
-      const auto self = weak.lock();
-      if (!self) return;
-      if (Followed* still = self->still_followed(name, turn)) still->syncing = false;
-      self->on_disk_done(round);
-    });
+  auto then = scope_.bind([this, name = followed.partition->name(), turn = followed.turn, round = disk_wait_.round()] {
+    if (Followed* still = still_followed(name, turn)) still->syncing = false;
+    on_disk_done(round);
   });
+  followed.syncing = followed.partition->follower().await_sync([&loop = loop_, then = std::move(then)](ErrorCode) { loop.post(then); });
   if (followed.syncing) disk_wait_.begin(loop_.now());
   return followed.syncing;
 }
@@ -593,12 +577,9 @@ void ReplicaFetchers::Fetcher::on_disk_done(DiskWait::Round round) {
 bool ReplicaFetchers::Fetcher::waits_for_disk() {
   const std::optional<MonoTime> until = disk_wait_.hold_until(loop_.now());
   if (!until) return false;
-  if (std::exchange(has_disk_timer_, true)) return true;
-  loop_.call_at(*until, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->has_disk_timer_ = false;
-    if (self->disk_wait_.is_waiting()) self->wake();
+  if (disk_timer_.is_pending()) return true;
+  disk_timer_.call_at(*until, [this] {
+    if (disk_wait_.is_waiting()) wake();
   });
   return true;
 }
@@ -606,39 +587,36 @@ bool ReplicaFetchers::Fetcher::waits_for_disk() {
 template <class Truncation>
 void ReplicaFetchers::Fetcher::truncate(const TopicPartition& name, Followed& followed, Truncation truncation) {
   followed.truncating = true;
-  ports_.pool.run([weak = weak_from_this(), name, turn = followed.turn, partition = followed.partition, epoch = followed.sent.leader_epoch, truncation,
-                   &loop = loop_]() mutable {
+  auto work = [name, partition = followed.partition, epoch = followed.sent.leader_epoch, truncation]() mutable {
     const Status status = truncation(partition->follower(), epoch);
     if (!status && status.code() != ErrorCode::FENCED_LEADER_EPOCH)
       log_error_every(Duration::seconds(10), "Failed to truncate the log of {} to match the leader's log: {}", name, status.error().message);
-    loop.post([weak, name, turn, failed = !status] {
-      const auto self = weak.lock();
-      Followed* still = self ? self->still_followed(name, turn) : nullptr;
-      if (still == nullptr) return;
-      still->truncating = false;
-      if (failed) self->rest(*still);
-      self->wake();
-    });
+    return !status;
+  };
+  scope_.on_pool(ports_.pool, std::move(work), [this, name, turn = followed.turn](bool failed) {
+    Followed* still = still_followed(name, turn);
+    if (still == nullptr) return;
+    still->truncating = false;
+    if (failed) rest(*still);
+    wake();
   });
 }
 
 // The leader does not have the offset asked for: where does its log lie?
 void ReplicaFetchers::Fetcher::ask_bounds(const TopicPartition& name, uint64_t turn, LeaderEpoch epoch) {
-  ask_offset(name, epoch, -1, [weak = weak_from_this(), name, turn, epoch](Result<Offset> latest) {
-    const auto self = weak.lock();
-    Followed* followed = self ? self->still_followed(name, turn) : nullptr;
+  ask_offset(name, epoch, OffsetLookup::kLatest, [this, name, turn, epoch](Result<Offset> latest) {
+    Followed* followed = still_followed(name, turn);
     if (followed == nullptr) return;
-    if (!latest) return self->give_up_cutting(*followed);
-    self->ask_offset(name, epoch, -2, [weak, name, turn, latest = *latest](Result<Offset> earliest) {
-      const auto again = weak.lock();
-      Followed* still = again ? again->still_followed(name, turn) : nullptr;
+    if (!latest) return give_up_cutting(*followed);
+    ask_offset(name, epoch, OffsetLookup::kEarliest, [this, name, turn, latest = *latest](Result<Offset> earliest) {
+      Followed* still = still_followed(name, turn);
       if (still == nullptr) return;
-      if (!earliest) return again->give_up_cutting(*still);
-      if (std::exchange(still->was_out_of_range, true)) again->rest(*still);  // the cut before this one did not help
+      if (!earliest) return give_up_cutting(*still);
+      if (std::exchange(still->was_out_of_range, true)) rest(*still);  // the cut before this one did not help
       log_warn_every(Duration::seconds(10),
                      "The fetch offset of {} is out of range: the leader's log has offsets [{}, {}). Resetting the fetch offset", name, *earliest,
                      latest);
-      again->truncate(name, *still, [start = *earliest, latest](PartitionFollower& p, LeaderEpoch sent_under) {
+      truncate(name, *still, [start = *earliest, latest](PartitionFollower& p, LeaderEpoch sent_under) {
         return p.truncate_out_of_range(sent_under, start, latest);
       });
     });
@@ -656,22 +634,21 @@ ReplicaFetchers::Fetcher::Followed* ReplicaFetchers::Fetcher::still_followed(con
 }
 
 void ReplicaFetchers::Fetcher::ask_offset(const TopicPartition& name, LeaderEpoch epoch, int64_t timestamp, Function<void(Result<Offset>)> done) {
-  request_leader_offset({link_.to(source_), settings_.self, name, epoch}, settings_.versions.list_offsets, timestamp, std::move(done));
+  request_leader_offset({link_.to(source_), settings_.self, name, epoch}, settings_.versions.list_offsets, timestamp, scope_.bind(std::move(done)));
 }
 
 void ReplicaFetchers::Fetcher::skip_remote_records(const TopicPartition& name, uint64_t turn, LeaderEpoch epoch) {
-  request_remote_prefix({link_.to(source_), settings_.self, name, epoch}, [weak = weak_from_this(), name, turn](Result<RemotePrefix> remote) {
-    const auto self = weak.lock();
-    Followed* followed = self ? self->still_followed(name, turn) : nullptr;
+  request_remote_prefix({link_.to(source_), settings_.self, name, epoch}, scope_.bind([this, name, turn](Result<RemotePrefix> remote) {
+    Followed* followed = still_followed(name, turn);
     if (followed == nullptr) return;
     if (!remote) {
       log_warn_every(Duration::seconds(10), "Failed to get the local log start offset of {} from its leader: {}. Retrying", name, remote.error().message);
-      return self->give_up_cutting(*followed);
+      return give_up_cutting(*followed);
     }
-    self->truncate(name, *followed, [prefix = *std::move(remote)](PartitionFollower& partition, LeaderEpoch sent_under) {
+    truncate(name, *followed, [prefix = *std::move(remote)](PartitionFollower& partition, LeaderEpoch sent_under) {
       return partition.restart_after(sent_under, prefix);
     });
-  });
+  }));
 }
 
 ReplicaFetchers::ReplicaFetchers(Settings settings, Ports ports)
@@ -690,13 +667,13 @@ size_t ReplicaFetchers::fetcher_of(const TopicPartition& partition, int32_t fetc
   return (mixed ^ (mixed >> 33)) % static_cast<size_t>(fetchers_per_source);
 }
 
-const ReplicaFetchers::FetcherPtr& ReplicaFetchers::fetcher_at(const Key& key, bool by_id) {
-  FetcherPtr& fetcher = fetchers_[key];
+ReplicaFetchers::Fetcher* ReplicaFetchers::fetcher_at(const Key& key, bool by_id) {
+  std::unique_ptr<Fetcher>& fetcher = fetchers_[key];
   if (!fetcher) {
     const size_t lane = (static_cast<size_t>(std::get<BrokerId>(key).value) + std::get<size_t>(key)) % ports_.lanes.size();
-    fetcher = std::make_shared<Fetcher>(*this, key, by_id, ports_.lanes[lane]);
+    fetcher = std::make_unique<Fetcher>(*this, key, by_id, ports_.lanes[lane]);
   }
-  return fetcher;
+  return fetcher.get();
 }
 
 void ReplicaFetchers::follow(PartitionPtr partition, BrokerId leader) {
@@ -704,7 +681,7 @@ void ReplicaFetchers::follow(PartitionPtr partition, BrokerId leader) {
   unfollow(name);
   const bool by_id = !partition->topic_id().is_zero() && settings_.versions.fetch > kFetchVersionOfNames;
   const Key key{leader, index_of(name), by_id || !guard_on("H17 f")};
-  FetcherPtr fetcher;
+  Fetcher* fetcher = nullptr;
   uint64_t turn = 0;
   {
     MutexLock lock(mutex_);
@@ -713,19 +690,19 @@ void ReplicaFetchers::follow(PartitionPtr partition, BrokerId leader) {
     turn = ++turns_;
     assigned_.insert_or_assign(name, Assignment{key, turn});
   }
-  fetcher->loop().post([fetcher, partition = std::move(partition), turn]() mutable { fetcher->add(std::move(partition), turn); });
+  fetcher->post([fetcher, partition = std::move(partition), turn]() mutable { fetcher->add(std::move(partition), turn); });
 }
 
 void ReplicaFetchers::unfollow(const TopicPartition& name) {
-  FetcherPtr fetcher;
+  Fetcher* fetcher = nullptr;
   {
     MutexLock lock(mutex_);
     const auto found = assigned_.find(name);
     if (found == assigned_.end()) return;
-    fetcher = fetchers_.at(found->second.key);
+    fetcher = fetchers_.at(found->second.key).get();
     assigned_.erase(found);
   }
-  fetcher->loop().post([fetcher, name] { fetcher->remove(name); });
+  fetcher->post([fetcher, name] { fetcher->remove(name); });
 }
 
 bool ReplicaFetchers::is_current(const TopicPartition& name, uint64_t turn) {
@@ -734,7 +711,7 @@ bool ReplicaFetchers::is_current(const TopicPartition& name, uint64_t turn) {
   return !stopped_ && found != assigned_.end() && found->second.turn == turn;
 }
 
-ReplicaFetchers::FetcherPtr ReplicaFetchers::successor(const TopicPartition& name, uint64_t turn, const Key& key, bool by_id) {
+ReplicaFetchers::Fetcher* ReplicaFetchers::successor(const TopicPartition& name, uint64_t turn, const Key& key, bool by_id) {
   const Key wanted{std::get<BrokerId>(key), index_of(name), std::get<bool>(key)};
   if (wanted == key) return nullptr;
   MutexLock lock(mutex_);
@@ -746,20 +723,20 @@ ReplicaFetchers::FetcherPtr ReplicaFetchers::successor(const TopicPartition& nam
 
 void ReplicaFetchers::resize(int32_t fetchers_per_source) {
   if (per_source_.exchange(fetchers_per_source) == fetchers_per_source) return;
-  std::vector<FetcherPtr> all;
+  std::vector<Fetcher*> all;
   {
     MutexLock lock(mutex_);
-    for (const auto& [key, fetcher] : fetchers_) all.push_back(fetcher);
+    for (const auto& [key, fetcher] : fetchers_) all.push_back(fetcher.get());
   }
-  for (const FetcherPtr& fetcher : all) fetcher->loop().post([fetcher] { fetcher->on_resized(); });
+  for (Fetcher* fetcher : all) fetcher->post([fetcher] { fetcher->on_resized(); });
 }
 
 void ReplicaFetchers::collect(MetricSink& sink, MonoTime now) {
-  std::map<Key, FetcherPtr> in_use;
+  std::map<Key, Fetcher*> in_use;
   {
     MutexLock lock(mutex_);
     for (const auto& [name, assignment] : assigned_)
-      if (FetcherPtr& fetcher = in_use[assignment.key]; !fetcher) fetcher = fetchers_.at(assignment.key);
+      if (Fetcher*& fetcher = in_use[assignment.key]; !fetcher) fetcher = fetchers_.at(assignment.key).get();
   }
   std::optional<double> slowest;
   for (const auto& [key, fetcher] : in_use) {
@@ -770,11 +747,11 @@ void ReplicaFetchers::collect(MetricSink& sink, MonoTime now) {
 }
 
 void ReplicaFetchers::stop(Task stopped) {
-  std::vector<FetcherPtr> all;
+  std::vector<Fetcher*> all;
   {
     MutexLock lock(mutex_);
     stopped_ = true;
-    for (const auto& [key, fetcher] : fetchers_) all.push_back(fetcher);
+    for (const auto& [key, fetcher] : fetchers_) all.push_back(fetcher.get());
   }
   struct Stopping {
     std::atomic<size_t> left{0};
@@ -786,8 +763,8 @@ void ReplicaFetchers::stop(Task stopped) {
   const auto one_less = [stopping] {
     if (--stopping->left == 0) stopping->stopped();
   };
-  for (const FetcherPtr& fetcher : all) {
-    fetcher->loop().post([fetcher, one_less] {
+  for (Fetcher* fetcher : all) {
+    fetcher->post([fetcher, one_less] {
       fetcher->remove_all();
       one_less();
     });

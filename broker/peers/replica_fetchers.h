@@ -64,7 +64,6 @@ class ReplicaFetchers final : public Fetchers {
 
  private:
   class Fetcher;
-  using FetcherPtr = std::shared_ptr<Fetcher>;
   using Key = std::tuple<BrokerId, size_t, bool>;  // source, index below fetchers_per_source, by id
   struct Assignment {
     Key key;
@@ -72,11 +71,11 @@ class ReplicaFetchers final : public Fetchers {
   };
 
   size_t index_of(const TopicPartition& partition) const { return fetcher_of(partition, per_source_); }
-  const FetcherPtr& fetcher_at(const Key& key, bool by_id) REQUIRES(mutex_);
+  Fetcher* fetcher_at(const Key& key, bool by_id) REQUIRES(mutex_);
   // For fetchers, on their loops. A partition that is no longer followed, or anew, must not be added by a task that was overtaken.
   bool is_current(const TopicPartition& partition, uint64_t turn) EXCLUDES(mutex_);
   // Who fetches the partition instead of the fetcher at `key`; nullptr if it goes on.
-  FetcherPtr successor(const TopicPartition& partition, uint64_t turn, const Key& key, bool by_id) EXCLUDES(mutex_);
+  Fetcher* successor(const TopicPartition& partition, uint64_t turn, const Key& key, bool by_id) EXCLUDES(mutex_);
 
   const Settings settings_;
   const Ports ports_;
@@ -84,7 +83,7 @@ class ReplicaFetchers final : public Fetchers {
   Meter& bytes_in_;
 
   Mutex mutex_;
-  std::map<Key, FetcherPtr> fetchers_ GUARDED_BY(mutex_);
+  std::map<Key, std::unique_ptr<Fetcher>> fetchers_ GUARDED_BY(mutex_);  // never erased
   std::map<TopicPartition, Assignment> assigned_ GUARDED_BY(mutex_);
   uint64_t turns_ GUARDED_BY(mutex_) = 0;
   bool stopped_ GUARDED_BY(mutex_) = false;

@@ -1,12 +1,9 @@
 #include "broker/peers/version_probe.h"
 
-#include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "broker/config/protocol_version.h"
 #include "protocol/client/kafka_release.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/describe_configs.h"
 
 namespace quokka {
@@ -28,33 +25,37 @@ std::string protocol_version_in(const DescribeConfigsResponse& response) {
 }  // namespace
 
 void VersionProbe::ask(const KafkaBrokers& brokers, Done done) {
-  done_ = std::move(done);
   peers_.clear();
-  for (const auto& [id, broker] : brokers)
+  ClusterUpdate update;
+  for (const auto& [id, broker] : brokers) {
     peers_.push_back({id, broker.version < kRegistrationVersionOf27});
-  pending_ = peers_.size() + 1;
-  for (KafkaPeer& peer : peers_) connect(peer, brokers.at(peer.id));
-  finish_one();
-}
-
-void VersionProbe::connect(KafkaPeer& peer, const znodes::Broker& broker) {
-  const auto endpoint = std::ranges::find(broker.endpoints, link_.listener, &Endpoint::listener);
-  if (endpoint == broker.endpoints.end()) {
-    peer.silence = "it has no listener " + link_.listener;
-    return finish_one();
+    update.brokers.push_back({id, broker.endpoints, std::nullopt});
   }
-  ClientConnection& connection = connections_.emplace_back(
-      loop_, streams_, connection_settings(link_, endpoint->host, endpoint->port));
-  auto on_response = [this, &peer, &connection](const Result<Answer<ApiVersionsResponse>>& answer) {
-    if (answer) peer.release = kafka_release(answer->message.api_keys);
-    if (!peer.release.empty()) return describe(peer, connection);
-    peer.silence = answer ? "its release is older than Kafka 2.1" : answer.error().message;
-    finish_one();
-  };
-  send<ApiVersionsResponse>(connection, ApiVersionsRequest(), kProbeApiVersions, on_response);
+  view_.apply(update);
+  client_.emplace(loop_, streams_, view_, link_);
+  const auto gathering = Gathering::begin(loop_, [this, done = std::move(done)]() mutable {
+    client_.reset();
+    done(std::move(peers_));
+  });
+  for (KafkaPeer& peer : peers_) ask_release(peer, *gathering);
+  loop_.post([gathering] { gathering->all_are_asked(); });
 }
 
-void VersionProbe::describe(KafkaPeer& peer, ClientConnection& connection) {
+void VersionProbe::ask_release(KafkaPeer& peer, Gathering& gathering) {
+  if (!client_->has_route(peer.id)) {
+    peer.silence = "it has no listener " + link_.listener;
+    return;
+  }
+  auto on_response = [this, &peer, &gathering](const Result<Answer<ApiVersionsResponse>>& answer) {
+    if (answer) peer.release = kafka_release(answer->message.api_keys);
+    if (!peer.release.empty()) return describe(peer, gathering);
+    peer.silence = answer ? "its release is older than Kafka 2.1" : answer.error().message;
+  };
+  client_->send<ApiVersionsResponse>(peer.id, ApiVersionsRequest(), {kProbeApiVersions}, gathering,
+                                     on_response);
+}
+
+void VersionProbe::describe(KafkaPeer& peer, Gathering& gathering) {
   const std::string id = std::to_string(peer.id.value);
   const std::vector<std::string_view> keys{kProtocolVersionKey};
   std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources(1);
@@ -63,7 +64,7 @@ void VersionProbe::describe(KafkaPeer& peer, ClientConnection& connection) {
   resources[0].configuration_keys = keys;
   DescribeConfigsRequest request;
   request.resources = resources;
-  auto on_response = [this, &peer](const Result<Answer<DescribeConfigsResponse>>& answer) {
+  auto on_response = [&peer](const Result<Answer<DescribeConfigsResponse>>& answer) {
     if (answer) {
       peer.protocol_version = protocol_version_in(answer->message);
     } else {
@@ -72,18 +73,9 @@ void VersionProbe::describe(KafkaPeer& peer, ClientConnection& connection) {
       peer.release.clear();
       peer.silence = answer.error().message;
     }
-    finish_one();
   };
-  send<DescribeConfigsResponse>(connection, request, kProbeDescribeConfigs, on_response);
-}
-
-void VersionProbe::finish_one() {
-  if (--pending_ > 0) return;
-  // A connection must not be destroyed inside its own callback.
-  loop_.post([this] {
-    connections_.clear();
-    std::exchange(done_, nullptr)(std::move(peers_));
-  });
+  client_->send<DescribeConfigsResponse>(peer.id, request, {kProbeDescribeConfigs}, gathering,
+                                         on_response);
 }
 
 }  // namespace quokka

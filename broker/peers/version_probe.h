@@ -1,10 +1,10 @@
 // Asks Kafka brokers for their release and their inter.broker.protocol.version.
 #pragma once
 
-#include <list>
+#include <optional>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/peers/version_choice.h"
 #include "coord/registration/version_evidence.h"
 
@@ -23,17 +23,15 @@ class VersionProbe {
   void ask(const KafkaBrokers& brokers, Done done);
 
  private:
-  void connect(KafkaPeer& peer, const znodes::Broker& broker);
-  void describe(KafkaPeer& peer, ClientConnection& connection);
-  void finish_one();
+  void ask_release(KafkaPeer& peer, Gathering& gathering);
+  void describe(KafkaPeer& peer, Gathering& gathering);
 
   Loop& loop_;
   Streams& streams_;
   const LinkSettings link_;
   std::vector<KafkaPeer> peers_;
-  std::list<ClientConnection> connections_;
-  size_t pending_ = 0;
-  Done done_;
+  ViewHolder view_;  // of the registrations, because no controller has sent metadata yet
+  std::optional<BrokerClient> client_;  // only during a probe
 };
 
 }  // namespace quokka

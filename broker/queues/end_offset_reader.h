@@ -3,17 +3,17 @@
 
 #include <vector>
 
-#include "broker/peers/broker_link.h"
 #include "broker/queues/groups/share_offsets.h"
+#include "broker/subsystem/node_context.h"
 
 namespace quokka {
 
 // Sends ListOffsets with this broker's principal, for the lag of share groups. CoordinatorSubsystem
-// owns it. Any thread may call read(), and `done` runs on `loop`.
+// owns it. Any thread may call read(), and `done` runs on the coordination loop.
 class EndOffsetReader {
  public:
-  EndOffsetReader(Loop& loop, Streams& streams, const ViewHolder& view, LinkSettings link)
-      : loop_(loop), view_(view), links_(loop, streams, view, std::move(link)) {}
+  EndOffsetReader(const NodeContext& context, Duration timeout)
+      : client_(context.broker_client("share-lag", timeout)) {}
 
   // See ReadEndOffsets.
   void read(std::vector<TopicPartition> partitions, Function<void(EndOffsets)> done);
@@ -21,9 +21,7 @@ class EndOffsetReader {
  private:
   void ask_leaders(const std::vector<TopicPartition>& partitions, Function<void(EndOffsets)> done);
 
-  Loop& loop_;
-  const ViewHolder& view_;
-  BrokerLinks links_;
+  BrokerClient client_;
 };
 
 }  // namespace quokka

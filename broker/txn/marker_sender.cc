@@ -4,7 +4,6 @@
 
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
-#include "protocol/client/typed_call.h"
 
 namespace quokka {
 
@@ -15,20 +14,20 @@ using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
 
 }  // namespace
 
-void MarkerSender::send(MarkerOrder order, LeaderEpoch coordinator_epoch, std::weak_ptr<const void> coordinating, OnWritten on_written) {
+void MarkerSender::send(MarkerOrder order, LeaderEpoch coordinator_epoch, Scope::Ticket coordinating, OnWritten on_written) {
   auto job = std::make_shared<Job>(Job{std::move(order), coordinator_epoch, std::move(coordinating), std::move(on_written)});
-  loop_.post([this, job] {
+  scope_.post([this, job] {
     for (const TopicPartition& partition : job->order.partitions) route({job, partition, std::nullopt});
   });
 }
 
 void MarkerSender::route(Entry entry) {
-  if (entry.job->coordinating.expired()) return;
-  const ClusterViewPtr view = view_.get();
+  if (!entry.job->coordinating.is_valid()) return;
+  const ClusterViewPtr view = client_.view();
   const PartitionView* partition = view->partition(entry.partition);
   if (partition == nullptr) {
-    if (!entry.unknown_since) entry.unknown_since = loop_.now();
-    if (view->brokers().empty() || loop_.now() - *entry.unknown_since < settings_.unknown_max) return try_later(std::move(entry));
+    if (!entry.unknown_since) entry.unknown_since = scope_.loop().now();
+    if (view->brokers().empty() || scope_.loop().now() - *entry.unknown_since < settings_.unknown_max) return try_later(std::move(entry));
     log_info("Skipping the transaction marker of transactional id {} for {}: the partition was deleted", entry.job->order.id, entry.partition);
     return entry.job->on_written(entry.partition);
   }
@@ -37,19 +36,19 @@ void MarkerSender::route(Entry entry) {
   const BrokerId leader = partition->leader;
   queues_[leader].waiting.push_back(std::move(entry));
   // What is routed in this turn of the loop goes in one request.
-  loop_.post([this, leader] { advance(leader); });
+  scope_.post([this, leader] { advance(leader); });
 }
 
 void MarkerSender::advance(BrokerId broker) {
   Queue& queue = queues_[broker];
   if (queue.busy || queue.waiting.empty()) return;
-  ClientConnection* connection = links_.to(broker);
+  const bool has_route = client_.has_route(broker);
   std::vector<Entry> sent;
   while (!queue.waiting.empty() && sent.size() < settings_.request_markers_max) {
     Entry entry = std::move(queue.waiting.front());
     queue.waiting.pop_front();
-    if (entry.job->coordinating.expired()) continue;
-    if (connection == nullptr) try_later(std::move(entry));
+    if (!entry.job->coordinating.is_valid()) continue;
+    if (!has_route) try_later(std::move(entry));
     else sent.push_back(std::move(entry));
   }
   if (sent.empty()) return;
@@ -83,7 +82,7 @@ void MarkerSender::advance(BrokerId broker) {
   WriteTxnMarkersRequest request;
   request.markers = markers;
   queue.busy = true;
-  quokka::send<WriteTxnMarkersResponse>(*connection, request, kMarkerVersion, [this, broker, sent = std::move(sent)](auto answer) mutable {
+  client_.send<WriteTxnMarkersResponse>(broker, request, {kMarkerVersion}, [this, broker, sent = std::move(sent)](auto answer) mutable {
     queues_[broker].busy = false;
     if (answer) {
       settle(std::move(sent), answer->message.markers);
@@ -113,7 +112,7 @@ void MarkerSender::settle(std::vector<Entry> sent, const Array<WriteTxnMarkersRe
 
 void MarkerSender::settle(Entry entry, ErrorCode error) {
   const MarkerOrder& order = entry.job->order;
-  if (entry.job->coordinating.expired()) return;
+  if (!entry.job->coordinating.is_valid()) return;
   switch (error) {
     case ErrorCode::NONE: return entry.job->on_written(entry.partition);
     case ErrorCode::INVALID_PRODUCER_EPOCH:
@@ -141,9 +140,8 @@ void MarkerSender::settle(Entry entry, ErrorCode error) {
 
 void MarkerSender::try_later(Entry entry) {
   later_.push_back(std::move(entry));
-  if (timer_ != 0) return;
-  timer_ = loop_.call_after(settings_.retry_pause, [this] {
-    timer_ = 0;
+  if (timer_.is_pending()) return;
+  timer_.call_after(settings_.retry_pause, [this] {
     std::vector<Entry> again;
     again.swap(later_);
     for (Entry& each : again) route(std::move(each));

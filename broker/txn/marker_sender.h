@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/txn/transaction.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/function.h"
@@ -33,10 +33,10 @@ class MarkerSender {
 
   // `loop`, `streams` and `view` outlive this; the loop runs nothing any more when it is destroyed.
   MarkerSender(Loop& loop, Streams& streams, ViewHolder& view, Settings settings)
-      : loop_(loop), view_(view), settings_(std::move(settings)), links_(loop, streams, view, settings_.link) {}
+      : settings_(std::move(settings)), client_(loop, streams, view, settings_.link), scope_(loop) {}
 
   // `coordinating` expires when the sender of the order leads no more: what is left is dropped then.
-  void send(MarkerOrder order, LeaderEpoch coordinator_epoch, std::weak_ptr<const void> coordinating, OnWritten on_written);
+  void send(MarkerOrder order, LeaderEpoch coordinator_epoch, Scope::Ticket coordinating, OnWritten on_written);
   // On the loop. The number of markers whose partition has no known leader, or that wait for a retry.
   size_t delayed() const { return later_.size(); }
 
@@ -44,7 +44,7 @@ class MarkerSender {
   struct Job {
     MarkerOrder order;
     LeaderEpoch coordinator_epoch;
-    std::weak_ptr<const void> coordinating;
+    Scope::Ticket coordinating;
     OnWritten on_written;
   };
   struct Entry {
@@ -63,13 +63,12 @@ class MarkerSender {
   void settle(Entry entry, ErrorCode error);
   void try_later(Entry entry);
 
-  Loop& loop_;
-  ViewHolder& view_;
   const Settings settings_;
-  BrokerLinks links_;
+  BrokerClient client_;
   std::map<BrokerId, Queue> queues_;
   std::vector<Entry> later_;
-  Loop::TimerId timer_ = 0;
+  Scope scope_;
+  Scope::Timer timer_{scope_};
 };
 
 }  // namespace quokka

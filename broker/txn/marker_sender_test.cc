@@ -34,7 +34,7 @@ class MarkerSenderTest : public ::testing::Test {
   void send(const std::vector<int32_t>& partitions, int64_t producer = 7, bool commit = true) {
     MarkerOrder order{"id", 1, {ProducerId(producer), ProducerEpoch(4)}, commit, {}};
     for (int32_t partition : partitions) order.partitions.push_back({"t", PartitionIndex(partition)});
-    sender_.send(std::move(order), LeaderEpoch(9), coordinating_,
+    sender_.send(std::move(order), LeaderEpoch(9), coordinating_.ticket(),
                  [this](const TopicPartition& partition) { written_.push_back(partition.partition.value); });
     loop_.run_ready();
   }
@@ -65,7 +65,7 @@ class MarkerSenderTest : public ::testing::Test {
   testing::ScriptedLeader leader_{loop_};
   ViewHolder view_;
   MarkerSender sender_{loop_, leader_, view_, settings_};
-  std::shared_ptr<const void> coordinating_ = std::make_shared<int>();
+  Scope coordinating_{loop_};
   std::vector<int32_t> written_;
   int32_t epoch_ = 0;
 };
@@ -168,7 +168,7 @@ TEST_F(MarkerSenderTest, AFencedCoordinatorNeitherRepeatsNorCompletes) {
 TEST_F(MarkerSenderTest, WhoCoordinatesNoMoreSendsAndHearsNothing) {
   send({0, 2});
   ASSERT_EQ(leader_.unanswered(), 2u);
-  coordinating_.reset();
+  coordinating_.close();
   answer({{0, ErrorCode::NONE}});
   answer({{2, ErrorCode::NOT_LEADER_OR_FOLLOWER}});
   pause();

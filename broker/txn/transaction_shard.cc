@@ -96,8 +96,9 @@ void TransactionShard::perform(TransactionEffects effects, bool settled) {
     });
   }
   for (MarkerOrder& order : effects.markers) {
+    if (!coordinating_) break;
     const uint64_t number = order.number;
-    surroundings_.markers.send(std::move(order), journal_.epoch(), coordinating_, [this, number](const TopicPartition& partition) {
+    surroundings_.markers.send(std::move(order), journal_.epoch(), coordinating_->ticket(), [this, number](const TopicPartition& partition) {
       loop_.post([this, number, partition] { perform(core_.on_marker_written(number, partition, now()), true); });
     });
   }
@@ -125,9 +126,8 @@ void TransactionShard::await_commit(Task then) {
 }
 
 void TransactionShard::arm_retry() {
-  if (retry_ != 0 || !core_.wants_retry()) return;
-  retry_ = loop_.call_after(kRetryPause, [this] {
-    retry_ = 0;
+  if (retry_.is_pending() || !core_.wants_retry()) return;
+  retry_.call_after(kRetryPause, [this] {
     if (journal_.phase() == Journal::Phase::active) perform(core_.on_retry(now()), true);
   });
 }
@@ -144,7 +144,7 @@ void TransactionShard::apply(const JournalRecord& record) {
 }
 
 void TransactionShard::on_loaded() {
-  coordinating_ = std::make_shared<const int>(0);
+  coordinating_.emplace(loop_);
   await_commit([this] { perform(core_.on_recovered(now()), true); });
 }
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -61,10 +61,11 @@ class TransactionShard final : public JournalState {
   const Surroundings surroundings_;
   TransactionCore core_;
   Journal journal_;
-  std::shared_ptr<const void> coordinating_;  // for as long as this load lasts
+  std::optional<Scope> coordinating_;  // for as long as this load lasts
   TransactionRequestId next_request_ = 1;
   std::map<TransactionRequestId, Done> waiting_;
-  Loop::TimerId retry_ = 0;
+  Scope scope_{loop_};
+  Scope::Timer retry_{scope_};
 };
 
 }  // namespace quokka

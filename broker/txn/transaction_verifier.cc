@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "protocol/base/topic_name.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 
 namespace quokka {
@@ -42,15 +41,13 @@ void TransactionVerifier::verify(const std::string& id, TransactionalProducer pr
   if (state == nullptr || state->leader.value < 0)
     return answer(std::vector<ErrorCode>(partitions.size(), ErrorCode::COORDINATOR_NOT_AVAILABLE));
   if (state->leader == settings_.self) return ports_.coordinator.verify(id, producer, partitions, std::move(answer));
-  ports_.loop.post([this, coordinator = state->leader, id, producer, partitions, answer = std::move(answer)]() mutable {
-    ask(coordinator, id, producer, partitions, std::move(answer));
+  ports_.loop.post([this, index, id, producer, partitions, answer = std::move(answer)]() mutable {
+    ask(*index, id, producer, partitions, std::move(answer));
   });
 }
 
-void TransactionVerifier::ask(BrokerId coordinator, const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
+void TransactionVerifier::ask(PartitionIndex state, const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
                               Function<void(std::vector<ErrorCode>)> done) {
-  ClientConnection* connection = links_.to(coordinator);
-  if (connection == nullptr) return done(std::vector<ErrorCode>(partitions.size(), ErrorCode::COORDINATOR_NOT_AVAILABLE));
   std::map<std::string_view, std::vector<PartitionIndex>> by_topic;
   for (const TopicPartition& each : partitions) by_topic[each.topic].push_back(each.partition);
   std::vector<Topic> topics;
@@ -64,7 +61,8 @@ void TransactionVerifier::ask(BrokerId coordinator, const std::string& id, Trans
   const std::vector<Transaction> transactions{transaction};
   AddPartitionsToTxnRequest request;
   request.transactions = transactions;
-  send<AddPartitionsToTxnResponse>(*connection, request, kVersion, [partitions, done = std::move(done)](auto answer) mutable {
+  const Recipient coordinator = Recipient::coordinator_of({std::string(kTransactionStateTopic), state});
+  client_.send<AddPartitionsToTxnResponse>(coordinator, request, {kVersion}, [partitions, done = std::move(done)](auto answer) mutable {
     ErrorCode all = ErrorCode::NETWORK_EXCEPTION;
     std::map<TopicPartition, ErrorCode> told;
     if (answer) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/txn/transaction_coordinator.h"
 
 namespace quokka {
@@ -27,7 +27,7 @@ class TransactionVerifier {
     TransactionCoordinator& coordinator;
   };
   TransactionVerifier(Settings settings, Ports ports)
-      : settings_(std::move(settings)), ports_(ports), enabled_(settings_.enabled), links_(ports.loop, ports.streams, ports.view, settings_.link) {}
+      : settings_(std::move(settings)), ports_(ports), enabled_(settings_.enabled), client_(ports.loop, ports.streams, ports.view, settings_.link) {}
 
   // Any thread. A change counts from the next transaction of a partition on.
   bool enabled() const { return settings_.known_to_all_brokers && enabled_.load(std::memory_order_relaxed); }
@@ -38,13 +38,13 @@ class TransactionVerifier {
               Function<void(std::vector<ErrorCode>)> done);
 
  private:
-  void ask(BrokerId coordinator, const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
+  void ask(PartitionIndex state, const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
            Function<void(std::vector<ErrorCode>)> done);
 
   const Settings settings_;
   const Ports ports_;
   std::atomic<bool> enabled_;
-  BrokerLinks links_;  // the loop's own
+  BrokerClient client_;  // the loop's own
 };
 
 }  // namespace quokka

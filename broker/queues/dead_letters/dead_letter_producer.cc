@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "broker/log/append_rules.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/produce.h"
 
 namespace quokka {
@@ -77,7 +76,7 @@ void DeadLetterProducer::produce(TopicId topic_id, PartitionIndex source,
   if (partition == nullptr) return reached(ErrorCode::LEADER_NOT_AVAILABLE);
   if (partition->leader == self_)
     return append_here(target, topic_id, std::move(batch), std::move(reached));
-  send_to(partition->leader, target, std::move(batch), std::move(reached));
+  send_to_leader(target, std::move(batch), std::move(reached));
 }
 
 void DeadLetterProducer::append_here(const TopicPartition& target, TopicId topic_id,
@@ -104,10 +103,8 @@ void DeadLetterProducer::append_here(const TopicPartition& target, TopicId topic
   queue.add(partition, std::move(append), local, 0);
 }
 
-void DeadLetterProducer::send_to(BrokerId leader, const TopicPartition& target,
-                                 std::vector<uint8_t> batch, Reached reached) {
-  ClientConnection* connection = links_.to(leader);
-  if (connection == nullptr) return reached(ErrorCode::LEADER_NOT_AVAILABLE);
+void DeadLetterProducer::send_to_leader(const TopicPartition& target, std::vector<uint8_t> batch,
+                                        Reached reached) {
   ProduceRequest::TopicProduceData::PartitionProduceData partition{target.partition,
                                                                    {Bytes(batch), 0}};
   ProduceRequest::TopicProduceData topic{target.topic, {&partition, 1}};
@@ -124,8 +121,10 @@ void DeadLetterProducer::send_to(BrokerId leader, const TopicPartition& target,
       return reached(ErrorCode::UNKNOWN_SERVER_ERROR);
     reached(topics.front().partition_responses.front().error_code);
   };
-  send<ProduceResponse>(*connection, request, dead_letter_producer::kProduceVersion,
-                        kTimeout + Duration::seconds(2), std::move(on_response));
+  client_.send<ProduceResponse>(
+      Recipient::leader_of(target), request,
+      {dead_letter_producer::kProduceVersion, kTimeout + Duration::seconds(2)},
+      std::move(on_response));
 }
 
 }  // namespace quokka

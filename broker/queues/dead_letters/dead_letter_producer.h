@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "broker/metrics/traffic.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/replica/append_queue.h"
 #include "broker/replica/replica_table.h"
 
@@ -28,7 +28,7 @@ class DeadLetterProducer {
   DeadLetterProducer(BrokerId self, LinkSettings link, Ports ports)
       : self_(self),
         ports_(ports),
-        links_(ports.loop, ports.streams, ports.view, std::move(link)) {}
+        client_(ports.loop, ports.streams, ports.view, std::move(link)) {}
 
   // As in Kafka, the partition is the source partition modulo the topic's number of partitions.
   // `done` runs on the loop, possibly before this returns. A blocked disk delays it.
@@ -40,12 +40,11 @@ class DeadLetterProducer {
 
   void append_here(const TopicPartition& target, TopicId topic_id, std::vector<uint8_t> batch,
                    Reached reached);
-  void send_to(BrokerId leader, const TopicPartition& target, std::vector<uint8_t> batch,
-               Reached reached);
+  void send_to_leader(const TopicPartition& target, std::vector<uint8_t> batch, Reached reached);
 
   const BrokerId self_;
   const Ports ports_;
-  BrokerLinks links_;
+  BrokerClient client_;
   std::shared_ptr<AppendQueue> append_queue_;
   DecompressionScratch scratch_;
 };

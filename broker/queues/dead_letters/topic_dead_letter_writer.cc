@@ -25,10 +25,10 @@ void TopicDeadLetterWriter::write(DeadLetters letters, Function<void(Status)> do
 }
 
 void TopicDeadLetterWriter::start_waiting_jobs() {
-  while (running_ < settings_.running_max && !waiting_.empty()) {
+  while (running_.size() < settings_.running_max && !waiting_.empty()) {
     const JobPtr job = std::move(waiting_.front());
     waiting_.pop_front();
-    ++running_;
+    running_.try_emplace(job, scope_);
     restart_timer(job);
     topics_.check(job->letters.dead_letter_topic,
                   [this, job](const Result<DeadLetterTopics::Permit>& permit) {
@@ -95,8 +95,7 @@ void TopicDeadLetterWriter::produce(const JobPtr& job, DeadLetterBatch batch) {
 }
 
 void TopicDeadLetterWriter::restart_timer(const JobPtr& job) {
-  if (job->timer != 0) loop_.cancel(job->timer);
-  job->timer = loop_.call_after(settings_.step_timeout, [this, job] {
+  running_.at(job).call_after(settings_.step_timeout, [this, job] {
     finish(job, Error{ErrorCode::REQUEST_TIMED_OUT,
                       "The write to the dead-letter topic " + job->letters.dead_letter_topic +
                           " timed out. Check its in-sync replicas, the disks and ZooKeeper."});
@@ -105,8 +104,7 @@ void TopicDeadLetterWriter::restart_timer(const JobPtr& job) {
 
 void TopicDeadLetterWriter::finish(const JobPtr& job, Status status) {
   if (!job->done) return;
-  loop_.cancel(job->timer);
-  --running_;
+  running_.erase(job);
   std::exchange(job->done, nullptr)(std::move(status));
   if (!waiting_.empty()) loop_.post([this] { start_waiting_jobs(); });
 }

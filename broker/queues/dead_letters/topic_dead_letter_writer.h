@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 
 #include "broker/queues/dead_letters/dead_letter_batch.h"
@@ -42,7 +43,6 @@ class TopicDeadLetterWriter final : public DeadLetterWriter {
     Function<void(Status)> done;  // empty once the job has ended
     DeadLetterTopics::Permit permit{};
     Offset next{0};  // all lower offsets have their dead letters
-    Loop::TimerId timer = 0;
   };
   using JobPtr = std::shared_ptr<Job>;
 
@@ -60,7 +60,8 @@ class TopicDeadLetterWriter final : public DeadLetterWriter {
   DeadLetterTopics topics_;
   DeadLetterProducer producer_;
   std::deque<JobPtr> waiting_;
-  size_t running_ = 0;
+  Scope scope_{loop_};
+  std::map<JobPtr, Scope::Timer> running_;  // with the timeout of the current step
 };
 
 }  // namespace quokka

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "broker/queues/state/wire_state.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/delete_share_group_state.h"
 #include "protocol/messages/initialize_share_group_state.h"
 #include "protocol/messages/read_share_group_state.h"
@@ -30,8 +29,8 @@ Result<ShareState> result_in(const Response& response) {
 }
 
 template <class Request, class Response>
-void send_as(ClientConnection& connection, const ShareStateOperation& operation, int16_t version,
-             Done done) {
+void send_as(BrokerClient& client, BrokerId coordinator, const ShareStateOperation& operation,
+             int16_t version, Done done) {
   Request request;
   ElementOf<decltype(request.topics)> topic;
   ElementOf<decltype(topic.partitions)> partition;
@@ -41,8 +40,8 @@ void send_as(ClientConnection& connection, const ShareStateOperation& operation,
   topic.partitions = {&partition, 1};
   request.group_id = operation.key.group;
   request.topics = {&topic, 1};
-  send<Response>(
-      connection, request, version,
+  client.send<Response>(
+      coordinator, request, {version},
       [done = std::move(done)](Result<Answer<Response>> response) mutable {
         if (response) return done(result_in(response->message));
         done(Error{ErrorCode::COORDINATOR_NOT_AVAILABLE,
@@ -53,25 +52,26 @@ void send_as(ClientConnection& connection, const ShareStateOperation& operation,
 }  // namespace
 }  // namespace share_state_requests
 
-void send_share_state_request(ClientConnection& connection, const ShareStateOperation& operation,
+void send_share_state_request(BrokerClient& client, BrokerId coordinator,
+                              const ShareStateOperation& operation,
                               Function<void(Result<ShareState>)> done) {
   using share_state_requests::send_as;
   switch (operation.kind) {
     case ShareStateOperation::Kind::initialize:
       return send_as<InitializeShareGroupStateRequest, InitializeShareGroupStateResponse>(
-          connection, operation, 0, std::move(done));
+          client, coordinator, operation, 0, std::move(done));
     case ShareStateOperation::Kind::read:
-      return send_as<ReadShareGroupStateRequest, ReadShareGroupStateResponse>(connection, operation,
-                                                                              0, std::move(done));
+      return send_as<ReadShareGroupStateRequest, ReadShareGroupStateResponse>(
+          client, coordinator, operation, 0, std::move(done));
     case ShareStateOperation::Kind::write:
       return send_as<WriteShareGroupStateRequest, WriteShareGroupStateResponse>(
-          connection, operation, 1, std::move(done));
+          client, coordinator, operation, 1, std::move(done));
     case ShareStateOperation::Kind::erase:
       return send_as<DeleteShareGroupStateRequest, DeleteShareGroupStateResponse>(
-          connection, operation, 0, std::move(done));
+          client, coordinator, operation, 0, std::move(done));
     case ShareStateOperation::Kind::summarize:
       return send_as<ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse>(
-          connection, operation, 1, std::move(done));
+          client, coordinator, operation, 1, std::move(done));
   }
 }
 

@@ -47,8 +47,10 @@ int32_t count_completed(const ShareState& state) {
 
 ShareStateRouter::ShareStateRouter(Settings settings, Ports ports)
     : settings_(std::move(settings)), ports_(std::move(ports)) {
-  for (size_t i = 0; i < share_state_router::kLanes; ++i)
-    lanes_.emplace_back(ports_.networks[i % ports_.networks.size()], ports_.view, settings_.link);
+  for (size_t i = 0; i < share_state_router::kLanes; ++i) {
+    const Network& network = ports_.networks[i % ports_.networks.size()];
+    lanes_.emplace_back(network.loop, network.streams, ports_.view, settings_.link);
+  }
 }
 
 void ShareStateRouter::initialize(SharePartitionKey key, int32_t state_epoch, Offset start,
@@ -88,8 +90,9 @@ void ShareStateRouter::begin(ShareStateOperation operation, Read done) {
   if (++pending_ > settings_.pending_max)
     accepted = share_state_router::unavailable("Too many operations wait for share coordinators.");
   Pending pending{std::make_shared<const ShareStateOperation>(std::move(operation)),
-                  std::move(done), timer_loop().now() + settings_.retry_time_max,
-                  share_state_router::kBackoffMin};
+                  std::move(done),
+                  {share_state_router::kBackoffMin, share_state_router::kBackoffMax}};
+  pending.backoff.deadline = timer_loop().now() + settings_.retry_time_max;
   if (accepted) return attempt(std::move(pending));
   timer_loop().post([this, accepted, pending = std::move(pending)]() mutable {
     finish(std::move(pending), accepted.error());
@@ -129,22 +132,21 @@ void ShareStateRouter::attempt(Pending pending) {
 }
 
 void ShareStateRouter::send_to(BrokerId coordinator, PartitionIndex partition, Pending pending) {
-  Lane& lane = lanes_[static_cast<size_t>(partition.value) % lanes_.size()];
+  BrokerClient& lane = lanes_[static_cast<size_t>(partition.value) % lanes_.size()];
   Task send_now = [this, &lane, coordinator, pending = std::move(pending)]() mutable {
-    ClientConnection* connection = lane.links.to(coordinator);
-    if (connection == nullptr)
+    if (!lane.has_route(coordinator))
       return retry(std::move(pending), share_state_router::unavailable(
                                            "The share coordinator, broker " +
                                            std::to_string(coordinator.value) + ", is not alive."));
     const ShareCoordinator::Operation operation = pending.operation;
     send_share_state_request(
-        *connection, *operation,
+        lane, coordinator, *operation,
         [this, pending = std::move(pending)](Result<ShareState> result) mutable {
           on_result(std::move(pending), std::move(result));
         });
   };
-  if (lane.loop.in_loop()) return send_now();
-  lane.loop.post(std::move(send_now));
+  if (lane.loop().in_loop()) return send_now();
+  lane.loop().post(std::move(send_now));
 }
 
 void ShareStateRouter::on_result(Pending pending, Result<ShareState> result) {
@@ -154,7 +156,7 @@ void ShareStateRouter::on_result(Pending pending, Result<ShareState> result) {
     return retry(std::move(pending), result.error());
   // The coordinator is probably the broker that lacks share groups, and logs each request as an
   // error.
-  pending.backoff = share_state_router::kBackoffNotOffered;
+  pending.backoff.first = pending.backoff.cap = share_state_router::kBackoffNotOffered;
   retry(std::move(pending),
         share_state_router::unavailable("The share coordinator is not available. " +
                                         why_not_offered("share groups", ports_.gate)));
@@ -162,12 +164,12 @@ void ShareStateRouter::on_result(Pending pending, Result<ShareState> result) {
 
 void ShareStateRouter::retry(Pending pending, Error cause) {
   timer_loop().post([this, pending = std::move(pending), cause = std::move(cause)]() mutable {
-    const MonoTime next = timer_loop().now() + pending.backoff;
-    if (next > pending.deadline || is_stopped_)
+    const std::optional<MonoTime> next = pending.backoff.next_attempt(timer_loop().now());
+    if (!next || is_stopped_)
       return finish(std::move(pending), share_state_router::unavailable(std::move(cause.message)));
-    pending.backoff = std::min(pending.backoff + pending.backoff, share_state_router::kBackoffMax);
+    pending.backoff.cap = share_state_router::kBackoffMax;  // a longer pause applies only once
     timer_loop().call_at(
-        next, [this, pending = std::move(pending)]() mutable { attempt(std::move(pending)); });
+        *next, [this, pending = std::move(pending)]() mutable { attempt(std::move(pending)); });
   });
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/config/kafka4_features.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/queues/state/share_coordinator.h"
 #include "broker/queues/state/share_state_store.h"
 
@@ -55,14 +55,7 @@ class ShareStateRouter final : public ShareStateStore {
   struct Pending {
     ShareCoordinator::Operation operation;
     Read done;
-    MonoTime deadline;
-    Duration backoff;
-  };
-  struct Lane {
-    Lane(Network network, const ViewHolder& view, const LinkSettings& link)
-        : loop(network.loop), links(network.loop, network.streams, view, link) {}
-    Loop& loop;
-    BrokerLinks links;  // used only on the loop
+    Backoff backoff;
   };
 
   void begin(ShareStateOperation operation, Read done);
@@ -71,11 +64,11 @@ class ShareStateRouter final : public ShareStateStore {
   void on_result(Pending pending, Result<ShareState> result);
   void retry(Pending pending, Error cause);
   void finish(Pending pending, Result<ShareState> result);
-  Loop& timer_loop() { return lanes_.front().loop; }
+  Loop& timer_loop() { return lanes_.front().loop(); }
 
   const Settings settings_;
   const Ports ports_;
-  std::deque<Lane> lanes_;
+  std::deque<BrokerClient> lanes_;  // each is used only on its loop
   std::atomic<size_t> pending_{0};
   std::atomic<bool> is_stopped_{false};
 };
