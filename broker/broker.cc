@@ -17,6 +17,7 @@
 #include "broker/dashboard/balance_page.h"
 #include "broker/dashboard/dashboard.h"
 #include "broker/dashboard/detail_pages.h"
+#include "broker/dashboard/group_pages.h"
 #include "broker/dashboard/insight_pages.h"
 #include "broker/disk/cold_read_pool.h"
 #include "broker/disk/posix_disk.h"
@@ -400,6 +401,7 @@ Status Broker::Parts::start_admin() {
     const Problem risk = risk_of_open_http_port({node.config().broker_id});
     log_warn("{} {}", risk.cause, risk.advice);
   }
+  add_group_pages(pages, node.insight()->lags(), node.context().services().get<QueueInspector>());
   add_insight_pages(pages, *node.insight(), !settings.password.empty());
   admin_uses_tls = config.quokka_admin_tls;
   admin = std::make_unique<AdminEndpoint>(settings, pages, private_pages);

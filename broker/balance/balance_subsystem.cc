@@ -55,6 +55,9 @@ BalanceSubsystem::BalanceSubsystem(NodeContext& context)
   context.services().get<ControllerRunner>().on_event_over(
       [this] { shell_.on_controller_event(); });
   reconfigure(context.configuration().get()->config);
+  context.metrics().describe("kafka_controller_Balancer",
+                             "The moves of the balancer, and the intentions that it has stored; 0 "
+                             "on all brokers but the controller");
   update_metrics();
 }
 

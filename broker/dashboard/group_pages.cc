@@ -12,7 +12,7 @@
 
 #include "broker/dashboard/page_format.h"
 #include "broker/insight/lag_monitor.h"
-#include "broker/insight/queue_inspector.h"
+#include "broker/queues/diagnosis/queue_inspector.h"
 
 namespace quokka {
 namespace group_pages {

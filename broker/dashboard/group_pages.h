@@ -7,7 +7,7 @@
 
 #include "broker/admin/admin_endpoint.h"
 #include "broker/insight/group_lags.h"
-#include "broker/insight/share_figures.h"
+#include "broker/queues/diagnosis/share_figures.h"
 
 namespace quokka {
 

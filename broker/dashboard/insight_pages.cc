@@ -7,7 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "broker/dashboard/group_pages.h"
 #include "broker/insight/insight.h"
 #include "coord/causes/problem_text.h"
 #include "protocol/base/untrusted_text.h"
@@ -110,7 +109,6 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
     });
     return AdminAnswer{.body = "", .late = late};
   };
-  add_group_pages(pages, insight.lags(), insight.queues());
   pages["/explain"] = [&insight](const std::string& query) { return explain(insight, query); };
   pages["/health/safe-to-stop"] = [&insight, has_password](const std::string& query) {
     return safe_to_stop(insight, query, has_password);

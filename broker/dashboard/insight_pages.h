@@ -1,5 +1,5 @@
 // The pages of the HTTP endpoint that report problems and their causes: /api/problems, /explain
-// and /health/safe-to-stop. It also adds those of group_pages.h.
+// and /health/safe-to-stop.
 #pragma once
 
 #include <map>

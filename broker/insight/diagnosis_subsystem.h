@@ -3,29 +3,30 @@
 
 #include "broker/insight/disk_monitor.h"
 #include "broker/insight/insight.h"
-#include "broker/insight/tiering_monitor.h"
 #include "broker/subsystem/node_context.h"
 
 namespace quokka {
 
-// Owns Insight, which gathers facts from the parts of the other subsystems, so it is added after
-// them. The node owns it and calls it on the coordination loop.
+// Owns Insight, which gathers the findings of `all` subsystems, and contributes those of OwnCauses.
+// The node owns it and calls it on the coordination loop.
 class DiagnosisSubsystem final : public Subsystem {
  public:
   // `cleaner` is nullptr if log.cleaner.enable is false.
-  DiagnosisSubsystem(NodeContext& context, const LogCleaner* cleaner);
+  DiagnosisSubsystem(NodeContext& context, Subsystem& all, const LogCleaner* cleaner);
 
   // May be called on any thread.
   Insight& insight() { return insight_; }
 
   void tick() override {
     insight_.tick();
-    tiering_.tick();
     disks_.tick();
+  }
+  void find_problems(const Question& question, Function<void(Problems)> done) override {
+    if (question.wants_figures) return done({});
+    insight_.own_causes().explain(question, std::move(done));
   }
 
  private:
-  TieringMonitor tiering_;
   DiskMonitor disks_;
   Insight insight_;
 };

@@ -6,6 +6,7 @@
 
 #include "broker/insight/ask_broker.h"
 #include "broker/insight/group_placement.h"
+#include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/lag_causes.h"
 #include "coord/causes/partition_causes.h"
@@ -32,34 +33,34 @@ Problems the_worst_of(Problems problems) {
 
 }  // namespace
 
-Insight::Insight(BrokerId self, const LinkSettings& link, const Ports& ports,
-                 const OwnCauses::Ports& own, const QueueInspector::Configs& configs)
-    : self_(self),
-      ports_(ports),
-      links_(ports.loop, ports.streams, ports.view, link),
-      lags_(self, ports.loop, links_, ports.streams, link, ports.view, kPatience,
-            [&session = ports.session] { return !session.is_connected(); }),
-      figures_(self, ports.loop, links_, ports.view, ports.traffic, kPatience),
-      shares_(self, ports.loop, own.shares),
-      queues_(lags_, configs, min_insync_replicas(), kPatience),
-      own_(self, own, lags_.lookup_ports(), shares_),
-      min_insync_(self, ports.topic_configs, ports.session),
-      problems_(ports.loop, kProblemsKept,
+Insight::Insight(NodeContext& context, Subsystem& subsystems, const OwnCauses::Ports& own)
+    : self_(context.self()),
+      loop_(context.loop()),
+      view_(context.view()),
+      session_(context.services().get<ZookeeperSession>()),
+      subsystems_(subsystems),
+      links_(loop_, context.streams(), view_, context.link_settings("insight", kPatience)),
+      lags_(self_, loop_, links_, context.streams(), context.link_settings("insight", kPatience),
+            view_, kPatience, [this] { return !session_.is_connected(); }),
+      figures_(self_, loop_, links_, view_, context.services().get<Traffic>(), kPatience),
+      own_(self_, own, links_),
+      min_insync_(self_, context.topic_configs(), session_),
+      problems_(loop_, kProblemsKept,
                 [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {}
 
 std::vector<BrokerId> Insight::live_brokers() const {
   std::vector<BrokerId> others;
-  const ClusterViewPtr view = ports_.view.get();
+  const ClusterViewPtr view = view_.get();
   for (const BrokerView& each : view->brokers())
     if (each.id != self_) others.push_back(each.id);
   return others;
 }
 
 void Insight::explain(Question question, ExplainScope scope, Function<void(Problems)> done) {
-  ports_.loop.post([this, question = std::move(question), scope, done = std::move(done)]() mutable {
-    if (question.wants_share_figures) return shares_.explain(question, std::move(done));
+  loop_.post([this, question = std::move(question), scope, done = std::move(done)]() mutable {
+    if (question.wants_figures) return subsystems_.find_problems(question, std::move(done));
     if (scope == ExplainScope::broker)
-      return own_.explain(question, [done = std::move(done)](Problems found) mutable {
+      return subsystems_.find_problems(question, [done = std::move(done)](Problems found) mutable {
         done(the_worst_of(std::move(found)));
       });
     if (!question.is_about_everything()) return explain_all(question, std::move(done));
@@ -70,23 +71,22 @@ void Insight::explain(Question question, ExplainScope scope, Function<void(Probl
 }
 
 void Insight::figures(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
-  ports_.loop.post(
+  loop_.post(
       [this, after, done = std::move(done)]() mutable { figures_.ask(after, std::move(done)); });
 }
 
 void Insight::tick() {
-  last_endpoints_.update(*ports_.view.get());
+  last_endpoints_.update(*view_.get());
   lags_.tick();
   figures_.tick();
-  shares_.tick();
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
-  return quokka::endangered_by_stop(*ports_.view.get(), self_, min_insync_replicas());
+  return quokka::endangered_by_stop(*view_.get(), self_, min_insync_replicas());
 }
 
 std::vector<Incident> Insight::incidents(const Problems& problems) const {
-  return find_incidents(*ports_.view.get(), problems, min_insync_replicas());
+  return find_incidents(*view_.get(), problems, min_insync_replicas());
 }
 
 MinInsyncReplicasOf Insight::min_insync_replicas() const {
@@ -99,46 +99,43 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
   const auto found = std::make_shared<Problems>();
   const auto told = std::make_shared<std::set<BrokerId>>();
   auto finish = [this, question, found, told, done = std::move(done)]() mutable {
-    Problems worst = the_worst_of(std::move(*found));
-    const ClusterViewPtr view = ports_.view.get();
+    *found = the_worst_of(std::move(*found));
+    const ClusterViewPtr view = view_.get();
     const bool all_have_told = std::ranges::all_of(
         view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
-    if (worst.empty() && !question.is_about_everything())
-      worst.push_back(explain_no_findings(question, *view, all_have_told));
-    queues_.add_gate(question, worst);
-    if (!question.group || std::ranges::none_of(worst, is_share_group_description))
-      return done(the_worst_of(std::move(worst)));
-    queues_.explain(*question.group, [worst, done = std::move(done)](Problems of_queue) mutable {
-      std::ranges::move(of_queue, std::back_inserter(worst));
-      done(the_worst_of(std::move(worst)));
-    });
+    if (found->empty() && !question.is_about_everything())
+      found->push_back(explain_no_findings(question, *view, all_have_told));
+    subsystems_.draw_conclusions(question, *found,
+                                 [found, done = std::move(done)](Problems more) mutable {
+                                   std::ranges::move(more, std::back_inserter(*found));
+                                   done(the_worst_of(std::move(*found)));
+                                 });
   };
-  const auto gathering = Gathering::begin(
-      ports_.loop, [this, question, found, told, finish = std::move(finish)]() mutable {
-        const auto rest = Gathering::begin(ports_.loop, std::move(finish));
+  const auto gathering =
+      Gathering::begin(loop_, [this, question, found, told, finish = std::move(finish)]() mutable {
+        const auto rest = Gathering::begin(loop_, std::move(finish));
         rest->end_within(kTimesPatience);
         add_from_view(question, *told, found, rest);
         rest->all_are_asked();
       });
-  own_.explain(question, gathering->expect<Problems>([this, found, told](Problems own) {
-    told->insert(self_);
-    std::ranges::move(own, std::back_inserter(*found));
-  }));
+  subsystems_.find_problems(question,
+                            gathering->expect<Problems>([this, found, told](Problems own) {
+                              told->insert(self_);
+                              std::ranges::move(own, std::back_inserter(*found));
+                            }));
   for (const BrokerId each : live_brokers()) ask_other(each, question, {found, told}, *gathering);
   gathering->all_are_asked();
 }
 
 void Insight::find_all_problems(Function<void(Problems)> done) {
-  const auto found = std::make_shared<Problems>();
-  const auto gathering = Gathering::begin(ports_.loop, [found, done = std::move(done)]() mutable {
-    done(the_worst_of(std::move(*found)));
+  const ProblemGathering all(loop_, [done = std::move(done)](Problems found) mutable {
+    done(the_worst_of(std::move(found)));
   });
-  const auto take = [found](Problems some) { std::ranges::move(some, std::back_inserter(*found)); };
-  explain_all({}, gathering->expect<Problems>(take));
-  lags_.groups([told = gathering->expect<Problems>(take)](const LagReport& lags, Duration) mutable {
+  explain_all({}, all.expect());
+  lags_.groups([told = all.expect()](const LagReport& lags, Duration) mutable {
     told(find_late_groups(lags.groups));
   });
-  gathering->all_are_asked();
+  all.gathering->all_are_asked();
 }
 
 void Insight::ask_other(BrokerId broker, const Question& question, const Answers& answers,
@@ -150,15 +147,15 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
   ask_broker<DescribeClusterResponse>(
       links_, broker, request, kDescribeCluster, kPatience, gathering,
       [this, broker, answers,
-       asked_at = ports_.loop.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
+       asked_at = loop_.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
         if (!answer)
           return answers.found->push_back(explain_silence(broker, kPatience, answer.error()));
         const DescribeClusterResponse& response = answer->message;
         if (response.wall_ms < 0) return;
         answers.told->insert(broker);
         for (const auto& each : response.problems) answers.found->push_back(problem_of(each));
-        const int64_t travelled_ms = (ports_.loop.now() - asked_at).to_millis() / 2;
-        const int64_t ahead_ms = response.wall_ms + travelled_ms - ports_.loop.wall_now().ms;
+        const int64_t travelled_ms = (loop_.now() - asked_at).to_millis() / 2;
+        const int64_t ahead_ms = response.wall_ms + travelled_ms - loop_.wall_now().ms;
         if (auto differs = compare_clocks(broker, ahead_ms, self_))
           answers.found->push_back(*std::move(differs));
       });
@@ -167,24 +164,24 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
 // Adds partitions without a leader, and under-replicated partitions whose leaders did not respond.
 void Insight::add_from_view(const Question& question, const std::set<BrokerId>& told,
                             const Gathered& found, const std::shared_ptr<Gathering>& gathering) {
-  const ClusterViewPtr view = ports_.view.get();
+  const ClusterViewPtr view = view_.get();
   if (!told.contains(view->controller())) own_.add_deletions(question, found, gathering);
   if (question.group)
     if (auto missing = explain_missing_coordinator(*view, *question.group))
       found->push_back(*std::move(missing));
-  if (!question.client) min_insync_.refresh(*view, ports_.loop.now(), *gathering);
+  if (!question.client) min_insync_.refresh(*view, loop_.now(), *gathering);
   if (question.group || question.client) return;
   size_t times_read = 0;
   const auto look_at = [&](const TopicPartition& name, const PartitionView& partition) {
     if (!view->is_live(partition.leader)) {
       found->push_back(explain_offline(name, partition, *view, std::nullopt));
-      if (++times_read > kTimesReadMax || !ports_.session.is_connected()) return;
+      if (++times_read > kTimesReadMax || !session_.is_connected()) return;
       // The problem is already recorded. Its start time is added if ZooKeeper responds in time.
       auto take = gathering->expect<std::optional<WallTime>>(
           [view, name, partition, found, at = found->size() - 1](std::optional<WallTime> since) {
             (*found)[at] = explain_offline(name, partition, *view, since);
           });
-      return ports_.session.exists(
+      return session_.exists(
           znodes::partition_state_path(name.topic, name.partition), Watch::no,
           [take = std::move(take)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
             take(outcome == ZkOutcome::ok ? std::optional(WallTime{stat.mtime_ms}) : std::nullopt);

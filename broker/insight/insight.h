@@ -1,9 +1,9 @@
-// Gathers facts about problems from this broker and the others, on demand. It serves the pages
-// /api/problems, /explain and /health/safe-to-stop, and `quokka explain`. The code in coord/causes
-// derives the causes from the facts. It also owns ShareMonitor, and LagMonitor, QueueInspector and
-// ClusterFigures, which share its connections.
+// Gathers the findings of all subsystems on this broker and the others, on demand. It serves the
+// pages /api/problems, /explain and /health/safe-to-stop, and `quokka explain`. It also owns
+// LagMonitor and ClusterFigures, which share its connections.
 //
-// The node owns it. Results are cached for a few seconds, so that many callers cost as much as one.
+// DiagnosisSubsystem owns it. Results are cached for a few seconds, so that many callers cost as
+// much as one.
 #pragma once
 
 #include <memory>
@@ -17,18 +17,14 @@
 #include "broker/insight/lookup.h"
 #include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
-#include "broker/insight/queue_inspector.h"
-#include "broker/insight/share_monitor.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
+#include "broker/subsystem/node_context.h"
 #include "coord/causes/incidents.h"
 #include "coord/causes/problem.h"
 #include "coord/causes/stop_safety.h"
 
 namespace quokka {
-
-class TopicConfigs;
-class ZookeeperSession;
 
 class Insight final : public Explainer {
  public:
@@ -36,23 +32,13 @@ class Insight final : public Explainer {
   // The timeout of requests to other brokers. It is short because a user is waiting.
   static constexpr Duration kPatience = Duration::millis(1500);
 
-  // `loop` is the loop of the ZooKeeper session. All ports must outlive this object, and the loop
-  // must have stopped when this object is destroyed.
-  struct Ports {
-    Loop& loop;
-    Streams& streams;
-    ViewHolder& view;
-    ZookeeperSession& session;
-    const TopicConfigs& topic_configs;
-    Traffic& traffic;
-  };
-  Insight(BrokerId self, const LinkSettings& link, const Ports& ports, const OwnCauses::Ports& own,
-          const QueueInspector::Configs& configs);
+  // `subsystems` forwards a hook to all subsystems. The arguments must outlive this object, and the
+  // coordination loop must have stopped when it is destroyed.
+  Insight(NodeContext& context, Subsystem& subsystems, const OwnCauses::Ports& own);
 
   // --- These may be called on any thread. `done` runs on the loop.
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
   LagMonitor& lags() { return lags_; }
-  ShareMonitor& shares() { return shares_; }
   const LastEndpoints& last_endpoints() const { return last_endpoints_; }
   // Reports the metric samples since `after` of all brokers. For a broker that is down, it reports
   // the copies that other brokers keep.
@@ -61,12 +47,12 @@ class Insight final : public Explainer {
   std::vector<Incident> incidents(const Problems& problems) const;
   std::vector<EndangeredPartition> endangered_by_stop() const;
   MinInsyncReplicasOf min_insync_replicas() const;
-  WallTime wall_now() const { return ports_.loop.wall_now(); }
+  WallTime wall_now() const { return loop_.wall_now(); }
 
   // --- These are called on the loop.
   // Called once a second.
   void tick();
-  QueueInspector& queues() { return queues_; }
+  OwnCauses& own_causes() { return own_; }
 
  private:
   using Gathered = std::shared_ptr<Problems>;
@@ -87,12 +73,13 @@ class Insight final : public Explainer {
   std::vector<BrokerId> live_brokers() const;
 
   const BrokerId self_;
-  const Ports ports_;
+  Loop& loop_;
+  const ViewHolder& view_;
+  ZookeeperSession& session_;
+  Subsystem& subsystems_;
   BrokerLinks links_;
   LagMonitor lags_;
   ClusterFigures figures_;
-  ShareMonitor shares_;
-  QueueInspector queues_;
   OwnCauses own_;
   MinInsyncLookup min_insync_;
   LastEndpoints last_endpoints_;

@@ -4,24 +4,18 @@
 #include <set>
 #include <utility>
 
-#include "broker/group/consumer/classic_words.h"
-#include "broker/group/group_coordinator.h"
-#include "broker/group/view_topics.h"
 #include "broker/insight/disk_monitor.h"
-#include "broker/insight/group_facts.h"
 #include "broker/insight/log_facts.h"
-#include "broker/insight/tiering_monitor.h"
 #include "broker/insight/transaction_names.h"
-#include "broker/insight/unread_records.h"
 #include "broker/log/log_directories.h"
 #include "broker/metrics/process_metrics.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/refusals.h"
+#include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/client_causes.h"
 #include "coord/causes/partition_causes.h"
-#include "coord/causes/queue_causes.h"
 #include "coord/causes/setting_causes.h"
 #include "coord/controller/runner.h"
 #include "coord/session/zookeeper_session.h"
@@ -32,21 +26,13 @@
 namespace quokka {
 namespace {
 
-constexpr size_t kGroupsDescribedMax = 200, kDeletionsMax = 100, kTransactionsMax = 100;
+constexpr size_t kDeletionsMax = 100, kTransactionsMax = 100;
 // Shorter transactions are normal, and are not reported.
 constexpr Duration kTransactionLong = Duration::seconds(60);
 constexpr Duration kRefusedLately = Duration::seconds(300);
-// The timeout of each request about unread records. The broker that queries this one waits only
-// Insight::kPatience for all of them.
-constexpr Duration kLeaderPatience = Duration::millis(500);
 // The timeout of all ZooKeeper reads together. A disconnected session would hold them until it
 // reconnects.
 constexpr Duration kZookeeperPatience = Duration::millis(500);
-
-bool is_rebalancing(const GroupOverview& group) {
-  return group.state != GroupState::STABLE && group.state != GroupState::EMPTY &&
-         group.state != GroupState::DEAD;
-}
 
 struct QuotaUnit {
   const char* key;
@@ -82,12 +68,9 @@ ThrottledClient facts_of(const ClientQuotas::Throttled& throttled) {
 }  // namespace
 
 void OwnCauses::explain(const Question& question, Function<void(Problems)> done) {
-  const auto found = std::make_shared<Problems>();
-  const auto gathering = Gathering::begin(
-      ports_.loop, [found, done = std::move(done)]() mutable { done(std::move(*found)); });
-  shares_.explain(question, gathering->expect<Problems>([found](Problems of_shares) {
-    std::ranges::move(of_shares, std::back_inserter(*found));
-  }));
+  const ProblemGathering all(ports_.loop, std::move(done));
+  const Found& found = all.found;
+  const std::shared_ptr<Gathering>& gathering = all.gathering;
   if (!question.group && !question.client) {
     // This visits every partition, which takes a few milliseconds for tens of thousands, so it runs
     // on the pool.
@@ -100,7 +83,6 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
   }
   if (question.is_about_everything() && !ports_.session.is_connected())
     found->push_back(explain_lost_zookeeper(self_));
-  if (!question.topic && !question.client) add_groups(question, found, gathering);
   if (!question.topic && !question.group) add_clients(question, *found);
   if (ports_.controller.is_active()) {
     const auto deletions = Gathering::begin(ports_.loop, gathering->expect());
@@ -115,7 +97,6 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
 
 OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) const {
   OfPartitions found;
-  found.problems = quokka::explain(ports_.tiering.facts(), question, ports_.loop.wall_now());
   if (!question.topic) {
     const Descriptors files = descriptors();
     if (auto risk = risk_of_descriptors(self_, files.open.value_or(0), files.allowed.value_or(0)))
@@ -198,141 +179,12 @@ void OwnCauses::add_transactions(std::vector<OpenTransaction> open, const Found&
   std::vector<BrokerId> brokers;
   const ClusterViewPtr view = ports_.view.get();
   for (const BrokerView& each : view->brokers()) brokers.push_back(each.id);
-  TransactionNames::look(ports_.loop, lookups_.links, brokers, std::move(open),
+  TransactionNames::look(ports_.loop, links_, brokers, std::move(open),
                          gathering.expect<std::vector<OpenTransaction>>(
                              [this, found](const std::vector<OpenTransaction>& named) {
                                for (const OpenTransaction& each : named)
                                  found->push_back(quokka::explain(each, ports_.loop.wall_now()));
                              }));
-}
-
-// --- Groups
-
-void OwnCauses::add_groups(const Question& question, const Found& found,
-                           const std::shared_ptr<Gathering>& gathering) {
-  auto take = gathering->expect<std::vector<GroupOverview>>(
-      [this, question, found, gathering](std::vector<GroupOverview> all) {
-        const auto is_interesting = [&](const GroupOverview& each) {
-          return question.group ? *question.group == each.group
-                                : is_rebalancing(each) || each.rebalances >= kRebalancesMany;
-        };
-        std::erase_if(all, [&](const GroupOverview& each) { return !is_interesting(each); });
-        if (question.group && all.empty()) add_loading_group(*question.group, found, *gathering);
-        std::stable_partition(all.begin(), all.end(), is_rebalancing);
-        all.resize(std::min(all.size(), kGroupsDescribedMax));
-        for (const GroupOverview& each : all)
-          add_group(each, question.group.has_value(), found, gathering);
-      });
-  ports_.groups.list([take = std::move(take)](ErrorCode, std::vector<GroupOverview> all) mutable {
-    take(std::move(all));
-  });
-}
-
-// A coordinator does not list the groups that it is loading, but they exist.
-void OwnCauses::add_loading_group(const std::string& group, const Found& found,
-                                  Gathering& gathering) {
-  auto take = [this, group, found](const Result<GroupDescription>& described) {
-    if (described.code() != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) return;
-    found->push_back(explain_unavailable_group(
-        group, "Its coordinator, broker " + std::to_string(self_.value) + ", is still loading."));
-  };
-  ports_.groups.describe(group, gathering.expect<Result<GroupDescription>>(std::move(take)));
-}
-
-void OwnCauses::add_group(const GroupOverview& group, bool is_asked, const Found& found,
-                          const std::shared_ptr<Gathering>& gathering) {
-  // A share group does not rebalance. The broker that was asked gathers its other facts.
-  if (group.is_share) {
-    if (is_asked) found->push_back(describe_share_group(group.group, group.members));
-    return;
-  }
-  auto tell = [this,
-               reading = GroupReading{group.group, group.members > 0, is_rebalancing(group), {}},
-               is_asked, found,
-               gathering](std::optional<Problem> problem, const auto& description) mutable {
-    if (problem) found->push_back(*std::move(problem));
-    if (!is_asked) return;
-    add_readers(description, reading);
-    add_lag(std::move(reading), found, gathering);
-  };
-  if (group.is_consumer_protocol) {
-    auto take = gathering->expect<Result<ConsumerGroupDescription>>(
-        [name = group.group, is_asked,
-         tell](const Result<ConsumerGroupDescription>& described) mutable {
-          if (described) tell(quokka::explain(group_facts(name, *described), is_asked), *described);
-        });
-    return ports_.groups.describe_consumer_group(group.group, std::move(take));
-  }
-  auto take = gathering->expect<Result<GroupDescription>>(
-      [name = group.group, is_asked, tell,
-       now = ports_.loop.wall_now()](const Result<GroupDescription>& described) mutable {
-        if (described)
-          tell(quokka::explain(group_facts(name, *described), now, is_asked), *described);
-      });
-  ports_.groups.describe(group.group, std::move(take));
-}
-
-void OwnCauses::add_readers(const GroupDescription& description, GroupReading& reading) const {
-  for (const GroupDescription::Member& each : description.members) {
-    const auto assigned = read_classic_assignment(each.assignment, ViewTopics(ports_.view));
-    if (assigned)
-      add_reader(member_text(each.id, each.client_id, each.client_host), *assigned, reading);
-  }
-}
-
-void OwnCauses::add_readers(const ConsumerGroupDescription& description,
-                            GroupReading& reading) const {
-  for (const ConsumerGroupDescription::Member& each : description.members)
-    add_reader(member_text(each.id, each.subscription.client_id, each.subscription.client_host),
-               each.assigned, reading);
-}
-
-void OwnCauses::add_reader(const std::string& member, const AssignedPartitions& assigned,
-                           GroupReading& reading) const {
-  const ClusterViewPtr view = ports_.view.get();
-  for (const auto& [id, partitions] : assigned) {
-    const TopicView* topic = view->topic(id);
-    if (topic == nullptr) continue;
-    for (const PartitionIndex each : partitions)
-      reading.partitions[{topic->name, each}].member = member;
-  }
-}
-
-void OwnCauses::add_lag(GroupReading reading, const Found& found,
-                        const std::shared_ptr<Gathering>& gathering) {
-  const auto known = std::make_shared<GroupReading>(std::move(reading));
-  Task tell = gathering->expect([this, known, found] {
-    std::ranges::move(explain_lag(*known, ports_.loop.wall_now()), std::back_inserter(*found));
-  });
-  auto look = [this, known,
-               tell = std::move(tell)](const Result<std::vector<FetchedOffset>>& offsets) mutable {
-    if (!offsets) return tell();
-    for (const FetchedOffset& each : *offsets) {
-      PartitionLag& lag = known->partitions[each.partition];
-      lag.committed = Offset(each.offset);
-      lag.committed_at = each.committed_at;
-      lag.read_per_second = each.read_per_second;
-    }
-    std::vector<ReadPosition> positions;
-    for (const auto& [name, lag] : known->partitions)
-      positions.push_back({known->group, name, lag.committed.value_or(Offset(-1))});
-    UnreadRecords::look(
-        lookups_, std::move(positions), kLeaderPatience, {},
-        [known, tell = std::move(tell)](const std::vector<ReadPosition>& bounds) mutable {
-          for (const ReadPosition& each : bounds) {
-            PartitionLag& lag = known->partitions[each.partition];
-            lag.is_incomplete = !each.is_end_current;
-            if (!each.end) continue;
-            lag.start = each.start.value_or(Offset(0));
-            lag.end = *each.end;
-            lag.oldest_s = each.seconds;
-          }
-          tell();
-        });
-  };
-  ports_.groups.fetch_offsets(
-      {known->group, std::nullopt},
-      gathering->expect<Result<std::vector<FetchedOffset>>>(std::move(look)));
 }
 
 // --- Clients

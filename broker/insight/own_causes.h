@@ -1,6 +1,5 @@
-// Finds the problems that this broker can see by itself: those of the partitions that it leads, the
-// groups that it coordinates, its clients and, on the controller, pending topic deletions. Insight
-// owns it, and requests the same from the other brokers.
+// Finds the problems of this broker that belong to no single feature: those of its disks and
+// partitions, its clients and, on the controller, pending topic deletions. Insight owns it.
 //
 // It is used only on the thread of its loop.
 #pragma once
@@ -9,12 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/group/group_values.h"
-#include "broker/insight/share_monitor.h"
-#include "broker/insight/unread_records.h"
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
-#include "coord/causes/lag_causes.h"
 #include "coord/causes/log_causes.h"
 #include "coord/causes/problem.h"
 
@@ -23,13 +18,11 @@ namespace quokka {
 class ClientQuotas;
 class ControllerRunner;
 class DiskMonitor;
-class GroupCoordinator;
 class LogCleaner;
 class LogDirectories;
 class Partition;
 class Refusals;
 class ReplicaTable;
-class TieringMonitor;
 class ZookeeperSession;
 
 class OwnCauses {
@@ -43,19 +36,15 @@ class OwnCauses {
     ZookeeperSession& session;
     ReplicaTable& replicas;
     const LogDirectories& directories;
-    GroupCoordinator& groups;
-    ShareStatusSource& shares;
     ControllerRunner& controller;
     const LogCleaner* cleaner;  // nullptr if log.cleaner.enable is false
     ClientQuotas& quotas;
     const Refusals& refusals;
-    const TieringMonitor& tiering;
     const DiskMonitor& disks;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
-  OwnCauses(BrokerId self, const Ports& ports, const UnreadRecords::Ports& lookups,
-            ShareMonitor& shares)
-      : self_(self), ports_(ports), lookups_(lookups), shares_(shares) {}
+  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links)
+      : self_(self), ports_(ports), links_(links) {}
 
   void explain(const Question& question, Function<void(Problems)> done);
 
@@ -77,25 +66,12 @@ class OwnCauses {
 
   void add_transactions(std::vector<OpenTransaction> open, const Found& found,
                         Gathering& gathering);
-  void add_groups(const Question& question, const Found& found,
-                  const std::shared_ptr<Gathering>& gathering);
-  void add_loading_group(const std::string& group, const Found& found, Gathering& gathering);
-  void add_group(const GroupOverview& group, bool is_asked, const Found& found,
-                 const std::shared_ptr<Gathering>& gathering);
-  void add_readers(const GroupDescription& description, GroupReading& reading) const;
-  void add_readers(const ConsumerGroupDescription& description, GroupReading& reading) const;
-  void add_reader(const std::string& member, const AssignedPartitions& assigned,
-                  GroupReading& reading) const;
-  // `reading` has the partitions that are assigned to members.
-  void add_lag(GroupReading reading, const Found& found,
-               const std::shared_ptr<Gathering>& gathering);
   void add_deletion(const std::string& topic, const Found& found, Gathering& gathering);
   void add_clients(const Question& question, Problems& found) const;
 
   const BrokerId self_;
   const Ports ports_;
-  const UnreadRecords::Ports lookups_;
-  ShareMonitor& shares_;
+  BrokerLinks& links_;
 };
 
 }  // namespace quokka

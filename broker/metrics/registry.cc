@@ -61,8 +61,10 @@ void append_sample(std::string& out, std::string_view family, std::string_view a
 }
 
 // `detail` says what the attribute is of what the family is, if its name does not.
-void append_heading(std::string& out, std::string_view family, std::string_view attribute, std::string_view type, std::string_view detail = {}) {
-  if (const std::string_view help = help_of_family(family); !help.empty())
+void append_heading(std::string& out, const std::map<std::string, std::string>& described, const std::string& family, std::string_view attribute,
+                    std::string_view type, std::string_view detail = {}) {
+  const auto own = described.find(family);
+  if (const std::string_view help = own != described.end() ? std::string_view(own->second) : help_of_family(family); !help.empty())
     out.append("# HELP ").append(family).append(1, '_').append(attribute).append(1, ' ').append(help).append(detail).append(".\n");
   out.append("# TYPE ").append(family).append(1, '_').append(attribute).append(1, ' ').append(type).append(1, '\n');
 }
@@ -301,6 +303,11 @@ void Registry::tick(MonoTime now) {
   }
 }
 
+void Registry::describe(const std::string& family, std::string help) {
+  MutexLock lock(mutex_);
+  help_[family] = std::move(help);
+}
+
 std::string Registry::render() const {
   // What is read by callbacks is called without the lock, which their owners may hold while they register or remove series.
   struct Sample {
@@ -311,8 +318,10 @@ std::string Registry::render() const {
   std::vector<std::shared_ptr<Collector>> collectors;
   std::string out;
   BufferedSink sink;
+  std::map<std::string, std::string> described;
   {
     MutexLock lock(mutex_);
+    described = help_;
     for (const auto& [id, collector] : collectors_) collectors.push_back(collector);
     for (const auto& [family, all] : families_) {
       bool meters = false, timings = false;
@@ -323,14 +332,14 @@ std::string Registry::render() const {
         if (s->read) reads.push_back({family, text, s->read});
       }
       if (meters || timings) {
-        append_heading(out, family, "Count", "counter", ": count since the start");
+        append_heading(out, described, family, "Count", "counter", ": count since the start");
         for (const auto& [text, s] : all) {
           if (s->meter) append_sample(out, family, "Count", text, static_cast<double>(s->meter->count()));
           if (s->timing) append_sample(out, family, "Count", text, static_cast<double>(s->timing->count()));
         }
       }
       for (size_t i = 0; meters && i < kRateNames.size(); ++i) {
-        append_heading(out, family, kRateNames[i], "gauge", ": per second, a moving average");
+        append_heading(out, described, family, kRateNames[i], "gauge", ": per second, a moving average");
         for (const auto& [text, s] : all)
           if (s->meter) append_sample(out, family, kRateNames[i], text, s->meter->rates_[i].load(std::memory_order_relaxed));
       }
@@ -338,12 +347,12 @@ std::string Registry::render() const {
       std::vector<std::pair<std::string_view, Timing::Summary>> summaries;
       for (const auto& [text, s] : all)
         if (s->timing) summaries.emplace_back(text, s->timing->summary());
-      append_heading(out, family, "Max", "gauge", kWindowDetail);
+      append_heading(out, described, family, "Max", "gauge", kWindowDetail);
       for (const auto& [text, summary] : summaries) append_sample(out, family, "Max", text, summary.max);
-      append_heading(out, family, "Mean", "gauge", kWindowDetail);
+      append_heading(out, described, family, "Mean", "gauge", kWindowDetail);
       for (const auto& [text, summary] : summaries) append_sample(out, family, "Mean", text, summary.mean);
       for (size_t i = 0; i < kPercentiles.size(); ++i) {
-        append_heading(out, family, kPercentileNames[i], "gauge", kWindowDetail);
+        append_heading(out, described, family, kPercentileNames[i], "gauge", kWindowDetail);
         for (const auto& [text, summary] : summaries) append_sample(out, family, kPercentileNames[i], text, summary.percentiles[i]);
       }
     }
@@ -356,7 +365,7 @@ std::string Registry::render() const {
   for (const auto& [metric, lines] : sink.metrics) bytes += kHeadingBytesMax + lines.size();
   out.reserve(bytes);
   for (const auto& [metric, lines] : sink.metrics) {
-    append_heading(out, metric.first, metric.second, metric.second == "Count" ? "counter" : "gauge");
+    append_heading(out, described, metric.first, metric.second, metric.second == "Count" ? "counter" : "gauge");
     out += lines;
   }
   return out;

@@ -119,6 +119,8 @@ class Registry {
   void gauge(const std::string& family, const std::string& name, const Labels& labels, std::function<double()> read);
   // The same for many series at once. Returns a number for remove_collector.
   uint64_t collect(Collector collector);
+  // Sets the # HELP text of a family that family_help.cc does not list: one sentence without a full stop.
+  void describe(const std::string& family, std::string help);
   // A render under way may still call it: end what renders first.
   void remove_collector(uint64_t collector);
   // Forgets a topic's or partition's series: every one that carries the label with that value. References to them must be gone.
@@ -138,6 +140,7 @@ class Registry {
   mutable Mutex mutex_;
   std::map<std::string, std::map<std::string, std::unique_ptr<Series>>> families_ GUARDED_BY(mutex_);  // family, then label text
   std::map<uint64_t, std::shared_ptr<Collector>> collectors_ GUARDED_BY(mutex_);
+  std::map<std::string, std::string> help_ GUARDED_BY(mutex_);  // by family
   uint64_t next_collector_ GUARDED_BY(mutex_) = 1;
   MonoTime rates_due_ GUARDED_BY(mutex_){};
   MonoTime windows_due_ GUARDED_BY(mutex_){};

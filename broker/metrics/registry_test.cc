@@ -59,6 +59,8 @@ TEST(Registry, FamiliesThatAreKnownHaveAHelpLineForEachMetric) {
   EXPECT_EQ(times(text, "# HELP ") + 1, times(text, "# TYPE ")) << text;
   EXPECT_EQ(times(text, "# HELP kafka_server_ReplicaManager_Count "), 1u) << text;
   EXPECT_EQ(text.find("# HELP other"), std::string::npos);
+  registry.describe("other", "What it is");
+  EXPECT_EQ(times(registry.render(), "# HELP other_Value What it is.\n"), 1u);
 }
 
 TEST(Registry, TheSameNameIsTheSameMetric) {

@@ -4,9 +4,9 @@
 #include <deque>
 
 #include "broker/group/group_coordinator.h"
+#include "broker/journal/coordinator_metrics.h"
 #include "broker/journal/partition_journal_log.h"
 #include "broker/journal/shard_loop.h"
-#include "broker/node/coordinator_metrics.h"
 #include "broker/node/group_metrics.h"
 #include "broker/queues/end_offset_reader.h"
 #include "broker/subsystem/node_context.h"

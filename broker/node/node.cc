@@ -2,6 +2,7 @@
 #include "broker/node/node.h"
 
 #include "broker/balance/balance_subsystem.h"
+#include "broker/group/diagnosis/group_diagnosis.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/diagnosis_subsystem.h"
 #include "broker/node/config_subsystem.h"
@@ -14,11 +15,11 @@
 #include "broker/node/replication_subsystem.h"
 #include "broker/node/request_subsystem.h"
 #include "broker/node/security_subsystem.h"
-#include "broker/queues/share_state_subsystem.h"
-#include "broker/queues/share_subsystem.h"
 #include "broker/node/storage_subsystem.h"
 #include "broker/node/store_access_subsystem.h"
 #include "broker/node/subsystem_list.h"
+#include "broker/queues/share_state_subsystem.h"
+#include "broker/queues/share_subsystem.h"
 #include "broker/remote/tiering_subsystem.h"
 
 namespace quokka {
@@ -66,8 +67,9 @@ void Node::add_serving_subsystems() {
   subsystems_->add<RequestSubsystem>();
   subsystems_->add<TieringSubsystem>();
   subsystems_->add<StoreAccessSubsystem>(storage_);
-  subsystems_->add<ShareSubsystem>();
-  insight_ = &subsystems_->add<DiagnosisSubsystem>(storage_.cleaner()).insight();
+  insight_ = &subsystems_->add<DiagnosisSubsystem>(*subsystems_, storage_.cleaner()).insight();
+  subsystems_->add<GroupDiagnosis>(*insight_);
+  subsystems_->add<ShareSubsystem>(*insight_);
 }
 
 void Node::start(Function<void(Status)> started, Function<void(std::string why)> failed) {

@@ -8,6 +8,7 @@
 
 #include "broker/disk/cold_read_pool.h"
 #include "broker/disk/testing/memory_disk.h"
+#include "broker/insight/diagnosis_subsystem.h"
 #include "broker/node/subsystem_list.h"
 #include "broker/request/testing/call_for_test.h"
 #include "coord/session/testing/fake_zookeeper.h"
@@ -193,7 +194,7 @@ TEST_F(NodeTest, ShowsMetricsOfTheClusterItControlsAndOfItsOwnReplicas) {
   // Each type has its sentence.
   for (size_t at = page.find("# TYPE "); at != std::string::npos; at = page.find("# TYPE ", at + 1)) {
     const std::string metric = page.substr(at + 7, page.find(' ', at + 7) - at - 7);
-    EXPECT_NE(page.find("# HELP " + metric + " "), std::string::npos) << "broker/metrics/family_help.cc does not know the family of " << metric;
+    EXPECT_NE(page.find("# HELP " + metric + " "), std::string::npos) << "call Registry::describe for the family of " << metric;
   }
   EXPECT_TRUE(stop());
 }
@@ -508,6 +509,42 @@ TEST_F(NodeTest, AStopEndsThePreparationAndSubsystemsAreDestroyedInReverse) {
   subsystems.reset();
   EXPECT_EQ(steps, (std::vector<std::string>{"prepare a", "stop a", "stopped a", "stop b", "stopped b",
                                              "all stopped", "destroy b", "destroy a"}));
+}
+
+// Reports one finding late, and counts the findings that it is shown.
+struct FindingSubsystem final : Subsystem {
+  explicit FindingSubsystem(NodeContext& context) : loop(context.loop()) {}
+  static Problems notice(std::string kind, std::string subject) {
+    return {Problem{std::move(kind), Severity::notice, std::move(subject), std::nullopt, "", ""}};
+  }
+  void find_problems(const Question& question, Function<void(Problems)> done) override {
+    loop.call_after(Duration::millis(100), [topic = *question.topic, done = std::move(done)]() mutable { done(notice("found", topic)); });
+  }
+  void draw_conclusions(const Question&, const Problems& found, Function<void(Problems)> done) override {
+    done(notice("concluded", std::to_string(found.size())));
+  }
+  Loop& loop;
+};
+
+TEST_F(NodeTest, AnExplanationHasTheFindingsAndConclusionsOfAllSubsystems) {
+  make(config());
+  ASSERT_TRUE(start() && answer->ok());
+  NodeContext& context = node->context();
+  SubsystemList subsystems(context);
+  subsystems.add<FindingSubsystem>();
+  Insight& insight = subsystems.add<DiagnosisSubsystem>(subsystems, nullptr).insight();
+  subsystems.add<FindingSubsystem>();
+  const auto explain = [&](ExplainScope scope) {
+    const auto text = std::make_shared<std::string>();
+    insight.explain(*parse_question("topic=orders"), scope, [text](const Problems& found) {
+      for (const Problem& each : found) *text += each.kind + " " + each.subject + ";";
+    });
+    for (int i = 0; i < 10; ++i) loop.advance(Duration::millis(100));
+    return *text;
+  };
+  // Equal findings are merged.
+  EXPECT_EQ(explain(ExplainScope::broker), "found orders;");
+  EXPECT_EQ(explain(ExplainScope::cluster), "concluded 1;found orders;");
 }
 
 }  // namespace

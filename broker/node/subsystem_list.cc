@@ -1,5 +1,7 @@
 #include "broker/node/subsystem_list.h"
 
+#include "broker/subsystem/problem_gathering.h"
+
 namespace quokka {
 
 // A vector does not promise an order of destruction.
@@ -46,6 +48,19 @@ void SubsystemList::on_registration_lost(BrokerEpoch epoch) {
 
 void SubsystemList::on_replicas_offline(const std::vector<TopicPartition>& partitions) {
   for (const auto& each : subsystems_) each->on_replicas_offline(partitions);
+}
+
+void SubsystemList::find_problems(const Question& question, Function<void(Problems)> done) {
+  const ProblemGathering all(context_.loop(), std::move(done));
+  for (const auto& each : subsystems_) each->find_problems(question, all.expect());
+  all.gathering->all_are_asked();
+}
+
+void SubsystemList::draw_conclusions(const Question& question, const Problems& found,
+                                     Function<void(Problems)> done) {
+  const ProblemGathering all(context_.loop(), std::move(done));
+  for (const auto& each : subsystems_) each->draw_conclusions(question, found, all.expect());
+  all.gathering->all_are_asked();
 }
 
 void SubsystemList::run_stop_phase(void (Subsystem::*phase)(Task), size_t next, Task done) {

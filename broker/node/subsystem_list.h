@@ -10,8 +10,9 @@
 
 namespace quokka {
 
-// Owns subsystems and forwards each hook to all of them, in the order in which they were added. An
-// asynchronous hook reaches a subsystem when the previous one is done. It destroys them in reverse
+// Owns subsystems and forwards each hook to all of them, in the order in which they were added. A
+// step of the start or stop reaches a subsystem when the previous one is done, while findings are
+// gathered from all at once. It destroys them in reverse
 // order, so a subsystem may keep references to the parts of earlier ones. The node owns it.
 class SubsystemList final : public Subsystem {
  public:
@@ -37,6 +38,9 @@ class SubsystemList final : public Subsystem {
   void on_registered() override;
   void on_registration_lost(BrokerEpoch epoch) override;
   void on_replicas_offline(const std::vector<TopicPartition>& partitions) override;
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
+  void draw_conclusions(const Question& question, const Problems& found,
+                        Function<void(Problems)> done) override;
   void drain(Task done) override { run_stop_phase(&Subsystem::drain, 0, std::move(done)); }
   void stop(Task done) override { run_stop_phase(&Subsystem::stop, 0, std::move(done)); }
 

@@ -73,6 +73,9 @@ ShareStateSubsystem::ShareStateSubsystem(NodeContext& context)
       router_(share_state_subsystem::router_settings(context),
               share_state_subsystem::router_ports(context, coordinator_)) {
   context.services().provide(coordinator_, router_);
+  context.metrics().describe("kafka_server_share_coordinator_metrics",
+                             "Partitions of __share_group_state that this broker coordinates, and "
+                             "their load times in ms in the last minute");
 }
 
 // An error does not end the start, because the partition count is read again on first use.

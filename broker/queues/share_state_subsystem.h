@@ -3,9 +3,9 @@
 
 #include <deque>
 
+#include "broker/journal/coordinator_metrics.h"
 #include "broker/journal/partition_journal_log.h"
 #include "broker/journal/shard_loop.h"
-#include "broker/node/coordinator_metrics.h"
 #include "broker/queues/state/share_state_router.h"
 #include "broker/subsystem/node_context.h"
 

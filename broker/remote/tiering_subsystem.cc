@@ -5,6 +5,7 @@
 #include "broker/config/topic_settings.h"
 #include "broker/fetch/fetch_reader.h"
 #include "broker/peers/leader_epoch_requester.h"
+#include "broker/remote/diagnosis/tiering_metrics.h"
 #include "broker/remote/recall_guard.h"
 #include "broker/remote/remote_timestamps.h"
 #include "broker/remote/tier_scheduler.h"
@@ -111,6 +112,12 @@ TieringSubsystem::TieringSubsystem(NodeContext& context) : context_(context) {
   reader.timestamps().set_remote(std::bind_front(&RemoteTimestamps::search, &parts_->timestamps));
   context.metrics().gauge("kafka_log_remote_RemoteLogManager", "CachedBytes", {},
                           [this] { return static_cast<double>(parts_->source->cached_bytes()); });
+  context.metrics().collect(
+      [this](MetricSink& sink) { write_tiering_metrics(diagnosis_.facts(), sink); });
+  context.metrics().describe(
+      "kafka_log_remote_RemoteLogManager",
+      "Tiered storage: 1 if the store is available, partitions that fail, bytes in the read cache, "
+      "and seconds until a log directory is full while uploads are behind");
 }
 
 TieringSubsystem::~TieringSubsystem() = default;
@@ -145,8 +152,7 @@ void TieringSubsystem::poll() {
                                                            : std::nullopt);
   parts_->source->drop_idle();
   const Duration delay{parts_->context.settings.interval.us / 4};
-  timer_ = context_.loop().call_after(std::clamp(delay, kPollIntervalMin, kPollIntervalMax),
-                                      [this] { poll(); });
+  polling_.call_after(std::clamp(delay, kPollIntervalMin, kPollIntervalMax), [this] { poll(); });
 }
 
 void TieringSubsystem::reconfigure(const BrokerConfig& config) {
@@ -157,7 +163,7 @@ void TieringSubsystem::reconfigure(const BrokerConfig& config) {
 
 void TieringSubsystem::stop(Task done) {
   if (!parts_) return done();
-  if (timer_ != 0) context_.loop().cancel(timer_);
+  polling_.close();
   parts_->monitor.stop();
   parts_->sweeper.stop();
   parts_->context.store.close();

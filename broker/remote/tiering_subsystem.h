@@ -3,13 +3,16 @@
 
 #include <memory>
 
+#include "broker/remote/diagnosis/tiering_monitor.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/remote/tiering_status.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
 // Owns the uploads, the deletions and the reads of remote storage, and provides TieringStatus. The
-// start does not wait for the store. If tiered storage is disabled, the subsystem does nothing.
+// start does not wait for the store. If tiered storage is disabled, it only reports whether other
+// brokers need it.
 class TieringSubsystem final : public Subsystem {
  public:
   explicit TieringSubsystem(NodeContext& context);
@@ -17,6 +20,10 @@ class TieringSubsystem final : public Subsystem {
 
   void prepare(StepDone done) override;
   void start() override;
+  void tick() override { diagnosis_.tick(); }
+  void find_problems(const Question& question, Function<void(Problems)> done) override {
+    diagnosis_.explain(question, std::move(done));
+  }
   void reconfigure(const BrokerConfig& config) override;
   void stop(Task done) override;
 
@@ -28,7 +35,8 @@ class TieringSubsystem final : public Subsystem {
   NodeContext& context_;
   const NoTiering no_tiering_;
   std::unique_ptr<Parts> parts_;  // nullptr if tiered storage is disabled
-  Loop::TimerId timer_ = 0;
+  TieringMonitor diagnosis_{context_};
+  Scope polling_{context_.loop()};
 };
 
 }  // namespace quokka

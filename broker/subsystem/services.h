@@ -31,6 +31,7 @@ class Loop;
 class PartitionRates;
 class Pool;
 class ProducerIds;
+class QueueInspector;
 class Refusals;
 class ReplicaTable;
 class ReplicationThrottle;
@@ -40,7 +41,6 @@ class ScratchPool;
 class ShareCoordinator;
 class ShareDelivery;
 class ShareStateStore;
-class ShareStatusSource;
 class StoreAccessTracker;
 class TieringGate;
 class TieringStatus;
@@ -126,8 +126,8 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // requests
                                      FetchReader, TopicCreator, Traffic, ScratchPool,
                                      // share groups
- ShareCoordinator, ShareStateStore, ShareDelivery, ShareStatusSource,
- // balancing
+                                     ShareCoordinator, ShareStateStore, ShareDelivery, QueueInspector,
+                                     // balancing
                                      Balancer, PartitionRates,
                                      // diagnosis
                                      Explainer> {};

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/config/broker_config.h"
+#include "coord/causes/problem.h"
 #include "coord/znodes/config.h"
 #include "protocol/base/function.h"
 #include "protocol/base/ids.h"
@@ -17,8 +18,8 @@ namespace quokka {
 using StepDone = Function<void(Status)>;
 
 // One feature of a broker. It owns its parts, and its constructor offers those that request
-// handlers or other subsystems need to NodeContext::services(). It overrides only the hooks it
-// needs.
+// handlers or other subsystems need to NodeContext::services(), and its metrics to
+// NodeContext::metrics(). It overrides only the hooks it needs.
 //
 // The node owns it, and calls each hook on all subsystems in the order in which they were added.
 // Hooks and their `done` callbacks run on the coordination loop, unless a comment says otherwise.
@@ -54,6 +55,21 @@ class Subsystem {
   virtual void on_registration_lost(BrokerEpoch /*epoch*/) {}
   // The log directory of these replicas failed. Runs on the pool, in the queue of control requests.
   virtual void on_replicas_offline(const std::vector<TopicPartition>& /*partitions*/) {}
+
+  // Reports what this broker knows about the question, for `quokka explain`, `quokka doctor` and
+  // the dashboard: problems, and its status as notices. It is called on every broker, also before
+  // start() and during a stop. `done` must be called once, on any thread, and within a second,
+  // because the broker counts as silent after Insight::kPatience.
+  virtual void find_problems(const Question& /*question*/, Function<void(Problems)> done) {
+    done({});
+  }
+  // Adds what no single broker can see. It is called only on the broker that the user asked, with
+  // the findings of all brokers, which are valid during the call. `done` must be called once, on
+  // any thread.
+  virtual void draw_conclusions(const Question& /*question*/, const Problems& /*found*/,
+                                Function<void(Problems)> done) {
+    done({});
+  }
 
   // The first phase of a stop, while connections are still open: hand work over to other brokers.
   // It is skipped if the start has not come as far as the listeners.

@@ -59,7 +59,7 @@ Result<Question> parse_question(std::string_view query) {
     } else if (key == "client") {
       question.client = value;
     } else if (key == "figures" && *value == "share") {
-      question.wants_share_figures = true;
+      question.wants_figures = true;
     } else if (key == "partition") {
       const std::optional<int32_t> number = number_in<int32_t>(*value);
       if (!number || *number < 0)
@@ -73,7 +73,7 @@ Result<Question> parse_question(std::string_view query) {
   if (question.partition && !question.topic)
     return invalid_request(
         "A partition is asked about together with its topic: topic=orders&partition=3");
-  if (question.wants_share_figures && !question.group)
+  if (question.wants_figures && !question.group)
     return invalid_request("figures=share needs a group: group=workers&figures=share");
   return question;
 }
@@ -88,7 +88,7 @@ std::string query_of(const Question& question) {
   if (question.partition) add("partition", std::to_string(question.partition->value));
   if (question.group) add("group", *question.group);
   if (question.client) add("client", *question.client);
-  if (question.wants_share_figures) add("figures", "share");
+  if (question.wants_figures) add("figures", "share");
   return query;
 }
 

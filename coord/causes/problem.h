@@ -44,9 +44,9 @@ struct Question {
   std::optional<PartitionIndex> partition;  // only valid together with `topic`
   std::optional<std::string> group;
   std::optional<std::string> client;  // a client id, a user or an address
-  // With `group`: a broker reports the figures of the share partitions that it leads, instead of
-  // problems (broker/insight/share_figures.h).
-  bool wants_share_figures = false;
+  // With `group`: the subsystems of one broker report their figures about the group, as notices
+  // that a program reads. The reader skips the kinds that it does not know.
+  bool wants_figures = false;
 
   bool is_about_everything() const { return !topic && !group && !client; }
   bool includes(const TopicPartition& asked) const {

@@ -79,7 +79,7 @@ TEST_F(MetricsTest, EveryMetricHasItsSentence) {
   size_t metrics = 0;
   for (size_t at = page.find("# TYPE "); at != std::string::npos; at = page.find("# TYPE ", at + 1), ++metrics) {
     const std::string metric = page.substr(at + 7, page.find(' ', at + 7) - at - 7);
-    EXPECT_NE(page.find("# HELP " + metric + " "), std::string::npos) << "broker/metrics/family_help.cc does not know the family of " << metric;
+    EXPECT_NE(page.find("# HELP " + metric + " "), std::string::npos) << "call Registry::describe for the family of " << metric;
   }
   EXPECT_GT(metrics, 30u);
 }

@@ -12,6 +12,8 @@ import sys
 BROKER_LOG = ["protocol/*", "broker/disk", "broker/producer", "broker/epochs"]
 BROKER_REPLICA = BROKER_LOG + ["coord/*", "broker/log", "broker/config", "broker/metrics", "broker/request"]
 QUEUE_DELIVERY = BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/fetch", "broker/queues/state", "broker/security", "broker/subsystem"]
+# The row of each folder of broker/ that has none of its own. broker/node may include such a folder.
+NEW_FEATURE = BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/fetch", "broker/journal", "broker/quota", "broker/security", "broker/topics"]
 INCLUDES = {
     "protocol/base": [],
     "protocol/wire": ["protocol/base"],
@@ -24,7 +26,7 @@ INCLUDES = {
     "coord": ["protocol/*", "coord/*"],
     "coord/znodes": ["protocol/base", "protocol/records", "coord/view"],
     "coord/view": ["protocol/base", "protocol/records", "coord/znodes"],
-    "coord/causes": ["protocol/base", "protocol/wire", "protocol/messages", "coord/znodes", "coord/view", "coord/remote"],
+    "coord/causes": ["protocol/base", "protocol/wire", "protocol/messages", "coord/znodes", "coord/view"],
     "coord/session": ["protocol/base", "protocol/client", "protocol/security", "coord/znodes"],
     "broker/disk": ["protocol/*"],
     "broker/request": ["protocol/*", "broker/disk"],
@@ -36,7 +38,7 @@ INCLUDES = {
     "broker/config": ["protocol/*", "broker/log"],
     "broker/net": ["protocol/*", "broker/disk", "broker/request", "broker/metrics", "broker/config", "broker/security", "broker/quota"],
     "broker/admin": ["protocol/*", "coord/view", "broker/metrics", "broker/config", "broker/net"],
-    "broker/dashboard": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/security", "broker/admin", "broker/handlers", "broker/insight"],
+    "broker/dashboard": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/security", "broker/admin", "broker/handlers", "broker/insight", "broker/queues/diagnosis"],
     "broker/security": ["protocol/*", "coord/*", "broker/config", "broker/request", "broker/metrics"],
     "broker/quota": ["protocol/*", "coord/*", "broker/config", "broker/request", "broker/metrics"],
     "broker/peers": BROKER_REPLICA + ["broker/replica", "broker/quota"],
@@ -59,8 +61,12 @@ INCLUDES = {
     "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues/state", "broker/queues/groups"],
     "broker/remote": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/fetch"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
-    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/cleaner", "broker/security", "broker/quota", "broker/handlers", "broker/queues"],
+    "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/cleaner", "broker/quota"],
+    "broker/queues/diagnosis": QUEUE_DELIVERY + ["broker/journal", "broker/insight", "broker/queues/delivery"],
+    "broker/group/diagnosis": BROKER_REPLICA + ["broker/subsystem", "broker/group", "broker/insight", "broker/queues/diagnosis"],
     "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/remote", "broker/balance", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues"],
+    "broker/runtime": ["protocol/*", "coord/*", "broker/config", "broker/net", "broker/subsystem"],
+    "broker/check": ["protocol/*", "coord/*", "broker/*"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
     "tools/cli": ["protocol/*", "coord/*"],
     "tools/client": ["protocol/*", "tools/cli"],
@@ -70,8 +76,12 @@ INCLUDES = {
     "integration-tests": ["protocol/*", "coord/*", "broker/*", "tools/*", "integration-tests/*"],
 }
 
+# Features bring their findings through the hooks of Subsystem, so these folders do not include them, not even through other headers.
+WITHOUT_FEATURES = ("broker/insight/", "broker/subsystem/", "coord/causes/")
+FEATURES = ("broker/queues/", "broker/remote/", "broker/balance/", "coord/remote/", "coord/balance/")
+
 # Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|coord/remote/(manifest|manifest_edits|tiering_status)\.|broker/remote/(manifest_rules|deletion_rule|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower|lagging_followers)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/queues/delivery/(core/|share_status\.|dead_letter_writer\.)|broker/queues/state/(share_state|state_batches|\w*core)\.|broker/queues/groups/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
+PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|broker/(queues|remote)/diagnosis/\w+_causes\.|coord/remote/(manifest|manifest_edits|tiering_status)\.|broker/remote/(manifest_rules|deletion_rule|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower|lagging_followers)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/queues/delivery/(core/|share_status\.|dead_letter_writer\.)|broker/queues/state/(share_state|state_batches|\w*core)\.|broker/queues/groups/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
 PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
 PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)
@@ -129,7 +139,7 @@ def folder_of(path):
 
 def row_of(folder):
     while folder:
-        if folder in INCLUDES:
+        if folder in INCLUDES or os.path.dirname(folder) == "broker":
             return folder
         folder = os.path.dirname(folder)
     return None
@@ -140,7 +150,9 @@ def may_include(file, target):
     row = row_of(folder)
     if row is None or wanted == folder or wanted == row or wanted.startswith(row + "/"):
         return True
-    for allowed in INCLUDES[row]:
+    if row == "broker/node" and wanted.startswith("broker/") and row_of(wanted) not in INCLUDES:
+        return True
+    for allowed in INCLUDES.get(row, NEW_FEATURE):
         if wanted == allowed or (allowed.endswith("/*") and wanted.startswith(allowed[:-1])) or wanted.startswith(allowed + "/"):
             return True
     return False
@@ -260,6 +272,19 @@ def check_cycles(tree):
         visit(file)
 
 
+def check_features(tree: Tree) -> None:
+    for file, includes in tree.includes.items():
+        if not file.startswith(WITHOUT_FEATURES) or is_test(file):
+            continue
+        for number, first in includes:
+            reached = [first]
+            for header in reached:
+                if header.startswith(FEATURES):
+                    tree.say(file, number, f'this includes "{header}" of a feature: use a hook of Subsystem')
+                    break
+                reached += [target for _, target in tree.includes.get(header, []) if target not in reached]
+
+
 def check_scripts(tree):
     scripts = [f for f in tree.files if f.endswith(".sh") or f == ".ci/run"]
     for file in scripts:
@@ -292,6 +317,7 @@ def main():
         if file.endswith(CODE):
             check_code(tree, file, lines)
     check_cycles(tree)
+    check_features(tree)
     check_scripts(tree)
     for offence in tree.offences:
         print(offence)

@@ -1,6 +1,6 @@
 #include "tools/commands/doctor_balancer.h"
 
-#include "coord/causes/balance_causes.h"
+#include "coord/balance/balance_causes.h"
 #include "tools/commands/balance/balancer_client.h"
 
 namespace quokka {

@@ -157,7 +157,7 @@ struct BrokerForTest {
     services->provide(kafka4_features, group_configs);
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
-    services->provide(*shares, *share_states, *share_delivery, static_cast<ShareStatusSource&>(*share_delivery));
+    services->provide(*shares, *share_states, *share_delivery);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
     services->provide(balancer, partition_rates, tiering, tiering_gate, store_access);

@@ -18,7 +18,7 @@ struct ShareSessionBudget;
 // Serves ShareFetch and ShareAcknowledge for the partitions that this broker leads, by passing each
 // request to the shard of its group. ShareSubsystem owns it, and any thread may call it. The loops
 // must have stopped when it is destroyed.
-class ShareDelivery final : public ShareStatusSource {
+class ShareDelivery {
  public:
   ShareDelivery(const std::vector<Loop*>& loops, const SharePorts& ports, int64_t sessions_max);
   ~ShareDelivery();
@@ -31,7 +31,8 @@ class ShareDelivery final : public ShareStatusSource {
   // Call it once a second.
   void tick();
 
-  void status(Function<void(ShareStatus)> done) override;
+  // `done` is called once, on any thread.
+  void status(Function<void(ShareStatus)> done);
 
  private:
   ShareShard& shard_of(const std::string& group);

@@ -80,13 +80,4 @@ struct ShareStatus {
   DeliveryCounts counts;  // of all share partitions, also those that were unloaded
 };
 
-// Any thread may call it. `done` is called once, on any thread.
-class ShareStatusSource {
- public:
-  virtual void status(Function<void(ShareStatus)> done) = 0;
-
- protected:
-  ~ShareStatusSource() = default;
-};
-
 }  // namespace quokka

@@ -1,4 +1,4 @@
-#include "coord/causes/queue_causes.h"
+#include "broker/queues/diagnosis/queue_causes.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "coord/causes/balance_causes.h"
+#include "coord/balance/balance_causes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,21 +4,21 @@
 #include <memory>
 #include <string>
 
-#include "broker/insight/delivery_history.h"
 #include "broker/insight/lookup.h"
 #include "broker/metrics/registry.h"
-#include "broker/queues/delivery/share_status.h"
+#include "broker/queues/delivery/share_delivery.h"
+#include "broker/queues/diagnosis/delivery_history.h"
 #include "broker/subsystem/subsystem.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
 
-// Reads ShareStatusSource every two seconds, and again for each question. Insight owns it. It sends
-// no requests; QueueInspector does that for a whole group.
+// Reads the status of ShareDelivery every two seconds, and again for each question. ShareSubsystem
+// owns it. It sends no requests; QueueInspector does that for a whole group.
 class ShareMonitor {
  public:
   // `loop` and `source` must outlive this object.
-  ShareMonitor(BrokerId self, Loop& loop, ShareStatusSource& source);
+  ShareMonitor(BrokerId self, Loop& loop, ShareDelivery& source);
 
   // May be called on any thread.
   void collect(MetricSink& sink) EXCLUDES(mutex_);
@@ -37,7 +37,7 @@ class ShareMonitor {
 
   const BrokerId self_;
   Loop& loop_;
-  ShareStatusSource& source_;
+  ShareDelivery& source_;
 
   // Only the loop accesses these fields.
   Lookup<StatusPtr> status_;  // caches nothing, but allows only one read at a time

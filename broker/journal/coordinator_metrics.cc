@@ -1,4 +1,4 @@
-#include "broker/node/coordinator_metrics.h"
+#include "broker/journal/coordinator_metrics.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "broker/insight/tiering_monitor.h"
+#include "broker/remote/diagnosis/tiering_monitor.h"
 
 #include "broker/log/log_directories.h"
 #include "coord/registration/tiering_gate.h"
@@ -11,6 +11,13 @@ void TieringMonitor::tick() {
   context_.pool().run([this] {
     sample_directories();
     is_sampling_ = false;
+  });
+}
+
+void TieringMonitor::explain(const Question& question, Function<void(Problems)> done) const {
+  if (question.group || question.client) return done({});
+  context_.pool().run([this, question, done = std::move(done)]() mutable {
+    done(quokka::explain(facts(), question, context_.loop().wall_now()));
   });
 }
 

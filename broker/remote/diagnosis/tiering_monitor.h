@@ -5,19 +5,21 @@
 #include <map>
 #include <string>
 
+#include "broker/remote/diagnosis/tiering_causes.h"
 #include "broker/subsystem/node_context.h"
-#include "coord/causes/tiering_causes.h"
 
 namespace quokka {
 
 // While uploads are behind, it also samples the log directories to predict when they are full.
-// DiagnosisSubsystem owns it. It does nothing on a broker without tiered storage.
+// TieringSubsystem owns it. It does nothing on a broker without tiered storage.
 class TieringMonitor {
  public:
   explicit TieringMonitor(NodeContext& context) : context_(context) {}
 
   // Called once a second on the coordination loop.
   void tick();
+  // Visits the partitions on the pool, where `done` runs too.
+  void explain(const Question& question, Function<void(Problems)> done) const;
   // Any thread may call it. It visits every tiered partition.
   TieringFacts facts() const;
 

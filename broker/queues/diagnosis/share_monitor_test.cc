@@ -1,12 +1,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "broker/insight/delivery_history.h"
 #include "broker/insight/lag_metrics.h"
-#include "broker/insight/share_figures.h"
-#include "broker/insight/share_metrics.h"
+#include "broker/queues/diagnosis/delivery_history.h"
+#include "broker/queues/diagnosis/share_figures.h"
+#include "broker/queues/diagnosis/share_metrics.h"
 
-namespace quokka::share_insight_test {
+namespace quokka::share_monitor_test {
 namespace {
 
 using testing::HasSubstr;
@@ -93,10 +93,10 @@ TEST(ShareFigures, SurviveTheWayBetweenBrokers) {
   EXPECT_FALSE(figures_in(notice));
 
   const Result<Question> question = parse_question("group=a%26b&figures=share");
-  ASSERT_TRUE(question && question->wants_share_figures);
+  ASSERT_TRUE(question && question->wants_figures);
   EXPECT_EQ(query_of(*question), "group=a%26b&figures=share");
   EXPECT_FALSE(parse_question("figures=share"));
 }
 
 }  // namespace
-}  // namespace quokka::share_insight_test
+}  // namespace quokka::share_monitor_test

@@ -1,4 +1,4 @@
-#include "broker/node/coordinator_metrics.h"
+#include "broker/journal/coordinator_metrics.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

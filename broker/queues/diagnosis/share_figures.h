@@ -35,7 +35,7 @@ inline constexpr std::pair<std::string_view, int64_t ShareFigures::*> kShareFigu
 using ShareFiguresByPartition = std::map<TopicPartition, ShareFigures>;
 
 // DescribeCluster has no free tag, so the figures travel as notices in the response to a Question
-// with `wants_share_figures`. The subject is the topic. Readers skip names that they do not know.
+// with `wants_figures`. The subject is the topic. Readers skip names that they do not know.
 //
 //   cause := "partition=" number ("," name "=" number)*
 Problem notice_of_figures(const TopicPartition& partition, const ShareFigures& figures);

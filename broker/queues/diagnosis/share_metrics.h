@@ -1,5 +1,6 @@
 // The metrics of the share partitions that this broker leads. The backlog of a group is measured
-// by its coordinator instead (lag_metrics.h), because it must be known without consumers too.
+// by its coordinator instead (broker/insight/lag_metrics.h), because it must be known without
+// consumers too.
 #pragma once
 
 #include <cstddef>

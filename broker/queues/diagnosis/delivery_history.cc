@@ -1,4 +1,4 @@
-#include "broker/insight/delivery_history.h"
+#include "broker/queues/diagnosis/delivery_history.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "broker/insight/tiering_metrics.h"
+#include "broker/remote/diagnosis/tiering_metrics.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "coord/causes/delivery_causes.h"
+#include "broker/queues/diagnosis/delivery_causes.h"
 
 #include <utility>
 

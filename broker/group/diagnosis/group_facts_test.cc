@@ -1,4 +1,4 @@
-#include "broker/insight/group_facts.h"
+#include "broker/group/diagnosis/group_facts.h"
 
 #include <gtest/gtest.h>
 

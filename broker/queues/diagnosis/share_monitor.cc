@@ -1,11 +1,11 @@
-#include "broker/insight/share_monitor.h"
+#include "broker/queues/diagnosis/share_monitor.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include "broker/insight/share_figures.h"
-#include "broker/insight/share_metrics.h"
+#include "broker/queues/diagnosis/share_figures.h"
+#include "broker/queues/diagnosis/share_metrics.h"
 
 namespace quokka {
 namespace {
@@ -26,7 +26,7 @@ Problems share_figures_of(const ShareStatus& status, const std::string& group) {
 
 }  // namespace
 
-ShareMonitor::ShareMonitor(BrokerId self, Loop& loop, ShareStatusSource& source)
+ShareMonitor::ShareMonitor(BrokerId self, Loop& loop, ShareDelivery& source)
     : self_(self),
       loop_(loop),
       source_(source),
@@ -64,8 +64,8 @@ void ShareMonitor::collect(MetricSink& sink) {
 void ShareMonitor::explain(Question question, Function<void(Problems)> done) {
   status_.ask([this, question = std::move(question),
                done = std::move(done)](const Lookup<StatusPtr>::FoundPtr& found) mutable {
-    done(question.wants_share_figures ? share_figures_of(*found->value, *question.group)
-                                      : problems_in(*found->value, question));
+    done(question.wants_figures ? share_figures_of(*found->value, *question.group)
+                                : problems_in(*found->value, question));
   });
 }
 

@@ -1,4 +1,4 @@
-#include "coord/causes/tiering_causes.h"
+#include "broker/remote/diagnosis/tiering_causes.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "broker/insight/queue_inspector.h"
+#include "broker/queues/diagnosis/queue_inspector.h"
 
 #include <algorithm>
 #include <memory>
@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "broker/config/configuration.h"
 #include "broker/config/kafka4_features.h"
 #include "broker/insight/ask_broker.h"
 #include "broker/journal/coordinator_partition.h"
 #include "broker/queues/state/share_coordinator.h"
+#include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/problem_messages.h"
 #include "protocol/base/topic_name.h"
 
@@ -87,16 +87,9 @@ QueueFacts queue_facts(const MeasuredGroup& group, const ShareFiguresByPartition
   return facts;
 }
 
-QueueInspector::QueueInspector(LagMonitor& lags, const Configs& configs,
-                               MinInsyncReplicasOf min_insync_replicas, Duration patience)
-    : lags_(lags),
-      configs_(configs),
-      min_insync_replicas_(std::move(min_insync_replicas)),
-      patience_(patience) {}
-
 void QueueInspector::figures(const MeasuredGroup& group,
                              Function<void(ShareFiguresByPartition)> done) {
-  const UnreadRecords::Ports& ports = lags_.lookup_ports();
+  const UnreadRecords::Ports& ports = insight_.lags().lookup_ports();
   const ClusterViewPtr view = ports.view.get();
   std::map<BrokerId, std::set<TopicPartition>> by_leader;
   for (const ReadPosition& each : group.positions)
@@ -104,7 +97,7 @@ void QueueInspector::figures(const MeasuredGroup& group,
       by_leader[partition->leader].insert(each.partition);
   Question question;
   question.group = group.snapshot.group;
-  question.wants_share_figures = true;
+  question.wants_figures = true;
   const std::string query = query_of(question);
   DescribeClusterRequest request;
   request.explain_alone = true;
@@ -121,43 +114,49 @@ void QueueInspector::figures(const MeasuredGroup& group,
         if (const auto read = figures_in(problem_of(notice)); read && led.contains(read->first))
           (*found)[read->first] = read->second;
     };
-    ask_broker<DescribeClusterResponse>(ports.links, each.first, request, 0, patience_, *gathering,
-                                        std::move(take));
+    ask_broker<DescribeClusterResponse>(ports.links, each.first, request, 0, Insight::kPatience,
+                                        *gathering, std::move(take));
   }
   gathering->all_are_asked();
 }
 
-void QueueInspector::explain(const std::string& group, Function<void(Problems)> done) {
-  lags_.group(group, [this, done = std::move(done)](const MeasuredGroup* found,
-                                                    const std::string&) mutable {
-    if (found == nullptr || !found->snapshot.share) return done({});
-    figures(*found, [this, measured = *found,
-                     done = std::move(done)](const ShareFiguresByPartition& reported) mutable {
+void QueueInspector::explain(const Question& question, const Problems& found,
+                             Function<void(Problems)> done) {
+  Problems of_gate = explain_gate(question, found);
+  if (!question.group || std::ranges::none_of(found, is_share_group_description))
+    return done(std::move(of_gate));
+  const ProblemGathering all(context_.loop(), std::move(done));
+  *all.found = std::move(of_gate);
+  insight_.lags().group(*question.group, [this, report = all.expect()](const MeasuredGroup* group,
+                                                                       const std::string&) mutable {
+    if (group == nullptr || !group->snapshot.share) return report({});
+    figures(*group, [this, measured = *group,
+                     report = std::move(report)](const ShareFiguresByPartition& reported) mutable {
       QueueFacts facts =
-          queue_facts(measured, reported, *lags_.lookup_ports().view.get(), min_insync_replicas_);
+          queue_facts(measured, reported, *context_.view().get(), insight_.min_insync_replicas());
       facts.state_replication_factor = static_cast<size_t>(
-          configs_.broker.get()->config.share_coordinator_state_topic_replication_factor);
-      done(explain_queue(facts));
+          context_.configuration().get()->config.share_coordinator_state_topic_replication_factor);
+      report(explain_queue(facts));
     });
   });
+  all.gathering->all_are_asked();
 }
 
-void QueueInspector::add_gate(const Question& question, Problems& problems) const {
-  if (configs_.gate.offered()) return;
-  const auto add = [&](std::string subject, Severity severity) {
-    problems.push_back(explain_shares_not_offered(
-        std::move(subject), why_not_offered("share groups", &configs_.gate), severity));
+Problems QueueInspector::explain_gate(const Question& question, const Problems& found) const {
+  const Kafka4Gate* gate = context_.services().get<const Kafka4Features>().gate;
+  if (gate->offered()) return {};
+  const auto not_offered = [gate](std::string subject, Severity severity) {
+    return Problems{explain_shares_not_offered(std::move(subject),
+                                               why_not_offered("share groups", gate), severity)};
   };
-  const auto is_missing = [](const Problem& each) { return each.kind == "group-missing"; };
-  if (question.is_about_everything()) {
-    if (lags_.lookup_ports().view.get()->topic(kShareGroupStateTopic) != nullptr)
-      add("share groups", Severity::notice);
-  } else if (question.group && std::ranges::any_of(problems, is_share_group_description)) {
-    add("group " + *question.group, Severity::error);
-  } else if (std::ranges::any_of(problems, is_missing)) {
-    // A share group cannot come into existence while the gate is closed.
-    add("share groups", Severity::notice);
-  }
+  if (question.group && std::ranges::any_of(found, is_share_group_description))
+    return not_offered("group " + *question.group, Severity::error);
+  // A share group cannot come into existence while the gate is closed, so it may be the missing
+  // one.
+  const bool matters = question.is_about_everything()
+                           ? context_.view().get()->topic(kShareGroupStateTopic) != nullptr
+                           : std::ranges::count(found, "group-missing", &Problem::kind) > 0;
+  return matters ? not_offered("share groups", Severity::notice) : Problems();
 }
 
 }  // namespace quokka

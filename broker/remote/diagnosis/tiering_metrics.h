@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/metrics/registry.h"
-#include "coord/causes/tiering_causes.h"
+#include "broker/remote/diagnosis/tiering_causes.h"
 
 namespace quokka {
 

@@ -1,9 +1,9 @@
-#include "coord/causes/queue_causes.h"
+#include "broker/queues/diagnosis/queue_causes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "coord/causes/delivery_causes.h"
+#include "broker/queues/diagnosis/delivery_causes.h"
 #include "coord/causes/setting_causes.h"
 
 namespace quokka::queue_causes_test {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "broker/queues/delivery/share_status.h"
-#include "coord/causes/delivery_causes.h"
+#include "broker/queues/diagnosis/delivery_causes.h"
 
 namespace quokka {
 

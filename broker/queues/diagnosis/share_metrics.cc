@@ -1,4 +1,4 @@
-#include "broker/insight/share_metrics.h"
+#include "broker/queues/diagnosis/share_metrics.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "broker/insight/share_figures.h"
+#include "broker/queues/diagnosis/share_figures.h"
 
 #include <string>
 

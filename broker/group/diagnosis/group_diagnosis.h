@@ -1,0 +1,47 @@
+// The subsystem that explains the rebalances and the lag of the groups that this broker
+// coordinates.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "broker/group/group_values.h"
+#include "broker/insight/insight.h"
+#include "broker/subsystem/node_context.h"
+#include "coord/causes/lag_causes.h"
+
+namespace quokka {
+
+// The node owns it and calls it on the coordination loop. It measures lag with the connections of
+// Insight, and only for a group that the question names.
+class GroupDiagnosis final : public Subsystem {
+ public:
+  GroupDiagnosis(NodeContext& context, Insight& insight)
+      : context_(context),
+        groups_(context.services().get<GroupCoordinator>()),
+        lookups_(insight.lags().lookup_ports()) {}
+
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
+
+ private:
+  using Found = std::shared_ptr<Problems>;
+
+  void add_groups(const Question& question, const Found& found,
+                  const std::shared_ptr<Gathering>& gathering);
+  void add_loading_group(const std::string& group, const Found& found, Gathering& gathering);
+  void add_group(const GroupOverview& group, bool is_asked, const Found& found,
+                 const std::shared_ptr<Gathering>& gathering);
+  void add_readers(const GroupDescription& description, GroupReading& reading) const;
+  void add_readers(const ConsumerGroupDescription& description, GroupReading& reading) const;
+  void add_reader(const std::string& member, const AssignedPartitions& assigned,
+                  GroupReading& reading) const;
+  // `reading` has the partitions that are assigned to members.
+  void add_lag(GroupReading reading, const Found& found,
+               const std::shared_ptr<Gathering>& gathering);
+
+  NodeContext& context_;
+  GroupCoordinator& groups_;
+  const UnreadRecords::Ports& lookups_;
+};
+
+}  // namespace quokka
