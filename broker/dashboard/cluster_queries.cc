@@ -1,11 +1,6 @@
 #include "broker/dashboard/cluster_queries.h"
 
-#include <algorithm>
 #include <utility>
-
-#include "broker/insight/ask_broker.h"
-#include "protocol/messages/api_versions.h"
-#include "protocol/messages/list_offsets.h"
 
 namespace quokka {
 namespace {
@@ -24,9 +19,9 @@ Error no_response_from(BrokerId broker, const Error& cause) {
 ClusterQueries::ClusterQueries(const PagePorts& ports, const LinkSettings& link)
     : ports_(ports),
       permissions_(ports.authorizer, link.user),
-      offset_links_(ports.loop, ports.streams, ports.view, link),
-      log_dir_links_(ports.loop, ports.streams, ports.view, link),
-      fetch_links_(ports.loop, ports.streams, ports.view, link) {}
+      offset_client_(ports.loop, ports.streams, ports.view, link),
+      log_dir_client_(ports.loop, ports.streams, ports.view, link),
+      fetch_client_(ports.loop, ports.streams, ports.view, link) {}
 
 Error ClusterQueries::explain_error(BrokerId broker, ErrorCode code,
                                     const BrokerPermissions::Permission& permission) {
@@ -47,31 +42,23 @@ void ClusterQueries::list_offsets(const OffsetQuery& query, Gathering& gathering
     for (const PartitionIndex each : query.partitions) take(each, allowed.error());
     return;
   }
-  using Topic = ListOffsetsRequest::ListOffsetsTopic;
-  std::vector<Topic::ListOffsetsPartition> partitions;
-  partitions.reserve(query.partitions.size());
+  OffsetLookup lookup{{}, query.timestamp, BrokerId(), query.is_read_committed};
   for (const PartitionIndex each : query.partitions)
-    partitions.push_back({each, LeaderEpoch(), query.timestamp, 1});
-  Topic topic{query.topic, partitions};
-  ListOffsetsRequest request;
-  request.replica_id = BrokerId();
-  request.isolation_level = query.is_read_committed ? 1 : 0;
-  request.topics = Array<Topic>(&topic, 1);
-  ask_broker<ListOffsetsResponse>(
-      offset_links_, query.leader, request, kPageListOffsetsVersion, kTimeout, gathering,
-      [this, query, needed,
-       take = std::move(take)](const Result<Answer<ListOffsetsResponse>>& answer) {
-        if (!answer) {
-          const Result<Offset> failure = no_response_from(query.leader, answer.error());
-          for (const PartitionIndex each : query.partitions) take(each, failure);
-          return;
-        }
-        for (const auto& listed : answer->message.topics)
-          for (const auto& each : listed.partitions)
-            take(each.partition_index, each.error_code == ErrorCode::NONE
-                                           ? Result<Offset>(each.offset)
-                                           : explain_error(query.leader, each.error_code, needed));
-      });
+    lookup.partitions.push_back({query.topic, each});
+  auto distribute = [this, query, needed,
+                     take = std::move(take)](const Result<PartitionOffsets>& offsets) {
+    if (!offsets) {
+      const Result<Offset> failure = no_response_from(query.leader, offsets.error());
+      for (const PartitionIndex each : query.partitions) take(each, failure);
+      return;
+    }
+    for (const PartitionOffset& each : *offsets)
+      take(each.partition.partition, each.error == ErrorCode::NONE
+                                         ? Result<Offset>(each.offset)
+                                         : explain_error(query.leader, each.error, needed));
+  };
+  request_offsets(offset_client_, query.leader, lookup, {kPageListOffsetsVersion, kTimeout},
+                  gathering.expect<Result<PartitionOffsets>>(std::move(distribute)));
 }
 
 void ClusterQueries::send_log_dirs(BrokerId broker, const DescribeLogDirsRequest& request,
@@ -79,8 +66,8 @@ void ClusterQueries::send_log_dirs(BrokerId broker, const DescribeLogDirsRequest
   const BrokerPermissions::Permission needed{Operation::describe, ""};
   if (const Status allowed = permissions_.check(needed, ports_.loop.now()); !allowed)
     return take(allowed.error());
-  ask_broker<DescribeLogDirsResponse>(
-      log_dir_links_, broker, request, version, kTimeout, gathering,
+  log_dir_client_.send<DescribeLogDirsResponse>(
+      broker, request, {version, kTimeout}, gathering,
       [this, broker, needed,
        take = std::move(take)](const Result<Answer<DescribeLogDirsResponse>>& answer) {
         if (!answer) return take(no_response_from(broker, answer.error()));
@@ -106,28 +93,22 @@ void ClusterQueries::describe_replicas(BrokerId broker, const std::string& topic
 
 void ClusterQueries::describe_log_dirs(BrokerId broker, const std::shared_ptr<Gathering>& gathering,
                                        TakeLogDirs take) {
-  ask_broker<ApiVersionsResponse>(
-      log_dir_links_, broker, ApiVersionsRequest(), 0, kTimeout, *gathering,
-      [this, broker, gathering,
-       take = std::move(take)](const Result<Answer<ApiVersionsResponse>>& answer) {
-        if (!answer) return take(no_response_from(broker, answer.error()));
-        const bool knows_volumes =
-            std::ranges::any_of(answer->message.api_keys, [](const auto& api) {
-              return api.api_key == static_cast<int16_t>(ApiKey::DESCRIBE_LOG_DIRS) &&
-                     api.max_version >= kLogDirsVersionWithVolumes;
-            });
-        DescribeLogDirsRequest request;
-        request.topics = std::nullopt;
-        send_log_dirs(broker, request,
-                      knows_volumes ? kLogDirsVersionWithVolumes : kPageLogDirsVersion, *gathering,
-                      take);
-      });
+  auto describe = [this, broker, gathering,
+                   take = std::move(take)](const Result<int16_t>& version) {
+    if (!version) return take(no_response_from(broker, version.error()));
+    DescribeLogDirsRequest request;
+    request.topics = std::nullopt;
+    send_log_dirs(broker, request,
+                  *version == kLogDirsVersionWithVolumes ? *version : kPageLogDirsVersion,
+                  *gathering, take);
+  };
+  log_dir_client_.pick_version(broker, ApiKey::DESCRIBE_LOG_DIRS, kLogDirsVersionWithVolumes,
+                               gathering->expect<Result<int16_t>>(std::move(describe)));
 }
 
 void ClusterQueries::fetch(BrokerId leader, const TopicPartition& partition, Offset offset,
                            int32_t bytes_max, Function<void(Result<Fetched>)> done) {
-  ClientConnection* const connection = fetch_links_.to(leader);
-  if (connection == nullptr)
+  if (!fetch_client_.has_route(leader))
     return done(no_response_from(leader, {ErrorCode::BROKER_NOT_AVAILABLE, "it is down"}));
   FetchRequest::FetchTopic::FetchPartition position;
   position.partition = partition.partition;
@@ -142,8 +123,8 @@ void ClusterQueries::fetch(BrokerId leader, const TopicPartition& partition, Off
   // With min_bytes 0, the leader waits only for a download from remote storage.
   request.max_wait_ms = static_cast<int32_t>(kTimeout.to_millis());
   request.topics = Array<FetchRequest::FetchTopic>(&topic, 1);
-  send<FetchResponse>(
-      *connection, request, kPageFetchVersion, kFetchTimeout,
+  fetch_client_.send<FetchResponse>(
+      leader, request, {kPageFetchVersion, kFetchTimeout},
       [this, leader, partition,
        done = std::move(done)](Result<Answer<FetchResponse>> answer) mutable {
         if (!answer) return done(no_response_from(leader, answer.error()));

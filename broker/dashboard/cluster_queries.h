@@ -9,9 +9,8 @@
 
 #include "broker/dashboard/broker_permissions.h"
 #include "broker/dashboard/page_ports.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/leader_offsets.h"
 #include "broker/request/gathering.h"
-#include "protocol/client/typed_call.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/fetch.h"
 
@@ -25,14 +24,12 @@ class ClusterQueries {
   static constexpr Duration kTimeout = Duration::millis(1500);
   // A leader waits up to 2 s for records that are not in the page cache.
   static constexpr Duration kFetchTimeout = Duration::millis(2200);
-  // In a ListOffsets request, these special timestamps mean the latest and the earliest offset.
-  static constexpr int64_t kLogEnd = -1, kLogStart = -2;
 
   struct OffsetQuery {
     BrokerId leader;
     std::string topic;
     std::vector<PartitionIndex> partitions;
-    int64_t timestamp = kLogEnd;
+    int64_t timestamp = OffsetLookup::kLatest;
     bool is_read_committed = false;
   };
   using TakeOffset = std::function<void(PartitionIndex, const Result<Offset>&)>;
@@ -74,7 +71,7 @@ class ClusterQueries {
   BrokerPermissions permissions_;
   // A timeout fails all pending requests of its connection. Requests that may wait for a disk
   // therefore use separate connections.
-  BrokerLinks offset_links_, log_dir_links_, fetch_links_;
+  BrokerClient offset_client_, log_dir_client_, fetch_client_;
 };
 
 }  // namespace quokka

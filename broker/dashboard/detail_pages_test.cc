@@ -47,6 +47,7 @@ class DetailPagesTest : public ::testing::Test {
     configuration_.set(std::move(snapshot));
     authorizer_.emplace(std::move(acls));
     LinkSettings link{"INTERNAL", "test"};
+    link.request_timeout = ClusterQueries::kTimeout;
     link.user = principal;
     detail_pages_.emplace(PagePorts{loop_, pool_, leader_, view_, session_, *authorizer_,
                                     configuration_, topic_configs_},
@@ -100,7 +101,7 @@ class DetailPagesTest : public ::testing::Test {
       Topic::ListOffsetsPartitionResponse listed;
       listed.partition_index = PartitionIndex(0);
       listed.error_code = error;
-      if (timestamp < 0) listed.offset = Offset(timestamp == ClusterQueries::kLogStart ? 10 : 20);
+      if (timestamp < 0) listed.offset = Offset(timestamp == OffsetLookup::kEarliest ? 10 : 20);
       Topic orders{"orders", {&listed, 1}};
       leader_.answer(ListOffsetsResponse{0, {&orders, 1}});
     }

@@ -118,9 +118,9 @@ void PartitionRecordsRead::list_offsets() {
   };
   // A broker responds in order and its offsets only grow, so the results satisfy log start <= last
   // stable offset <= high watermark.
-  ask(ClusterQueries::kLogStart, false, log_start_);
-  ask(ClusterQueries::kLogEnd, true, stable_end_);
-  ask(ClusterQueries::kLogEnd, false, log_end_);
+  ask(OffsetLookup::kEarliest, false, log_start_);
+  ask(OffsetLookup::kLatest, true, stable_end_);
+  ask(OffsetLookup::kLatest, false, log_end_);
   if (query_.time_ms) ask(*query_.time_ms, false, at_time_);
   gathering->all_are_asked();
 }

@@ -108,7 +108,7 @@ void TopicPage::ask_leader(BrokerId leader, const std::vector<PartitionIndex>& p
   const auto self = shared_from_this();
   for (const auto bound : {&LeaderFacts::log_start, &LeaderFacts::log_end}) {
     const int64_t timestamp =
-        bound == &LeaderFacts::log_start ? ClusterQueries::kLogStart : ClusterQueries::kLogEnd;
+        bound == &LeaderFacts::log_start ? OffsetLookup::kEarliest : OffsetLookup::kLatest;
     queries_.list_offsets({leader, topic_.name, partitions, timestamp}, gathering,
                           [self, bound](PartitionIndex partition, const Result<Offset>& offset) {
                             if (!offset) return self->note_gap(offset.error().message);

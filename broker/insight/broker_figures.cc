@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "broker/insight/ask_broker.h"
 #include "broker/metrics/history_messages.h"
 #include "protocol/base/bytes.h"
 #include "protocol/messages/describe_log_dirs.h"
@@ -50,25 +49,15 @@ struct ClusterFigures::Collected {
   }
 };
 
-ClusterFigures::ClusterFigures(BrokerId self, Loop& loop, BrokerLinks& links,
-                               const ViewHolder& view, Traffic& traffic, Duration patience)
-    : self_(self),
-      loop_(loop),
-      links_(links),
-      view_(view),
-      traffic_(traffic),
-      patience_(patience),
-      copier_(self, loop, links, view, traffic.history(), patience) {}
-
 void ClusterFigures::tick() {
-  without_figures_.expire(*view_.get(), loop_.now());
+  without_figures_.expire(*client_.view(), client_.loop().now());
   copier_.tick();
 }
 
 void ClusterFigures::ask(WallTime after, Function<void(const std::vector<BrokerFigures>&)> done) {
   const auto collected = std::make_shared<Collected>();
   collected->after = WallTime{std::max<int64_t>(after.ms, 0)};
-  const ClusterViewPtr view = view_.get();
+  const ClusterViewPtr view = client_.view();
   for (const BrokerView& each : view->brokers()) collected->live.push_back(each.id);
   const MetricHistory& history = traffic_.history();
   if (!history.is_restored()) collected->lacking.insert(self_);
@@ -78,12 +67,12 @@ void ClusterFigures::ask(WallTime after, Function<void(const std::vector<BrokerF
 
   Task finish = [collected, done = std::move(done)]() mutable { done(collected->take_all()); };
   const auto gathering =
-      Gathering::begin(loop_, [this, collected, finish = std::move(finish)]() mutable {
+      Gathering::begin(client_.loop(), [this, collected, finish = std::move(finish)]() mutable {
         ask_missing_copies(collected, std::move(finish));
       });
   for (const BrokerId each : collected->live) {
     if (each == self_ || without_figures_.contains(each)) continue;
-    if (links_.may_reach_kafka2())
+    if (client_.settings().may_reach_kafka2)
       ask_older_release(each, collected, *gathering);
     else
       ask_samples(each, collected->live, collected, gathering);
@@ -96,7 +85,7 @@ void ClusterFigures::ask_missing_copies(const CollectedPtr& collected, Task done
   if (collected->lacking.empty()) return done();
   std::vector<BrokerId> except = collected->live;
   std::erase_if(except, [&](BrokerId id) { return collected->lacking.contains(id); });
-  const auto gathering = Gathering::begin(loop_, std::move(done));
+  const auto gathering = Gathering::begin(client_.loop(), std::move(done));
   for (const BrokerId each : collected->keepers) ask_samples(each, except, collected, gathering);
   gathering->all_are_asked();
 }
@@ -119,8 +108,8 @@ void ClusterFigures::ask_samples(BrokerId broker, const std::vector<BrokerId>& e
     collected->figures[broker] = rates_in(broker, answer->message);
     collected->add(samples_in(answer->message));
   };
-  ask_broker<DescribeClusterResponse>(links_, broker, request, DescribeClusterRequest::kVersionMin,
-                                      patience_, *gathering, take);
+  client_.send<DescribeClusterResponse>(broker, request, {DescribeClusterRequest::kVersionMin},
+                                        *gathering, take);
 }
 
 // Older releases return their own samples in DescribeLogDirs. Apache Kafka may log a denial for
@@ -133,12 +122,11 @@ void ClusterFigures::ask_older_release(BrokerId broker, const CollectedPtr& coll
                      collected](const Result<Answer<DescribeLogDirsResponse>>& answer) {
     if (!answer) return;
     if (answer->message.history.empty())
-      return without_figures_.add(*view_.get(), broker, loop_.now());
+      return without_figures_.add(*client_.view(), broker, client_.loop().now());
     BrokerFigures& figures = collected->figures[broker] = rates_in(broker, answer->message);
     figures.history = text_of(answer->message.history);
   };
-  ask_broker<DescribeLogDirsResponse>(links_, broker, request, kDescribeLogDirs, patience_,
-                                      gathering, take);
+  client_.send<DescribeLogDirsResponse>(broker, request, {kDescribeLogDirs}, gathering, take);
 }
 
 }  // namespace quokka

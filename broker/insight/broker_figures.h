@@ -8,12 +8,10 @@
 
 #include "broker/insight/history_copier.h"
 #include "broker/metrics/traffic.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "protocol/base/function.h"
 
 namespace quokka {
-
-class Gathering;
 
 struct BrokerFigures {
   BrokerId broker;
@@ -25,9 +23,9 @@ struct BrokerFigures {
 // Insight owns it. It is used only on the thread of its loop.
 class ClusterFigures {
  public:
-  // All references must outlive this object. `patience` is the timeout of each request.
-  ClusterFigures(BrokerId self, Loop& loop, BrokerLinks& links, const ViewHolder& view,
-                 Traffic& traffic, Duration patience);
+  // The references must outlive this object.
+  ClusterFigures(BrokerId self, BrokerClient& client, Traffic& traffic)
+      : self_(self), client_(client), traffic_(traffic), copier_(self, client, traffic.history()) {}
 
   // `done` gets one entry for each broker that has samples or whose samples were copied, sorted by
   // id. Apache Kafka brokers have no samples.
@@ -46,11 +44,8 @@ class ClusterFigures {
   void ask_missing_copies(const CollectedPtr& collected, Task done);
 
   const BrokerId self_;
-  Loop& loop_;
-  BrokerLinks& links_;
-  const ViewHolder& view_;
+  BrokerClient& client_;
   Traffic& traffic_;
-  const Duration patience_;
   HistoryCopier copier_;
   SkippedBrokers without_figures_;
 };

@@ -4,7 +4,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "broker/insight/ask_broker.h"
 #include "broker/insight/group_placement.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/consumer_group_describe.h"
@@ -134,15 +133,15 @@ void take_share_offsets(
 
 }  // namespace
 
-GroupSurvey::GroupSurvey(Ports ports, Scope scope, Duration patience, Done done)
+GroupSurvey::GroupSurvey(Ports ports, Selection selection, Duration patience, Done done)
     : ports_(ports),
       view_(ports.view.get()),
-      scope_(std::move(scope)),
+      selection_(std::move(selection)),
       patience_(patience),
       done_(std::move(done)) {}
 
-void GroupSurvey::look(Ports ports, Scope scope, Duration patience, Done done) {
-  std::make_shared<GroupSurvey>(ports, std::move(scope), patience, std::move(done))->list_all();
+void GroupSurvey::look(Ports ports, Selection selection, Duration patience, Done done) {
+  std::make_shared<GroupSurvey>(ports, std::move(selection), patience, std::move(done))->list_all();
 }
 
 // Sends a request about the groups in `names` to their coordinator. If it fails, the reason is
@@ -160,11 +159,10 @@ void GroupSurvey::ask(BrokerId broker, const Request& request, int16_t version, 
                                                  : silent_coordinator_text(broker);
     for (const std::string& each : names) self->groups_.at(each).snapshot.failure = failure;
   };
-  BrokerLinks& links = kIsShareOffsets  ? ports_.share_offset_links
-                       : kIsOffsetFetch ? ports_.offset_fetch_links
-                                        : ports_.links;
-  ask_broker<Response>(links, broker, request, version, patience_, gathering,
-                       std::move(on_response));
+  BrokerClient& client = kIsShareOffsets  ? ports_.share_offset_client
+                         : kIsOffsetFetch ? ports_.offset_fetch_client
+                                          : ports_.client;
+  client.send<Response>(broker, request, {version, patience_}, gathering, std::move(on_response));
 }
 
 GroupSnapshot* GroupSurvey::accept(std::string_view group, ErrorCode error) {
@@ -177,10 +175,10 @@ GroupSnapshot* GroupSurvey::accept(std::string_view group, ErrorCode error) {
   return nullptr;
 }
 
-bool GroupSurvey::is_in_scope(std::string_view group) const {
-  if (scope_.group && *scope_.group != group) return false;
+bool GroupSurvey::is_selected(std::string_view group) const {
+  if (selection_.group && *selection_.group != group) return false;
   const PartitionView* partition = offsets_partition_of(*view_, group);
-  return partition != nullptr && scope_.partitions.contains(partition->index);
+  return partition != nullptr && selection_.partitions.contains(partition->index);
 }
 
 // --- The names of the groups
@@ -189,14 +187,14 @@ void GroupSurvey::list_all() {
   if (view_->brokers().empty())
     findings_.incomplete_reason = "This broker has not received the cluster metadata yet.";
   std::set<BrokerId> brokers;
-  for (const PartitionIndex index : scope_.partitions) {
+  for (const PartitionIndex index : selection_.partitions) {
     const PartitionView* partition = view_->partition(kGroupMetadataTopic, index);
     if (partition == nullptr) continue;
     if (view_->is_live(partition->leader))
       brokers.insert(partition->leader);
     else
       findings_.incomplete_reason = no_coordinator_text(*partition);
-    if (!scope_.doubts_leaders) continue;
+    if (!selection_.doubts_leaders) continue;
     for (const BrokerId each : partition->replicas)
       if (view_->is_live(each)) brokers.insert(each);
   }
@@ -221,13 +219,13 @@ void GroupSurvey::list_groups(BrokerId broker, Gathering& gathering) {
     Names names;
     std::set<std::string_view> share_groups;
     for (const auto& each : answer->message.groups) {
-      if (is_in_scope(each.group_id)) names.emplace_back(each.group_id);
+      if (is_selected(each.group_id)) names.emplace_back(each.group_id);
       if (each.protocol_type == "share") share_groups.insert(each.group_id);
     }
     take_listing(broker, std::move(names), share_groups);
   };
-  ask_broker<ListGroupsResponse>(ports_.links, broker, ListGroupsRequest(), kListGroups, patience_,
-                                 gathering, take);
+  ports_.client.send<ListGroupsResponse>(broker, ListGroupsRequest(), {kListGroups, patience_},
+                                         gathering, take);
 }
 
 void GroupSurvey::take_listing(BrokerId broker, Names names,
@@ -244,7 +242,7 @@ void GroupSurvey::take_listing(BrokerId broker, Names names,
     Surveyed& group = groups_[name];
     // While a group moves, two brokers may list it.
     const bool is_leader = offsets_partition_of(*view_, name)->leader == broker;
-    if (group.is_listed && is_leader == scope_.doubts_leaders) continue;
+    if (group.is_listed && is_leader == selection_.doubts_leaders) continue;
     group.is_listed = true;
     group.is_listed_as_share = share_groups.contains(name);
     group.snapshot.group = name;
@@ -255,7 +253,7 @@ void GroupSurvey::take_listing(BrokerId broker, Names names,
 // A group that no broker lists may be on its way to another coordinator, so it is asked for too.
 void GroupSurvey::add_remembered() {
   for (const std::string& name : ports_.memory.group_names()) {
-    if (!is_in_scope(name) || groups_.contains(name) || omitted_.contains(name)) continue;
+    if (!is_selected(name) || groups_.contains(name) || omitted_.contains(name)) continue;
     const PartitionView& partition = *offsets_partition_of(*view_, name);
     GroupSnapshot& group = groups_[name].snapshot;
     group.group = name;
@@ -299,7 +297,7 @@ void GroupSurvey::describe(BrokerId coordinator, const Names& names,
   const std::vector<std::string_view> ids(names.begin(), names.end());
   DescribeGroupsRequest request;
   request.groups = ids;
-  request.include_rebalances = scope_.group.has_value();
+  request.include_rebalances = selection_.group.has_value();
   const auto take = [this, coordinator, gathering](const DescribeGroupsResponse& response) {
     Names dead, shares;
     for (const auto& each : response.groups) {
@@ -386,7 +384,7 @@ void GroupSurvey::take_offsets(std::string_view group, const Answered& answered)
 void GroupSurvey::fetch_offsets(BrokerId coordinator, const Names& names, Gathering& gathering) {
   OffsetFetchRequest request;
   // Kafka 2 cannot fetch the offsets of several groups with one request.
-  if (ports_.links.may_reach_kafka2()) {
+  if (ports_.client.settings().may_reach_kafka2) {
     request.topics = std::nullopt;  // all topics
     for (const std::string& name : names) {
       request.group_id = name;

@@ -25,7 +25,7 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
   static constexpr size_t kGroupsMax = 2000;    // per coordinator; further groups are left out
   static constexpr size_t kGroupsAtOnce = 100;  // per request
 
-  struct Scope {
+  struct Selection {
     std::set<PartitionIndex> partitions;  // of __consumer_offsets
     std::optional<std::string> group{};   // only this group, with its rebalances
     // This broker's metadata may be outdated. So the followers are asked too, and a group that one
@@ -40,9 +40,9 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
   using Ports = UnreadRecords::Ports;
   using Done = Function<void(Findings)>;
   // `patience` is the timeout of each request.
-  static void look(Ports ports, Scope scope, Duration patience, Done done);
+  static void look(Ports ports, Selection selection, Duration patience, Done done);
 
-  GroupSurvey(Ports ports, Scope scope, Duration patience, Done done);
+  GroupSurvey(Ports ports, Selection selection, Duration patience, Done done);
 
  private:
   struct Surveyed {
@@ -58,7 +58,7 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
            Gathering& gathering, Function<void(const Response&)> take);
   // Returns the group if `error` is NONE. Otherwise it records the failure and returns nullptr.
   GroupSnapshot* accept(std::string_view group, ErrorCode error);
-  bool is_in_scope(std::string_view group) const;
+  bool is_selected(std::string_view group) const;
 
   void list_all();
   void list_groups(BrokerId broker, Gathering& gathering);
@@ -77,7 +77,7 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
 
   const Ports ports_;
   const ClusterViewPtr view_;
-  const Scope scope_;
+  const Selection selection_;
   const Duration patience_;
   Done done_;
   std::map<std::string, Surveyed, std::less<>> groups_;

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "broker/metrics/history_messages.h"
-#include "protocol/client/typed_call.h"
 
 namespace quokka {
 
@@ -19,27 +18,25 @@ std::set<BrokerId> ring_neighbours(const ClusterView& view, BrokerId self,
 }
 
 void HistoryCopier::tick() {
-  const ClusterViewPtr view = view_.get();
+  const ClusterViewPtr view = client_.view();
   if (!history_.has_begun() || !view->is_live(self_)) return;
-  without_samples_.expire(*view, loop_.now());
+  without_samples_.expire(*view, client_.loop().now());
   // Kafka before 2.8 logs an error for each DescribeCluster request.
-  const std::set<BrokerId> wanted = links_.may_reach_kafka2()
+  const std::set<BrokerId> wanted = client_.settings().may_reach_kafka2
                                         ? std::set<BrokerId>()
                                         : ring_neighbours(*view, self_, without_samples_);
   if (wanted.empty() && !history_.is_restored()) history_.restore({});
   std::erase_if(neighbours_, [&](const auto& each) { return !wanted.contains(each.first); });
   for (const BrokerId each : wanted) neighbours_.try_emplace(each);
   for (const BrokerId each : wanted)
-    if (neighbours_[each].due <= loop_.now()) ask(each, *view);
+    if (neighbours_[each].due <= client_.loop().now()) ask(each, *view);
 }
 
 void HistoryCopier::ask(BrokerId broker, const ClusterView& view) {
   Neighbour& neighbour = neighbours_[broker];
   // If the response has a new sample, take() moves the next request to a later time.
   constexpr Duration kRetry = Duration::seconds(3);
-  neighbour.due = loop_.now() + kRetry;
-  ClientConnection* connection = links_.to(broker);
-  if (connection == nullptr) return;
+  neighbour.due = client_.loop().now() + kRetry;
   DescribeClusterRequest request;
   request.history_after_ms = neighbour.has_everything ? neighbour.newest.ms : 0;
   request.include_history_copies = !neighbour.has_everything;
@@ -48,15 +45,16 @@ void HistoryCopier::ask(BrokerId broker, const ClusterView& view) {
     for (const BrokerView& each : view.brokers())
       if (each.id != self_ && !neighbours_.contains(each.id)) kept_elsewhere.push_back(each.id);
   request.history_copies_except = kept_elsewhere;
-  send<DescribeClusterResponse>(
-      *connection, request, DescribeClusterRequest::kVersionMin, patience_,
+  client_.send<DescribeClusterResponse>(
+      broker, request, {DescribeClusterRequest::kVersionMin},
       [this, broker](const Result<Answer<DescribeClusterResponse>>& answer) {
         if (answer) take(broker, answer->message);
       });
 }
 
 void HistoryCopier::take(BrokerId broker, const DescribeClusterResponse& response) {
-  if (response.history_wall_ms < 0) return without_samples_.add(*view_.get(), broker, loop_.now());
+  if (response.history_wall_ms < 0)
+    return without_samples_.add(*client_.view(), broker, client_.loop().now());
   MetricHistory::ByBroker received = samples_in(response);
   history_.restore(received[self_]);
   received.erase(self_);
@@ -73,7 +71,7 @@ void HistoryCopier::take(BrokerId broker, const DescribeClusterResponse& respons
   const int64_t interval_ms = MetricHistory::kInterval.to_millis();
   const int64_t age_ms = response.history_wall_ms - neighbour.newest.ms;
   if (age_ms >= 0 && age_ms < interval_ms)
-    neighbour.due = loop_.now() + Duration::millis(interval_ms - age_ms + kSamplingMs);
+    neighbour.due = client_.loop().now() + Duration::millis(interval_ms - age_ms + kSamplingMs);
 }
 
 }  // namespace quokka

@@ -11,7 +11,7 @@
 
 #include "broker/insight/skipped_brokers.h"
 #include "broker/metrics/history.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace quokka {
@@ -23,15 +23,9 @@ std::set<BrokerId> ring_neighbours(const ClusterView& view, BrokerId self,
 // ClusterFigures owns it, and uses it only on the thread of its loop.
 class HistoryCopier {
  public:
-  // All references must outlive this object. `patience` is the timeout of each request.
-  HistoryCopier(BrokerId self, Loop& loop, BrokerLinks& links, const ViewHolder& view,
-                MetricHistory& history, Duration patience)
-      : self_(self),
-        loop_(loop),
-        links_(links),
-        view_(view),
-        history_(history),
-        patience_(patience) {}
+  // The references must outlive this object.
+  HistoryCopier(BrokerId self, BrokerClient& client, MetricHistory& history)
+      : self_(self), client_(client), history_(history) {}
 
   // Called once a second.
   void tick();
@@ -46,11 +40,8 @@ class HistoryCopier {
   void take(BrokerId broker, const DescribeClusterResponse& response);
 
   const BrokerId self_;
-  Loop& loop_;
-  BrokerLinks& links_;
-  const ViewHolder& view_;
+  BrokerClient& client_;
   MetricHistory& history_;
-  const Duration patience_;
   SkippedBrokers without_samples_;
   std::map<BrokerId, Neighbour> neighbours_;
 };

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "broker/insight/ask_broker.h"
 #include "broker/insight/group_placement.h"
 #include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/broker_causes.h"
@@ -39,11 +38,10 @@ Insight::Insight(NodeContext& context, Subsystem& subsystems, const OwnCauses::P
       view_(context.view()),
       session_(context.services().get<ZookeeperSession>()),
       subsystems_(subsystems),
-      links_(loop_, context.streams(), view_, context.link_settings("insight", kPatience)),
-      lags_(self_, loop_, links_, context.streams(), context.link_settings("insight", kPatience),
-            view_, kPatience, [this] { return !session_.is_connected(); }),
-      figures_(self_, loop_, links_, view_, context.services().get<Traffic>(), kPatience),
-      own_(self_, own, links_),
+      client_(context.broker_client("insight", kPatience)),
+      lags_(context, client_),
+      figures_(self_, client_, context.services().get<Traffic>()),
+      own_(self_, own, client_),
       min_insync_(self_, context.topic_configs(), session_),
       problems_(loop_, kProblemsKept,
                 [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {}
@@ -144,8 +142,8 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
   DescribeClusterRequest request;
   request.explain_alone = true;
   request.question = query;
-  ask_broker<DescribeClusterResponse>(
-      links_, broker, request, kDescribeCluster, kPatience, gathering,
+  client_.send<DescribeClusterResponse>(
+      broker, request, {kDescribeCluster, kPatience}, gathering,
       [this, broker, answers,
        asked_at = loop_.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
         if (!answer)

@@ -17,7 +17,7 @@
 #include "broker/insight/lookup.h"
 #include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/request/gathering.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/causes/incidents.h"
@@ -77,7 +77,7 @@ class Insight final : public Explainer {
   const ViewHolder& view_;
   ZookeeperSession& session_;
   Subsystem& subsystems_;
-  BrokerLinks links_;
+  BrokerClient client_;
   LagMonitor lags_;
   ClusterFigures figures_;
   OwnCauses own_;

@@ -6,6 +6,7 @@
 
 #include "broker/insight/group_placement.h"
 #include "broker/insight/lag_metrics.h"
+#include "coord/session/zookeeper_session.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
@@ -22,27 +23,26 @@ constexpr Duration kLagOutdatedAfter = Duration::seconds(60);
 constexpr Duration kSilentReplacedFor = Duration::seconds(60);
 
 template <class Predicate>
-GroupSurvey::Scope offsets_partitions_where(const ClusterView& view, Predicate is_wanted) {
-  GroupSurvey::Scope scope;
+GroupSurvey::Selection offsets_partitions_where(const ClusterView& view, Predicate is_wanted) {
+  GroupSurvey::Selection selection;
   if (const TopicView* topic = view.topic(kGroupMetadataTopic))
     for (const PartitionView& each : topic->partitions)
-      if (is_wanted(each)) scope.partitions.insert(each.index);
-  return scope;
+      if (is_wanted(each)) selection.partitions.insert(each.index);
+  return selection;
 }
 
 }  // namespace
 
-LagMonitor::LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, Streams& streams,
-                       const LinkSettings& link, const ViewHolder& view, Duration patience,
-                       std::function<bool()> is_cut_off)
-    : self_(self),
-      patience_(patience),
-      is_cut_off_(std::move(is_cut_off)),
-      fetch_links_(loop, streams, view, link),
-      offset_fetch_links_(loop, streams, view, link),
-      share_offset_links_(loop, streams, view, link),
-      ports_{loop, links, fetch_links_, offset_fetch_links_, share_offset_links_, view, memory_},
-      all_groups_(loop, kGroupsKept, [this](Function<void(LagReport)> done) {
+LagMonitor::LagMonitor(NodeContext& context, BrokerClient& client)
+    : self_(context.self()),
+      patience_(client.settings().request_timeout),
+      session_(context.services().get<ZookeeperSession>()),
+      fetch_client_(context.loop(), context.streams(), context.view(), client.settings()),
+      offset_fetch_client_(context.loop(), context.streams(), context.view(), client.settings()),
+      share_offset_client_(context.loop(), context.streams(), context.view(), client.settings()),
+      ports_{context.loop(),       client,         fetch_client_, offset_fetch_client_,
+             share_offset_client_, context.view(), memory_},
+      all_groups_(context.loop(), kGroupsKept, [this](Function<void(LagReport)> done) {
         const auto all = [](const PartitionView&) { return true; };
         report(offsets_partitions_where(*ports_.view.get(), all), std::move(done));
       }) {}
@@ -58,20 +58,20 @@ void LagMonitor::groups(Function<void(const LagReport&, Duration age)> done) {
 
 void LagMonitor::group(std::string name, GroupDone done) {
   ports_.loop.post([this, name = std::move(name), done = std::move(done)]() mutable {
-    GroupSurvey::Scope scope;
+    GroupSurvey::Selection selection;
     const ClusterViewPtr view = ports_.view.get();
     if (const PartitionView* partition = offsets_partition_of(*view, name))
-      scope.partitions.insert(partition->index);
-    scope.group = std::move(name);
-    measure(std::move(scope), [done = std::move(done)](const std::vector<MeasuredGroup>& found,
-                                                       const LagReport& rest) mutable {
+      selection.partitions.insert(partition->index);
+    selection.group = std::move(name);
+    measure(std::move(selection), [done = std::move(done)](const std::vector<MeasuredGroup>& found,
+                                                           const LagReport& rest) mutable {
       done(found.empty() ? nullptr : &found.front(), rest.incomplete_reason);
     });
   });
 }
 
-void LagMonitor::measure(GroupSurvey::Scope scope, Measured done) {
-  scope.doubts_leaders = is_cut_off_();
+void LagMonitor::measure(GroupSurvey::Selection selection, Measured done) {
+  selection.doubts_leaders = !session_.is_connected();
   auto find_unread = [this, done = std::move(done)](GroupSurvey::Findings findings) mutable {
     const ClusterViewPtr view = ports_.view.get();
     std::vector<MeasuredGroup> groups;
@@ -98,12 +98,12 @@ void LagMonitor::measure(GroupSurvey::Scope scope, Measured done) {
     UnreadRecords::look(ports_, std::move(wanted), patience_, std::move(findings.silent),
                         std::move(distribute));
   };
-  GroupSurvey::look(ports_, std::move(scope), patience_, std::move(find_unread));
+  GroupSurvey::look(ports_, std::move(selection), patience_, std::move(find_unread));
 }
 
-void LagMonitor::report(GroupSurvey::Scope scope, Function<void(LagReport)> done) {
-  measure(std::move(scope), [done = std::move(done)](const std::vector<MeasuredGroup>& groups,
-                                                     LagReport made) mutable {
+void LagMonitor::report(GroupSurvey::Selection selection, Function<void(LagReport)> done) {
+  measure(std::move(selection), [done = std::move(done)](const std::vector<MeasuredGroup>& groups,
+                                                         LagReport made) mutable {
     for (const MeasuredGroup& each : groups) made.groups.push_back(sum_up_lag(each));
     done(std::move(made));
   });
@@ -125,14 +125,14 @@ void LagMonitor::tick() {
   refresh_metrics();
 }
 
-bool LagMonitor::is_refresh_urgent(const ClusterView& view, const GroupSurvey::Scope& scope) {
+bool LagMonitor::is_refresh_urgent(const ClusterView& view,
+                                   const GroupSurvey::Selection& selection) {
   if (last_refresh_->lacked_coordinator || last_refresh_->view_revision != view.revision())
     return true;
   // A closed connection is the first sign of a coordinator's crash.
-  return std::ranges::any_of(scope.partitions, [&](PartitionIndex index) {
-    const ClientConnection* connection =
-        ports_.links.to(view.partition(kGroupMetadataTopic, index)->leader);
-    return connection != nullptr && !connection->connected();
+  return std::ranges::any_of(selection.partitions, [&](PartitionIndex index) {
+    const BrokerId leader = view.partition(kGroupMetadataTopic, index)->leader;
+    return ports_.client.has_route(leader) && !ports_.client.is_connected(leader);
   });
 }
 
@@ -143,13 +143,15 @@ void LagMonitor::refresh_metrics() {
   const ClusterViewPtr view = ports_.view.get();
   if (last_refresh_ && (!last_refresh_->has_ended || now - last_refresh_->began < kLagRefreshSoon))
     return;
-  GroupSurvey::Scope scope = offsets_partitions_where(*view, [&](const PartitionView& partition) {
-    return std::ranges::count(lag_reporters(*view, partition), self_) > 0;
-  });
-  if (last_refresh_ && now - last_refresh_->began < kLagRefresh && !is_refresh_urgent(*view, scope))
+  GroupSurvey::Selection selection =
+      offsets_partitions_where(*view, [&](const PartitionView& partition) {
+        return std::ranges::count(lag_reporters(*view, partition), self_) > 0;
+      });
+  if (last_refresh_ && now - last_refresh_->began < kLagRefresh &&
+      !is_refresh_urgent(*view, selection))
     return;
   last_refresh_ = Refresh{now, view->revision()};
-  report(std::move(scope), [this, was_cut_off = is_cut_off_()](LagReport made) {
+  report(std::move(selection), [this, was_cut_off = !session_.is_connected()](LagReport made) {
     publish(std::move(made), was_cut_off);
   });
 }

@@ -3,7 +3,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,7 +15,7 @@
 #include "broker/insight/lag_memory.h"
 #include "broker/insight/lookup.h"
 #include "broker/metrics/registry.h"
-#include "broker/subsystem/subsystem.h"
+#include "broker/subsystem/node_context.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -24,11 +23,9 @@ namespace quokka {
 // Insight owns it. It sends requests only while a page or the metrics are being read.
 class LagMonitor {
  public:
-  // All references must outlive this object. `patience` is the timeout of each request.
-  // `is_cut_off` is called on the loop, and is true while the broker has no ZooKeeper session.
-  LagMonitor(BrokerId self, Loop& loop, BrokerLinks& links, Streams& streams,
-             const LinkSettings& link, const ViewHolder& view, Duration patience,
-             std::function<bool()> is_cut_off);
+  // The arguments must outlive this object. All requests have the settings and the timeout of
+  // `client`.
+  LagMonitor(NodeContext& context, BrokerClient& client);
 
   // --- These may be called on any thread. `done` runs on the loop.
   // Reports the lag of all groups in the cluster, and the age of that result.
@@ -56,9 +53,9 @@ class LagMonitor {
   // The LagReport says only what is missing. Its `groups` are empty, and the callback adds them.
   using Measured = Function<void(std::vector<MeasuredGroup>, LagReport)>;
 
-  void measure(GroupSurvey::Scope scope, Measured done);
-  void report(GroupSurvey::Scope scope, Function<void(LagReport)> done);
-  bool is_refresh_urgent(const ClusterView& view, const GroupSurvey::Scope& scope);
+  void measure(GroupSurvey::Selection selection, Measured done);
+  void report(GroupSurvey::Selection selection, Function<void(LagReport)> done);
+  bool is_refresh_urgent(const ClusterView& view, const GroupSurvey::Selection& selection);
   void refresh_metrics();
   void publish(LagReport report, bool was_cut_off) EXCLUDES(mutex_);
   bool is_reporter_of(const ClusterView& view, const std::string& group,
@@ -66,9 +63,9 @@ class LagMonitor {
 
   const BrokerId self_;
   const Duration patience_;
-  const std::function<bool()> is_cut_off_;
+  const ZookeeperSession& session_;
   LagMemory memory_;  // only the loop accesses it
-  BrokerLinks fetch_links_, offset_fetch_links_, share_offset_links_;
+  BrokerClient fetch_client_, offset_fetch_client_, share_offset_client_;
   const UnreadRecords::Ports ports_;
 
   // Only the loop accesses these fields.

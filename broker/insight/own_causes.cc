@@ -179,7 +179,7 @@ void OwnCauses::add_transactions(std::vector<OpenTransaction> open, const Found&
   std::vector<BrokerId> brokers;
   const ClusterViewPtr view = ports_.view.get();
   for (const BrokerView& each : view->brokers()) brokers.push_back(each.id);
-  TransactionNames::look(ports_.loop, links_, brokers, std::move(open),
+  TransactionNames::look(client_, brokers, std::move(open),
                          gathering.expect<std::vector<OpenTransaction>>(
                              [this, found](const std::vector<OpenTransaction>& named) {
                                for (const OpenTransaction& each : named)

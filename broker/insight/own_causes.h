@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/request/gathering.h"
 #include "coord/causes/log_causes.h"
 #include "coord/causes/problem.h"
@@ -43,8 +43,8 @@ class OwnCauses {
     const DiskMonitor& disks;
     Duration retention_check_interval;  // log.retention.check.interval.ms
   };
-  OwnCauses(BrokerId self, const Ports& ports, BrokerLinks& links)
-      : self_(self), ports_(ports), links_(links) {}
+  OwnCauses(BrokerId self, const Ports& ports, BrokerClient& client)
+      : self_(self), ports_(ports), client_(client) {}
 
   void explain(const Question& question, Function<void(Problems)> done);
 
@@ -71,7 +71,7 @@ class OwnCauses {
 
   const BrokerId self_;
   const Ports ports_;
-  BrokerLinks& links_;
+  BrokerClient& client_;
 };
 
 }  // namespace quokka

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/insight/ask_broker.h"
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/list_transactions.h"
 
@@ -18,17 +17,16 @@ constexpr Duration kPatience = Duration::millis(500);
 
 }  // namespace
 
-void TransactionNames::look(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& brokers,
+void TransactionNames::look(BrokerClient& client, const std::vector<BrokerId>& brokers,
                             std::vector<OpenTransaction> open, Done done) {
   std::set<ProducerId> producers;
   for (const OpenTransaction& each : open) producers.insert(each.producer);
-  const auto self =
-      std::make_shared<TransactionNames>(loop, links, std::move(open), std::move(done));
-  const auto gathering = Gathering::begin(loop, [self] {
+  const auto self = std::make_shared<TransactionNames>(client, std::move(open), std::move(done));
+  const auto gathering = Gathering::begin(client.loop(), [self] {
     for (OpenTransaction& each : self->open_) each.all_have_answered = self->all_have_answered_;
     self->done_(std::move(self->open_));
   });
-  if (links.may_reach_kafka2()) {
+  if (client.settings().may_reach_kafka2) {
     self->all_have_answered_ = false;
   } else {
     for (const BrokerId each : brokers)
@@ -41,8 +39,8 @@ void TransactionNames::list(BrokerId broker, const std::vector<ProducerId>& prod
                             const std::shared_ptr<Gathering>& gathering) {
   ListTransactionsRequest request;
   request.producer_id_filters = producers;
-  ask_broker<ListTransactionsResponse>(
-      links_, broker, request, kListTransactions, kPatience, *gathering,
+  client_.send<ListTransactionsResponse>(
+      broker, request, {kListTransactions, kPatience}, *gathering,
       [self = shared_from_this(), broker,
        gathering](const Result<Answer<ListTransactionsResponse>>& answer) {
         const bool has_answered = answer.ok() && answer->message.error_code == ErrorCode::NONE;
@@ -60,8 +58,8 @@ void TransactionNames::describe(BrokerId coordinator, const std::vector<std::str
   const std::vector<std::string_view> names(ids.begin(), ids.end());
   DescribeTransactionsRequest request;
   request.transactional_ids = names;
-  ask_broker<DescribeTransactionsResponse>(
-      links_, coordinator, request, kDescribeTransactions, kPatience, gathering,
+  client_.send<DescribeTransactionsResponse>(
+      coordinator, request, {kDescribeTransactions, kPatience}, gathering,
       [self = shared_from_this()](const Result<Answer<DescribeTransactionsResponse>>& answer) {
         if (!answer) {
           self->all_have_answered_ = false;

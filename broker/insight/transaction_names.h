@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/request/gathering.h"
 #include "coord/causes/log_causes.h"
 #include "protocol/base/function.h"
@@ -21,21 +21,20 @@ namespace quokka {
 class TransactionNames : public std::enable_shared_from_this<TransactionNames> {
  public:
   using Done = Function<void(std::vector<OpenTransaction>)>;
-  // `loop` and `links` must outlive the lookup. `done` gets the transactions in the given order,
+  // `client` must outlive the lookup. `done` gets the transactions in the given order,
   // completed with the coordinators' details.
-  static void look(Loop& loop, BrokerLinks& links, const std::vector<BrokerId>& brokers,
+  static void look(BrokerClient& client, const std::vector<BrokerId>& brokers,
                    std::vector<OpenTransaction> open, Done done);
 
-  TransactionNames(Loop& loop, BrokerLinks& links, std::vector<OpenTransaction> open, Done done)
-      : loop_(loop), links_(links), open_(std::move(open)), done_(std::move(done)) {}
+  TransactionNames(BrokerClient& client, std::vector<OpenTransaction> open, Done done)
+      : client_(client), open_(std::move(open)), done_(std::move(done)) {}
 
  private:
   void list(BrokerId broker, const std::vector<ProducerId>& producers,
             const std::shared_ptr<Gathering>& gathering);
   void describe(BrokerId coordinator, const std::vector<std::string>& ids, Gathering& gathering);
 
-  Loop& loop_;
-  BrokerLinks& links_;
+  BrokerClient& client_;
   std::vector<OpenTransaction> open_;
   Done done_;
   bool all_have_answered_ = true;

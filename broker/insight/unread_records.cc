@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <map>
-#include <string_view>
 #include <utility>
 
-#include "broker/insight/ask_broker.h"
+#include "broker/peers/leader_offsets.h"
 #include "protocol/messages/fetch.h"
-#include "protocol/messages/list_offsets.h"
 #include "protocol/records/record_batch.h"
 
 namespace quokka {
@@ -15,7 +13,6 @@ namespace {
 
 // Apache Kafka 3.0 and later support these versions.
 constexpr int16_t kListOffsets = 5, kFetch = 11;
-constexpr int64_t kLatest = -1, kEarliest = -2;
 // Any replica answers Kafka's debugging replica id with its log end offset, even a new leader that
 // answers consumers with OFFSET_NOT_AVAILABLE.
 constexpr BrokerId kAsConsumer{-1}, kAsDebugger{-2};
@@ -92,55 +89,36 @@ void UnreadRecords::ask_bounds(const ByBroker& wanted, BrokerId replica_id,
       Gathering::begin(ports_.loop, [self = shared_from_this(), next] { ((*self).*next)(); });
   for (const auto& [broker, positions] : wanted) {
     if (!view_->is_live(broker) || silent_.contains(broker)) continue;
-    ask_offsets(broker, positions, replica_id, kEarliest, *gathering);
-    ask_offsets(broker, positions, replica_id, kLatest, *gathering);
+    ask_offsets(broker, positions, replica_id, OffsetLookup::kEarliest, *gathering);
+    ask_offsets(broker, positions, replica_id, OffsetLookup::kLatest, *gathering);
   }
   gathering->all_are_asked();
 }
 
-// `positions` are sorted by partition, and several groups may have a position in the same one.
+// Several groups may have a position in the same one.
 void UnreadRecords::ask_offsets(BrokerId broker, const std::vector<size_t>& positions,
                                 BrokerId replica_id, int64_t timestamp, Gathering& gathering) {
-  using Topic = ListOffsetsRequest::ListOffsetsTopic;
-  std::vector<std::pair<std::string_view, std::vector<Topic::ListOffsetsPartition>>> wanted;
-  const TopicPartition* last = nullptr;
-  for (const size_t i : positions) {
-    const TopicPartition& partition = positions_[i].partition;
-    if (last != nullptr && *last == partition) continue;
-    if (last == nullptr || last->topic != partition.topic)
-      wanted.emplace_back(partition.topic, std::vector<Topic::ListOffsetsPartition>());
-    wanted.back().second.push_back({partition.partition, LeaderEpoch(), timestamp, 1});
-    last = &partition;
-  }
-  std::vector<Topic> topics;
-  for (const auto& [name, partitions] : wanted) topics.push_back({name, partitions});
-  ListOffsetsRequest request;
-  request.replica_id = replica_id;
-  request.topics = topics;
-  const auto take = [this, broker, replica_id,
-                     timestamp](const Result<Answer<ListOffsetsResponse>>& answer) {
-    if (!answer) {
+  OffsetLookup lookup{{}, timestamp, replica_id};
+  for (const size_t i : positions) lookup.partitions.push_back(positions_[i].partition);
+  const auto take = [this, broker, replica_id, timestamp](const Result<PartitionOffsets>& offsets) {
+    if (!offsets) {
       silent_.insert(broker);
       return;
     }
-    for (const auto& topic : answer->message.topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED)
-          denied_topics_.emplace(topic.name);
-        if (partition.error_code != ErrorCode::NONE || partition.offset.value < 0) continue;
-        const TopicPartition name{std::string(topic.name), partition.partition_index};
-        for (auto at = std::ranges::lower_bound(positions_, name, {}, &ReadPosition::partition);
-             at != positions_.end() && at->partition == name; ++at) {
-          if (timestamp == kLatest)
-            take_end_offset(*at, partition.offset, broker, replica_id == kAsConsumer);
-          else if (!at->start)
-            at->start = partition.offset;
-        }
+    for (const auto& [name, error, offset] : *offsets) {
+      if (error == ErrorCode::TOPIC_AUTHORIZATION_FAILED) denied_topics_.insert(name.topic);
+      if (error != ErrorCode::NONE || offset.value < 0) continue;
+      for (auto at = std::ranges::lower_bound(positions_, name, {}, &ReadPosition::partition);
+           at != positions_.end() && at->partition == name; ++at) {
+        if (timestamp == OffsetLookup::kLatest)
+          take_end_offset(*at, offset, broker, replica_id == kAsConsumer);
+        else if (!at->start)
+          at->start = offset;
       }
     }
   };
-  ask_broker<ListOffsetsResponse>(ports_.links, broker, request, kListOffsets, patience_, gathering,
-                                  take);
+  request_offsets(ports_.client, broker, lookup, {kListOffsets, patience_},
+                  gathering.expect<Result<PartitionOffsets>>(take));
 }
 
 // --- Ages of records
@@ -208,8 +186,8 @@ void UnreadRecords::read_record(size_t position, Offset offset, int tries,
       self->read_record(position, batch->next, tries - 1, gathering);
     }
   };
-  ask_broker<FetchResponse>(ports_.fetch_links, positions_[position].source, request, kFetch,
-                            patience_, *gathering, take);
+  ports_.fetch_client.send<FetchResponse>(positions_[position].source, request, {kFetch, patience_},
+                                          *gathering, take);
 }
 
 }  // namespace quokka

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "broker/insight/lag_memory.h"
-#include "broker/peers/broker_link.h"
+#include "broker/peers/broker_client.h"
 #include "broker/request/gathering.h"
 #include "protocol/base/function.h"
 
@@ -29,13 +29,13 @@ class UnreadRecords : public std::enable_shared_from_this<UnreadRecords> {
   // All ports must outlive the lookup.
   struct Ports {
     Loop& loop;
-    BrokerLinks& links;
+    BrokerClient& client;
     // A Fetch can be throttled or wait for a disk, and an OffsetFetch waits for the replication of
-    // pending commits. On `links` they would delay other requests, and a healthy broker would look
+    // pending commits. On `client` they would delay other requests, and a healthy broker would look
     // silent.
-    BrokerLinks& fetch_links;
-    BrokerLinks& offset_fetch_links;
-    BrokerLinks& share_offset_links;  // DescribeShareGroupOffsets waits for share coordinators
+    BrokerClient& fetch_client;
+    BrokerClient& offset_fetch_client;
+    BrokerClient& share_offset_client;  // DescribeShareGroupOffsets waits for share coordinators
     const ViewHolder& view;
     LagMemory& memory;
   };

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "broker/config/kafka4_features.h"
-#include "broker/insight/ask_broker.h"
 #include "broker/journal/coordinator_partition.h"
 #include "broker/queues/state/share_coordinator.h"
 #include "broker/subsystem/problem_gathering.h"
@@ -114,8 +113,8 @@ void QueueInspector::figures(const MeasuredGroup& group,
         if (const auto read = figures_in(problem_of(notice)); read && led.contains(read->first))
           (*found)[read->first] = read->second;
     };
-    ask_broker<DescribeClusterResponse>(ports.links, each.first, request, 0, Insight::kPatience,
-                                        *gathering, std::move(take));
+    ports.client.send<DescribeClusterResponse>(each.first, request, {0, Insight::kPatience},
+                                               *gathering, std::move(take));
   }
   gathering->all_are_asked();
 }
