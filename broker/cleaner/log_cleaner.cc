@@ -32,11 +32,9 @@ struct LogCleaner::Candidate {
 LogCleaner::LogCleaner(Settings settings, Ports ports)
     : ports_(ports),
       secret_{ports.random.next(), ports.random.next()},
-      settings_(std::move(settings)),
-      alive_(std::make_shared<bool>(true)),
-      workers_(static_cast<size_t>(std::max(1, settings_.threads))) {}
-
-LogCleaner::~LogCleaner() { *alive_ = false; }
+      settings_(std::move(settings)) {
+  while (workers_.size() < static_cast<size_t>(std::max(1, settings_.threads))) workers_.emplace_back(scope_);
+}
 
 void LogCleaner::start() {
   for (size_t worker = 0; worker < workers_.size(); ++worker) look(worker);
@@ -46,13 +44,13 @@ void LogCleaner::reconfigure(Settings settings) {
   if (settings == settings_) return;
   settings_ = std::move(settings);
   const size_t threads = static_cast<size_t>(std::max(1, settings_.threads)), before = workers_.size();
-  if (threads > before) workers_.resize(threads);
+  while (workers_.size() < threads) workers_.emplace_back(scope_);
   if (stopping_) return;
   // Who waits for the former rate or pause begins anew.
   io_free_at_ = ports_.loop.now();
   for (size_t worker = 0; worker < before; ++worker) {
-    if (workers_[worker].timer == 0) continue;
-    ports_.loop.cancel(std::exchange(workers_[worker].timer, 0));
+    if (!workers_[worker].timer.is_pending()) continue;
+    workers_[worker].timer.cancel();
     (this->*workers_[worker].after_rest)(worker);
   }
   for (size_t worker = 0; worker < threads; ++worker)
@@ -62,10 +60,7 @@ void LogCleaner::reconfigure(Settings settings) {
 void LogCleaner::stop(Task done) {
   stopping_ = true;
   on_stopped_ = std::move(done);
-  for (Worker& worker : workers_) {
-    if (worker.timer == 0) continue;
-    ports_.loop.cancel(std::exchange(worker.timer, 0));
-  }
+  for (Worker& worker : workers_) worker.timer.cancel();
   for (size_t worker = 0; worker < workers_.size(); ++worker)
     if (!workers_[worker].busy) finish(worker);
 }
@@ -73,13 +68,9 @@ void LogCleaner::stop(Task done) {
 template <class Work, class Then>
 void LogCleaner::on_pool(size_t worker, Work work, Then then) {
   workers_[worker].busy = true;
-  ports_.pool.run([alive = alive_, this, worker, work = std::move(work), then = std::move(then)]() mutable {
-    auto result = work();
-    ports_.loop.post([alive = std::move(alive), this, worker, then = std::move(then), result = std::move(result)]() mutable {
-      if (!*alive) return;
-      workers_[worker].busy = false;
-      then(std::move(result));
-    });
+  scope_.on_pool(ports_.pool, std::move(work), [this, worker, then = std::move(then)](auto result) mutable {
+    workers_[worker].busy = false;
+    then(std::move(result));
   });
 }
 
@@ -100,10 +91,7 @@ void LogCleaner::finish(size_t index) {
 
 void LogCleaner::rest(size_t worker, MonoTime until, void (LogCleaner::*then)(size_t)) {
   workers_[worker].after_rest = then;
-  workers_[worker].timer = ports_.loop.call_at(until, [this, worker, then] {
-    workers_[worker].timer = 0;
-    (this->*then)(worker);
-  });
+  workers_[worker].timer.call_at(until, [this, worker, then] { (this->*then)(worker); });
 }
 
 // --- What to clean next
@@ -300,13 +288,14 @@ void LogCleaner::on_failure(const PartitionLogPtr& log, const Error& error, int6
     const auto [at, is_new] = failures_.try_emplace(log->partition);
     Failure& failure = at->second;
     if (is_new) failure.since = ports_.loop.wall_now();
-    failure.pause = std::clamp(failure.pause + failure.pause, std::max(settings_.backoff, kFailurePauseMin), std::max(settings_.backoff, settings_.failure_backoff_max));
+    failure.backoff.first = std::max(settings_.backoff, kFailurePauseMin);
+    failure.backoff.cap = std::max(settings_.backoff, settings_.failure_backoff_max);
+    pause = failure.backoff.next_delay();
     failure.reason = error.message;
     failure.directory = log->health()->path();
     failure.dirty_bytes = dirty_bytes;
-    failure.retry_at = ports_.loop.now() + failure.pause;
+    failure.retry_at = ports_.loop.now() + pause;
     failure.config = std::move(config);
-    pause = failure.pause;
   }
   log_warn("Partition {} is uncleanable: its log cannot be cleaned. The log cleaner retries in {} s. Cause: {}", log->partition,
            pause.to_millis() / 1000, error.message);

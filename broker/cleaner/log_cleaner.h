@@ -17,8 +17,9 @@
 #include "broker/cleaner/cleaning.h"
 #include "broker/cleaner/log_choice.h"
 #include "broker/metrics/registry.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/backoff.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -43,7 +44,6 @@ class LogCleaner {
 
   // The ports outlive it.
   LogCleaner(Settings settings, Ports ports);
-  ~LogCleaner();
   LogCleaner(const LogCleaner&) = delete;
   LogCleaner& operator=(const LogCleaner&) = delete;
 
@@ -73,10 +73,11 @@ class LogCleaner {
 
  private:
   struct Worker {
+    explicit Worker(Scope& scope) : timer(scope) {}
     std::shared_ptr<Cleaning> cleaning;
     TopicPartition partition;
     MonoTime began;
-    Loop::TimerId timer = 0;
+    Scope::Timer timer;
     void (LogCleaner::*after_rest)(size_t) = nullptr;
     bool busy = false;    // something of it is on the pool
     bool parked = false;  // there are more workers than threads: it does nothing
@@ -85,7 +86,7 @@ class LogCleaner {
     std::string reason;
     std::string directory;
     int64_t dirty_bytes = 0;
-    Duration pause;
+    Backoff backoff;
     MonoTime retry_at;
     LogConfigPtr config;  // when it failed
     WallTime since;       // of the first failure
@@ -120,8 +121,8 @@ class LogCleaner {
 
   // The loop's own.
   Settings settings_;
-  const std::shared_ptr<bool> alive_;
-  std::vector<Worker> workers_;
+  Scope scope_{ports_.loop};
+  std::deque<Worker> workers_;
   std::deque<size_t> wait_to_look_;  // one looks at a time, so that no two choose the same log
   bool looking_ = false;
   std::set<TopicPartition> busy_;

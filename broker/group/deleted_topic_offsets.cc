@@ -48,9 +48,8 @@ void DeletedTopicOffsets::on_loaded() {
 
 void DeletedTopicOffsets::on_unloaded() {
   is_active_ = is_checking_ = false;
-  ++unloads_;
+  load_.restart();
   deleted_while_loading_.clear();
-  if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
 }
 
 void DeletedTopicOffsets::on_partitions_deleted(const std::vector<TopicPartition>& partitions) {
@@ -65,12 +64,12 @@ void DeletedTopicOffsets::on_partitions_deleted(const std::vector<TopicPartition
   });
   perform_(offsets_.on_partitions_deleted(partitions, now()));
   // The next check also finds a commit that was validated before the deletion and arrives after it.
-  pause_ = kPauseMin;
+  pause_.reset();
   check_later();
 }
 
 void DeletedTopicOffsets::check_all() {
-  pause_ = kPauseMin;
+  pause_.reset();
   if (is_active_) check();
 }
 
@@ -87,18 +86,11 @@ void DeletedTopicOffsets::check() {
   if (had_obsolete) check_later();
   if (topics.empty()) return;
   is_checking_ = true;
-  resolve(std::move(topics), [this, unloads = unloads_](bool) {
-    if (unloads == unloads_) is_checking_ = false;
-  });
+  resolve(std::move(topics), load_.bind([this](bool) { is_checking_ = false; }));
 }
 
 void DeletedTopicOffsets::check_later() {
-  if (timer_ != 0) return;
-  timer_ = loop_.call_after(pause_, [this] {
-    timer_ = 0;
-    check();
-  });
-  pause_ = std::min(pause_ + pause_, kPauseMax);
+  if (!timer_.is_pending()) timer_.call_after(pause_.next_delay(), [this] { check(); });
 }
 
 std::set<std::string> DeletedTopicOffsets::suspect_topics(
@@ -113,9 +105,9 @@ std::set<std::string> DeletedTopicOffsets::suspect_topics(
 }
 
 void DeletedTopicOffsets::resolve(std::set<std::string> topics, Function<void(bool)> done) {
-  auto finish = [this, topics, unloads = unloads_,
+  auto finish = [this, topics, ticket = load_.ticket(),
                  done = std::move(done)](const TopicZnodes& znodes) mutable {
-    if (unloads != unloads_) return done(false);
+    if (!ticket.is_valid()) return done(false);
     const bool is_known = mark_obsolete(topics, znodes);
     remove_obsolete();
     check_later();

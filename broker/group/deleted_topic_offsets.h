@@ -14,7 +14,8 @@
 #include "broker/group/group_offsets.h"
 #include "broker/group/topic_znodes.h"
 #include "coord/view/cluster_view.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/backoff.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -39,8 +40,6 @@ class DeletedTopicOffsets {
   void resolve(std::set<std::string> topics, Function<void(bool)> done);
 
  private:
-  static constexpr Duration kPauseMin = Duration::seconds(1), kPauseMax = Duration::seconds(30);
-
   void check();
   void check_later();
   bool mark_obsolete(const std::set<std::string>& topics, const TopicZnodes& znodes);
@@ -55,11 +54,11 @@ class DeletedTopicOffsets {
   Function<void(GroupEffects)> perform_;
 
   bool is_active_ = false;
-  uint64_t unloads_ = 0;  // lets a ZooKeeper read that began before an unload be discarded
   std::vector<TopicPartition> deleted_while_loading_;
   bool is_checking_ = false;  // check() waits for ZooKeeper
-  Duration pause_ = kPauseMin;
-  Loop::TimerId timer_ = 0;
+  Backoff pause_{.first = Duration::seconds(1), .cap = Duration::seconds(30)};
+  Scope load_{loop_};  // restarts when the shard is unloaded
+  Scope::Timer timer_{load_};
 };
 
 }  // namespace quokka

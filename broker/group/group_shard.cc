@@ -270,10 +270,9 @@ void GroupShard::append(const GroupWrite& write, Journal::Done done) {
 void GroupShard::arm_timer() {
   const std::optional<MonoTime> wanted = core_.wake_at();
   if (!wanted || (timer_at_ && *timer_at_ <= *wanted)) return;
-  if (timer_ != 0) loop_.cancel(timer_);
+  timer_.restart();
   timer_at_ = wanted;
-  timer_ = loop_.call_at(*wanted, [this] {
-    timer_ = 0;
+  timer_.call_at(*wanted, [this] {
     timer_at_.reset();
     perform(core_.on_time(now()));
   });

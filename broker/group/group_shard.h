@@ -12,6 +12,7 @@
 #include "broker/queues/groups/share_shard.h"
 #include "broker/group/view_topics.h"
 #include "broker/journal/journal.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -84,7 +85,7 @@ class GroupShard final : public JournalState {
   GroupRequestId next_request_ = 1;
   std::map<GroupRequestId, Function<void(JoinAnswer)>> joining_;
   std::map<GroupRequestId, Function<void(SyncAnswer)>> syncing_;
-  Loop::TimerId timer_ = 0;
+  Scope timer_{loop_};
   std::optional<MonoTime> timer_at_;
 };
 

@@ -34,10 +34,8 @@ Journal::Journal(Settings settings, Ports ports, JournalState& state) : settings
 
 template <class F>
 auto Journal::bound(F f) {
-  return [this, load = load_, &loop = ports_.loop, f = std::move(f)](auto value) mutable {
-    loop.post([this, load, f = std::move(f), value = std::move(value)]() mutable {
-      if (load == load_) f(std::move(value));
-    });
+  return [&loop = ports_.loop, f = load_.bind(std::move(f))](auto value) mutable {
+    loop.post([f = std::move(f), value = std::move(value)]() mutable { f(std::move(value)); });
   };
 }
 
@@ -53,7 +51,7 @@ void Journal::resign(std::optional<LeaderEpoch> epoch) {
   if (epoch && *epoch < epoch_) return;
   epoch_ = epoch.value_or(LeaderEpoch());
   if (phase_ == Phase::idle) {
-    ++load_;  // a load that is to be tried again
+    load_.restart();  // a load that is to be tried again
     return;
   }
   log_debug("Resigned as the coordinator for {}", settings_.partition);
@@ -62,9 +60,8 @@ void Journal::resign(std::optional<LeaderEpoch> epoch) {
 
 void Journal::unload() {
   phase_ = Phase::idle;
-  ++load_;
+  load_.restart();
   log_.reset();
-  if (timer_ != 0) ports_.loop.cancel(std::exchange(timer_, 0));
   std::map<uint64_t, Waiting> waiting;
   waiting.swap(waiting_);
   for (auto& [number, each] : waiting) {
@@ -84,7 +81,7 @@ void Journal::on_doubt(ErrorCode error) {
 
 void Journal::begin_load() {
   phase_ = Phase::loading;
-  ++load_;
+  load_.restart();
   load_began_ = ports_.loop.now();
   records_loaded_ = 0;
   log_ = ports_.logs.find(settings_.partition);
@@ -189,7 +186,7 @@ void Journal::retry_load(const Error& error) {
   if (error.code == ErrorCode::FENCED_LEADER_EPOCH) {
     // The next epoch is on its way, and it may be this broker's.
     state_.on_unloaded();
-    ++load_;
+    load_.restart();
     pause = Duration::millis(20);
   } else {
     unload();
@@ -197,8 +194,7 @@ void Journal::retry_load(const Error& error) {
     log_error_every(Duration::seconds(10), "Error loading coordinator state: {} cannot be loaded. Retrying. Cause: {}", settings_.partition,
                     error.message);
   }
-  auto again = bound([this](ErrorCode) { begin_load(); });
-  ports_.loop.call_after(pause, [again = std::move(again)]() mutable { again(ErrorCode::NONE); });
+  load_.call_after(pause, [this] { begin_load(); });
 }
 
 // --- Writes and reads
@@ -307,11 +303,7 @@ void Journal::answer(uint64_t number, ErrorCode error) {
 }
 
 void Journal::arm_timer() {
-  if (timer_ != 0 || waiting_.empty()) return;
-  timer_ = ports_.loop.call_at(waiting_.begin()->second.until, [this] {
-    timer_ = 0;
-    on_timer();
-  });
+  if (!timer_.is_pending() && !waiting_.empty()) timer_.call_at(waiting_.begin()->second.until, [this] { on_timer(); });
 }
 
 void Journal::on_timer() {

@@ -21,7 +21,7 @@
 
 #include "broker/journal/coordinator_loads.h"
 #include "broker/journal/journal_log.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_batch.h"
@@ -155,7 +155,7 @@ class Journal {
 
   Phase phase_ = Phase::idle;
   LeaderEpoch epoch_;
-  uint64_t load_ = 0;  // number of the current load
+  Scope load_{ports_.loop};  // restarts with each load and unload
   JournalLogPtr log_;
   Offset applied_end_{0};
   Offset committed_end_{0};
@@ -165,7 +165,7 @@ class Journal {
 
   uint64_t next_number_ = 1;
   std::map<uint64_t, Waiting> waiting_;  // in the order in which they time out
-  Loop::TimerId timer_ = 0;
+  Scope::Timer timer_{load_};
 };
 
 }  // namespace quokka

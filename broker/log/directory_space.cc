@@ -12,7 +12,6 @@ constexpr int64_t kReserveUsualMin = int64_t{256} << 20;
 constexpr int64_t kReserveMax = int64_t{4} << 30;
 constexpr int64_t kReserveInodesMax = 4096;
 constexpr size_t kProbeBytes = 256 << 10;
-constexpr int32_t kSkippedProbesMax = 15;
 constexpr int32_t kRelapseProbes = 5;
 constexpr int64_t kUnmeasuredBytesMin = 64 << 10;
 
@@ -47,9 +46,8 @@ void DirectorySpace::on_failed_write(const Error& error) {
   // A quota may leave room for the probe but not for the write. Each change of the level costs
   // elections, so the probes wait longer after every relapse.
   if (status_.failed_write.empty()) {
-    backoff_probes_ =
-        relapse_probes_ > 0 ? std::min(2 * backoff_probes_ + 1, kSkippedProbesMax) : 0;
-    skipped_probes_ = 0;
+    if (relapse_probes_ == 0) probe_backoff_.reset();
+    probes_to_skip_ = probe_backoff_.next_delay().us / kProbeInterval.us - 1;
   }
   status_.failed_write = error.message;
   update_level();
@@ -70,7 +68,7 @@ void DirectorySpace::probe(Disk& disk) {
     MutexLock lock(mutex_);
     relapse_probes_ = std::max(relapse_probes_ - 1, 0);
     if (status_.failed_write.empty()) return;
-    if (skipped_probes_ < backoff_probes_) return void(++skipped_probes_);
+    if (probes_to_skip_ > 0) return void(--probes_to_skip_);
   }
   const std::string path = path_ + "/" + std::string(kProbeFile);
   bool is_writable = false;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "broker/disk/disk.h"
+#include "protocol/base/backoff.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/space_level.h"
 
@@ -32,6 +33,7 @@ int64_t default_reserve_bytes(int64_t total_bytes);
 class DirectorySpace {
  public:
   static constexpr std::string_view kProbeFile = "quokka-space-probe.tmp";
+  static constexpr Duration kProbeInterval = Duration::seconds(1);  // between the calls of probe()
 
   explicit DirectorySpace(std::string path) : path_(std::move(path)) {}
 
@@ -68,8 +70,9 @@ class DirectorySpace {
   std::optional<int64_t> configured_reserve_ GUARDED_BY(mutex_);
   SpaceStatus status_ GUARDED_BY(mutex_);
   int32_t relapse_probes_ GUARDED_BY(mutex_) = 0;  // above 0 if writes have only just resumed
-  int32_t backoff_probes_ GUARDED_BY(mutex_) = 0;  // how many to skip after the failed write
-  int32_t skipped_probes_ GUARDED_BY(mutex_) = 0;
+  Backoff probe_backoff_ GUARDED_BY(mutex_) = {.first = kProbeInterval,
+                                               .cap = Duration::seconds(16)};
+  int64_t probes_to_skip_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quokka

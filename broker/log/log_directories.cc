@@ -157,7 +157,7 @@ void LogDirectories::start_timers(LogDirectory& directory) {
     every(interval, [&upkeep, which] { upkeep.write_checkpoint(which); });
   };
   every(Duration::seconds(1), [&upkeep] { upkeep.tend_descriptors(); });
-  every(Duration::seconds(1), [this, &upkeep] {
+  every(DirectorySpace::kProbeInterval, [this, &upkeep] {
     upkeep.tend_space();
     upkeep_.retry_truncations(upkeep.directory());
   });

@@ -30,17 +30,15 @@ void FeatureEpoch::on_watch(WatchEvent, const std::string& path) {
 
 // exists() watches a znode that is not there as well.
 void FeatureEpoch::look() {
-  session_.exists(std::string(znodes::kFeature), Watch::yes, [this, alive = std::weak_ptr(alive_)](ZkOutcome outcome, const ZnodeStat&) {
-    if (alive.expired()) return;
+  session_.exists(std::string(znodes::kFeature), Watch::yes, scope_.bind([this](ZkOutcome outcome, const ZnodeStat&) {
     if (outcome == ZkOutcome::ok) return read();
     if (outcome == ZkOutcome::no_node) epoch_.store(-1);
-  });
+  }));
 }
 
 void FeatureEpoch::read() {
   session_.get(std::string(znodes::kFeature), Watch::no,
-               [this, alive = std::weak_ptr(alive_)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
-                 if (alive.expired()) return;
+               scope_.bind([this](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
                  if (outcome != ZkOutcome::ok || data.value_or("").empty()) return epoch_.store(-1);
                  const Result<znodes::Feature> feature = znodes::parse_feature(data.value_or(std::string()));
                  if (!feature) {
@@ -52,7 +50,7 @@ void FeatureEpoch::read() {
                                    ", which this broker does not support");
                  epoch_.store(feature->status == 1 ? stat.version : -1);
                  if (known_) std::exchange(known_, nullptr)(true);
-               });
+               }));
 }
 
 }  // namespace quokka

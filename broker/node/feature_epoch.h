@@ -2,10 +2,10 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/result.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -29,7 +29,7 @@ class FeatureEpoch final : public ZookeeperListener {
   std::atomic<int64_t>& epoch_;
   Function<void(std::string)> refused_;
   Function<void(bool)> known_;  // until it is called
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_;
 };
 
 }  // namespace quokka

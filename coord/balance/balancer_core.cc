@@ -47,7 +47,7 @@ MoveQueue::Limits BalancerCore::limits() const {
 
 void BalancerCore::outdate_plan() {
   is_outdated_ = true;
-  retry_after_ = kFirstRetry;
+  retry_.reset();
 }
 
 // ---- Following the cluster
@@ -96,7 +96,7 @@ bool BalancerCore::is_check_due(const Picture& picture, MonoTime now) {
       if (!failed_.contains(id)) return true;
   }
   if (!awaited_.empty() || blocked_count_ > 0)
-    if (executor_.queue().empty() && elapsed >= std::min(retry_after_, interval)) return true;
+    if (executor_.queue().empty() && elapsed >= std::min(retry_.current(), interval)) return true;
   // Waiting for brokers needs no survey, so it is checked often.
   if (!awaited_.empty() && last_plan_.silent.empty() && elapsed >= kFirstRetry &&
       balancer_core::unready(awaited_, picture).empty())
@@ -231,7 +231,7 @@ void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {
   if (was_idle && !executor_.is_idle()) executor_.reset_totals();
   was_busy_ = !executor_.is_idle();
   has_unfinished_work_ = was_busy_ || blocked_count_ > 0 || !awaited_.empty();
-  retry_after_ = std::min(retry_after_ + retry_after_, Duration::seconds(3600));
+  ++retry_.failures;
   last_plan_ = std::move(outcome);
   checked_at_ = now;
 }
@@ -287,7 +287,7 @@ BalanceState BalancerCore::state(MonoTime now) const {
            !failed_.contains(each.first);
   });
   // An election or a deletion may have been in progress, so the first result is not final.
-  const bool is_first_result = retry_after_ <= kFirstRetry + kFirstRetry;
+  const bool is_first_result = retry_.failures <= 1;
   return may_unblock_itself_ || is_restarting || is_first_result || !last_plan_.silent.empty()
              ? BalanceState::waiting
              : BalanceState::blocked;

@@ -19,6 +19,7 @@
 #include "coord/balance/move_executor.h"
 #include "coord/balance/planning_job.h"
 #include "coord/balance/report.h"
+#include "protocol/base/backoff.h"
 
 namespace quokka {
 
@@ -91,8 +92,9 @@ class BalancerCore {
   bool was_busy_ = false;  // the last plan had moves, so another one must confirm the end
   bool has_unfinished_work_ = false;  // as of the last plan
   MonoTime checked_at_;
-  Duration retry_after_ = kFirstRetry;  // doubles while work remains that cannot start
-  std::set<BrokerId> failed_;           // as of the last check
+  // The delay grows while work remains that cannot start.
+  Backoff retry_{.first = kFirstRetry, .cap = Duration::seconds(3600)};
+  std::set<BrokerId> failed_;  // as of the last check
   bool is_repair_stopped_ = false;
   bool was_stable_ = false;
   std::set<BrokerId> awaited_;

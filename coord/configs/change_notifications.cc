@@ -14,19 +14,7 @@ ChangeNotifications::ChangeNotifications(ZookeeperSession& session, Loop& loop, 
   session_.add_listener(*this);
 }
 
-ChangeNotifications::~ChangeNotifications() {
-  session_.remove_listener(*this);
-  if (retry_ != 0) loop_.cancel(retry_);
-  if (reload_timer_ != 0) loop_.cancel(reload_timer_);
-}
-
-template <class F>
-auto ChangeNotifications::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(round_), round = *round_, f = std::move(f)](auto&&... arguments) mutable {
-    auto current = weak.lock();
-    if (current && *current == round) f(std::forward<decltype(arguments)>(arguments)...);
-  };
-}
+ChangeNotifications::~ChangeNotifications() { session_.remove_listener(*this); }
 
 void ChangeNotifications::start(Handler handler, Task reload) {
   handler_ = std::move(handler);
@@ -35,11 +23,7 @@ void ChangeNotifications::start(Handler handler, Task reload) {
 }
 
 void ChangeNotifications::reload_later() {
-  if (!reload_ || reload_timer_ != 0) return;
-  reload_timer_ = loop_.call_after(kReloadPause, [this] {
-    reload_timer_ = 0;
-    reload_();
-  });
+  if (reload_ && !reload_timer_.is_pending()) reload_timer_.call_after(kReloadPause, [this] { reload_(); });
 }
 
 void ChangeNotifications::on_session(SessionEvent event) {
@@ -48,7 +32,7 @@ void ChangeNotifications::on_session(SessionEvent event) {
   if (event == SessionEvent::disconnected) return;
   // A restored ZooKeeper may still know the session, and then fires no watch for the notifications that it has lost.
   if (event == SessionEvent::reconnected) return look();
-  ++*round_;
+  session_scope_.restart();
   looking_ = look_again_ = false;
   is_new_session_ = true;
   if (event == SessionEvent::established) look();
@@ -77,14 +61,14 @@ void ChangeNotifications::look() {
     return;
   }
   looking_ = true;
-  session_.get_children(parent_, Watch::yes, guarded([this](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat& stat) {
+  session_.get_children(parent_, Watch::yes, session_scope_.bind([this](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat& stat) {
                           if (outcome == ZkOutcome::ok) {
                             check_continuity(stat);
                             std::sort(children.begin(), children.end());
                             return on_children(children);
                           }
                           if (outcome == ZkOutcome::no_node) {
-                            return ensure_path(session_, parent_, guarded([this](Status status) {
+                            return ensure_path(session_, parent_, session_scope_.bind([this](Status status) {
                                                  look_again_ = status.ok();
                                                  end_look();
                                                  if (!status) look_later();
@@ -98,11 +82,7 @@ void ChangeNotifications::look() {
 }
 
 void ChangeNotifications::look_later() {
-  if (retry_ != 0) return;
-  retry_ = loop_.call_after(Duration::seconds(10), [this] {
-    retry_ = 0;
-    look();
-  });
+  if (!retry_.is_pending()) retry_.call_after(Duration::seconds(10), [this] { look(); });
 }
 
 void ChangeNotifications::on_children(const std::vector<std::string>& children) {
@@ -130,7 +110,7 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
     const std::optional<int64_t> number = znodes::sequence_number(child, prefix_);
     if (!number || *number <= last_handled_) continue;
     const std::string path = znodes::child_path(parent_, child);
-    session_.get(path, Watch::no, guarded([this, batch, path, child, finish](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
+    session_.get(path, Watch::no, session_scope_.bind([this, batch, path, child, finish](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
                    if (outcome == ZkOutcome::session_expired) return;  // the next session lists them again
                    if (outcome == ZkOutcome::ok) {
                      created_ms_[child] = stat.ctime_ms;
@@ -150,7 +130,7 @@ void ChangeNotifications::hand_over(std::vector<Change> changes, int64_t last) {
     last_handled_ = last;
     return end_look();
   }
-  handler_(std::move(changes), guarded([this, last] {
+  handler_(std::move(changes), session_scope_.bind([this, last] {
              last_handled_ = last;
              end_look();
            }));

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "coord/session/zookeeper_session.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -51,8 +51,6 @@ class ChangeNotifications final : public ZookeeperListener {
   void hand_over(std::vector<Change> changes, int64_t last);
   void purge(const std::vector<std::string>& children);
   void end_look();
-  template <class F>
-  auto guarded(F f);
 
   ZookeeperSession& session_;
   Loop& loop_;
@@ -67,9 +65,8 @@ class ChangeNotifications final : public ZookeeperListener {
   std::map<std::string, int64_t> created_ms_;  // of children that were read
   bool looking_ = false;
   bool look_again_ = false;
-  Loop::TimerId retry_ = 0;
-  Loop::TimerId reload_timer_ = 0;
-  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
+  Scope session_scope_{loop_};  // restarts with each session, which reads everything again
+  Scope::Timer retry_{session_scope_}, reload_timer_{session_scope_};
 };
 
 }  // namespace quokka

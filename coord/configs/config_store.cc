@@ -33,16 +33,9 @@ ConfigStore::ConfigStore(ZookeeperSession& session, Loop& loop)
 
 ConfigStore::~ConfigStore() { session_.remove_listener(*this); }
 
-template <class F>
-auto ConfigStore::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(round_), f = std::move(f)](auto&&... arguments) mutable {
-    if (!weak.expired()) f(std::forward<decltype(arguments)>(arguments)...);
-  };
-}
-
 void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
   const std::string path = znodes::config_path(entity.path());
-  session_.get(path, Watch::no, guarded([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
+  session_.get(path, Watch::no, scope_.bind([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
                  Result<znodes::ConfigMap> config = znodes::ConfigMap();
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                    config = zookeeper_error("read", path, outcome);
@@ -72,7 +65,7 @@ void ConfigStore::load_children(std::shared_ptr<Loading> loading, std::string pa
   ++loading->waiting;
   const std::string path = znodes::config_path(parent);
   session_.get_children(path, Watch::no,
-                        guarded([this, loading, parent, path](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat&) {
+                        scope_.bind([this, loading, parent, path](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat&) {
                           if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node && !loading->error) {
                             loading->error = zookeeper_error("list", path, outcome);
                           }
@@ -92,7 +85,7 @@ void ConfigStore::load_children(std::shared_ptr<Loading> loading, std::string pa
 void ConfigStore::load_entity(std::shared_ptr<Loading> loading, const znodes::ConfigEntity& entity) {
   ++loading->waiting;
   const std::string path = znodes::config_path(entity.path());
-  session_.get(path, Watch::no, guarded([this, loading, entity, path](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
+  session_.get(path, Watch::no, scope_.bind([this, loading, entity, path](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
                  if (outcome == ZkOutcome::ok) {
                    if (entity.type == znodes::ConfigType::users && !entity.client && stat.children > 0) load_children(loading, entity.path() + "/clients");
                    Result<znodes::ConfigMap> config = data ? znodes::parse_config(path, *data) : Result<znodes::ConfigMap>(znodes::ConfigMap());
@@ -146,7 +139,7 @@ void ConfigStore::follow(ChangeNotifications& notifications) {
 void ConfigStore::await_group_changes() {
   if (follows_groups_ || listener_ == nullptr) return;
   session_.exists(std::string(kGroupConfigChanges), Watch::yes,
-                  guarded([this](ZkOutcome outcome, const ZnodeStat&) {
+                  scope_.bind([this](ZkOutcome outcome, const ZnodeStat&) {
                     if (outcome == ZkOutcome::no_node || outcome == ZkOutcome::session_expired) return;
                     if (!std::exchange(follows_groups_, true)) follow(group_notifications_);
                   }));
@@ -157,7 +150,7 @@ void ConfigStore::on_watch(WatchEvent, const std::string& path) {
 }
 
 void ConfigStore::on_session(SessionEvent event) {
-  if (event == SessionEvent::expired) ++*round_;
+  if (event == SessionEvent::expired) session_scope_.restart();
   // Notifications live for a quarter of an hour; a session may have been gone for longer.
   if (event == SessionEvent::established && listener_ != nullptr) reload();
   if (event == SessionEvent::established) await_group_changes();
@@ -187,8 +180,8 @@ void ConfigStore::note_seen(const std::string& path) {
 }
 
 void ConfigStore::reload() {
-  load_all([this, round = *round_](const Status& status) {
-    if (status.ok() || round != *round_ || session_.session_id() == 0) return;  // the next session begins again
+  load_all([this, ticket = session_scope_.ticket()](const Status& status) {
+    if (status.ok() || !ticket.is_valid() || session_.session_id() == 0) return;  // the next session begins again
     log_error("Failed to read the configurations again: {}. Retrying", status.error().message);
     notifications_.reload_later();
   });

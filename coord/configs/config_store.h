@@ -16,8 +16,8 @@
 #include "coord/configs/change_notifications.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/znodes/config.h"
-#include "protocol/base/loop.h"
 #include "protocol/base/result.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -76,8 +76,6 @@ class ConfigStore final : public ZookeeperListener {
   void on_changes(std::vector<ChangeNotifications::Change> changes, Task done);
   void note_seen(const std::string& path);
   void apply(const znodes::ConfigEntity& entity, znodes::ConfigMap config, const ZnodeStat& stat);
-  template <class F>
-  auto guarded(F f);
 
   ZookeeperSession& session_;
   ChangeNotifications notifications_, group_notifications_;
@@ -88,7 +86,8 @@ class ConfigStore final : public ZookeeperListener {
   bool tell_all_ = false;                // the first time everything is told, later what differs
   std::vector<std::weak_ptr<std::set<std::string>>> seen_;  // for each load_all() in progress: the entities read since it began
   std::set<std::string> unread_;         // could not be read the last time: told when they can, even if they are as before
-  std::shared_ptr<uint64_t> round_ = std::make_shared<uint64_t>(0);  // one for each session
+  Scope scope_;
+  Scope session_scope_;  // restarts when the session expires
 };
 
 }  // namespace quokka

@@ -21,18 +21,7 @@ BrokerRegistration::BrokerRegistration(ZookeeperSession& session, Loop& loop, Br
   session_.add_listener(*this);
 }
 
-BrokerRegistration::~BrokerRegistration() {
-  session_.remove_listener(*this);
-  cancel_timer();
-}
-
-template <class F>
-auto BrokerRegistration::guarded(F f) {
-  return [weak = std::weak_ptr<uint64_t>(attempt_), attempt = *attempt_, f = std::move(f)](auto&&... arguments) mutable {
-    auto current = weak.lock();
-    if (current && *current == attempt) f(std::forward<decltype(arguments)>(arguments)...);
-  };
-}
+BrokerRegistration::~BrokerRegistration() { session_.remove_listener(*this); }
 
 void BrokerRegistration::start(Function<void(Result<BrokerEpoch>)> done) {
   QUOKKA_CHECK(!started_, "a registration starts once");
@@ -43,8 +32,7 @@ void BrokerRegistration::start(Function<void(Result<BrokerEpoch>)> done) {
 
 void BrokerRegistration::on_session(SessionEvent event) {
   if (event == SessionEvent::disconnected || event == SessionEvent::reconnected || !started_) return;
-  ++*attempt_;  // whatever is under way belongs to another session
-  cancel_timer();
+  attempt_.restart();  // whatever is under way belongs to another session
   watching_ = false;
   if (epoch_ != BrokerEpoch()) {
     unconfirmed_ = std::exchange(epoch_, BrokerEpoch());
@@ -54,7 +42,7 @@ void BrokerRegistration::on_session(SessionEvent event) {
   if (event == SessionEvent::expired) return;
   if (endpoints_checked_) return create();
   session_.get_children(std::string(znodes::kBrokerIds), Watch::no,
-                        guarded([this](ZkOutcome outcome, std::vector<std::string> brokers, const ZnodeStat&) {
+                        attempt_.bind([this](ZkOutcome outcome, std::vector<std::string> brokers, const ZnodeStat&) {
                           if (outcome == ZkOutcome::session_expired) return;
                           if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                             return fail(zookeeper_error("list", znodes::kBrokerIds, outcome));
@@ -73,7 +61,7 @@ void BrokerRegistration::check_endpoints(size_t next, std::vector<std::string> b
   const auto [stop, problem] = std::from_chars(text.data(), text.data() + text.size(), other);
   if (problem != std::errc() || stop != text.data() + text.size() || other == id_.value) return check_endpoints(next + 1, std::move(brokers));
   session_.get(znodes::broker_path(BrokerId(other)), Watch::no,
-               guarded([this, next, other, all = std::move(brokers)](ZkOutcome outcome, ZnodeData data, const ZnodeStat&) mutable {
+               attempt_.bind([this, next, other, all = std::move(brokers)](ZkOutcome outcome, ZnodeData data, const ZnodeStat&) mutable {
                  if (outcome == ZkOutcome::session_expired) return;  // begins again with the next session
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                    return fail(zookeeper_error("read", znodes::broker_path(BrokerId(other)), outcome));
@@ -103,7 +91,7 @@ std::string BrokerRegistration::encoded() {
 
 void BrokerRegistration::create() {
   std::vector<ZkOp> ops = {ZkOp::create(path_, std::nullopt, CreateMode::ephemeral), ZkOp::set(path_, encoded(), 0)};
-  session_.multi(std::move(ops), guarded([this](MultiResult result) {
+  session_.multi(std::move(ops), attempt_.bind([this](MultiResult result) {
                    switch (result.outcome) {
                      case ZkOutcome::ok:
                        look();  // leaves a watch
@@ -120,7 +108,7 @@ void BrokerRegistration::create() {
 
 void BrokerRegistration::look() {
   watching_ = true;
-  session_.get(path_, Watch::yes, guarded([this](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
+  session_.get(path_, Watch::yes, attempt_.bind([this](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
                  if (outcome == ZkOutcome::ok) return on_owner(data, stat);
                  if (outcome == ZkOutcome::session_expired) return;
                  watching_ = false;
@@ -152,7 +140,7 @@ void BrokerRegistration::take_over(const ZnodeStat& stat) {
       "Znode {} already exists. Its owner is session 0x{:x}, an earlier session of this broker: deleting and "
       "re-creating the znode",
       path_, static_cast<uint64_t>(stat.ephemeral_owner));
-  session_.remove(path_, stat.version, guarded([this](ZkOutcome outcome) {
+  session_.remove(path_, stat.version, attempt_.bind([this](ZkOutcome outcome) {
                     if (outcome == ZkOutcome::session_expired) return;
                     if (outcome == ZkOutcome::no_auth && done_) return fail(zookeeper_error("delete", path_, outcome));
                     create();  // finds out what has become of it
@@ -161,17 +149,12 @@ void BrokerRegistration::take_over(const ZnodeStat& stat) {
 
 void BrokerRegistration::retry_later(const std::string& why) {
   if (!why.empty()) log_error("This broker cannot register as {}: {}. Retrying", path_, why);
-  cancel_timer();
-  timer_ = loop_.call_after(kRetryDelay, guarded([this] {
-                              timer_ = 0;
-                              create();
-                            }));
+  retry_.call_after(kRetryDelay, [this] { create(); });
 }
 
 void BrokerRegistration::on_watch(WatchEvent, const std::string& path) {
   if (!watching_ || path != path_) return;
-  ++*attempt_;
-  cancel_timer();
+  attempt_.restart();
   look();
 }
 
@@ -185,9 +168,9 @@ void BrokerRegistration::become_registered(BrokerEpoch epoch) {
         "The broker epoch of broker {} went backwards: it is {}, and was {} before. ZooKeeper was restored from a "
         "backup, or its data was lost",
         id_, epoch, lost_epoch_);
-  const std::weak_ptr<uint64_t> alive = attempt_;
+  const Scope::Ticket alive = scope_.ticket();
   if (registered_) registered_(epoch);
-  if (alive.expired() || !done_) return;
+  if (!alive.is_valid() || !done_) return;
   std::exchange(done_, nullptr)(epoch);
 }
 
@@ -203,27 +186,21 @@ void BrokerRegistration::lose() {
 }
 
 void BrokerRegistration::fail(Error error) {
-  ++*attempt_;
+  attempt_.restart();
   started_ = false;  // no registration follows a failed start
-  cancel_timer();
   if (done_) std::exchange(done_, nullptr)(std::move(error));
 }
 
 void BrokerRegistration::rewrite(znodes::Broker broker, Function<void(Status)> done) {
   broker_ = std::move(broker);
   if (epoch_ == BrokerEpoch()) return loop_.post([d = std::move(done)]() mutable { d(Status()); });
-  session_.set(path_, encoded(), kAnyVersion, [this, weak = std::weak_ptr<uint64_t>(attempt_), d = std::move(done)](ZkOutcome outcome, const ZnodeStat&) mutable {
-    if (weak.expired()) return;
+  session_.set(path_, encoded(), kAnyVersion, scope_.bind([this, d = std::move(done)](ZkOutcome outcome, const ZnodeStat&) mutable {
     if (outcome == ZkOutcome::ok) return d(Status());
     if (outcome == ZkOutcome::connection_loss) return rewrite(broker_, std::move(d));  // the same once more does no harm
     // After an expiry the new content goes with the next registration.
     if (outcome == ZkOutcome::session_expired || outcome == ZkOutcome::no_node) return d(Status());
     d(zookeeper_error("write", path_, outcome));
-  });
-}
-
-void BrokerRegistration::cancel_timer() {
-  if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
+  }));
 }
 
 }  // namespace quokka

@@ -13,8 +13,8 @@
 #include "coord/session/zookeeper_session.h"
 #include "coord/znodes/broker.h"
 #include "protocol/base/ids.h"
-#include "protocol/base/loop.h"
 #include "protocol/base/result.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -60,11 +60,7 @@ class BrokerRegistration final : public ZookeeperListener {
   void lose();
   void retry_later(const std::string& why);
   void fail(Error error);
-  void cancel_timer();
   std::string encoded();
-  // Drops what comes after the destruction or belongs to an attempt that is over.
-  template <class F>
-  auto guarded(F f);
 
   ZookeeperSession& session_;
   Loop& loop_;
@@ -81,8 +77,9 @@ class BrokerRegistration final : public ZookeeperListener {
   bool started_ = false;
   bool endpoints_checked_ = false;
   bool watching_ = false;  // the znode: ours, or that of another owner that may go
-  Loop::TimerId timer_ = 0;
-  std::shared_ptr<uint64_t> attempt_ = std::make_shared<uint64_t>(0);
+  Scope scope_;
+  Scope attempt_{loop_};  // restarts when an attempt to register is over
+  Scope::Timer retry_{attempt_};
 };
 
 }  // namespace quokka

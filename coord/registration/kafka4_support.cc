@@ -52,47 +52,45 @@ void Kafka4Support::tick() {
   if (has_results_ && view_.get()->revision() != view_revision_) conclude();
 }
 
-// A round that is outdated or has failed is dropped, and the last results stay.
-bool Kafka4Support::is_usable(const std::shared_ptr<Round>& round, ZkOutcome outcome) {
-  if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) return round == round_;
+// A round that has failed is dropped, and the last results stay.
+bool Kafka4Support::is_usable(ZkOutcome outcome) {
+  if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) return true;
   needs_retry_ = outcome != ZkOutcome::session_expired;
-  round_.reset();
+  round_scope_.restart();
   return false;
 }
 
 void Kafka4Support::read_all() {
   needs_retry_ = false;
-  round_ = std::make_shared<Round>();
-  auto on_recorded = [this, weak = std::weak_ptr(round_)](
-                         ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
-    const std::shared_ptr<Round> round = weak.lock();
-    if (round == nullptr || !is_usable(round, outcome)) return;
+  round_scope_.restart();
+  const auto round = std::make_shared<Round>();
+  auto on_recorded = [this, round](ZkOutcome outcome, std::vector<std::string> ids,
+                                   const ZnodeStat&) {
+    if (!is_usable(outcome)) return;
     round->recorded.insert(ids.begin(), ids.end());
     if (--round->reads_pending == 0) finish(*round);
   };
-  auto on_registered = [this, on_recorded, weak = std::weak_ptr(round_)](
-                           ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
-    const std::shared_ptr<Round> round = weak.lock();
-    if (round == nullptr || !is_usable(round, outcome)) return;
+  auto on_registered = [this, on_recorded, round](ZkOutcome outcome, std::vector<std::string> ids,
+                                                  const ZnodeStat&) {
+    if (!is_usable(outcome)) return;
     round->reads_pending = ids.size() + 1;
     for (const std::string& id : ids) read_registration(round, id);
-    session_.get_children(std::string(kKafka4Brokers), Watch::no, on_recorded);
+    session_.get_children(std::string(kKafka4Brokers), Watch::no, round_scope_.bind(on_recorded));
   };
-  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes, std::move(on_registered));
+  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes,
+                        round_scope_.bind(on_registered));
 }
 
 void Kafka4Support::read_registration(const std::shared_ptr<Round>& round, const std::string& id) {
-  auto on_read = [this, id, weak = std::weak_ptr(round)](ZkOutcome outcome, const ZnodeData& data,
-                                                         const ZnodeStat&) {
-    const std::shared_ptr<Round> current = weak.lock();
-    if (current == nullptr || !is_usable(current, outcome)) return;
+  auto on_read = [this, id, round](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) {
+    if (!is_usable(outcome)) return;
     if (outcome == ZkOutcome::ok) {
-      current->json[id] = data.value_or("");
-      current->registered[id] = obstacle_in_registration(id, current->json[id]);
+      round->json[id] = data.value_or("");
+      round->registered[id] = obstacle_in_registration(id, round->json[id]);
     }
-    if (--current->reads_pending == 0) finish(*current);
+    if (--round->reads_pending == 0) finish(*round);
   };
-  session_.get(znodes::child_path(znodes::kBrokerIds, id), Watch::no, std::move(on_read));
+  session_.get(znodes::child_path(znodes::kBrokerIds, id), Watch::no, round_scope_.bind(on_read));
 }
 
 void Kafka4Support::finish(const Round& round) {

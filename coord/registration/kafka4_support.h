@@ -11,6 +11,7 @@
 
 #include "coord/session/zookeeper_session.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -47,7 +48,7 @@ class Kafka4Support final : public ZookeeperListener {
 
   void read_all();
   void read_registration(const std::shared_ptr<Round>& round, const std::string& id);
-  bool is_usable(const std::shared_ptr<Round>& round, ZkOutcome outcome);
+  bool is_usable(ZkOutcome outcome);
   void finish(const Round& round);
   void record(const std::string& id, bool has_features);
   std::string find_obstacle(const ClusterView& view) const;
@@ -57,7 +58,7 @@ class Kafka4Support final : public ZookeeperListener {
   const ViewHolder& view_;
   Report report_;
   Observer observer_;
-  std::shared_ptr<Round> round_;  // the latest round of reads; callbacks hold weak pointers
+  Scope round_scope_;  // restarts with each round of reads
   bool needs_retry_ = false;
 
   // The results of the last complete round, by broker id.

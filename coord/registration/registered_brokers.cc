@@ -24,29 +24,24 @@ void RegisteredBrokers::on_watch(WatchEvent, const std::string& path) {
 }
 
 void RegisteredBrokers::look() {
-  const uint64_t number = ++*look_;
-  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes,
-                    [this, number, current = std::weak_ptr(look_)](ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
-                      const auto alive = current.lock();
-                      if (!alive || *alive != number || outcome != ZkOutcome::ok) return;
-                      read(0, std::move(ids));
-                    });
+  look_.restart();
+  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes, look_.bind([this](ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
+                          if (outcome == ZkOutcome::ok) read(0, std::move(ids));
+                        }));
 }
 
 void RegisteredBrokers::read(size_t next, std::vector<std::string> ids) {
   if (next == ids.size()) return conclude(true, "");
   const std::string path = std::string(znodes::kBrokerIds) + "/" + ids[next];
   session_.get(path, Watch::no,
-               [this, path, next, ids = std::move(ids), number = *look_, current = std::weak_ptr(look_)](ZkOutcome outcome, ZnodeData data, const ZnodeStat&) mutable {
-                 const auto alive = current.lock();
-                 if (!alive || *alive != number) return;
+               look_.bind([this, next, ids = std::move(ids)](ZkOutcome outcome, ZnodeData data, const ZnodeStat&) mutable {
                  if (outcome == ZkOutcome::no_node) return read(next + 1, std::move(ids));  // gone meanwhile
                  if (outcome != ZkOutcome::ok) return;
                  const Result<znodes::Broker> broker = znodes::parse_broker(BrokerId(-1), data.value_or(std::string()));
                  // What cannot be read is no broker of ours.
                  if (!broker || !broker->has_consumer_protocol) return conclude(false, ids[next]);
                  read(next + 1, std::move(ids));
-               });
+               }));
 }
 
 void RegisteredBrokers::conclude(bool all_have_it, const std::string& who_lacks_it) {

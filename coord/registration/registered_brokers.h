@@ -3,11 +3,11 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "coord/session/zookeeper_session.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -33,7 +33,7 @@ class RegisteredBrokers final : public ZookeeperListener {
   std::atomic<bool>& all_have_it_;
   bool told_ = false;
   // Drops what comes after the destruction, or belongs to a look before the last.
-  std::shared_ptr<uint64_t> look_ = std::make_shared<uint64_t>(0);
+  Scope look_;
 };
 
 }  // namespace quokka

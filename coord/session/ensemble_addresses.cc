@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/base/log.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 namespace {
@@ -15,7 +16,7 @@ constexpr Duration kPatience = Duration::seconds(1);  // with the last names, wh
 
 }  // namespace
 
-struct EnsembleAddresses::Core : std::enable_shared_from_this<Core> {
+struct EnsembleAddresses::Core {
   struct Server {
     HostPort named;
     Addresses addresses;
@@ -24,24 +25,18 @@ struct EnsembleAddresses::Core : std::enable_shared_from_this<Core> {
   };
 
   Core(Loop& l, NameLookups& lookups, std::vector<HostPort> named, Function<void(const std::vector<HostPort>&)> c)
-      : loop(l), names(l, lookups), changed(std::move(c)) {
+      : names(l, lookups), changed(std::move(c)), timers(l) {
     for (HostPort& each : named) servers.push_back({std::move(each), {}});
   }
 
   void look() {
-    const uint64_t of = ++looks;
+    timers.restart();
     for (size_t i = 0; i < servers.size(); ++i) {
       if (std::exchange(servers[i].is_asked, true)) continue;
-      names.resolve(servers[i].named.host, [weak = weak_from_this(), i](Result<Addresses> found) {
-        if (auto core = weak.lock()) core->on_answer(core->servers[i], std::move(found));
-      });
+      names.resolve(servers[i].named.host, [this, i](Result<Addresses> found) { on_answer(servers[i], std::move(found)); });
     }
-    loop.call_after(kPatience, [weak = weak_from_this(), of] {
-      if (auto core = weak.lock(); core && core->looks == of) core->publish();
-    });
-    loop.call_after(often ? kOften : kSeldom, [weak = weak_from_this(), of] {
-      if (auto core = weak.lock(); core && core->looks == of) core->look();
-    });
+    timers.call_after(kPatience, [this] { publish(); });
+    timers.call_after(often ? kOften : kSeldom, [this] { look(); });
   }
 
   void on_answer(Server& server, Result<Addresses> found) {
@@ -70,18 +65,17 @@ struct EnsembleAddresses::Core : std::enable_shared_from_this<Core> {
     changed(published);
   }
 
-  Loop& loop;
   NameResolver names;
   Function<void(const std::vector<HostPort>&)> changed;
   std::vector<Server> servers;
   std::vector<HostPort> published;
   bool often = true;
-  uint64_t looks = 0;
+  Scope timers;  // of the last look
 };
 
 EnsembleAddresses::EnsembleAddresses(Loop& loop, NameLookups& lookups, std::vector<HostPort> servers,
                                      Function<void(const std::vector<HostPort>&)> changed)
-    : core_(std::make_shared<Core>(loop, lookups, std::move(servers), std::move(changed))) {}
+    : core_(std::make_unique<Core>(loop, lookups, std::move(servers), std::move(changed))) {}
 
 EnsembleAddresses::~EnsembleAddresses() = default;
 

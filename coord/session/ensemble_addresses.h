@@ -29,7 +29,7 @@ class EnsembleAddresses {
 
  private:
   struct Core;
-  std::shared_ptr<Core> core_;
+  std::unique_ptr<Core> core_;
 };
 
 }  // namespace quokka

@@ -12,6 +12,7 @@
 #include "coord/session/zookeeper_handle.h"
 #include "coord/session/zookeeper_tunnel.h"
 #include "protocol/base/log.h"
+#include "protocol/base/scope.h"
 #include "protocol/security/jvm_security.h"
 
 namespace quokka {
@@ -145,9 +146,7 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
 
   template <class F>
   Task task(F f) {
-    return [weak = weak_from_this(), f = std::move(f)]() mutable {
-      if (auto core = weak.lock(); core && !core->closed) f(*core);
-    };
+    return scope.bind([this, f = std::move(f)]() mutable { f(*shared_from_this()); });
   }
 
   Loop& loop;
@@ -158,7 +157,8 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   std::unique_ptr<EnsembleAddresses> ensemble;
   std::vector<HostPort> addresses;
   bool looks_often = true;
-  Loop::TimerId silence_timer = 0;  // runs while the first session is without connection
+  Scope scope{loop};  // is closed with the client, which this object may outlive
+  Scope::Timer silence_timer{scope};  // runs while the first session is without connection
   std::vector<std::unique_ptr<Session>> sessions;
   std::unique_ptr<EarlierSession> earlier;
   std::map<WatchKey, WatchPlace> watches;
@@ -170,7 +170,6 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   int64_t id = 0;
   int32_t timeout_ms = 0;
   bool expiring = false;  // between `expired` and `established`
-  bool closed = false;
   size_t closing = 0;  // handles that are being closed
   Task close_done;
   // The file is written by the pool, one write at a time, the last one wins.
@@ -199,7 +198,7 @@ void ZookeeperClient::Core::start() {
 }
 
 void ZookeeperClient::Core::on_addresses(const std::vector<HostPort>& now) {
-  if (closed) return;
+  if (scope.is_closed()) return;
   const bool is_first = addresses.empty();
   addresses = now;
   std::string text;
@@ -214,7 +213,7 @@ void ZookeeperClient::Core::on_addresses(const std::vector<HostPort>& now) {
 
 // Names matter to who looks for a server.
 void ZookeeperClient::Core::look_at_names() {
-  if (closed) return;
+  if (scope.is_closed()) return;
   const bool often = std::any_of(sessions.begin(), sessions.end(), [](const auto& each) { return !each->connected; });
   if (std::exchange(looks_often, often) != often && ensemble) ensemble->look(often);
 }
@@ -228,7 +227,7 @@ void ZookeeperClient::Core::begin() {
   pool.run([weak = weak_from_this(), &to = loop, file = settings.session_file] {
     to.post([weak, stored = read_session_file(file)] {
       auto core = weak.lock();
-      if (!core || core->closed) return;
+      if (!core || core->scope.is_closed()) return;
       if (stored) {
         core->resume_and_close(*stored);
       } else {
@@ -267,7 +266,7 @@ void ZookeeperClient::Core::open_session(size_t index) {
 }
 
 void ZookeeperClient::Core::reopen_later(size_t index) {
-  loop.call_after(settings.reopen_delay, task([index](Core& core) {
+  scope.call_after(settings.reopen_delay, task([index](Core& core) {
                     if (index < core.sessions.size() && core.sessions[index]->handle == nullptr) core.open_session(index);
                   }));
 }
@@ -296,7 +295,7 @@ void ZookeeperClient::Core::call(ZkRequest::Kind kind, std::vector<ZkOp> ops, st
   operation.request.watch = watch;
   operation.done = std::move(done);
   operation.called_at = loop.now();
-  if (closed) return;
+  if (scope.is_closed()) return;
   if (!has_valid_paths(operation.request)) return fail_later(std::move(operation), ZkOutcome::invalid_argument);
   if (const size_t bytes = bytes_of(operation.request, connect.chroot.size()); bytes > settings.request_bytes_max) {
     log_warn_every(Duration::seconds(10),
@@ -384,7 +383,7 @@ void ZookeeperClient::Core::on_answer(size_t index, uint64_t call, ZkAnswer answ
   const auto keep = shared_from_this();
   latency_observer(loop.now() - operation.called_at);
   complete(operation, std::move(answer));
-  if (!closed && index < sessions.size()) pump(*sessions[index]);
+  if (!scope.is_closed() && index < sessions.size()) pump(*sessions[index]);
 }
 
 void ZookeeperClient::Core::on_state(size_t index, ZookeeperHandle::State state, const SessionKey& key, int32_t timeout) {
@@ -398,7 +397,7 @@ void ZookeeperClient::Core::on_state(size_t index, ZookeeperHandle::State state,
       look_at_names();
       if (index == 0 && id != 0) {
         log_warn("Disconnected: connection to ZooKeeper lost, session 0x{:x}. Reconnecting", static_cast<uint64_t>(id));
-        silence_timer = loop.call_after(Duration::millis(timeout_ms), task([](Core& core) { core.on_silence(); }));
+        silence_timer.call_after(Duration::millis(timeout_ms), task([](Core& core) { core.on_silence(); }));
         tell(SessionEvent::disconnected);
       }
       return;
@@ -420,7 +419,7 @@ void ZookeeperClient::Core::on_state(size_t index, ZookeeperHandle::State state,
     log_warn("Session expired: ZooKeeper session 0x{:x} has expired", static_cast<uint64_t>(session.key.id));
     lose_first_session();
   }
-  if (closed) return;
+  if (scope.is_closed()) return;
   if (can_hurry) {
     open_session(index);
   } else {
@@ -435,7 +434,7 @@ void ZookeeperClient::Core::on_connected(Session& session, const SessionKey& key
   look_at_names();
   if (session.index == 0) {
     timeout_ms = timeout;
-    if (silence_timer != 0) loop.cancel(std::exchange(silence_timer, 0));
+    silence_timer.cancel();
     if (is_new || expiring) {
       id = key.id;
       own_ids.insert(id);
@@ -449,19 +448,18 @@ void ZookeeperClient::Core::on_connected(Session& session, const SessionKey& key
       tell(SessionEvent::reconnected);
     }
   }
-  if (!closed) pump(session);
+  if (!scope.is_closed()) pump(session);
 }
 
 // The C client reports an expiry only when a server tells it.
 void ZookeeperClient::Core::on_silence() {
-  silence_timer = 0;
   log_warn(
       "ZooKeeper session timed out: no ZooKeeper server has answered for {} ms. Session 0x{:x} may have expired, and "
       "is treated as expired",
       timeout_ms, static_cast<uint64_t>(id));
   const auto keep = shared_from_this();
   lose_first_session();
-  if (!closed) renew_first_handle();
+  if (!scope.is_closed()) renew_first_handle();
 }
 
 // A handle tells servers the last transaction that it has seen, and one with older data, as after the restoration of a backup, closes the connection
@@ -474,7 +472,7 @@ void ZookeeperClient::Core::renew_first_handle() {
 }
 
 void ZookeeperClient::Core::lose_first_session() {
-  if (silence_timer != 0) loop.cancel(std::exchange(silence_timer, 0));
+  silence_timer.cancel();
   if (id == 0 && !expiring) return;  // it never was: its operations wait for the next
   watches.clear();
   sessions[0]->watch_bytes = 0;
@@ -495,7 +493,7 @@ void ZookeeperClient::Core::lose_first_session() {
   for (auto& [call, each] : lost) {
     latency_observer(loop.now() - each.second.called_at);
     fail(each.second, each.first);
-    if (closed) return;
+    if (scope.is_closed()) return;
   }
   tell(SessionEvent::expired);
 }
@@ -510,7 +508,7 @@ void ZookeeperClient::Core::on_watch_session_lost(Session& session) {
   for (const WatchKey& key : lost) drop_watch(session.index, key);
   for (const WatchKey& key : lost) {
     tell_watch(key.children ? WatchEvent::children_changed : WatchEvent::data_changed, key.path);
-    if (closed) return;
+    if (scope.is_closed()) return;
   }
 }
 
@@ -535,7 +533,7 @@ void ZookeeperClient::Core::drop_watch(size_t index, const WatchKey& key) {
 void ZookeeperClient::Core::tell(SessionEvent event) {
   const std::vector<ZookeeperListener*> all = listeners;
   for (ZookeeperListener* each : all) {
-    if (closed) return;
+    if (scope.is_closed()) return;
     if (std::count(listeners.begin(), listeners.end(), each) != 0) each->on_session(event);
   }
 }
@@ -543,7 +541,7 @@ void ZookeeperClient::Core::tell(SessionEvent event) {
 void ZookeeperClient::Core::tell_watch(WatchEvent event, const std::string& path) {
   const std::vector<ZookeeperListener*> all = listeners;
   for (ZookeeperListener* each : all) {
-    if (closed) return;
+    if (scope.is_closed()) return;
     if (std::count(listeners.begin(), listeners.end(), each) != 0) each->on_watch(event, path);
   }
 }
@@ -562,14 +560,14 @@ void ZookeeperClient::Core::store(const SessionKey& key) {
       auto core = weak.lock();
       if (!core) return;
       core->storing = false;
-      if (std::exchange(core->store_again, false) && !core->closed) core->store(core->to_store);
+      if (std::exchange(core->store_again, false) && !core->scope.is_closed()) core->store(core->to_store);
     });
   });
 }
 
 void ZookeeperClient::Core::close(Task done) {
-  if (closed) return;
-  closed = true;
+  if (scope.is_closed()) return;
+  scope.close();
   ensemble.reset();
   listeners.clear();
   for (auto& session : sessions) {
@@ -609,14 +607,13 @@ ZookeeperClient::ZookeeperClient(Loop& loop, Pool& pool, ZookeeperSettings setti
 
 ZookeeperClient::~ZookeeperClient() {
   // A crash must leave the session file: what is not closed in order is found by the next start.
-  core_->closed = true;
+  core_->scope.close();
+  core_->ensemble.reset();
   core_->listeners.clear();
 }
 
 void ZookeeperClient::close(Task done) { core_->close(std::move(done)); }
-void ZookeeperClient::call_after(Duration delay, Task task) {
-  core_->loop.call_after(delay, core_->task([t = std::move(task)](Core&) mutable { t(); }));
-}
+void ZookeeperClient::call_after(Duration delay, Task task) { core_->scope.call_after(delay, std::move(task)); }
 size_t ZookeeperClient::session_count() const { return core_->sessions.size(); }
 void ZookeeperClient::add_listener(ZookeeperListener& listener) { core_->listeners.push_back(&listener); }
 void ZookeeperClient::remove_listener(ZookeeperListener& listener) { std::erase(core_->listeners, &listener); }
@@ -634,7 +631,7 @@ uint64_t ZookeeperClient::authentication_failures() const {
 int64_t ZookeeperClient::session_id() const { return core_->id; }
 bool ZookeeperClient::is_own_session(int64_t session_id) const { return core_->own_ids.count(session_id) != 0; }
 int32_t ZookeeperClient::session_timeout_ms() const { return core_->timeout_ms; }
-bool ZookeeperClient::is_connected() const { return !core_->closed && core_->id != 0 && core_->sessions[0]->connected; }
+bool ZookeeperClient::is_connected() const { return !core_->scope.is_closed() && core_->id != 0 && core_->sessions[0]->connected; }
 
 void ZookeeperClient::create(std::string path, ZnodeData data, CreateMode mode, CreateDone done) {
   core_->call(ZkRequest::Kind::create, {ZkOp::create(std::move(path), std::move(data), mode)}, {}, Watch::no, std::move(done));

@@ -11,6 +11,7 @@
 #include "protocol/base/bytes.h"
 #include "protocol/base/log.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/scope.h"
 #include "protocol/client/loopback_listener.h"
 #include "protocol/client/tcp_streams.h"
 #include "protocol/security/crypto.h"
@@ -95,27 +96,17 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   Passage(Core& of, HostPort to, std::unique_ptr<Stream> from)
       : core(of), server(std::move(to)), client(std::move(from)) {}
 
-  // Wraps a callback so that it does nothing after the passage has ended.
-  template <class F>
-  auto guarded(F f) {
-    return [weak = weak_from_this(), f = std::move(f)](auto&& result) {
-      if (const auto self = weak.lock(); self && !self->has_ended)
-        f(*self, std::forward<decltype(result)>(result));
-    };
-  }
-
   void begin() {
     read_from_client();
     set_deadline();
-    core.names.resolve(server.host, guarded([](Passage& self, Result<Addresses> found) {
-                         if (!found)
-                           return self.fail("the name does not resolve: " + found.error().message);
-                         self.on_resolved(*std::move(found));
-                       }));
+    core.names.resolve(server.host, scope.bind([this](Result<Addresses> found) {
+      if (!found) return fail("the name does not resolve: " + found.error().message);
+      on_resolved(*std::move(found));
+    }));
   }
 
   void on_resolved(Addresses found) {
-    core.loop.cancel(std::exchange(timer, 0));
+    timer.cancel();
     addresses = std::move(found);
     std::ranges::sort(addresses);  // The rotation of a DNS server could cancel out this one.
     const size_t turn = core.first_turn + core.turns[server.str()]++;
@@ -132,8 +123,8 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
                          static_cast<int64_t>(addresses.size() - place)};
     core.streams.connect_to_address(
         {server.host, addresses[place], server.port, core.settings.certificate_may_name_address},
-        share, guarded([](Passage& self, Result<std::unique_ptr<Stream>> connected) {
-          self.on_connected(std::move(connected));
+        share, scope.bind([this](Result<std::unique_ptr<Stream>> connected) {
+          on_connected(std::move(connected));
         }));
   }
 
@@ -148,27 +139,25 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     remote = *std::move(connected);
     set_deadline();
     send_to_server();
-    read_frame(
-        [](Passage& to, std::vector<uint8_t> frame) { to.on_confirmation(std::move(frame)); });
+    read_frame([this](std::vector<uint8_t> frame) { on_confirmation(std::move(frame)); });
   }
 
   // Forwards data from the C client to the server. The client sends its session request, and then
   // nothing until it gets the confirmation.
 
   void read_from_client() {
-    client->read_some(MutableBytes(outgoing), guarded([](Passage& self, const Result<size_t>& got) {
-                        if (!got || *got == 0) return self.end();
-                        self.outgoing_bytes = *got;
-                        self.send_to_server();
-                      }));
+    client->read_some(MutableBytes(outgoing), scope.bind([this](const Result<size_t>& got) {
+      if (!got || *got == 0) return end();
+      outgoing_bytes = *got;
+      send_to_server();
+    }));
   }
 
   void send_to_server() {
     if (remote == nullptr || is_logging_in || outgoing_bytes == 0) return;
     const std::array<Bytes, 1> pieces = {Bytes(outgoing).first(std::exchange(outgoing_bytes, 0))};
-    remote->write(pieces, guarded([](Passage& self, const Status& status) {
-                    status ? self.read_from_client() : self.end();
-                  }));
+    remote->write(
+        pieces, scope.bind([this](const Status& status) { status ? read_from_client() : end(); }));
   }
 
   // --- From the server to the C client
@@ -179,20 +168,20 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     const size_t wanted =
         incoming.size() < 4 ? 4 : 4 + static_cast<size_t>(load_be<uint32_t>(incoming.data()));
     if (incoming.size() >= 4 && incoming.size() == wanted)
-      return on_frame(*this, std::exchange(incoming, {}));
+      return on_frame(std::exchange(incoming, {}));
     if (wanted > kLoginFrameBytesMax)
       return fail("the response is not from ZooKeeper; is this the right port?");
     const size_t had = incoming.size();
     incoming.resize(wanted);
     remote->read_some(MutableBytes(incoming).subspan(had),
-                      guarded([had, on_frame](Passage& self, const Result<size_t>& got) {
-                        if (!got) return self.fail(got.error().message);
+                      scope.bind([this, had, on_frame](const Result<size_t>& got) {
+                        if (!got) return fail(got.error().message);
                         if (*got == 0)
-                          return self.fail(self.is_logging_in
-                                               ? "the server closed the connection during the login"
-                                               : "the server closed the connection");
-                        self.incoming.resize(had + *got);
-                        self.read_frame(on_frame);
+                          return fail(is_logging_in
+                                          ? "the server closed the connection during the login"
+                                          : "the server closed the connection");
+                        incoming.resize(had + *got);
+                        read_frame(on_frame);
                       }));
   }
 
@@ -203,23 +192,20 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
     is_logging_in = true;
     core.settings.make_login(
         {server.host, addresses[place], addresses.size() > 1},
-        guarded([](Passage& self, Result<std::unique_ptr<SaslClient>> made) {
-          if (!made)
-            return self.refuse(self.core.settings.user + " cannot log in: " + made.error().message);
-          self.login = *std::move(made);
-          self.say(self.login->begin());
+        scope.bind([this](Result<std::unique_ptr<SaslClient>> made) {
+          if (!made) return refuse(core.settings.user + " cannot log in: " + made.error().message);
+          login = *std::move(made);
+          say(login->begin());
         }));
   }
 
   void say(const std::string& token) {
     request = sasl_request(++xid, token);
     const std::array<Bytes, 1> pieces = {Bytes(request)};
-    remote->write(pieces, guarded([](Passage& self, const Status& status) {
-                    if (!status) return self.fail(status.error().message);
-                    self.read_frame([](Passage& to, const std::vector<uint8_t>& frame) {
-                      to.on_reply(Bytes(frame).subspan(4));
-                    });
-                  }));
+    remote->write(pieces, scope.bind([this](const Status& status) {
+      if (!status) return fail(status.error().message);
+      read_frame([this](const std::vector<uint8_t>& frame) { on_reply(Bytes(frame).subspan(4)); });
+    }));
   }
 
   void on_reply(Bytes frame) {
@@ -245,44 +231,37 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   }
 
   void open() {
-    if (timer != 0) core.loop.cancel(std::exchange(timer, 0));
+    timer.cancel();
     core.set_problem({});
     const std::array<Bytes, 1> pieces = {Bytes(confirmation)};
-    client->write(pieces, guarded([](Passage& self, const Status& status) {
-                    status ? self.read_from_server() : self.end();
-                  }));
+    client->write(
+        pieces, scope.bind([this](const Status& status) { status ? read_from_server() : end(); }));
     incoming.resize(kPassedBytesMax);
     send_to_server();
   }
 
   void read_from_server() {
-    remote->read_some(MutableBytes(incoming), guarded([](Passage& self, const Result<size_t>& got) {
-                        if (!got || *got == 0) return self.end();
-                        const std::array<Bytes, 1> pieces = {Bytes(self.incoming).first(*got)};
-                        self.client->write(pieces,
-                                           self.guarded([](Passage& to, const Status& status) {
-                                             status ? to.read_from_server() : to.end();
-                                           }));
-                      }));
+    remote->read_some(MutableBytes(incoming), scope.bind([this](const Result<size_t>& got) {
+      if (!got || *got == 0) return end();
+      const std::array<Bytes, 1> pieces = {Bytes(incoming).first(*got)};
+      client->write(pieces, scope.bind([this](const Status& status) {
+        status ? read_from_server() : end();
+      }));
+    }));
   }
 
   // --- Timeouts and closing
 
   void set_deadline() {
-    timer = core.loop.call_after(core.settings.connect_timeout, [weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->timer = 0;
-      if (self->has_ended) return;
-      if (self->addresses.empty())
-        self->fail("the name was not resolved within the time allowed");
-      else if (self->is_logging_in && self->login == nullptr)
-        self->fail("no ticket for " + self->core.settings.user +
-                   " came from the KDC within the time allowed");
+    timer.call_after(core.settings.connect_timeout, [this] {
+      if (addresses.empty())
+        fail("the name was not resolved within the time allowed");
+      else if (is_logging_in && login == nullptr)
+        fail("no ticket for " + core.settings.user + " came from the KDC within the time allowed");
       else
-        self->fail(std::string("the server did not ") +
-                   (self->is_logging_in ? "answer the login" : "confirm the session") +
-                   " within the time allowed");
+        fail(std::string("the server did not ") +
+             (is_logging_in ? "answer the login" : "confirm the session") +
+             " within the time allowed");
     });
   }
 
@@ -304,19 +283,13 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   void refuse(const std::string& why) {
     ++core.authentication_failures;
     report(why);
-    if (timer != 0) core.loop.cancel(timer);
-    timer = core.loop.call_after(kRefusedFor, [weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->timer = 0;
-      self->end();
-    });
+    timer.call_after(kRefusedFor, [this] { end(); });
   }
 
   // The passage is destroyed later, because this may run in a callback of one of its streams.
   void end() {
-    if (std::exchange(has_ended, true)) return;
-    if (timer != 0) core.loop.cancel(std::exchange(timer, 0));
+    if (scope.is_closed()) return;
+    scope.close();
     core.loop.post([self = shared_from_this()] { self->core.passages.erase(self); });
   }
 
@@ -334,8 +307,8 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   std::vector<uint8_t> outgoing = std::vector<uint8_t>(kPassedBytesMax);
   size_t outgoing_bytes = 0;  // read from the client, but not yet sent to the server
   std::vector<uint8_t> incoming;
-  Loop::TimerId timer = 0;
-  bool has_ended = false;
+  Scope scope{core.loop};  // is closed when the passage ends
+  Scope::Timer timer{scope};
 };
 
 ZookeeperTunnel::ZookeeperTunnel(boost::asio::io_context& io, Loop& loop, TcpStreams& streams,

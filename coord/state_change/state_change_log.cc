@@ -123,16 +123,16 @@ void log_summary(const std::vector<StateChange>& changes) {
 }  // namespace
 
 // The changes that are not logged yet. It is used on the loop.
-class StateChangeLog::Backlog : public std::enable_shared_from_this<Backlog> {
+class StateChangeLog::Backlog {
  public:
-  explicit Backlog(Loop& loop) : loop_(loop) {}
+  explicit Backlog(Scope& scope) : scope_(scope) {}
   ~Backlog() { flush(); }
   Backlog(const Backlog&) = delete;
   Backlog& operator=(const Backlog&) = delete;
 
   void add(std::vector<StateChange> changes) {
-    if (loop_.now() >= window_end_) {
-      window_end_ = loop_.now() + kWindow;
+    if (const MonoTime now = scope_.loop().now(); now >= window_end_) {
+      window_end_ = now + kWindow;
       single_lines_left_ = kSingleLinesMax;
     }
     const bool is_scheduled = !changes_.empty();
@@ -141,13 +141,10 @@ class StateChangeLog::Backlog : public std::enable_shared_from_this<Backlog> {
     if (changes_.size() >= kBacklogMax) return flush();
     if (is_scheduled && !has_warning) return;
     // Even the immediate flush is posted, so that it includes the changes that are already queued.
-    Task task = [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->flush();
-    };
     if (single_lines_left_ > 0 || has_warning)
-      loop_.post(std::move(task));
+      scope_.post([this] { flush(); });
     else
-      loop_.call_after(kSummaryDelay, std::move(task));
+      scope_.call_after(kSummaryDelay, [this] { flush(); });
   }
 
  private:
@@ -166,21 +163,22 @@ class StateChangeLog::Backlog : public std::enable_shared_from_this<Backlog> {
     for (const StateChange& each : changes) log_debug("{}", single_line(each));
   }
 
-  Loop& loop_;
+  Scope& scope_;
   std::vector<StateChange> changes_;
   MonoTime window_end_;
   size_t single_lines_left_ = 0;
 };
 
 StateChangeLog::StateChangeLog(Loop& loop)
-    : loop_(loop), backlog_(std::make_shared<Backlog>(loop)) {}
+    : scope_(loop), backlog_(std::make_unique<Backlog>(scope_)) {}
+
+StateChangeLog::~StateChangeLog() = default;
 
 void StateChangeLog::add(std::vector<StateChange> changes) {
   if (changes.empty()) return;
-  if (loop_.in_loop()) return backlog_->add(std::move(changes));
-  loop_.post([weak = std::weak_ptr(backlog_), changes = std::move(changes)]() mutable {
-    if (const auto backlog = weak.lock()) backlog->add(std::move(changes));
-  });
+  if (scope_.loop().in_loop()) return backlog_->add(std::move(changes));
+  scope_.post(
+      [this, changes = std::move(changes)]() mutable { backlog_->add(std::move(changes)); });
 }
 
 }  // namespace quokka

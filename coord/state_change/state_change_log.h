@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "coord/view/state_change.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -25,6 +25,7 @@ class StateChangeLog {
 
   // The loop must outlive this object.
   explicit StateChangeLog(Loop& loop);
+  ~StateChangeLog();
   StateChangeLog(const StateChangeLog&) = delete;
   StateChangeLog& operator=(const StateChangeLog&) = delete;
 
@@ -34,8 +35,8 @@ class StateChangeLog {
  private:
   class Backlog;
 
-  Loop& loop_;
-  const std::shared_ptr<Backlog> backlog_;
+  Scope scope_;
+  const std::unique_ptr<Backlog> backlog_;
 };
 
 }  // namespace quokka

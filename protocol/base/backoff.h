@@ -22,12 +22,17 @@ struct Backoff {
   // The failures in a row so far.
   int64_t failures = 0;
 
-  // Counts a failure, and returns the delay before the next attempt.
-  Duration next_delay() {
+  // The delay that the next failure gets, without jitter.
+  Duration current() const {
     Duration delay = first;
     for (int64_t i = 0; i < failures && delay.us > 0 && delay < cap; ++i) delay = delay + delay;
+    return std::min(delay, cap);
+  }
+
+  // Counts a failure, and returns the delay before the next attempt.
+  Duration next_delay() {
+    const Duration delay = current();
     ++failures;
-    delay = std::min(delay, cap);
     if (jitter <= 0) return delay;
     const double cut = static_cast<double>(delay.us) * std::min(jitter, 1.0) * next_share();
     return {delay.us - static_cast<int64_t>(cut)};

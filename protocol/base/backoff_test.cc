@@ -47,5 +47,11 @@ TEST(BackoffTest, JitterFillsItsRangeAndDependsOnlyOnTheSeed) {
   EXPECT_NE(delays_of(7), delays_of(8));
 }
 
+TEST(BackoffTest, TheCurrentDelayHasNoJitterAndCountsNoFailure) {
+  const Backoff backoff{
+      .first = Duration::seconds(1), .cap = Duration::seconds(60), .jitter = 1, .failures = 2};
+  EXPECT_EQ(backoff.current().to_millis(), 4000);
+}
+
 }  // namespace
 }  // namespace quokka

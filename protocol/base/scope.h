@@ -53,12 +53,14 @@ class Scope {
     uint64_t key_ = 0;
   };
 
-  explicit Scope(Loop& loop);
+  // A scope without a loop offers only tickets and bound callbacks.
+  Scope() = default;
+  explicit Scope(Loop& loop) : loop_(&loop) {}
   ~Scope() { close(); }
   Scope(const Scope&) = delete;
   Scope& operator=(const Scope&) = delete;
 
-  Loop& loop() const { return loop_; }
+  Loop& loop() const;
   Ticket ticket() const { return {round_, *round_}; }
 
   // Returns a callback that passes its arguments to `callback` unless the scope has ended.
@@ -71,14 +73,14 @@ class Scope {
 
   void post(Task task) const;
   void call_at(MonoTime when, Task task) { add_timer(when, std::move(task)); }
-  void call_after(Duration delay, Task task) { add_timer(loop_.now() + delay, std::move(task)); }
+  void call_after(Duration delay, Task task) { add_timer(loop().now() + delay, std::move(task)); }
 
   // Runs `work` on the pool, and then `then` with its result on the loop. `work` runs even if the
   // scope ends first, so it must own what it uses.
   template <class Work, class Then>
   void on_pool(Pool& pool, Work work, Then then) const {
-    pool.run([&loop = loop_, work = std::move(work), then = bind(std::move(then))]() mutable {
-      loop.post([then = std::move(then), result = work()]() mutable { then(std::move(result)); });
+    pool.run([&to = loop(), work = std::move(work), then = bind(std::move(then))]() mutable {
+      to.post([then = std::move(then), result = work()]() mutable { then(std::move(result)); });
     });
   }
 
@@ -95,8 +97,8 @@ class Scope {
   uint64_t add_timer(MonoTime when, Task task);
   void cancel_timers();
 
-  Loop& loop_;
-  const std::shared_ptr<std::atomic<uint64_t>> round_;
+  Loop* const loop_ = nullptr;
+  const std::shared_ptr<std::atomic<uint64_t>> round_ = std::make_shared<std::atomic<uint64_t>>(1);
   std::map<uint64_t, Loop::TimerId> timers_;  // the pending ones, by a key that is never 0
   uint64_t last_key_ = 0;
 };

@@ -50,6 +50,20 @@ TEST_F(ScopeTest, NoCallbackRunsAfterDestruction) {
   EXPECT_EQ(runs, 0);
 }
 
+TEST_F(ScopeTest, AScopeWithoutALoopBindsCallbacks) {
+  Task later;
+  {
+    Scope plain;
+    Task earlier = plain.bind([this] { runs += 10; });
+    plain.restart();
+    later = plain.bind([this] { ++runs; });
+    earlier();
+    later();
+  }
+  later();
+  EXPECT_EQ(runs, 1);
+}
+
 TEST_F(ScopeTest, ARestartEndsOnlyEarlierCallbacks) {
   Task earlier = schedule_each_kind();
   scope->restart();

@@ -4,7 +4,9 @@
 #include <array>
 #include <optional>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/bytes.h"
+#include "protocol/base/scope.h"
 #include "protocol/client/host_port.h"
 #include "protocol/messages/api_table.h"
 #include "protocol/messages/headers.h"
@@ -65,35 +67,28 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
 
   void connect() {
     state = State::connecting;
-    uint64_t attempt = ++epoch;
-    streams.connect(settings.host, settings.port, connect_timeout, [weak = weak_from_this(), attempt](Result<std::unique_ptr<Stream>> result) {
-      auto self = weak.lock();
-      if (!self || self->epoch != attempt) return;
-      if (!result) return self->on_connect_failed(result.error());
-      self->on_connected(std::move(*result));
-    });
+    connection.restart();
+    streams.connect(settings.host, settings.port, connect_timeout.current(), connection.bind([this](Result<std::unique_ptr<Stream>> result) {
+      result ? on_connected(std::move(*result)) : on_connect_failed(result.error());
+    }));
   }
 
   void on_connect_failed(const Error& error) {
-    connect_timeout = std::max(connect_timeout, std::min(Duration{connect_timeout.us * 2}, settings.connect_timeout_max));
-    backoff = backoff.us == 0 ? settings.reconnect_backoff_min : std::min(Duration{backoff.us * 2}, settings.reconnect_backoff_max);
+    ++connect_timeout.failures;
     fail_all(error);
     // Requests that come meanwhile wait for the next attempt.
     state = State::backing_off;
-    uint64_t attempt = ++epoch;
-    loop.call_after(backoff, [weak = weak_from_this(), attempt] {
-      auto self = weak.lock();
-      if (!self || self->epoch != attempt) return;
-      self->state = State::idle;
-      if (!self->waiting.empty()) self->connect();
+    connection.call_after(backoff.next_delay(), [this] {
+      state = State::idle;
+      if (!waiting.empty()) connect();
     });
   }
 
   void on_connected(std::unique_ptr<Stream> connected) {
     stream = std::move(connected);
     state = State::connected;
-    connect_timeout = settings.connect_timeout;
-    backoff = {};
+    connect_timeout.reset();
+    backoff.reset();
     frame.clear();
     filled = 0;
     has_heard = false;
@@ -126,28 +121,24 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     }
     if (in_flight.size() == first) return;
     writing = true;
-    uint64_t attempt = epoch;
-    stream->write(pieces, [weak = weak_from_this(), attempt](Status status) {
-      auto self = weak.lock();
-      if (!self || self->epoch != attempt) return;
-      self->writing = false;
-      if (!status) return self->lose(status.error());
-      self->on_written();
-    });
+    stream->write(pieces, connection.bind([this](Status status) {
+      writing = false;
+      status ? on_written() : lose(status.error());
+    }));
   }
 
   // Those that expect no answer are done, once all before them are.
   void on_written() {
     for (Pending& pending : in_flight) pending.written = true;
     auto alive = shared_from_this();
-    uint64_t attempt = epoch;
+    const Scope::Ticket same = connection.ticket();
     finish_answerless();
-    if (epoch == attempt) write_more();
+    if (same.is_valid()) write_more();
   }
 
   void finish_answerless() {
-    uint64_t attempt = epoch;
-    while (epoch == attempt && !in_flight.empty() && in_flight.front().written && !in_flight.front().request.expects_answer) {
+    const Scope::Ticket same = connection.ticket();
+    while (same.is_valid() && !in_flight.empty() && in_flight.front().written && !in_flight.front().request.expects_answer) {
       Pending done = std::move(in_flight.front());
       in_flight.pop_front();
       done.on_answer(ClientResponse{});
@@ -158,14 +149,10 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
 
   void read_more() {
     if (frame.size() - filled < kReadAhead / 4) frame.resize(std::max(filled + kReadAhead, wanted()));
-    uint64_t attempt = epoch;
-    stream->read_some(MutableBytes(frame).subspan(filled), [weak = weak_from_this(), attempt](Result<size_t> got) {
-      auto self = weak.lock();
-      if (!self || self->epoch != attempt) return;
-      if (!got) return self->lose({got.code(), got.error().message + self->hint()});
-      if (*got == 0) return self->on_end();
-      self->on_read(*got);
-    });
+    stream->read_some(MutableBytes(frame).subspan(filled), connection.bind([this](Result<size_t> got) {
+      if (!got) return lose({got.code(), got.error().message + hint()});
+      *got == 0 ? on_end() : on_read(*got);
+    }));
   }
 
   void on_end() { lose({ErrorCode::NETWORK_EXCEPTION, name() + ": the broker closed the connection" + hint()}); }
@@ -186,8 +173,8 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     has_heard = true;
     filled += count;
     auto alive = shared_from_this();
-    uint64_t attempt = epoch;
-    while (epoch == attempt && filled >= 4) {
+    const Scope::Ticket same = connection.ticket();
+    while (same.is_valid() && filled >= 4) {
       auto length = load_be<int32_t>(frame.data());
       if (length < 4 || static_cast<size_t>(length) > settings.response_bytes_max)
         return lose({ErrorCode::NETWORK_EXCEPTION, name() + ": an answer of " + std::to_string(length) + " bytes was announced; is this the port of a broker's plaintext listener?"});
@@ -209,7 +196,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
       filled -= whole;
       on_answer(std::move(answer));
     }
-    if (epoch != attempt) return;
+    if (!same.is_valid()) return;
     read_more();
     write_more();
   }
@@ -242,7 +229,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   }
 
   void drop_stream() {
-    ++epoch;
+    connection.restart();
     stream.reset();
     writing = false;
     frame = {};
@@ -260,15 +247,9 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   }
 
   void arm(MonoTime deadline) {
-    if (timer != 0 && timer_for <= deadline) return;
-    if (timer != 0) loop.cancel(timer);
+    if (timer.is_pending() && timer_for <= deadline) return;
     timer_for = deadline;
-    timer = loop.call_at(deadline, [weak = weak_from_this()] {
-      auto self = weak.lock();
-      if (!self) return;
-      self->timer = 0;
-      self->on_timer();
-    });
+    timer.call_at(deadline, [this] { on_timer(); });
   }
 
   void on_timer() {
@@ -296,17 +277,12 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     if (next) arm(*next);
   }
 
-  ~Session() {
-    if (timer != 0) loop.cancel(timer);
-  }
-
   Loop& loop;
   Streams& streams;
   const ClientSettings settings;
   State state = State::idle;
-  uint64_t epoch = 0;  // raised with every connection: callbacks of an old one do nothing
-  Duration connect_timeout = settings.connect_timeout;
-  Duration backoff{};
+  Backoff connect_timeout{.first = settings.connect_timeout, .cap = std::max(settings.connect_timeout, settings.connect_timeout_max)};
+  Backoff backoff{.first = settings.reconnect_backoff_min, .cap = settings.reconnect_backoff_max};
   std::unique_ptr<Stream> stream;
   bool writing = false;
   bool has_heard = false;  // anything on this connection
@@ -315,7 +291,9 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   std::deque<Pending> in_flight;
   std::vector<uint8_t> frame;  // what has been read and not been cut into answers: `filled` bytes
   size_t filled = 0;
-  Loop::TimerId timer = 0;
+  Scope connection{loop};  // restarts with every connection: callbacks of an old one do nothing
+  Scope scope{loop};
+  Scope::Timer timer{scope};
   MonoTime timer_for{};
 };
 
@@ -325,6 +303,7 @@ ClientConnection::ClientConnection(Loop& loop, Streams& streams, ClientSettings 
 ClientConnection::~ClientConnection() {
   // One of its own callbacks may be what destroys it: the session is then still on the stack.
   session_->drop_stream();
+  session_->scope.close();
   session_->in_flight.clear();
   session_->waiting.clear();
 }
@@ -336,7 +315,7 @@ void ClientConnection::send(ClientRequest request, Duration timeout, OnAnswer on
 }
 
 void ClientConnection::disconnect(const std::string& why) {
-  session_->backoff = {};
+  session_->backoff.reset();
   session_->drop_stream();
   session_->state = Session::State::idle;
   session_->fail_all({ErrorCode::NETWORK_EXCEPTION, session_->name() + ": " + why});

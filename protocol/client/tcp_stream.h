@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/scope.h"
 #include "protocol/client/stream.h"
 #include "protocol/security/tls_client.h"
 
@@ -24,9 +25,8 @@ template <class Socket>
 class TcpStream final : public Stream {
  public:
   TcpStream(std::shared_ptr<Socket> socket, std::string name)
-      : socket_(std::move(socket)), name_(std::move(name)), alive_(std::make_shared<bool>(true)) {}
+      : socket_(std::move(socket)), name_(std::move(name)) {}
   ~TcpStream() override {
-    *alive_ = false;
     // Otherwise bytes that were already received would be decrypted later, into a buffer that may
     // have been freed.
     if constexpr (std::is_same_v<decltype(socket_->native_handle()), ssl_st*>)
@@ -38,15 +38,14 @@ class TcpStream final : public Stream {
   void read_some(MutableBytes into, Function<void(Result<size_t>)> done) override {
     socket_->async_read_some(
         boost::asio::buffer(into.data(), into.size()),
-        [kept = socket_, alive = alive_, name = name_, called = std::move(done)](
-            const boost::system::error_code& error, size_t count) mutable {
-          if (!*alive) return;
+        scope_.bind([kept = socket_, name = name_, called = std::move(done)](
+                        const boost::system::error_code& error, size_t count) mutable {
           if (error == boost::asio::error::eof ||
               error == boost::asio::ssl::error::stream_truncated)
             return called(size_t{0});
           if (error) return called(network_error(name, error.message()));
           called(count);
-        });
+        }));
   }
 
   void write(std::span<const Bytes> pieces, Function<void(Status)> done) override {
@@ -55,18 +54,17 @@ class TcpStream final : public Stream {
     for (Bytes piece : pieces) buffers.emplace_back(piece.data(), piece.size());
     boost::asio::async_write(
         *socket_, std::move(buffers),
-        [kept = socket_, alive = alive_, name = name_, called = std::move(done)](
-            const boost::system::error_code& error, size_t) mutable {
-          if (!*alive) return;
+        scope_.bind([kept = socket_, name = name_, called = std::move(done)](
+                        const boost::system::error_code& error, size_t) mutable {
           called(error ? Status(network_error(name, error.message())) : Status());
-        });
+        }));
   }
 
  private:
   // Pending Asio operations share the socket, because they may outlive this object.
   const std::shared_ptr<Socket> socket_;
   const std::string name_;
-  const std::shared_ptr<bool> alive_;  // shared with handlers that outlive this object
+  Scope scope_;
 };
 
 }  // namespace quokka

@@ -20,7 +20,7 @@ using TlsSocketStream = boost::asio::ssl::stream<tcp::socket>;
 // Resolves the name and connects to its addresses in turn. Each gets its share of the time that is left, so that a silent one does not keep the
 // others from being tried.
 struct Attempt : std::enable_shared_from_this<Attempt> {
-  Attempt(boost::asio::io_context& io, Loop& on_loop, std::shared_ptr<bool> of) : loop(on_loop), alive(std::move(of)), socket(io) {}
+  Attempt(boost::asio::io_context& io, Loop& on_loop) : loop(on_loop), socket(io) {}
 
   void begin(NameResolver& names, const HostPort& to, Duration timeout) {
     name = to.str();
@@ -99,7 +99,6 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
     done = nullptr;
     cancel(timer);
     cancel(share_timer);
-    if (!*alive) return;
     if (!status) {
       close_socket();
       return called(status.error());
@@ -109,7 +108,6 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
   }
 
   Loop& loop;
-  std::shared_ptr<bool> alive;
   tcp::socket socket;
   std::shared_ptr<const TlsContext> tls;
   std::shared_ptr<TlsSocketStream> secured;  // takes the socket over when it is connected
@@ -134,20 +132,17 @@ TcpStreams::TcpStreams(boost::asio::io_context& io, Loop& loop, NameLookups& loo
       loop_(loop),
       names_(loop, lookups),
       receive_buffer_bytes_(receive_buffer_bytes),
-      tls_(std::move(tls)),
-      alive_(std::make_shared<bool>(true)) {}
-
-TcpStreams::~TcpStreams() { *alive_ = false; }
+      tls_(std::move(tls)) {}
 
 void TcpStreams::connect(const std::string& host, uint16_t port, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) {
   connect_to_address({host, "", port}, timeout, std::move(done));
 }
 
 void TcpStreams::connect_to_address(const ResolvedServer& server, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) {
-  auto attempt = std::make_shared<Attempt>(io_, loop_, alive_);
+  auto attempt = std::make_shared<Attempt>(io_, loop_);
   attempt->only_address = server.address;
   attempt->certificate_may_name_address = server.certificate_may_name_address;
-  attempt->done = std::move(done);
+  attempt->done = scope_.bind(std::move(done));
   attempt->receive_buffer_bytes = receive_buffer_bytes_;
   if (tls_) attempt->tls = tls_->get();
   attempt->begin(names_, {server.host, server.port}, timeout);

@@ -1,7 +1,7 @@
 // TCP streams over Asio, with TLS if wanted.
 #pragma once
 
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 #include "protocol/client/name_resolver.h"
 #include "protocol/client/stream.h"
 #include "protocol/security/current_tls.h"
@@ -19,7 +19,6 @@ class TcpStreams final : public Streams {
   // kernel sizes it by the speed of the connection. `tls`: nullptr for plain TCP.
   TcpStreams(boost::asio::io_context& io, Loop& loop, NameLookups& lookups = NameLookups::shared(), int32_t receive_buffer_bytes = -1,
              std::shared_ptr<const CurrentTls> tls = nullptr);
-  ~TcpStreams() override;
 
   void connect(const std::string& host, uint16_t port, Duration timeout, Function<void(Result<std::unique_ptr<Stream>>)> done) override;
 
@@ -38,7 +37,7 @@ class TcpStreams final : public Streams {
   NameResolver names_;
   const int32_t receive_buffer_bytes_;
   const std::shared_ptr<const CurrentTls> tls_;
-  std::shared_ptr<bool> alive_;
+  Scope scope_;
 };
 
 }  // namespace quokka

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/text_encoding.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/client/waiting_loop.h"
@@ -157,11 +158,13 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
 
 Result<HttpResponse> TokenLogin::request_with_retries() const {
   WaitingLoop loop;
-  const MonoTime end = loop.now() + retry_time_max_;
-  for (Duration backoff = retry_backoff_;; backoff = backoff + backoff) {
+  Backoff backoff{
+      .first = retry_backoff_, .cap = {Duration::us_max}, .deadline = loop.now() + retry_time_max_};
+  while (true) {
     Result<HttpResponse> response = send_http(request_);
-    if (!is_worth_retrying(response) || loop.now() + backoff > end) return response;
-    loop.run_until([] { return false; }, backoff);
+    const std::optional<MonoTime> next = backoff.next_attempt(loop.now());
+    if (!is_worth_retrying(response) || !next) return response;
+    loop.run_until([] { return false; }, *next - loop.now());
   }
 }
 

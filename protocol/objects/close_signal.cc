@@ -11,10 +11,10 @@ void CloseSignal::close() {
   closed_.notify_all();
 }
 
-bool CloseSignal::back_off(Duration longest) {
-  std::random_device random;
-  const std::chrono::microseconds time(
-      std::uniform_int_distribution<int64_t>(longest.us / 2, longest.us)(random));
+bool CloseSignal::back_off(Backoff& backoff) {
+  backoff.jitter = 0.5;
+  backoff.seed = std::random_device()();
+  const std::chrono::microseconds time(backoff.next_delay().us);
   const MutexLock lock(mutex_);
   return !closed_.wait_for(mutex_, time, [this] { return is_closed(); });
 }

@@ -4,9 +4,9 @@
 #include <atomic>
 #include <condition_variable>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
-#include "protocol/base/time.h"
 
 namespace quokka {
 
@@ -18,9 +18,9 @@ class CloseSignal {
   void close();
   bool is_closed() const { return is_closed_; }
 
-  // Waits for a random time between half of `longest` and all of it, so that competing clients
-  // spread their retries. Returns false as soon as the store is closed.
-  bool back_off(Duration longest);
+  // Counts a failure, and waits for a random time between half of its delay and all of it, so that
+  // competing clients spread their retries. Returns false as soon as the store is closed.
+  bool back_off(Backoff& backoff);
 
  private:
   Mutex mutex_;

@@ -258,13 +258,14 @@ Result<std::optional<std::string>> FileObjectStore::put_if(const std::string& ke
                         const StoreDirectory& root, const WithCaller& with_caller) {
     return deliver(with_caller, swap_object(root, key, bytes_of(text), expected), outcome);
   };
+  Backoff backoff{.first = Duration::millis(2), .cap = Duration::millis(1024)};
   // Two writers can displace each other, so being displaced does not mean that the version changed.
   for (int attempt = 0; attempt < kSwapAttemptsMax; ++attempt) {
     if (const Status status = in_root(kSlowCallTimeoutFactor, swap); !status)
       return failed(status.error());
     if (outcome == SwapOutcome::written) return std::optional(sha256_hex(content));
     if (outcome == SwapOutcome::version_differs) return std::optional<std::string>();
-    if (!signal_.back_off(Duration::millis(2 << attempt))) return failed(CloseSignal::error());
+    if (!signal_.back_off(backoff)) return failed(CloseSignal::error());
   }
   return failed({ErrorCode::NETWORK_EXCEPTION, "too many writers compete for the object"});
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/crc32c.h"
 #include "tools/client/partitioner.h"
 #include "tools/client/produce_call.h"
@@ -29,10 +30,8 @@ bool needs_new_producer_id(ErrorCode code) {
 Duration retry_delay(const ProducerSettings& settings, int64_t failures, double jitter) {
   const Duration longest = settings.retry_backoff_max;
   if (settings.retry_backoff >= longest) return longest;
-  constexpr int64_t kDoublingsMax = 40;
-  const double doubled = std::ldexp(static_cast<double>(settings.retry_backoff.us),
-                                    static_cast<int>(std::min(failures - 1, kDoublingsMax)));
-  const double delay_us = std::min(doubled, static_cast<double>(longest.us)) * jitter;
+  const Backoff backoff{.first = settings.retry_backoff, .cap = longest, .failures = failures - 1};
+  const double delay_us = static_cast<double>(backoff.current().us) * jitter;
   return std::min(Duration::micros(std::llround(delay_us)), longest);
 }
 

@@ -43,9 +43,9 @@ void PropagationWaits::end_finished_waits() {
     const Request& oldest = queue.requests.front();
     if (now - oldest.queued_at < kWaitMax && oldest.number < first.number) first = oldest;
   }
-  loop_.cancel(std::exchange(overdue_timer_, 0));
+  overdue_.restart();
   if (first.number < next_number_)
-    overdue_timer_ = loop_.call_at(first.queued_at + kWaitMax, [this] { end_finished_waits(); });
+    overdue_.call_at(first.queued_at + kWaitMax, [this] { end_finished_waits(); });
   if (std::exchange(first_awaited_, first.number) < first.number) waits_.look();
 }
 

@@ -11,7 +11,7 @@
 #include "coord/controller/peers.h"
 #include "coord/controller/runner/topic_waits.h"
 #include "protocol/base/function.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -23,11 +23,6 @@ class PropagationWaits {
   static constexpr Duration kWaitMax = Duration::seconds(2);
 
   explicit PropagationWaits(Loop& loop) : loop_(loop), waits_(loop) {}
-  ~PropagationWaits() {
-    if (overdue_timer_ != 0) loop_.cancel(overdue_timer_);
-  }
-  PropagationWaits(const PropagationWaits&) = delete;
-  PropagationWaits& operator=(const PropagationWaits&) = delete;
 
   // The runner reports here what it passes to Peers and receives from it. Peers delivers the
   // responses of a broker in the order of the requests.
@@ -58,8 +53,8 @@ class PropagationWaits {
   Loop& loop_;
   std::map<BrokerId, Queue> queues_;
   uint64_t next_number_ = 0;
-  uint64_t first_awaited_ = 0;       // no request with a lower number is awaited
-  Loop::TimerId overdue_timer_ = 0;  // fires when the oldest awaited request is kWaitMax old
+  uint64_t first_awaited_ = 0;  // no request with a lower number is awaited
+  Scope overdue_{loop_};        // its timer fires when the oldest awaited request is kWaitMax old
   TopicWaits waits_;
 };
 

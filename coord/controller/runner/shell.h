@@ -17,6 +17,7 @@
 #include "coord/controller/runner/topic_waits.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/state_change/state_change_log.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -83,9 +84,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // ---- Election (shell_election.cc). A step whose term is over does nothing.
   template <class F>
   auto in_term(F f) {
-    return [weak = weak_from_this(), term = term_, f = std::move(f)](auto&&... args) mutable {
-      if (auto self = weak.lock(); self != nullptr && self->term_ == term) f(*self, std::forward<decltype(args)>(args)...);
-    };
+    return term_.bind([this, f = std::move(f)](auto&&... args) mutable { f(*shared_from_this(), std::forward<decltype(args)>(args)...); });
   }
   bool is_active() const { return published_->active.load(std::memory_order_relaxed); }
   void publish_controller(BrokerId id) { published_->controller_id.store(id.value, std::memory_order_release); }
@@ -184,7 +183,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool registered_ = false;  // in this session: may stand for election
 
   // A term ends with every expiry, resignation and new election; what was begun in one before is ignored.
-  uint64_t term_ = 0;
+  Scope term_{ports_.loop};
   bool electing_ = false;
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
@@ -201,10 +200,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::optional<MonoTime> brokers_since_;  // it began then, and is about brokers
   Task refuse_current_;
   Function<bool(Effects&)> answer_current_;  // true: given
-  Loop::TimerId tick_timer_ = 0;
-  Loop::TimerId inquiry_timer_ = 0;
-  Loop::TimerId audit_timer_ = 0;
-  Loop::TimerId pause_timer_ = 0;
+  Scope::Timer tick_timer_{term_}, inquiry_timer_{term_};
+  Scope audits_{ports_.loop};
   TopicWaits waits_;
   PropagationWaits propagation_;
   StateChangeLog state_changes_{ports_.loop};

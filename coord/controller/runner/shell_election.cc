@@ -24,9 +24,7 @@ ControllerRunner::Shell::~Shell() {
 void ControllerRunner::Shell::start() {
   running_ = true;
   ports_.session.add_listener(*this);
-  audit_timer_ = ports_.loop.call_after(kAuditInterval, [weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->audit();
-  });
+  audits_.call_after(kAuditInterval, [this] { audit(); });
 }
 
 void ControllerRunner::Shell::stop() {
@@ -34,8 +32,7 @@ void ControllerRunner::Shell::stop() {
   running_ = false;
   registered_ = false;
   ports_.session.remove_listener(*this);
-  ports_.loop.cancel(audit_timer_);
-  ports_.loop.cancel(pause_timer_);
+  audits_.restart();
   resign("the broker stops");
   waits_.end_all(ErrorCode::NOT_CONTROLLER);
 }
@@ -199,7 +196,7 @@ void ControllerRunner::Shell::recognise(ControllerEpoch epoch) {
 }
 
 void ControllerRunner::Shell::elected(ControllerEpoch epoch, int32_t epoch_version) {
-  ++term_;
+  term_.restart();
   electing_ = false;
   epoch_ = epoch;
   epoch_version_ = epoch_version;
@@ -230,13 +227,11 @@ void ControllerRunner::Shell::raise_epoch(ControllerEpoch known) {
 }
 
 void ControllerRunner::Shell::resign(const char* why) {
-  ++term_;
+  term_.restart();
   electing_ = false;
   busy_ = false;
   if (reader_) reader_->stop();
   reader_.reset();
-  ports_.loop.cancel(tick_timer_);
-  ports_.loop.cancel(std::exchange(inquiry_timer_, 0));
   if (published_->active.exchange(false)) {
     log_info("Broker {} has resigned as the controller of epoch {}: {}", config_.controller.id, epoch_, why);
     ports_.peers.set_brokers({});
@@ -268,11 +263,10 @@ void ControllerRunner::Shell::give_up(const std::string& why, ZkOutcome outcome)
   resign("it gives up");
   if (was_active) ports_.session.remove(std::string(znodes::kController), kAnyVersion, [](ZkOutcome) {});
   electing_ = true;  // until the pause is over
-  ports_.loop.cancel(pause_timer_);
-  pause_timer_ = ports_.loop.call_after(kElectionPause, in_term([](Shell& self) {
-                                          if (guard_on("H35 a")) self.electing_ = false;
-                                          self.look_at_controller();
-                                        }));
+  term_.call_after(kElectionPause, in_term([](Shell& self) {
+                     if (guard_on("H35 a")) self.electing_ = false;
+                     self.look_at_controller();
+                   }));
 }
 
 void ControllerRunner::Shell::refuse(const std::string& reason) {
@@ -284,9 +278,7 @@ void ControllerRunner::Shell::refuse(const std::string& reason) {
 
 // A watch that was lost must not leave the cluster without controller, or with one that does not know that it is not.
 void ControllerRunner::Shell::audit() {
-  audit_timer_ = ports_.loop.call_after(kAuditInterval, [weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->audit();
-  });
+  audits_.call_after(kAuditInterval, [this] { audit(); });
   if (ports_.session.is_connected()) look_at_controller();
 }
 

@@ -417,18 +417,14 @@ void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, i
 }
 
 void ControllerRunner::Shell::end_inquiries_later() {
-  if (inquiry_timer_ != 0 || !core_->has_inquiries_to_end()) return;
-  inquiry_timer_ = ports_.loop.call_after(kLogsAwaitedHalf, in_term([](Shell& self) {
-                                            self.inquiry_timer_ = 0;
-                                            self.post(LogInquiryHalfOver{});
-                                          }));
+  if (inquiry_timer_.is_pending() || !core_->has_inquiries_to_end()) return;
+  inquiry_timer_.call_after(kLogsAwaitedHalf, in_term([](Shell& self) { self.post(LogInquiryHalfOver{}); }));
 }
 
 void ControllerRunner::Shell::set_timer(MonoTime when) {
-  ports_.loop.cancel(tick_timer_);
-  tick_timer_ = ports_.loop.call_at(when, in_term([](Shell& self) {
-                                      self.post([&self] { self.perform(self.decide(LeaderImbalanceCheckDue{self.ports_.loop.now()})); }, nullptr);
-                                    }));
+  tick_timer_.call_at(when, in_term([](Shell& self) {
+                        self.post([&self] { self.perform(self.decide(LeaderImbalanceCheckDue{self.ports_.loop.now()})); }, nullptr);
+                      }));
 }
 
 }  // namespace quokka

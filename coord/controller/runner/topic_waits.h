@@ -2,11 +2,10 @@
 #pragma once
 
 #include <list>
-#include <memory>
 
 #include "protocol/base/error_code.h"
 #include "protocol/base/function.h"
-#include "protocol/base/loop.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -14,7 +13,6 @@ namespace quokka {
 class TopicWaits {
  public:
   explicit TopicWaits(Loop& loop) : loop_(loop) {}
-  ~TopicWaits();
 
   // `is_so` is asked now, at every look() and at the end. done(NONE) when it is so, else done(REQUEST_TIMED_OUT).
   void wait(Duration timeout, Function<bool()> is_so, Function<void(ErrorCode)> done);
@@ -22,18 +20,19 @@ class TopicWaits {
   // Ends every wait.
   void end_all(ErrorCode code);
   // Removes every wait without calling its `done`.
-  void drop_all();
+  void drop_all() { waits_.clear(); }
   bool empty() const { return waits_.empty(); }
 
  private:
   struct Wait {
+    explicit Wait(Loop& loop) : timeout(loop) {}
     Function<bool()> is_so;
     Function<void(ErrorCode)> done;
-    Loop::TimerId timer = 0;
+    Scope timeout;
   };
 
   Loop& loop_;
-  std::list<std::shared_ptr<Wait>> waits_;
+  std::list<Wait> waits_;
 };
 
 }  // namespace quokka

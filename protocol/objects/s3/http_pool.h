@@ -58,7 +58,7 @@ class HttpPool {
   Result<PooledResponse> send(const PooledRequest& request);
 
   // Returns false if the pool was closed before the time had passed.
-  bool back_off(Duration longest) { return signal_.back_off(longest); }
+  bool back_off(Backoff& backoff) { return signal_.back_off(backoff); }
   void close();
 
  private:

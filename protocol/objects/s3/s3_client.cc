@@ -69,7 +69,7 @@ void S3Client::sign_body_if_untested(PooledRequest& request) const {
 }
 
 Result<S3Response> S3Client::send(const S3Request& request) {
-  Duration backoff = settings_.first_backoff;
+  Backoff backoff{.first = settings_.first_backoff, .cap = kS3BackoffMax};
   bool has_used_single_retry = false;
   for (int number = 1;; ++number) {
     Attempt made = attempt(request);
@@ -79,7 +79,6 @@ Result<S3Response> S3Client::send(const S3Request& request) {
                           (made.retry == Retry::once && std::exchange(has_used_single_retry, true));
     if (is_final) return std::move(made.response);
     if (!pool_.back_off(backoff)) return CloseSignal::error();
-    backoff = std::min(backoff + backoff, kS3BackoffMax);
   }
 }
 
