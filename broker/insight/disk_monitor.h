@@ -14,7 +14,7 @@
 
 namespace quokka {
 
-// Samples the sizes of the logs on the pool. DiagnosisSubsystem owns it.
+// Samples the sizes of the logs on the pool. Insight owns it.
 class DiskMonitor {
  public:
   explicit DiskMonitor(NodeContext& context) : context_(context) {}

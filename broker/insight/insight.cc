@@ -32,7 +32,7 @@ Problems the_worst_of(Problems problems) {
 
 }  // namespace
 
-Insight::Insight(NodeContext& context, Subsystem& subsystems, const OwnCauses::Ports& own)
+Insight::Insight(NodeContext& context, Subsystem& subsystems, const LogCleaner* cleaner)
     : self_(context.self()),
       loop_(context.loop()),
       view_(context.view()),
@@ -41,10 +41,15 @@ Insight::Insight(NodeContext& context, Subsystem& subsystems, const OwnCauses::P
       client_(context.broker_client("insight", kPatience)),
       lags_(context, client_),
       figures_(self_, client_, context.services().get<Traffic>()),
-      own_(self_, own, client_),
+      disks_(context),
+      own_(context, cleaner, disks_, client_),
       min_insync_(self_, context.topic_configs(), session_),
       problems_(loop_, kProblemsKept,
-                [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {}
+                [this](Function<void(Problems)> done) { find_all_problems(std::move(done)); }) {
+  context.services().provide(static_cast<Explainer&>(*this));
+  context.metrics().collect([this](MetricSink& sink) { disks_.collect(sink); });
+  context.metrics().collect([this](MetricSink& sink) { lags_.collect(sink); });
+}
 
 std::vector<BrokerId> Insight::live_brokers() const {
   std::vector<BrokerId> others;
@@ -77,6 +82,12 @@ void Insight::tick() {
   last_endpoints_.update(*view_.get());
   lags_.tick();
   figures_.tick();
+  disks_.tick();
+}
+
+void Insight::find_problems(const Question& question, Function<void(Problems)> done) {
+  if (question.wants_figures) return done({});
+  own_.explain(question, std::move(done));
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {

@@ -2,7 +2,7 @@
 // pages /api/problems, /explain and /health/safe-to-stop, and `quokka explain`. It also owns
 // LagMonitor and ClusterFigures, which share its connections.
 //
-// DiagnosisSubsystem owns it. Results are cached for a few seconds, so that many callers cost as
+// The node owns it. Results are cached for a few seconds, so that many callers cost as
 // much as one.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/insight/broker_figures.h"
+#include "broker/insight/disk_monitor.h"
 #include "broker/insight/lag_monitor.h"
 #include "broker/insight/last_endpoints.h"
 #include "broker/insight/lookup.h"
@@ -26,15 +27,15 @@
 
 namespace quokka {
 
-class Insight final : public Explainer {
+class Insight final : public Subsystem, public Explainer {
  public:
   static constexpr size_t kProblemsMax = kReportedProblemsMax;  // the most severe come first
   // The timeout of requests to other brokers. It is short because a user is waiting.
   static constexpr Duration kPatience = Duration::millis(1500);
 
-  // `subsystems` forwards a hook to all subsystems. The arguments must outlive this object, and the
-  // coordination loop must have stopped when it is destroyed.
-  Insight(NodeContext& context, Subsystem& subsystems, const OwnCauses::Ports& own);
+  // `subsystems` forwards a hook to all subsystems. `cleaner` is nullptr if log.cleaner.enable is
+  // false.
+  Insight(NodeContext& context, Subsystem& subsystems, const LogCleaner* cleaner);
 
   // --- These may be called on any thread. `done` runs on the loop.
   void explain(Question question, ExplainScope scope, Function<void(Problems)> done) override;
@@ -50,9 +51,9 @@ class Insight final : public Explainer {
   WallTime wall_now() const { return loop_.wall_now(); }
 
   // --- These are called on the loop.
-  // Called once a second.
-  void tick();
-  OwnCauses& own_causes() { return own_; }
+  void tick() override;
+  // Contributes the findings of OwnCauses.
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
 
  private:
   using Gathered = std::shared_ptr<Problems>;
@@ -80,6 +81,7 @@ class Insight final : public Explainer {
   BrokerClient client_;
   LagMonitor lags_;
   ClusterFigures figures_;
+  DiskMonitor disks_;
   OwnCauses own_;
   MinInsyncLookup min_insync_;
   LastEndpoints last_endpoints_;

@@ -67,25 +67,36 @@ ThrottledClient facts_of(const ClientQuotas::Throttled& throttled) {
 
 }  // namespace
 
+OwnCauses::OwnCauses(NodeContext& context, const LogCleaner* cleaner, const DiskMonitor& disks,
+                     BrokerClient& client)
+    : self_(context.self()),
+      context_(context),
+      session_(context.services().get<ZookeeperSession>()),
+      controller_(context.services().get<ControllerRunner>()),
+      cleaner_(cleaner),
+      disks_(disks),
+      client_(client) {}
+
 void OwnCauses::explain(const Question& question, Function<void(Problems)> done) {
-  const ProblemGathering all(ports_.loop, std::move(done));
+  const ProblemGathering all(context_.loop(), std::move(done));
   const Found& found = all.found;
   const std::shared_ptr<Gathering>& gathering = all.gathering;
   if (!question.group && !question.client) {
     // This visits every partition, which takes a few milliseconds for tens of thousands, so it runs
     // on the pool.
-    ports_.pool.run([this, question,
-                     take = gathering->expect<OfPartitions>([this, found, gathering](
-                                                                OfPartitions of_partitions) {
-                       std::ranges::move(of_partitions.problems, std::back_inserter(*found));
-                       add_transactions(std::move(of_partitions.transactions), found, *gathering);
-                     })]() mutable { take(look_at_partitions(question)); });
+    context_.pool().run(
+        [this, question,
+         take =
+             gathering->expect<OfPartitions>([this, found, gathering](OfPartitions of_partitions) {
+               std::ranges::move(of_partitions.problems, std::back_inserter(*found));
+               add_transactions(std::move(of_partitions.transactions), found, *gathering);
+             })]() mutable { take(look_at_partitions(question)); });
   }
-  if (question.is_about_everything() && !ports_.session.is_connected())
+  if (question.is_about_everything() && !session_.is_connected())
     found->push_back(explain_lost_zookeeper(self_));
   if (!question.topic && !question.group) add_clients(question, *found);
-  if (ports_.controller.is_active()) {
-    const auto deletions = Gathering::begin(ports_.loop, gathering->expect());
+  if (controller_.is_active()) {
+    const auto deletions = Gathering::begin(context_.loop(), gathering->expect());
     deletions->end_within(kZookeeperPatience);
     add_deletions(question, found, deletions);
     deletions->all_are_asked();
@@ -101,19 +112,19 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
     const Descriptors files = descriptors();
     if (auto risk = risk_of_descriptors(self_, files.open.value_or(0), files.allowed.value_or(0)))
       found.problems.push_back(*std::move(risk));
-    for (const DirectoryHealthPtr& each : ports_.directories.directories())
+    for (const DirectoryHealthPtr& each : context_.services().get<LogDirectories>().directories())
       if (auto failed = quokka::explain(LogDirectoryFacts{self_, each->path(), each->offline()}))
         found.problems.push_back(*std::move(failed));
   }
   std::set<std::string> directories;  // those with a replica of the topic in the question
-  for (const PartitionPtr& partition : ports_.replicas.all()) {
+  for (const PartitionPtr& partition : context_.services().get<ReplicaTable>().all()) {
     if (question.topic && !question.includes(partition->name())) continue;
     if (question.topic) directories.insert(partition->log()->health()->path());
     if (auto missing = missing_replicas_of(*partition))
       found.problems.push_back(*std::move(missing));
     look_at_log(*partition, question.topic.has_value(), found);
   }
-  for (const DiskFacts& disk : ports_.disks.facts()) {
+  for (const DiskFacts& disk : disks_.facts()) {
     if (question.topic && !directories.contains(disk.path)) continue;
     if (auto problem = quokka::explain(disk)) found.problems.push_back(*std::move(problem));
   }
@@ -123,9 +134,9 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
 std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition) const {
   const Partition::State state = partition.state();
   if (state.absent.empty()) return std::nullopt;
-  const ClusterViewPtr view = ports_.view.get();
+  const ClusterViewPtr view = context_.view().get();
   const PartitionView* seen = view->partition(partition.name());
-  const MonoTime now = ports_.loop.now();
+  const MonoTime now = context_.loop().now();
   std::vector<MonoTime> left;  // when each missing replica left the ISR
   UnderReplicated facts{
       partition.name(), self_, state.in_sync, state.min_insync_replicas, state.reassigning, {}, {}};
@@ -149,23 +160,24 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
   const size_t replicas = state.in_sync + left.size(),
                needed = std::min(replicas, static_cast<size_t>(state.min_insync_replicas));
   const MonoTime since = left[state.in_sync < needed ? replicas - needed : 0];
-  facts.since = WallTime{ports_.loop.wall_now().ms - (now - since).to_millis()};
+  facts.since = WallTime{context_.loop().wall_now().ms - (now - since).to_millis()};
   return quokka::explain(facts);
 }
 
 // Every replica reports problems of its log cleaner. Retention and open transactions are the same
 // on all replicas, so only the leader reports them.
 void OwnCauses::look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const {
-  const WallTime now = ports_.loop.wall_now();
+  const WallTime now = context_.loop().wall_now();
   const bool leads = partition.state().leader == self_;
   const auto add = [&found](std::optional<Problem> problem) {
     if (problem) found.problems.push_back(*std::move(problem));
   };
-  if (auto facts = cleaning_facts(partition.log(), ports_.cleaner, is_asked && leads))
+  if (auto facts = cleaning_facts(partition.log(), cleaner_, is_asked && leads))
     add(quokka::explain(*facts, is_asked));
   if (!leads) return;
-  if (const auto facts =
-          retention_facts(partition.log(), ports_.retention_check_interval, now, is_asked))
+  if (const auto facts = retention_facts(
+          partition.log(), Duration::millis(context_.config().log_retention_check_interval_ms), now,
+          is_asked))
     add(quokka::explain(*facts, now, is_asked));
   if (found.transactions.size() >= kTransactionsMax) return;
   const std::optional<OpenTransaction> open = oldest_transaction(partition.log());
@@ -177,26 +189,28 @@ void OwnCauses::add_transactions(std::vector<OpenTransaction> open, const Found&
                                  Gathering& gathering) {
   if (open.empty()) return;
   std::vector<BrokerId> brokers;
-  const ClusterViewPtr view = ports_.view.get();
+  const ClusterViewPtr view = context_.view().get();
   for (const BrokerView& each : view->brokers()) brokers.push_back(each.id);
-  TransactionNames::look(client_, brokers, std::move(open),
-                         gathering.expect<std::vector<OpenTransaction>>(
-                             [this, found](const std::vector<OpenTransaction>& named) {
-                               for (const OpenTransaction& each : named)
-                                 found->push_back(quokka::explain(each, ports_.loop.wall_now()));
-                             }));
+  TransactionNames::look(
+      client_, brokers, std::move(open),
+      gathering.expect<std::vector<OpenTransaction>>(
+          [this, found](const std::vector<OpenTransaction>& named) {
+            for (const OpenTransaction& each : named)
+              found->push_back(quokka::explain(each, context_.loop().wall_now()));
+          }));
 }
 
 // --- Clients
 
 void OwnCauses::add_clients(const Question& question, Problems& found) const {
-  for (const ClientQuotas::Throttled& each : ports_.quotas.throttled(ports_.loop.now())) {
+  for (const ClientQuotas::Throttled& each :
+       context_.services().get<ClientQuotas>().throttled(context_.loop().now())) {
     const ThrottledClient facts = facts_of(each);
     if (!question.client || is_meant(*question.client, facts))
       found.push_back(quokka::explain(facts));
   }
-  const WallTime now = ports_.loop.wall_now();
-  for (const Refusals::Noted& each : ports_.refusals.all()) {
+  const WallTime now = context_.loop().wall_now();
+  for (const Refusals::Noted& each : context_.services().get<Refusals>().all()) {
     const Refusal& refusal = each.refusal;
     const RefusedClient facts{refusal.address, refusal.principal, refusal.client_id, refusal.cause,
                               refusal.advice,  each.first,        each.last,         each.times};
@@ -210,7 +224,7 @@ void OwnCauses::add_clients(const Question& question, Problems& found) const {
 
 void OwnCauses::add_deletions(const Question& question, const Found& found,
                               const std::shared_ptr<Gathering>& gathering) {
-  if (question.group || question.client || !ports_.session.is_connected()) return;
+  if (question.group || question.client || !session_.is_connected()) return;
   auto take = gathering->expect<std::vector<std::string>>(
       [this, question, found, gathering](std::vector<std::string> topics) {
         if (question.topic)
@@ -218,7 +232,7 @@ void OwnCauses::add_deletions(const Question& question, const Found& found,
         topics.resize(std::min(topics.size(), kDeletionsMax));
         for (const std::string& each : topics) add_deletion(each, found, *gathering);
       });
-  ports_.session.get_children(
+  session_.get_children(
       std::string(znodes::kDeleteTopics), Watch::no,
       [take = std::move(take)](ZkOutcome, std::vector<std::string> topics,
                                const ZnodeStat&) mutable { take(std::move(topics)); });
@@ -230,31 +244,30 @@ void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathe
   const auto tell = std::make_shared<Tell>(gathering.expect<std::vector<BrokerId>>(
       [this, facts, found](std::vector<BrokerId> waits_for) {
         if (!facts->since) return;  // the deletion has finished
-        const ClusterViewPtr view = ports_.view.get();
+        const ClusterViewPtr view = context_.view().get();
         facts->waits_for = std::move(waits_for);
         std::ranges::copy_if(facts->waits_for, std::back_inserter(facts->unregistered),
                              [&](BrokerId id) { return !view->is_live(id); });
         found->push_back(quokka::explain(*facts));
       }));
   facts->topic = topic;
-  ports_.session.exists(
+  session_.exists(
       znodes::delete_topic_path(topic), Watch::no,
       [this, topic, facts, tell](ZkOutcome outcome, const ZnodeStat& stat) {
         if (outcome != ZkOutcome::ok) return (*tell)({});
         facts->since = WallTime{stat.ctime_ms};
-        if (ports_.controller.is_active())
-          return ports_.controller.deletion_waits_for(topic,
-                                                      [tell](const std::set<BrokerId>& brokers) {
-                                                        (*tell)({brokers.begin(), brokers.end()});
-                                                      });
+        if (controller_.is_active())
+          return controller_.deletion_waits_for(topic, [tell](const std::set<BrokerId>& brokers) {
+            (*tell)({brokers.begin(), brokers.end()});
+          });
         // The controller is an Apache Kafka broker. It deletes a topic once all brokers with
         // replicas of it are registered.
-        ports_.session.get(
+        session_.get(
             znodes::topic_path(topic), Watch::no,
             [this, topic, tell](ZkOutcome, const ZnodeData& data, const ZnodeStat&) {
               std::set<BrokerId> unregistered;
               const Result<znodes::Topic> read = znodes::parse_topic(topic, data.value_or(""));
-              const ClusterViewPtr view = ports_.view.get();
+              const ClusterViewPtr view = context_.view().get();
               if (read)
                 for (const auto& [index, replicas] : read->partitions)
                   std::ranges::copy_if(replicas, std::inserter(unregistered, unregistered.end()),

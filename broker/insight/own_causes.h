@@ -1,50 +1,29 @@
 // Finds the problems of this broker that belong to no single feature: those of its disks and
 // partitions, its clients and, on the controller, pending topic deletions. Insight owns it.
 //
-// It is used only on the thread of its loop.
+// It is used only on the coordination loop.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "broker/peers/broker_client.h"
 #include "broker/request/gathering.h"
+#include "broker/subsystem/node_context.h"
 #include "coord/causes/log_causes.h"
 #include "coord/causes/problem.h"
 
 namespace quokka {
 
-class ClientQuotas;
-class ControllerRunner;
 class DiskMonitor;
 class LogCleaner;
-class LogDirectories;
 class Partition;
-class Refusals;
-class ReplicaTable;
-class ZookeeperSession;
 
 class OwnCauses {
  public:
-  // `loop` is the loop of the ZooKeeper session and of the controller. All ports must outlive this
-  // object, and the loop must have stopped when this object is destroyed.
-  struct Ports {
-    Loop& loop;
-    Pool& pool;
-    const ViewHolder& view;
-    ZookeeperSession& session;
-    ReplicaTable& replicas;
-    const LogDirectories& directories;
-    ControllerRunner& controller;
-    const LogCleaner* cleaner;  // nullptr if log.cleaner.enable is false
-    ClientQuotas& quotas;
-    const Refusals& refusals;
-    const DiskMonitor& disks;
-    Duration retention_check_interval;  // log.retention.check.interval.ms
-  };
-  OwnCauses(BrokerId self, const Ports& ports, BrokerClient& client)
-      : self_(self), ports_(ports), client_(client) {}
+  // The arguments must outlive this object. `cleaner` is nullptr if log.cleaner.enable is false.
+  OwnCauses(NodeContext& context, const LogCleaner* cleaner, const DiskMonitor& disks,
+            BrokerClient& client);
 
   void explain(const Question& question, Function<void(Problems)> done);
 
@@ -70,7 +49,11 @@ class OwnCauses {
   void add_clients(const Question& question, Problems& found) const;
 
   const BrokerId self_;
-  const Ports ports_;
+  NodeContext& context_;
+  ZookeeperSession& session_;
+  ControllerRunner& controller_;
+  const LogCleaner* const cleaner_;
+  const DiskMonitor& disks_;
   BrokerClient& client_;
 };
 

@@ -4,7 +4,7 @@
 #include "broker/balance/balance_subsystem.h"
 #include "broker/group/diagnosis/group_diagnosis.h"
 #include "broker/handlers/dispatch.h"
-#include "broker/insight/diagnosis_subsystem.h"
+#include "broker/insight/insight.h"
 #include "broker/node/config_subsystem.h"
 #include "broker/node/controller_subsystem.h"
 #include "broker/node/coordination_subsystem.h"
@@ -67,7 +67,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<RequestSubsystem>();
   subsystems_->add<TieringSubsystem>();
   subsystems_->add<StoreAccessSubsystem>(storage_);
-  insight_ = &subsystems_->add<DiagnosisSubsystem>(*subsystems_, storage_.cleaner()).insight();
+  insight_ = &subsystems_->add<Insight>(*subsystems_, storage_.cleaner());
   subsystems_->add<GroupDiagnosis>(*insight_);
   subsystems_->add<ShareSubsystem>(*insight_);
 }

@@ -8,7 +8,7 @@
 
 #include "broker/disk/cold_read_pool.h"
 #include "broker/disk/testing/memory_disk.h"
-#include "broker/insight/diagnosis_subsystem.h"
+#include "broker/insight/insight.h"
 #include "broker/node/subsystem_list.h"
 #include "broker/request/testing/call_for_test.h"
 #include "coord/session/testing/fake_zookeeper.h"
@@ -532,7 +532,7 @@ TEST_F(NodeTest, AnExplanationHasTheFindingsAndConclusionsOfAllSubsystems) {
   NodeContext& context = node->context();
   SubsystemList subsystems(context);
   subsystems.add<FindingSubsystem>();
-  Insight& insight = subsystems.add<DiagnosisSubsystem>(subsystems, nullptr).insight();
+  Insight& insight = subsystems.add<Insight>(subsystems, nullptr);
   subsystems.add<FindingSubsystem>();
   const auto explain = [&](ExplainScope scope) {
     const auto text = std::make_shared<std::string>();
