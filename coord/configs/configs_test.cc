@@ -112,6 +112,20 @@ TEST_F(ConfigWriter, LostAnswersDoNotLoseAChange) {
   }
 }
 
+TEST_F(ConfigWriter, ARemovalWhoseResponseIsLostIsNotEditedAgain) {
+  put_config(user_client("u", "c"), {{"k", "1"}});
+  const auto remove_key = [](const Result<ConfigMap>& now) -> Result<ConfigMap> {
+    if (now->empty()) return invalid_request("there is no such key");
+    return ConfigMap();
+  };
+  zk.lose_writes(1, true);
+  std::optional<Status> done;
+  change_config(zk, user_client("u", "c"), remove_key, false, [&](Status status) { done = std::move(status); });
+  loop.run_ready();
+  EXPECT_TRUE(done && done->ok());
+  EXPECT_FALSE(server.has("/config/users/u"));
+}
+
 TEST_F(ConfigWriter, NothingIsWrittenWithoutItsNotification) {
   const ConfigEntity user{ConfigType::users, "u", std::nullopt};
   put_config(user, {{"k", "1"}});

@@ -70,6 +70,18 @@ TEST_F(OlderCluster, TheVersionIsStoredAlsoIfAResponseIsLost) {
   EXPECT_EQ(evidence().code(), ErrorCode::INVALID_CONFIG);
 }
 
+TEST_F(OlderCluster, ABlockOfProducerIdsWithAnUnknownOutcomeIsNotHandedOut) {
+  server_.put("/latest_producer_id_block",
+              R"({"version":1,"broker":9,"block_start":"4000","block_end":"4999"})");
+  session_.lose_writes(1, true);
+  int64_t first = -1;
+  claim_producer_id_block(session_, BrokerId(1), [&](const Result<znodes::ProducerIdBlock>& block) {
+    first = block->first;
+  });
+  loop_.run_ready();
+  EXPECT_EQ(first, 6000);
+}
+
 TEST_F(OlderCluster, ConcurrentBrokersClaimDifferentProducerIds) {
   server_.put("/latest_producer_id_block",
               R"({"version":1,"broker":9,"block_start":"4000","block_end":"4999"})");
