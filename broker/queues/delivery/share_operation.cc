@@ -82,10 +82,10 @@ void ShareOperation::abandon() {
   end_pass();
 }
 
-void ShareOperation::on_deliverable(SharePartition& partition) {
+void ShareOperation::on_deliverable(size_t slot) {
   const auto keep_alive = shared_from_this();
   stop_waiting();
-  begin_pass(&partition);
+  begin_pass(slots_[slot].partition.get());
 }
 
 void ShareOperation::begin_pass(const SharePartition* woken_by) {
@@ -211,7 +211,7 @@ void ShareOperation::wait() {
   phase_ = Phase::waiting;
   for (size_t i = 0; i < slots_.size(); ++i) {
     if (slots_[i].is_fetched && slots_[i].part.fetched)
-      progress_[i].place = slots_[i].partition->enqueue(*this);
+      progress_[i].place = slots_[i].partition->enqueue({this, i});
   }
   if (timer_ != 0) return;
   timer_ = loop_.call_at(deadline_, [weak = weak_from_this()] {

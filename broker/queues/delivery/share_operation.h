@@ -40,7 +40,7 @@ class ShareOperation final : public ShareWaiter,
   // The member will not get the response. It has no records then, and comes as soon as possible.
   void abandon();
 
-  void on_deliverable(SharePartition& partition) override;
+  void on_deliverable(size_t slot) override;
 
  private:
   class Read;

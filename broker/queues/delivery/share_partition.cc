@@ -212,8 +212,8 @@ void SharePartition::unreserve(const std::vector<AcquiredRange>& reserved) {
   schedule_work();
 }
 
-SharePartition::Place SharePartition::enqueue(ShareWaiter& waiter) {
-  const Place place = waiters_.insert(waiters_.end(), &waiter);
+SharePartition::Place SharePartition::enqueue(ShareWaiter::Entry entry) {
+  const Place place = waiters_.insert(waiters_.end(), entry);
   watch_log();
   return place;
 }
@@ -281,7 +281,8 @@ void SharePartition::serve_waiters() {
   // A waiter that takes nothing returns to the end of the queue, and is not asked again.
   for (size_t left = waiters_.size(); left > 0 && !waiters_.empty(); --left) {
     if (is_leader && !can_deliver()) return;
-    waiters_.front()->on_deliverable(*this);
+    const ShareWaiter::Entry next = waiters_.front();
+    next.waiter->on_deliverable(next.slot);
   }
 }
 

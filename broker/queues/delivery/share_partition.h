@@ -1,7 +1,6 @@
 // One partition as one share group consumes it, on the partition's leader.
 #pragma once
 
-#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,20 +11,9 @@
 #include "broker/queues/delivery/core/delivery_core.h"
 #include "broker/queues/delivery/share_ports.h"
 #include "broker/queues/delivery/share_state_load.h"
+#include "broker/queues/delivery/share_waiter.h"
 
 namespace quokka {
-
-class SharePartition;
-
-// A fetch that waits for records.
-class ShareWaiter {
- public:
-  // The waiter must leave the partition's queue. It may enter it again, at the end.
-  virtual void on_deliverable(SharePartition& partition) = 0;
-
- protected:
-  ~ShareWaiter() = default;
-};
 
 // The shell of a DeliveryCore. It loads and stores the state, expires locks, sends dead letters,
 // and wakes the waiting fetches one at a time. ShareShard owns it, and all calls come on the
@@ -35,7 +23,7 @@ class ShareWaiter {
 class SharePartition : public std::enable_shared_from_this<SharePartition> {
  public:
   using Stored = Function<void(Status)>;
-  using Place = std::list<ShareWaiter*>::iterator;
+  using Place = ShareWaiter::Queue::iterator;
 
   SharePartition(Loop& loop, const SharePorts& ports, SharePartitionKey key, std::string topic)
       : loop_(loop), ports_(ports), key_(std::move(key)), topic_(std::move(topic)) {}
@@ -62,7 +50,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   void lock(const std::vector<AcquiredRange>& reserved, const std::string& member);
   void unreserve(const std::vector<AcquiredRange>& reserved);
 
-  Place enqueue(ShareWaiter& waiter);
+  Place enqueue(ShareWaiter::Entry entry);
   void dequeue(Place place) { waiters_.erase(place); }
   bool has_waiters() const { return !waiters_.empty(); }
   // Serves the waiters and stores the changes in a later task.
@@ -132,7 +120,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   MonoTime retry_state_at_, retry_dead_letters_at_;
   std::optional<MonoTime> lock_timer_at_;
 
-  std::list<ShareWaiter*> waiters_;
+  ShareWaiter::Queue waiters_;
   std::shared_ptr<FetchWaiter> watch_;           // set while it is parked at the replica
   std::shared_ptr<FetchWaiter> download_watch_;  // set while it is parked at a download
   Offset downloading_from_;
