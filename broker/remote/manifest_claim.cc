@@ -140,8 +140,8 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
   if (!boundary) return boundary.error();
   if (*boundary) {
     const RemoteEpoch own{file_.epoch(), next.end};
-    manifest_edits::append(next, **boundary, {&own, 1});
-    status = file_.context().identity.check_writable();
+    status = manifest_edits::append(next, **boundary, {&own, 1});
+    if (status) status = file_.context().identity.check_writable();
     if (status) status = file_.commit(next);
     if (!status) return status.error();
   }
@@ -241,8 +241,8 @@ Status ManifestClaim::reconcile_with_last_gap(Manifest& next, const TierFacts& f
   Status status = manifest_edits::truncate(next, gap_base, file_.pages());
   if (status) status = reconcile(next, facts);
   if (status && next.end >= gap_base && next.end < gap_end) {
-    manifest_edits::append(next, gap_segment(next.end, gap_end),
-                           manifest_rules::remote_epochs(facts.epochs));
+    status = manifest_edits::append(next, gap_segment(next.end, gap_end),
+                                    manifest_rules::remote_epochs(facts.epochs));
   }
   return status;
 }

@@ -5,6 +5,7 @@
 #include "coord/remote/tiering_status.h"
 #include "protocol/base/crc32c.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 
@@ -77,6 +78,8 @@ Status ManifestFile::check_epoch(LeaderEpoch upload_epoch) const {
 
 Status ManifestFile::commit(Manifest next) {
   QUOKKA_CHECK(is_current_, "the manifest was not read after a failed write");
+  // Callers also assign to the fields directly.
+  if (InvariantChecks::are_on()) next.check_invariants();
   Status status = PartitionTier(partition_).check_elected(epoch_);
   if (status) status = check_epoch();
   if (!status) return status;

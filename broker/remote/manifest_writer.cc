@@ -83,8 +83,10 @@ Status ManifestWriter::upload(const TierFacts& facts) {
   if (!nonce_) nonce_ = context.random.next();
   const Result<RemoteSegment> segment =
       upload_segment(context, file_.partition(), facts, next, *nonce_);
-  if (segment) manifest_edits::append(next, *segment, manifest_rules::remote_epochs(facts.epochs));
-  Status status = segment ? file_.commit(std::move(next)) : segment.error();
+  Status status =
+      segment ? manifest_edits::append(next, *segment, manifest_rules::remote_epochs(facts.epochs))
+              : segment.error();
+  if (status) status = file_.commit(std::move(next));
   if (status.code() != ErrorCode::FENCED_LEADER_EPOCH)
     context.copies.count(status.ok(), status ? segment->bytes : 0);
   if (!status) {

@@ -222,7 +222,7 @@ TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
   a.lead(2);
   EXPECT_EQ(a.work().code(), kTieringConflict);
   Manifest repaired = manifest();
-  manifest_edits::append(repaired, gap_segment(Offset(8), Offset(20)), {});
+  EXPECT_TRUE(manifest_edits::append(repaired, gap_segment(Offset(8), Offset(20)), {}));
   put(manifest_key, encode_manifest(repaired));
   a.settle();
   EXPECT_EQ(a.consume().size(), 9U);
@@ -232,7 +232,7 @@ TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
 TEST_F(OldMetadataTest, ALogThatEndsInsideTheLastGapLeadsFromThere) {
   offload(10);
   Manifest restored = manifest();
-  manifest_edits::append(restored, gap_segment(Offset(8), Offset(20)), {});
+  EXPECT_TRUE(manifest_edits::append(restored, gap_segment(Offset(8), Offset(20)), {}));
   put(manifest_key, encode_manifest(restored));
   b.configure(&LogConfig::quokka_remote_leader_wait_ms, 3000);
   b.restart();

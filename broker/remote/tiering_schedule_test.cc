@@ -1,5 +1,6 @@
 // Random schedules of unclean elections, former leaders that go on, and faults of the store.
 #include "broker/remote/testing/tiered_broker.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka::testing {
 namespace {
@@ -93,6 +94,7 @@ class TieringSchedule : private TieredCluster {
 };
 
 TEST(TieringSchedules, EveryReplicaServesTheHistoryOfItsLeader) {
+  const InvariantChecks invariants;
   for (uint64_t seed = 1; seed <= 40 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     TieringSchedule(seed).run();

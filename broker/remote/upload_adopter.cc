@@ -48,8 +48,7 @@ Status UploadAdopter::add(Manifest& manifest, const ScannedSegment& scanned, Off
   segment.end = end;
   if (Status status = manifest_edits::truncate(manifest, segment.name.base, file_.pages()); !status)
     return status;
-  manifest_edits::append(manifest, segment, scanned.epochs);
-  return {};
+  return manifest_edits::append(manifest, segment, scanned.epochs);
 }
 
 Status UploadAdopter::follow_log(Manifest& manifest, const StoredUploads& uploads,
@@ -61,12 +60,13 @@ Status UploadAdopter::follow_log(Manifest& manifest, const StoredUploads& upload
       if (*scanned == nullptr) continue;
       Manifest alone;
       alone.start = alone.end = name.base;
-      manifest_edits::append(alone, (*scanned)->segment, (*scanned)->epochs);
+      Status status = manifest_edits::append(alone, (*scanned)->segment, (*scanned)->epochs);
+      if (!status) return status;
       const Result<Offset> end = proven_end(file_.context(), file_.partition(), facts, alone,
                                             facts.log_end, file_.pages());
       if (!end) return end.error();
       if (*end <= manifest.end) continue;
-      if (Status status = add(manifest, **scanned, *end); !status) return status;
+      if (status = add(manifest, **scanned, *end); !status) return status;
       break;
     }
   }

@@ -5,6 +5,7 @@
 
 #include "coord/balance/intention_changes.h"
 #include "coord/controller/reassignment.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 namespace balancer_core {
@@ -53,6 +54,7 @@ void BalancerCore::outdate_plan() {
 // ---- Following the cluster
 
 BalancerCore::Effects BalancerCore::advance(const Picture& picture, MonoTime now) {
+  const CheckedEvent event(*this);
   Effects effects;
   if (brokers_.update(picture, now)) outdate_plan();
   brokers_.expect(intentions_.evening_out, now);
@@ -171,7 +173,7 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
       !has_decommission_left(replicas)) {
     PlanningOutcome nothing;
     nothing.measured = std::move(last_plan_.measured);
-    on_planned(std::move(nothing), now);
+    adopt(std::move(nothing), now);
     return std::nullopt;
   }
   PlanningJob job = measuring_job(picture);
@@ -204,6 +206,11 @@ void BalancerCore::on_measured(const PlanningOutcome& outcome) {
 }
 
 void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {
+  const CheckedEvent event(*this);
+  adopt(std::move(outcome), now);
+}
+
+void BalancerCore::adopt(PlanningOutcome outcome, MonoTime now) {
   std::vector<ReplicationFactorChange> unfinished;
   for (size_t i = 0; i < outcome.changes.size(); ++i)
     if (!outcome.changes[i].is_finished)
@@ -240,6 +247,7 @@ void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {
 
 Result<BalancerCore::Effects> BalancerCore::on_command(const BalanceCommand& command,
                                                        const Picture& picture, MonoTime now) {
+  const CheckedEvent event(*this);
   Result<BalanceIntentions> changed = after_command(intentions_, command, picture);
   if (!changed) return changed.error();
   intentions_ = *std::move(changed);
@@ -291,6 +299,34 @@ BalanceState BalancerCore::state(MonoTime now) const {
   return may_unblock_itself_ || is_restarting || is_first_result || !last_plan_.silent.empty()
              ? BalanceState::waiting
              : BalanceState::blocked;
+}
+
+void BalancerCore::check_invariants() const {
+  for (const auto& [key, move] : executor_.running().all()) {
+    QUOKKA_CHECK(!move.stored.to.empty() && key == RunningMoves::key_of(move.stored),
+                 key.first.str());
+    QUOKKA_CHECK_LE(move.progress.copied(), move.progress.bytes());
+    // A move never copies without the throttle. advance() sets it for those that were inherited.
+    QUOKKA_CHECK(move.is_inherited || intentions_.throttle > 0, key.first.str());
+  }
+  int64_t bytes = 0;
+  std::set<TopicPartition> queued;
+  for (const PlannedMove& move : executor_.queue().moves()) {
+    bytes += move.bytes;
+    QUOKKA_CHECK(queued.insert(move.partition).second, "a plan moves a partition twice");
+    const std::set<BrokerId> targets(move.to.begin(), move.to.end());
+    QUOKKA_CHECK(!targets.empty() && targets.size() == move.to.size(), move.partition.str());
+  }
+  for (const PlannedDirMove& move : executor_.queue().dir_moves()) bytes += move.bytes;
+  QUOKKA_CHECK_EQ(bytes, executor_.queue().bytes());
+  const auto must_move = [](const BlockedMove& move) { return is_mandatory(move.reason); };
+  QUOKKA_CHECK(
+      std::cmp_equal(blocked_count_, std::ranges::count_if(last_plan_.plan.blocked, must_move)),
+      "the state would not match the blocked moves in the report");
+  QUOKKA_CHECK(!intentions_.is_filling || !intentions_.evening_out.empty(),
+               "a new broker is being filled, but nothing is balanced");
+  for (BrokerId id : intentions_.settled)
+    QUOKKA_CHECK(!intentions_.lost.contains(id), "a broker is both settled and lost");
 }
 
 }  // namespace quokka

@@ -63,6 +63,9 @@ class BalancerCore {
   // The partitions that must move but cannot.
   size_t blocked_count() const { return blocked_count_; }
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   static constexpr Duration kFirstRetry = Duration::seconds(1);
   // While a long plan is executed, it is renewed after this many check intervals.
@@ -74,6 +77,7 @@ class BalancerCore {
   // Applies the rules of the mode `auto`, and returns a job if there may be anything to do.
   std::optional<PlanningJob> check(const Picture& picture, bool is_command, MonoTime now);
   void apply(const AutomaticVerdict& verdict, const Picture& picture);
+  void adopt(PlanningOutcome outcome, MonoTime now);
   bool may_even_out(const Picture& picture, MonoTime now);
   void end_finished_work();
   bool has_decommission_left(const std::map<BrokerId, size_t>& replicas) const;

@@ -131,6 +131,8 @@ struct Manifest {
   bool empty() const { return pages.empty() && segments.empty(); }
   int64_t bytes() const;
   int64_t segment_count() const;
+  // See protocol/base/invariants.h. They hold for every manifest that Quokka has written.
+  void check_invariants() const;
   bool operator==(const Manifest&) const = default;
 };
 

@@ -1,9 +1,11 @@
 #include "coord/remote/manifest_edits.h"
 
 #include <algorithm>
-#include <utility>
+#include <iterator>
 
-#include "protocol/base/check.h"
+#include <fmt/core.h>
+
+#include "protocol/base/invariants.h"
 
 namespace quokka::manifest_edits {
 namespace {
@@ -26,9 +28,17 @@ void drop_segments_below_start(Manifest& manifest) {
 
 }  // namespace
 
-void append(Manifest& manifest, const RemoteSegment& segment, std::span<const RemoteEpoch> epochs) {
-  QUOKKA_CHECK(manifest.empty() || segment.name.base == manifest.end, "the segment does not join");
-  QUOKKA_CHECK(segment.end > manifest.end, "the segment adds no offsets");
+Status append(Manifest& manifest, const RemoteSegment& segment,
+              std::span<const RemoteEpoch> epochs) {
+  const CheckedEvent event(manifest);
+  const Offset base = segment.name.base;
+  if ((!manifest.empty() && base != manifest.end) || segment.end <= manifest.end) {
+    return Error{
+        ErrorCode::CORRUPT_MESSAGE,
+        fmt::format("the segment with the offsets from {} to below {} does not continue the "
+                    "manifest, which ends at offset {}. Run `quokka remote repair` for the topic",
+                    base.value, segment.end.value, manifest.end.value)};
+  }
   for (size_t i = 0; i < epochs.size() && epochs[i].start < segment.end; ++i) {
     if (i + 1 < epochs.size() && epochs[i + 1].start <= manifest.end) continue;
     if (!manifest.epochs.empty() && epochs[i].epoch <= manifest.epochs.back().epoch) continue;
@@ -38,20 +48,23 @@ void append(Manifest& manifest, const RemoteSegment& segment, std::span<const Re
                 [&](const UnlistedUpload& each) { return each.name == segment.name; });
   manifest.segments.push_back(segment);
   manifest.end = segment.end;
+  return {};
 }
 
 Status truncate(Manifest& manifest, Offset end, const PageReader& pages) {
+  const CheckedEvent event(manifest);
   if (end >= manifest.end) return {};
   end = std::max(end, manifest.start);
-  std::erase_if(manifest.pages, [&](const RemotePage& page) {
+  const auto dropped = std::ranges::find_if(manifest.pages, [&](const RemotePage& page) {
     return std::max(page.name.base, manifest.start) >= end;
   });
-  if (!manifest.pages.empty() && manifest.pages.back().name.end > end) {
-    const auto last = pages(manifest.pages.back().name);
+  const bool splits_page = dropped != manifest.pages.begin() && std::prev(dropped)->name.end > end;
+  if (splits_page) {
+    const auto last = pages(std::prev(dropped)->name);
     if (!last) return last.error();
     manifest.segments = **last;
-    manifest.pages.pop_back();
   }
+  manifest.pages.erase(splits_page ? std::prev(dropped) : dropped, manifest.pages.end());
   std::erase_if(manifest.segments,
                 [&](const RemoteSegment& segment) { return segment.name.base >= end; });
   if (!manifest.segments.empty()) manifest.segments.back().end = end;
@@ -62,15 +75,17 @@ Status truncate(Manifest& manifest, Offset end, const PageReader& pages) {
 }
 
 Status set_start(Manifest& manifest, Offset start, const PageReader& pages) {
+  const CheckedEvent event(manifest);
   if (!manifest.empty()) start = std::max(start, manifest.start);
-  const bool has_moved = std::exchange(manifest.start, start) != start;
-  std::erase_if(manifest.pages, [&](const RemotePage& page) { return page.name.end <= start; });
-  if (has_moved && !manifest.pages.empty()) {
-    RemotePage& first = manifest.pages.front();
-    const auto segments = pages(first.name);
+  const auto first = std::ranges::find_if(
+      manifest.pages, [&](const RemotePage& page) { return page.name.end > start; });
+  if (start != manifest.start && first != manifest.pages.end()) {
+    const auto segments = pages(first->name);
     if (!segments) return segments.error();
-    first = summarize(first.name, **segments, start);
+    *first = summarize(first->name, **segments, start);
   }
+  manifest.pages.erase(manifest.pages.begin(), first);
+  manifest.start = start;
   drop_segments_below_start(manifest);
 
   std::vector<RemoteEpoch>& epochs = manifest.epochs;
@@ -88,6 +103,7 @@ Status set_start(Manifest& manifest, Offset start, const PageReader& pages) {
 }
 
 RemoteSegments spill(Manifest& manifest, uint64_t nonce) {
+  const CheckedEvent event(manifest);
   QUOKKA_CHECK_LE(kInlineSegmentsMax, manifest.segments.size());
   const auto end = manifest.segments.begin() + kPageSegments;
   RemoteSegments page(manifest.segments.begin(), end);
@@ -99,6 +115,7 @@ RemoteSegments spill(Manifest& manifest, uint64_t nonce) {
 
 RemoteName supersede(Manifest& manifest, const Manifest& old, Offset kept_from, uint64_t nonce,
                      WallTime now) {
+  const CheckedEvent event(manifest);
   std::vector<SupersededManifest>& list = manifest.superseded;
   if (list.size() >= kSupersededMax) list.erase(list.begin());
   list.push_back(

@@ -1,5 +1,5 @@
 // The pure changes of a manifest, for the leader of a partition and for the repair tool. After an
-// error from the PageReader, a changed manifest must be discarded.
+// error the manifest is unchanged.
 #pragma once
 
 #include <span>
@@ -14,8 +14,10 @@ inline constexpr size_t kPageSegments = 128, kInlineSegmentsMax = 160;
 // Beyond it, the objects of the oldest superseded manifest count as unlisted.
 inline constexpr size_t kSupersededMax = 100;
 
-// Adds a segment that begins at manifest.end. The first one may begin below that.
-void append(Manifest& manifest, const RemoteSegment& segment, std::span<const RemoteEpoch> epochs);
+// Adds a segment that begins at manifest.end. The first one may begin below that. It fails if the
+// segment does not fit, since the offsets of both can come from the store.
+Status append(Manifest& manifest, const RemoteSegment& segment,
+              std::span<const RemoteEpoch> epochs);
 // Removes the records at and above `end`.
 Status truncate(Manifest& manifest, Offset end, const PageReader& pages);
 // Raises the log start offset. An empty manifest takes any `start`, even a lower one.

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "integration-tests/operator/memory_cluster.h"
+#include "protocol/base/invariants.h"
 #include "protocol/base/log.h"
 #include "tools/commands/remote/store_repair.h"
 #include "tools/commands/remote/topic_recall.h"
@@ -284,6 +285,7 @@ class OperatorSchedule : private MemoryCluster {
 };
 
 TEST(OperatorSchedules, NoRecordIsDestroyedAndTheManualMakesThemReadable) {
+  const InvariantChecks invariants;
   // --gtest_random_seed=N selects other schedules.
   const uint64_t first = static_cast<uint64_t>(GTEST_FLAG_GET(random_seed)) + 1;
   for (uint64_t seed = first; seed < first + 40 && !HasFailure(); ++seed) {

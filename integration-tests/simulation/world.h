@@ -18,6 +18,7 @@
 #include "integration-tests/simulation/queues.h"
 #include "integration-tests/simulation/simulated_store.h"
 #include "integration-tests/simulation/transactions.h"
+#include "protocol/base/invariants.h"
 #include "protocol/base/testing/log_capture.h"
 
 namespace quokka::simulation {
@@ -139,6 +140,7 @@ class World {
   // What brokers logged in the last event, with simulated time.
   void trace_log();
 
+  const InvariantChecks invariants_;
   const RunSettings settings_;
   std::unique_ptr<LogCapture> log_;  // while tracing
   Agenda agenda_;

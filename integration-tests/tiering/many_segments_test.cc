@@ -55,8 +55,8 @@ void write_manifest(const std::string& directory) {
           << page;
     }
     const RemoteName name{Offset(i), Offset(i + 1), LeaderEpoch(0), 0};
-    manifest_edits::append(manifest, {name, name.end, 1 << 30, i, i, 0, {}},
-                           manifest_rules::remote_epochs(epochs));
+    EXPECT_TRUE(manifest_edits::append(manifest, {name, name.end, 1 << 30, i, i, 0, {}},
+                                       manifest_rules::remote_epochs(epochs)));
   }
   std::ofstream(remote_layout::manifest_key(directory)) << encode_manifest(manifest);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/queues/groups/shown_group_id.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 namespace share_core {
@@ -90,6 +91,7 @@ Result<const ShareGroup*> ShareGroupCore::find(const std::string& group) const {
 }
 
 ShareGroupEffects ShareGroupCore::advance(const std::string& id, ShareGroupTime now) {
+  const CheckedEvent event(*this);
   ShareGroupEffects effects;
   const auto found = groups_.find(id);
   if (found == groups_.end()) return effects;
@@ -132,6 +134,7 @@ Status ShareGroupCore::check_join(const ShareHeartbeat& beat, const ShareGroup* 
 
 Result<ShareGroupEffects> ShareGroupCore::on_heartbeat(const ShareHeartbeat& beat,
                                                        ShareGroupTime now) {
+  const CheckedEvent event(*this);
   if (const Status valid = share_core::validate(beat); !valid) return valid.error();
   if (topics_.revision() == 0) return share_core::no_metadata();
   const auto found = groups_.find(beat.group);
@@ -208,6 +211,7 @@ Result<ShareGroup*> ShareGroupCore::idle_group(const std::string& id) {
 
 Result<ShareGroupCore::Change> ShareGroupCore::on_alter_offsets(const ShareOffsetsChange& change,
                                                                 ShareGroupTime now) {
+  const CheckedEvent event(*this);
   if (topics_.revision() == 0) return share_core::no_metadata();
   const Result<ShareGroup*> group = idle_group(change.group);
   if (group) return jobs_.alter_offsets(**group, change, now);
@@ -227,6 +231,7 @@ Result<ShareGroupCore::Change> ShareGroupCore::on_alter_offsets(const ShareOffse
 
 Result<ShareGroupCore::Change> ShareGroupCore::on_delete_offsets(
     const std::string& id, const std::vector<std::string>& topics) {
+  const CheckedEvent event(*this);
   if (topics_.revision() == 0) return share_core::no_metadata();
   const Result<ShareGroup*> group = idle_group(id);
   if (!group) return group.error();
@@ -234,6 +239,7 @@ Result<ShareGroupCore::Change> ShareGroupCore::on_delete_offsets(
 }
 
 Result<ShareGroupCore::Change> ShareGroupCore::on_delete_group(const std::string& id) {
+  const CheckedEvent event(*this);
   const Result<ShareGroup*> group = idle_group(id);
   if (!group) return group.error();
   return ShareStateJobs::delete_group(**group);
@@ -244,6 +250,7 @@ Result<ShareGroupCore::Change> ShareGroupCore::on_delete_group(const std::string
 ShareGroupEffects ShareGroupCore::on_job_done(const std::string& id, const ShareStateJob& job,
                                               const std::vector<Status>& results,
                                               ShareGroupTime now) {
+  const CheckedEvent event(*this);
   const auto found = groups_.find(id);
   if (found == groups_.end()) return {};
   ShareGroup& group = found->second;
@@ -287,6 +294,7 @@ std::optional<MonoTime> ShareGroupCore::wake_at() const {
 }
 
 std::vector<std::string> ShareGroupCore::take_due(MonoTime now) {
+  const CheckedEvent event(*this);
   std::vector<std::string> ids;
   while (!due_.empty() && due_.begin()->first <= now) {
     ids.push_back(due_.extract(due_.begin()).value().second);
@@ -296,6 +304,7 @@ std::vector<std::string> ShareGroupCore::take_due(MonoTime now) {
 }
 
 ShareGroupEffects ShareGroupCore::on_due(const std::string& id, MonoTime now) {
+  const CheckedEvent event(*this);
   ShareGroupEffects effects;
   ShareGroup& group = groups_.at(id);
   if (group.retry_at && *group.retry_at <= now) group.retry_at.reset();
@@ -314,6 +323,7 @@ ShareGroupEffects ShareGroupCore::on_due(const std::string& id, MonoTime now) {
 // --- The log
 
 void ShareGroupCore::apply(const std::string& id, const ShareGroupRecord& record, MonoTime now) {
+  const CheckedEvent event(*this);
   const bool is_tombstone = std::visit([](const auto& each) { return !each.value; }, record);
   if (is_tombstone && !groups_.contains(id)) return;
   ShareGroup& group = groups_[id];
@@ -331,6 +341,7 @@ void ShareGroupCore::erase(const std::string& id) {
 }
 
 void ShareGroupCore::on_rejected(const std::string& id, MonoTime now) {
+  const CheckedEvent event(*this);
   const auto found = groups_.find(id);
   if (found == groups_.end()) return;
   ShareGroup& group = found->second;
@@ -340,6 +351,7 @@ void ShareGroupCore::on_rejected(const std::string& id, MonoTime now) {
 }
 
 void ShareGroupCore::on_loaded(MonoTime now) {
+  const CheckedEvent event(*this);
   is_loading_ = false;
   for (auto& [id, group] : groups_) {
     group.finish_load();
@@ -349,9 +361,54 @@ void ShareGroupCore::on_loaded(MonoTime now) {
 }
 
 void ShareGroupCore::on_unloaded() {
+  const CheckedEvent event(*this);
   groups_.clear();
   due_.clear();
   is_loading_ = true;
+}
+
+void ShareGroupCore::check_invariants() const {
+  size_t waking = 0;
+  for (const auto& [id, group] : groups_) {
+    if (group.wake_at) ++waking;
+    QUOKKA_CHECK(!group.wake_at || due_.contains({*group.wake_at, id}), "a timer is lost");
+    QUOKKA_CHECK(group.has_records || group.job == ShareGroup::Job::alter_offsets,
+                 "a group has neither records nor the job that creates it");
+    QUOKKA_CHECK(group.members.empty() || group.job == ShareGroup::Job::none ||
+                     group.job == ShareGroup::Job::background,
+                 "a group has members during an administrator's job");
+    // Compaction can reorder the records, so the rest holds only for a complete log.
+    if (is_loading_) continue;
+    QUOKKA_CHECK_LE(group.target_epoch, group.epoch);
+    for (const auto& [topic_id, topic] : group.state.topics) {
+      for (const PartitionIndex index : topic.initialized)
+        QUOKKA_CHECK(!topic.is_deleting && !topic.initializing.contains(index), topic.name);
+    }
+    size_t in_cohorts = 0;
+    for (const auto& [names, cohort] : group.cohorts) {
+      in_cohorts += cohort.members.size();
+      QUOKKA_CHECK(!cohort.members.empty(), "an empty cohort is kept");
+      QUOKKA_CHECK(group.needs_targets || !cohort.needs_target, "a rebalance is lost");
+      QUOKKA_CHECK(group.topics_revision == 0 || group.topics_revision == cohort.topics_revision,
+                   "a cohort would miss a change of its topics");
+    }
+    QUOKKA_CHECK_EQ(in_cohorts, group.members.size());
+    for (const auto& [member_id, member] : group.members) {
+      QUOKKA_CHECK(member.subscription.has_value(), member_id);
+      const ShareGroup::Cohort& cohort = group.cohorts.at(member.subscription->topics);
+      QUOKKA_CHECK(cohort.members.at(member_id) == &member, member_id);
+      QUOKKA_CHECK(!member.has_target || member.assignment.partitions == member.target, member_id);
+      if (cohort.needs_target) continue;
+      // A member must not be sent to a partition that has no share state.
+      for (const auto& [topic_id, indexes] : member.target) {
+        const auto topic = group.state.topics.find(topic_id);
+        QUOKKA_CHECK(topic != group.state.topics.end() &&
+                         std::ranges::includes(topic->second.initialized, indexes),
+                     member_id);
+      }
+    }
+  }
+  QUOKKA_CHECK_EQ(waking, due_.size());
 }
 
 }  // namespace quokka

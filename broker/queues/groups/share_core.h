@@ -62,6 +62,9 @@ class ShareGroupCore {
   void on_loaded(MonoTime now);
   void on_unloaded();
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   Status check_room_for_group() const;
   Status check_join(const ShareHeartbeat& beat, const ShareGroup* group) const;

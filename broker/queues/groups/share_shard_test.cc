@@ -10,6 +10,7 @@
 #include "broker/queues/groups/share_records.h"
 #include "broker/queues/groups/state_calls.h"
 #include "broker/queues/state/testing/memory_share_state_store.h"
+#include "protocol/base/invariants.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/base/testing/manual_loop.h"
 
@@ -409,6 +410,7 @@ void ShareGroupShardTest::take_random_step(std::mt19937& random) {
 }
 
 TEST_F(ShareGroupShardTest, ARandomScheduleConvergesAndLeavesNoState) {
+  const InvariantChecks invariants;
   for (uint32_t seed = 1; seed <= 25 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);

@@ -7,6 +7,7 @@
 
 #include "broker/queues/state/state_batches.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 namespace share_state_core {
@@ -154,6 +155,7 @@ ShareState ShareStateCore::result_of(const ShareStateOperation& operation) const
 }
 
 void ShareStateCore::apply(const ShareStateRecord& record, Offset offset) {
+  const CheckedEvent event(*this);
   end_ = offset + 1;
   if (record.created == record.written) last_change_ = offset;
   if (record.kind == ShareStateRecord::Kind::tombstone) {
@@ -170,6 +172,7 @@ void ShareStateCore::apply(const ShareStateRecord& record, Offset offset) {
 }
 
 void ShareStateCore::clear() {
+  const CheckedEvent event(*this);
   keys_.clear();
   last_change_ = Offset();
   end_ = Offset(0);
@@ -211,6 +214,28 @@ Offset ShareStateCore::redundant_end() const {
   if (!guard_on("Q4 a")) return end;
   for (const auto& [key, stored] : keys_) end = std::min(end, stored.snapshot_offset);
   return end;
+}
+
+void ShareStateCore::check_invariants() const {
+  QUOKKA_CHECK_LT(last_change_, end_);
+  const Offset prunable = redundant_end();
+  for (const auto& [key, stored] : keys_) {
+    // Pruning must leave the snapshot of every key in the log.
+    QUOKKA_CHECK_LE(prunable, stored.snapshot_offset);
+    QUOKKA_CHECK_LT(stored.snapshot_offset, end_);
+    const StateBatch* previous = nullptr;
+    for (const StateBatch& batch : stored.state.batches) {
+      QUOKKA_CHECK_GE(batch.first, previous ? previous->last.next() : stored.state.start_offset);
+      QUOKKA_CHECK_LE(batch.first, batch.last);
+      QUOKKA_CHECK(batch.state != DeliveryState::acquired, "a lock is stored");
+      // The limit of batches counts on this.
+      QUOKKA_CHECK(!previous || previous->last.next() < batch.first ||
+                       previous->state != batch.state ||
+                       previous->delivery_count != batch.delivery_count,
+                   "two batches should be one");
+      previous = &batch;
+    }
+  }
 }
 
 }  // namespace quokka

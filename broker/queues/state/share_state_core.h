@@ -67,6 +67,9 @@ class ShareStateCore {
   // The records from this offset on give the same state as all records.
   Offset redundant_end() const;
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   struct Stored {
     ShareState state;

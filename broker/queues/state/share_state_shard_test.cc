@@ -6,6 +6,7 @@
 
 #include "broker/journal/testing/log_in_memory.h"
 #include "broker/log/testing/test_log.h"
+#include "protocol/base/invariants.h"
 #include "protocol/base/log.h"
 #include "protocol/base/testing/log_capture.h"
 
@@ -228,6 +229,7 @@ std::string describe(const Result<ShareState>& result) {
 
 // A failover loses the log's uncommitted tail, and the model goes back to the same point.
 TEST(ShareStateSchedules, Q4MatchANaiveModelThroughFailoversAndPruning) {
+  const InvariantChecks invariants;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     testing::SeededRandom random(seed);

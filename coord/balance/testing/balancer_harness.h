@@ -16,6 +16,7 @@
 #include "coord/balance/reporting.h"
 #include "coord/controller/reassignment.h"
 #include "coord/controller/testing/core_harness.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 
@@ -176,6 +177,7 @@ class BalancerHarness {
     return true;
   }
 
+  const InvariantChecks invariants_;
   ControllerEpoch controller_epoch_{1};
   int64_t broker_epoch_ = 100;
 };

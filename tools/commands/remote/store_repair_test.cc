@@ -190,7 +190,8 @@ TEST_F(StoreRepairTest, RandomHistoriesAreRebuiltAsTheLastLeaderHasThem) {
       const std::vector<int> epochs(log.begin() + base, log.begin() + end);
       const RemoteSegment segment = upload_by(leader, base, epochs);
       if (step < 11 && below(4) == 0) continue;
-      manifest_edits::append(manifest, segment, scan_segment(store, folder, segment.name)->epochs);
+      EXPECT_TRUE(manifest_edits::append(manifest, segment,
+                                         scan_segment(store, folder, segment.name)->epochs));
       if (below(8) == 0) backup = manifest;
     }
     seed % 2 == 0 ? remove(manifest_key) : put(manifest_key, encode_manifest(backup));

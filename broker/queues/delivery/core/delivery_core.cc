@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "protocol/base/guard.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 namespace {
@@ -27,6 +28,7 @@ struct DeliveryCore::Reservation {
 
 DeliveryCore::DeliveryCore(const ShareState& stored, DeliveryRules rules)
     : rules_(rules), start_(stored.start_offset), end_(start_), available_from_(start_) {
+  const CheckedEvent event(*this);
   for (const StateBatch& batch : stored.batches) {
     // The offsets between stored batches were at most acquired, so they must be delivered again.
     append(batch.first, guard_on("Q10") ? Phase::available : Phase::archived, 0);
@@ -113,6 +115,7 @@ void DeliveryCore::advance_start() {
 }
 
 std::optional<Offset> DeliveryCore::next_offset() {
+  const CheckedEvent event(*this);
   if (offsets_in(Phase::available) == 0) {
     available_from_ = end_;
     return end_ - start_ < rules_.record_locks_max ? std::optional(end_) : std::nullopt;
@@ -125,6 +128,7 @@ std::optional<Offset> DeliveryCore::next_offset() {
 
 std::vector<AcquiredRange> DeliveryCore::reserve(Offset from, std::span<const OfferedBatch> batches,
                                                  AcquireLimit limit) {
+  const CheckedEvent event(*this);
   Reservation reservation{limit};
   if (from > end_) return {};
   for (const OfferedBatch& batch : batches) {
@@ -197,6 +201,7 @@ int64_t DeliveryCore::share_of(Ranges::const_iterator range, const OfferedBatch&
 
 void DeliveryCore::lock(std::span<const AcquiredRange> reserved, const std::string& member,
                         MonoTime now, MonoTime until) {
+  const CheckedEvent event(*this);
   for (const AcquiredRange& taken : reserved) {
     // The pieces of several batches become one range, which one acknowledgement can finish.
     const auto stop = split_at(taken.last.next());
@@ -217,6 +222,7 @@ void DeliveryCore::lock(std::span<const AcquiredRange> reserved, const std::stri
 }
 
 void DeliveryCore::unreserve(std::span<const AcquiredRange> reserved) {
+  const CheckedEvent event(*this);
   for (const AcquiredRange& taken : reserved) {
     for_each(taken.first, taken.last.next(),
              [&](Ranges::iterator range) { move_to(range, Phase::available); });
@@ -226,6 +232,7 @@ void DeliveryCore::unreserve(std::span<const AcquiredRange> reserved) {
 Status DeliveryCore::acknowledge(std::string_view member,
                                  std::span<const Acknowledgement> acknowledgements,
                                  MonoTime until) {
+  const CheckedEvent event(*this);
   Offset previous_last;
   for (const Acknowledgement& each : acknowledgements) {
     if (each.first <= previous_last) return invalid_record_state(each, "they are named twice");
@@ -290,6 +297,7 @@ void DeliveryCore::apply(Ranges::iterator range, AcknowledgeType type, MonoTime 
 }
 
 void DeliveryCore::release_all(std::string_view member) {
+  const CheckedEvent event(*this);
   for (auto range = ranges_.begin(); range != ranges_.end(); ++range) {
     if (range->second.phase != Phase::acquired || range->second.member != member) continue;
     counts_.abandoned += range->second.end - range->first;
@@ -303,6 +311,7 @@ void DeliveryCore::wake_by(MonoTime when) {
 }
 
 void DeliveryCore::expire_locks(MonoTime now) {
+  const CheckedEvent event(*this);
   wake_at_.reset();
   for (auto range = ranges_.begin(); range != ranges_.end(); ++range) {
     if (range->second.phase != Phase::acquired) continue;
@@ -317,6 +326,7 @@ void DeliveryCore::expire_locks(MonoTime now) {
 }
 
 void DeliveryCore::on_log_start(Offset log_start) {
+  const CheckedEvent event(*this);
   if (log_start <= start_) return;
   archive_available(start_, log_start);
   advance_start();
@@ -333,6 +343,7 @@ std::vector<DeadLetters::Range> DeliveryCore::dead_letters() const {
 }
 
 void DeliveryCore::archive(std::span<const DeadLetters::Range> ranges) {
+  const CheckedEvent event(*this);
   for (const DeadLetters::Range& written : ranges) {
     for_each(written.first, written.last.next(), [&](Ranges::iterator range) {
       if (range->second.phase != Phase::archiving) return;
@@ -344,6 +355,7 @@ void DeliveryCore::archive(std::span<const DeadLetters::Range> ranges) {
 }
 
 ShareState DeliveryCore::take_change() {
+  const CheckedEvent event(*this);
   // A lock is not stored: the range is stored as it was before this delivery.
   constexpr DeliveryState kStoredAs[] = {DeliveryState::available,    DeliveryState::available,
                                          DeliveryState::available,    DeliveryState::archiving,
@@ -395,6 +407,26 @@ void DeliveryCore::describe(SharePartitionStatus& status, MonoTime now) const {
     status.oldest_lock = {first, range.member, now - range.since, range.deliveries};
     return;
   }
+}
+
+void DeliveryCore::check_invariants() const {
+  decltype(offsets_) counted = {};
+  Offset next = start_;
+  for (const auto& [first, range] : ranges_) {
+    QUOKKA_CHECK_EQ(first, next);
+    QUOKKA_CHECK_LT(first, range.end);
+    next = range.end;
+    counted[static_cast<size_t>(range.phase)] += range.end - first;
+    QUOKKA_CHECK(first > start_ || range.phase < Phase::acknowledged,
+                 "the start offset has not passed a finished record");
+    // Otherwise next_offset() would never return the range.
+    if (range.phase == Phase::available) QUOKKA_CHECK_LE(available_from_, first);
+    if (range.phase != Phase::acquired) continue;
+    QUOKKA_CHECK_GE(range.deliveries, 1);
+    QUOKKA_CHECK(wake_at_ && *wake_at_ <= range.until, "a lock would not expire in time");
+  }
+  QUOKKA_CHECK_EQ(next, end_);
+  QUOKKA_CHECK(std::ranges::equal(counted, offsets_), "the counts by phase are wrong");
 }
 
 }  // namespace quokka

@@ -75,6 +75,9 @@ class DeliveryCore {
   // Fills the fields that describe records. It needs `status.high_watermark`.
   void describe(SharePartitionStatus& status, MonoTime now) const;
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   enum class Phase : uint8_t { available, reserved, acquired, archiving, acknowledged, archived };
   struct Range {

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "broker/queues/state/state_batches.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 namespace {
@@ -14,6 +15,8 @@ using Type = AcknowledgeType;
 // The log has batches of ten records.
 class DeliveryCoreTest : public ::testing::Test {
  protected:
+  const InvariantChecks invariants_;
+
   // Returns the ranges as "first-last/delivery count".
   std::string fetch(const std::string& member, int64_t records, bool is_exact = false) {
     const std::optional<Offset> from = core_.next_offset();
