@@ -29,7 +29,7 @@ void StoreMonitor::read_znode() {
     needs_znode_ = false;
     check();
   };
-  zookeeper_.get(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
+  zookeeper_.get(std::string(remote_layout::kStoreZnode), Watch::no, scope_.bind(on_read));
 }
 
 // If brokers see different stores, the first znode wins, and the others fail their checks.
@@ -38,24 +38,22 @@ void StoreMonitor::establish() {
     if (outcome == ZkOutcome::ok || outcome == ZkOutcome::node_exists) return read_znode();
     finish(store_znode_error(outcome));
   };
-  pool_.run([this, on_created] {
-    context_.loop.post([this, on_created, marker = context_.identity.establish(context_.random)] {
-      if (is_stopped_) return;
-      if (!marker) return finish(marker.error());
-      zookeeper_.create(std::string(remote_layout::kStoreZnode), encode_store_marker(*marker),
-                        CreateMode::persistent, on_created);
-    });
-  });
+  scope_.on_pool(
+      pool_, [this] { return context_.identity.establish(context_.random); },
+      [this, on_created](const Result<StoreMarker>& marker) {
+        if (!marker) return finish(marker.error());
+        zookeeper_.create(std::string(remote_layout::kStoreZnode), encode_store_marker(*marker),
+                          CreateMode::persistent, scope_.bind(on_created));
+      });
 }
 
 void StoreMonitor::check() {
-  pool_.run([this] {
-    context_.loop.post([this, status = context_.identity.check_writable()] { on_checked(status); });
-  });
+  scope_.on_pool(
+      pool_, [this] { return context_.identity.check_writable(); },
+      [this](const Status& status) { on_checked(status); });
 }
 
 void StoreMonitor::on_checked(const Status& status) {
-  if (is_stopped_) return;
   const bool is_full = status.code() == kStoreFull;
   finish(is_full ? Status() : status);
   const MutexLock lock(mutex_);
@@ -68,7 +66,6 @@ void StoreMonitor::on_checked(const Status& status) {
 }
 
 void StoreMonitor::finish(const Status& status) {
-  if (is_stopped_) return;
   const MonoTime now = context_.loop.now();
   if (status && !is_usable_) log_info("Remote storage at {} is available", context_.store.url());
   is_checking_ = false;

@@ -4,6 +4,7 @@
 #include "broker/remote/tier_context.h"
 #include "coord/remote/tiering_status.h"
 #include "coord/session/zookeeper_session.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -18,7 +19,7 @@ class StoreMonitor {
 
   // Starts a check if one is due.
   void poll();
-  void stop() { is_stopped_ = true; }
+  void stop() { scope_.close(); }
 
   // --- Any thread may call these.
   // Other work on the store has failed. It counts as unusable until the next poll has checked it.
@@ -36,8 +37,9 @@ class StoreMonitor {
   TierContext& context_;
   ZookeeperSession& zookeeper_;
   Pool& pool_;
+  Scope scope_{context_.loop};
   std::atomic<bool> is_usable_{false}, is_suspected_{false};
-  bool is_checking_ = false, is_stopped_ = false;
+  bool is_checking_ = false;
   bool needs_znode_ = true;
   int failures_ = 0;
   MonoTime due_;

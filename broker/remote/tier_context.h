@@ -9,6 +9,7 @@
 #include "broker/log/log_directories.h"
 #include "broker/metrics/registry.h"
 #include "broker/remote/store_identity.h"
+#include "protocol/base/backoff.h"
 
 namespace quokka {
 
@@ -27,11 +28,9 @@ struct TierSettings {
 
   // The delay after `failures` failures in a row. It is never longer than the interval.
   Duration delay_after(int failures, Random& random) const {
-    const Duration limit = std::min(backoff_max, interval);
-    Duration delay = backoff;
-    for (int i = 1; i < failures && delay < limit; ++i) delay = delay + delay;
-    const double share = 1 - jitter * static_cast<double>(random.next() % 1000) / 1000;
-    return {static_cast<int64_t>(static_cast<double>(std::min(delay, limit).us) * share)};
+    return Backoff{backoff,     std::min(backoff_max, interval), jitter, random.next(), {},
+                   failures - 1}
+        .next_delay();
   }
 };
 

@@ -51,11 +51,12 @@ void TopicSweeper::poll() {
     }
     sweep_next();
   };
-  zookeeper_.get_children(std::string(remote_layout::kDeletedTopicsZnode), Watch::no, on_listed);
+  zookeeper_.get_children(std::string(remote_layout::kDeletedTopicsZnode), Watch::no,
+                          scope_.bind(on_listed));
 }
 
 void TopicSweeper::sweep_next() {
-  if (queue_.empty() || is_stopped_) {
+  if (queue_.empty()) {
     is_busy_ = false;
     error_ = std::exchange(round_error_, std::nullopt);
     due_ = context_.loop.now() + context_.settings.interval;
@@ -63,23 +64,21 @@ void TopicSweeper::sweep_next() {
   }
   const TopicId id = queue_.front();
   queue_.pop_front();
-  zookeeper_.get(deletion_znode(id), Watch::no,
-                 [this, id](ZkOutcome outcome, const ZnodeData& topic, const ZnodeStat&) {
-                   if (outcome != ZkOutcome::ok || !topic || !is_valid_topic_name(*topic))
-                     return sweep_next();
-                   sweep(id, *topic);
-                 });
+  const auto on_read = [this, id](ZkOutcome outcome, const ZnodeData& topic, const ZnodeStat&) {
+    if (outcome != ZkOutcome::ok || !topic || !is_valid_topic_name(*topic)) return sweep_next();
+    sweep(id, *topic);
+  };
+  zookeeper_.get(deletion_znode(id), Watch::no, scope_.bind(on_read));
 }
 
 void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {
-  pool_.run([this, id, topic] {
-    const Status status = remove_topic_folder(context_, remote_layout::topic_folder(topic, id));
-    context_.loop.post([this, id, topic, status] { on_swept(id, topic, status); });
-  });
+  const std::string folder = remote_layout::topic_folder(topic, id);
+  scope_.on_pool(
+      pool_, [this, folder] { return remove_topic_folder(context_, folder); },
+      [this, id, topic](const Status& status) { on_swept(id, topic, status); });
 }
 
 void TopicSweeper::on_swept(const TopicId& id, const std::string& topic, const Status& status) {
-  if (is_stopped_) return;
   if (!status) {
     if (!round_error_)
       round_error_ = {status.code(), fmt::format("topic {}: {}", topic, status.error().message)};

@@ -8,6 +8,7 @@
 #include "broker/remote/tier_context.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -21,7 +22,7 @@ class TopicSweeper {
       : context_(context), zookeeper_(zookeeper), pool_(pool), view_(view) {}
 
   void poll();
-  void stop() { is_stopped_ = true; }
+  void stop() { scope_.close(); }
   // The first failure of the last complete round.
   const std::optional<Error>& error() const { return error_; }
 
@@ -36,7 +37,8 @@ class TopicSweeper {
   ZookeeperSession& zookeeper_;
   Pool& pool_;
   ViewHolder& view_;
-  bool is_busy_ = false, is_stopped_ = false;
+  Scope scope_{context_.loop};
+  bool is_busy_ = false;
   MonoTime due_;
   std::optional<Error> error_, round_error_;
   std::deque<TopicId> queue_;

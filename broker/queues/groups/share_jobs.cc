@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <limits>
 
+#include "protocol/base/backoff.h"
+
 namespace quokka {
 namespace share_jobs {
 namespace {
 
 constexpr int64_t kStateEpochOriginSeconds = 1'577'836'800;  // 2020-01-01
-constexpr int64_t kRetryFirstMs = 100, kRetryMaxMs = 10'000;
+constexpr Backoff kRetry{Duration::millis(100), Duration::seconds(10)};
 
 void mark_deleting(ShareTopicState& topic) {
   topic.is_deleting = true;
@@ -181,8 +183,9 @@ ShareGroupEffects ShareStateJobs::on_done(ShareGroup& group, const ShareStateJob
     group.failed_jobs = 0;
     group.retry_at.reset();
   } else {
-    const int64_t pause_ms = share_jobs::kRetryFirstMs << std::min(group.failed_jobs++, 10);
-    group.retry_at = now + Duration::millis(std::min(pause_ms, share_jobs::kRetryMaxMs));
+    Backoff retry = share_jobs::kRetry;
+    retry.failures = group.failed_jobs++;
+    group.retry_at = now + retry.next_delay();
   }
   if (failed.empty() && kind == ShareGroup::Job::delete_group) {
     effects.records.emplace_back(ShareTopicsRecord{});

@@ -159,10 +159,10 @@ bool ShareGroupShard::perform(const std::string& group, ShareGroupEffects effect
     core_.on_rejected(group, ports_.loop.now());
   }
   if (effects.job) {
-    ports_.journal.when_committed([this, group, is_appended, load = load_,
+    ports_.journal.when_committed([this, group, is_appended, load = scope_.ticket(),
                                    job = *std::move(effects.job),
                                    respond = std::move(done)](ErrorCode error) mutable {
-      if (load != load_) {
+      if (!load.is_valid()) {
         if (respond) respond(share_shard::write_error(ErrorCode::NOT_LEADER_OR_FOLLOWER));
         return;
       }
@@ -202,9 +202,9 @@ void ShareGroupShard::run_job(const std::string& group, ShareStateJob planned, S
                               Changed done) {
   const auto job = std::make_shared<const ShareStateJob>(std::move(planned));
   const Error unloaded = share_shard::write_error(ErrorCode::NOT_LEADER_OR_FOLLOWER);
-  auto start = [this, group, job, announced, unloaded, load = load_](size_t index,
-                                                                     ShareStateStore::Done report) {
-    if (load != load_) return report(unloaded);
+  auto start = [this, group, job, announced, unloaded, load = scope_.ticket()](
+                   size_t index, ShareStateStore::Done report) {
+    if (!load.is_valid()) return report(unloaded);
     if (!announced) return report(announced);
     const ShareStateJob::Step& step = job->steps[index];
     SharePartitionKey key{group, step.topic, step.partition};
@@ -212,9 +212,9 @@ void ShareGroupShard::run_job(const std::string& group, ShareStateJob planned, S
     share_shard::initialize(ports_.broker.store(), key, job->state_epoch, step, std::move(report));
   };
   run_state_calls(ports_.loop, job->steps.size(), std::move(start),
-                  [this, group, job, unloaded, load = load_,
+                  [this, group, job, unloaded, load = scope_.ticket(),
                    respond = std::move(done)](std::vector<Status> results) mutable {
-                    if (load == load_)
+                    if (load.is_valid())
                       return finish_job(group, *job, std::move(results), std::move(respond));
                     if (respond) respond(unloaded);
                   });
@@ -238,11 +238,9 @@ void ShareGroupShard::finish_job(const std::string& group, const ShareStateJob& 
 
 void ShareGroupShard::arm_timer() {
   const std::optional<MonoTime> wanted = core_.wake_at();
-  if (!wanted || (timer_at_ && *timer_at_ <= *wanted)) return;
-  if (timer_at_) ports_.loop.cancel(timer_);
-  timer_at_ = wanted;
-  timer_ = ports_.loop.call_at(*wanted, [this] {
-    timer_at_.reset();
+  if (!wanted || (timer_.is_pending() && timer_at_ <= *wanted)) return;
+  timer_at_ = *wanted;
+  timer_.call_at(*wanted, [this] {
     for (const std::string& group : core_.take_due(ports_.loop.now())) {
       if (perform(group, core_.on_due(group, ports_.loop.now()))) advance(group);
     }
@@ -259,11 +257,12 @@ void ShareGroupShard::check_topics() {
   std::map<TopicId, std::string> missing = core_.missing_topics();
   if (missing.empty()) return;
   is_checking_topics_ = true;
-  ports_.find_deleted(std::move(missing), [this, load = load_](std::set<TopicId> deleted) {
-    ports_.loop.post([this, load, ids = std::move(deleted)] {
-      if (load == load_) on_topics_deleted(ids);
-    });
-  });
+  ports_.find_deleted(std::move(missing),
+                      [this, load = scope_.ticket()](std::set<TopicId> deleted) {
+                        ports_.loop.post([this, load, ids = std::move(deleted)] {
+                          if (load.is_valid()) on_topics_deleted(ids);
+                        });
+                      });
 }
 
 void ShareGroupShard::on_topics_deleted(const std::set<TopicId>& ids) {
@@ -274,8 +273,7 @@ void ShareGroupShard::on_topics_deleted(const std::set<TopicId>& ids) {
   }
   is_checking_topics_ = !core_.missing_topics().empty();
   if (!is_checking_topics_) return;
-  ports_.loop.call_after(share_shard::kTopicCheckPause, [this, load = load_] {
-    if (load != load_) return;
+  scope_.call_after(share_shard::kTopicCheckPause, [this] {
     is_checking_topics_ = false;
     check_topics();
   });
@@ -298,9 +296,8 @@ void ShareGroupShard::on_loaded() {
 }
 
 void ShareGroupShard::on_unloaded() {
-  ++load_;
+  scope_.restart();
   is_checking_topics_ = false;
-  if (std::exchange(timer_at_, std::nullopt)) ports_.loop.cancel(timer_);
   core_.on_unloaded();
 }
 

@@ -10,6 +10,7 @@
 #include "broker/journal/journal.h"
 #include "broker/queues/groups/share_core.h"
 #include "broker/queues/groups/share_offsets.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -75,10 +76,10 @@ class ShareGroupShard {
 
   const Ports ports_;
   ShareGroupCore core_;
-  uint64_t load_ = 0;  // rises with each unload, so that late callbacks are recognized
+  Scope scope_{ports_.loop};  // restarts with each unload
   uint64_t applied_records_ = 0;
-  Loop::TimerId timer_ = 0;
-  std::optional<MonoTime> timer_at_;
+  Scope::Timer timer_{scope_};
+  MonoTime timer_at_;  // while the timer is pending
   bool is_checking_topics_ = false;
 };
 
