@@ -1,13 +1,13 @@
 #include "broker/config/group_overrides.h"
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 
 #include "broker/config/keys/key_tables.h"
 #include "protocol/base/log.h"
 #include "protocol/base/nearest_name.h"
 #include "protocol/base/topic_name.h"
+#include "protocol/base/unit_text.h"
 
 namespace quokka {
 namespace group_overrides {
@@ -47,46 +47,14 @@ constexpr BoundedKey kBoundedKeys[] = {
      &BrokerConfig::group_share_min_partition_max_record_locks,
      &BrokerConfig::group_share_max_partition_max_record_locks}};
 
-// Removes a number of at most ten digits and its unit from `text`, and returns their product in
-// milliseconds. It returns 0 and removes nothing if `text` begins otherwise.
-int64_t take_duration_part(std::string_view& text, char unit, int64_t unit_ms) {
-  constexpr std::string_view kDigits = "0123456789";
-  const size_t digits = text.find_first_not_of(kDigits);
-  if (digits == 0 || digits > 10) return 0;
-  size_t end = digits;
-  if (unit == 'S' && (text[end] == '.' || text[end] == ','))
-    end = text.find_first_not_of(kDigits, end + 1);
-  if (end >= text.size() || text[end] != unit) return 0;
-  std::string millis(end > digits ? text.substr(digits + 1, end - digits - 1) : "");
-  millis.resize(3, '0');
-  const int64_t ms = integer_in(text.substr(0, digits)) * unit_ms + integer_in(millis);
-  text.remove_prefix(end + 1);
-  return ms;
-}
-
-// duration := "P" [days "D"] ["T" [hours "H"] [minutes "M"] [seconds ["." fraction] "S"]]
-std::optional<int64_t> parse_duration_ms(std::string upper) {
-  for (char& c : upper) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  std::string_view text = upper;
-  if (!text.starts_with('P') || text == "P" || text.ends_with('T')) return std::nullopt;
-  text.remove_prefix(1);
-  int64_t ms = take_duration_part(text, 'D', 86'400'000);
-  if (text.starts_with('T')) {
-    text.remove_prefix(1);
-    ms += take_duration_part(text, 'H', 3'600'000);
-    ms += take_duration_part(text, 'M', 60'000);
-    ms += take_duration_part(text, 'S', 1'000);
-  }
-  return text.empty() ? std::optional(ms) : std::nullopt;
-}
-
 std::optional<GroupConfig::OffsetReset> parse_offset_reset(std::string_view text) {
   using Reset = GroupConfig::OffsetReset;
   constexpr std::string_view kByDuration = "by_duration:";
   if (text == "latest") return Reset{Reset::Kind::latest, 0};
   if (text == "earliest") return Reset{Reset::Kind::earliest, 0};
-  if (!text.starts_with(kByDuration)) return std::nullopt;
-  const auto ms = parse_duration_ms(std::string(text.substr(kByDuration.size())));
+  if (!text.starts_with(kByDuration) || text.find_first_of("+-") != std::string_view::npos)
+    return std::nullopt;
+  const auto ms = iso_duration_ms(text.substr(kByDuration.size()), 9'999'999'999);
   return ms ? std::optional(Reset{Reset::Kind::by_duration, *ms}) : std::nullopt;
 }
 

@@ -1,12 +1,12 @@
 #include "broker/log/checkpoints.h"
 
 #include <charconv>
-#include <ctime>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
+#include "protocol/base/unit_text.h"
 
 namespace quokka {
 
@@ -85,12 +85,7 @@ Result<OffsetCheckpoint> decode_offset_checkpoint(std::string_view text) {
 }
 
 std::string encode_meta_properties(const MetaProperties& properties, WallTime now) {
-  const auto seconds = static_cast<std::time_t>(now.ms / 1000);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  char date[64];
-  std::strftime(date, sizeof date, "%a %b %d %H:%M:%S UTC %Y", &utc);
-  std::string text = "#\n#" + std::string(date) + "\n";
+  std::string text = "#\n#" + time_text(now, "%a %b %d %H:%M:%S UTC %Y") + "\n";
   if (properties.cluster_id) text += "cluster.id=" + *properties.cluster_id + "\n";
   if (properties.directory_id) text += "directory.id=" + *properties.directory_id + "\n";
   text += "version=" + std::to_string(properties.version) + "\n";

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <ctime>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -109,31 +108,6 @@ std::string list_text(const std::vector<std::string>& words, size_t shown_max) {
   }
   const size_t others = words.size() - shown;
   if (others > 0) text += " and " + std::to_string(others) + (others == 1 ? " other" : " others");
-  return text;
-}
-
-std::string duration_text(Duration duration) {
-  const int64_t seconds = std::max<int64_t>(duration.to_millis() / 1000, 0);
-  constexpr int64_t minute = 60, hour = 60 * minute, day = 24 * hour;
-  if (seconds < 2 * minute) return std::to_string(seconds) + " s";
-  if (seconds < 2 * hour) return std::to_string(seconds / minute) + " min";
-  if (seconds < 2 * day) return std::to_string(seconds / hour) + " h";
-  return std::to_string(seconds / day) + " days";
-}
-
-std::string size_text(int64_t bytes) {
-  if (bytes < (10 << 10)) return fmt::format("{} bytes", bytes);
-  if (bytes < (10 << 20)) return fmt::format("{} KiB", bytes >> 10);
-  if (bytes < (int64_t{10} << 30)) return fmt::format("{} MiB", bytes >> 20);
-  return fmt::format("{} GiB", bytes >> 30);
-}
-
-std::string time_text(WallTime time) {
-  const std::time_t seconds = time.ms / 1000;
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  char text[40] = "";
-  (void)std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
   return text;
 }
 

@@ -12,6 +12,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
+#include "protocol/base/unit_text.h"
 
 namespace quokka {
 
@@ -75,11 +76,5 @@ class Explainer {
 std::string brokers_text(const std::vector<BrokerId>& brokers);
 // "a, b and c". A list longer than `shown_max` ends with the number of omitted words.
 std::string list_text(const std::vector<std::string>& words, size_t shown_max = 10);
-// "45 s", "12 min", "5 h", "3 days".
-std::string duration_text(Duration duration);
-// "512 bytes", "20 KiB", "300 MiB", "12 GiB".
-std::string size_text(int64_t bytes);
-// "2026-11-21T11:50:00Z"
-std::string time_text(WallTime time);
 
 }  // namespace quokka

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iostream>
 
-#include "protocol/base/untrusted_text.h"
 #include "tools/cli/client_settings.h"
 #include "tools/cli/old_zookeeper.h"
 #include "tools/cli/tool_properties.h"
@@ -55,26 +54,6 @@ Status outcome_of(ErrorCode code, std::optional<std::string_view> message,
   const std::string reason =
       message && !message->empty() ? std::string(*message) : std::string(name(code));
   return Error{code, about.empty() ? reason : about + ": " + reason};
-}
-
-std::string text_of_table(const std::vector<std::string>& header,
-                          const std::vector<std::vector<std::string>>& rows) {
-  std::vector<size_t> widths;
-  for (const std::string& title : header) widths.push_back(title.size());
-  for (const auto& row : rows)
-    for (size_t i = 0; i < row.size(); ++i)
-      widths[i] = std::max(widths[i], escape_controls(row[i]).size());
-  std::string text;
-  const auto add = [&](const std::vector<std::string>& row) {
-    for (size_t i = 0; i < row.size(); ++i) {
-      const std::string cell = escape_controls(row[i]);
-      text += cell + std::string(widths[i] - cell.size(), ' ') + "\t";
-    }
-    text += "\n";
-  };
-  add(header);
-  for (const auto& row : rows) add(row);
-  return text;
 }
 
 }  // namespace quokka

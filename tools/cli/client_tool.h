@@ -32,8 +32,4 @@ std::string take_command(std::vector<std::string>& arguments, const ToolUsage& u
 Status outcome_of(ErrorCode code, std::optional<std::string_view> message,
                   const std::string& about);
 
-// Formats a header and rows in columns that fit their content, as Kafka's tools do.
-std::string text_of_table(const std::vector<std::string>& header,
-                          const std::vector<std::vector<std::string>>& rows);
-
 }  // namespace quokka

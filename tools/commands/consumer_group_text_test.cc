@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/cli/client_tool.h"
+#include "tools/cli/text_columns.h"
 
 namespace quokka {
 namespace {

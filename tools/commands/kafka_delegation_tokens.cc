@@ -1,10 +1,8 @@
 // kafka-delegation-tokens: manages the tokens with which programs authenticate as the token's
 // owner.
-#include <iomanip>
 #include <iostream>
 
 #include "protocol/base/text_parts.h"
-#include "protocol/base/untrusted_text.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/describe_delegation_token.h"
 #include "protocol/messages/expire_delegation_token.h"
@@ -12,6 +10,7 @@
 #include "protocol/security/crypto.h"
 #include "tools/cli/client_tool.h"
 #include "tools/cli/local_time.h"
+#include "tools/cli/text_columns.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {
@@ -71,11 +70,9 @@ std::optional<std::string> mistake_in(const Options& options) {
 std::string shown(int64_t time_ms) { return local_time({time_ms}, "%Y-%m-%dT%H:%M"); }
 
 void print_row(const std::vector<std::string>& cells) {
-  constexpr int kWidths[] = {15, 30, 15, 15, 25, 15, 15, 15};
-  std::cout << "\n" << std::left;
-  for (size_t i = 0; i < cells.size(); ++i)
-    std::cout << (i == 0 ? "" : " ") << std::setw(kWidths[i]) << escape_controls(cells[i]);
-  std::cout << "\n";
+  const std::vector<TextColumn> columns{{"", 15}, {"", 30}, {"", 15}, {"", 15},
+                                        {"", 25}, {"", 15}, {"", 15}, {"", 15}};
+  std::cout << "\n" << text_of_row(columns, cells) << "\n";
 }
 void print_header() {
   print_row(

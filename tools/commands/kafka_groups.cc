@@ -56,14 +56,11 @@ Status run(const Options& options, BlockingClient& client) {
   size_t width = 20;  // All columns have the same width.
   for (const GroupListing& group : *groups)
     width = std::max({width, group.id.size(), group.protocol.size()});
-  const auto line = [width](const std::string& id, const std::string& type,
-                            const std::string& protocol) {
-    return TextRow().column(id, width).column(type, width).column(protocol, width).text();
-  };
-  std::cout << line("GROUP", "TYPE", "PROTOCOL") << "\n";
+  const std::vector<TextColumn> columns(3, {"", width});
+  std::cout << text_of_row(columns, {"GROUP", "TYPE", "PROTOCOL"}) << "\n";
   for (GroupListing& group : *groups) {
     if (!group.type.empty()) group.type[0] = static_cast<char>(std::toupper(group.type[0]));
-    std::cout << line(group.id, group.type, group.protocol) << " \n";
+    std::cout << text_of_row(columns, {group.id, group.type, group.protocol}) << " \n";
   }
   return {};
 }

@@ -11,6 +11,7 @@
 #include "protocol/messages/list_transactions.h"
 #include "protocol/messages/write_txn_markers.h"
 #include "tools/cli/client_tool.h"
+#include "tools/cli/text_columns.h"
 #include "tools/commands/tools.h"
 
 namespace quokka {

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/unit_text.h"
 
 namespace quokka {
 namespace {
@@ -55,37 +56,6 @@ std::string csv_field(const std::string& text) {
   return quoted + "\"";
 }
 
-// A number of a duration, in thousandths, and its unit. Only seconds have a fraction.
-struct Part {
-  int64_t thousandths = 0;
-  char unit = 0;
-};
-std::optional<Part> take_part(std::string_view& text) {
-  const bool is_negative = take(text, '-');
-  if (!is_negative) take(text, '+');
-  size_t digits = 0;
-  while (digits < text.size() && is_digit(text[digits])) ++digits;
-  const auto whole = number_in(text.substr(0, digits));
-  constexpr int64_t kWholeMax = INT64_MAX / 1000 / 86'400'000;
-  if (!whole || *whole > kWholeMax) return std::nullopt;
-  text.remove_prefix(digits);
-  int64_t thousandths = *whole * 1000;
-  bool has_fraction = false;
-  if (!text.empty() && (text.front() == '.' || text.front() == ',')) {
-    text.remove_prefix(1);
-    has_fraction = true;
-    for (int64_t weight = 100; !text.empty() && is_digit(text.front()); weight /= 10) {
-      thousandths += weight * (text.front() - '0');
-      text.remove_prefix(1);
-    }
-  }
-  if (text.empty()) return std::nullopt;
-  const char unit = static_cast<char>(text.front() & ~0x20);
-  text.remove_prefix(1);
-  if (has_fraction && unit != 'S') return std::nullopt;
-  return Part{is_negative ? -thousandths : thousandths, unit};
-}
-
 }  // namespace
 
 Result<TopicChoice> parse_topic_choice(const std::string& text) {
@@ -133,31 +103,8 @@ Result<int64_t> parse_datetime(const std::string& text) {
 }
 
 Result<int64_t> parse_duration(const std::string& text) {
-  const Error refused = invalid_request("'" + text + "' cannot be parsed to a duration: the form is PnDTnHnMnS, for instance P7D or PT1H30M");
-  std::string_view left = text;
-  const bool is_negative = take(left, '-');
-  if (!is_negative) take(left, '+');
-  if (!take(left, 'P') && !take(left, 'p')) return refused;
-  int64_t total = 0;
-  bool has_time = false, has_part = false;
-  constexpr std::string_view kOrder = "DHMS";
-  size_t rank = 0;
-  while (!left.empty()) {
-    if (!has_time && (take(left, 'T') || take(left, 't'))) {
-      has_time = true;
-      has_part = false;  // a T with nothing behind it is none
-      continue;
-    }
-    const auto part = take_part(left);
-    const size_t at = part ? kOrder.find(part->unit, rank) : std::string_view::npos;
-    if (at == std::string_view::npos || (at == 0) == has_time) return refused;
-    rank = at + 1;
-    constexpr int64_t kSeconds[] = {86400, 3600, 60, 1};
-    total += part->thousandths * kSeconds[at];
-    has_part = true;
-  }
-  if (!has_part) return refused;
-  return is_negative ? -total : total;
+  if (const auto ms = iso_duration_ms(text, INT64_MAX / 1000 / 86'400'000)) return *ms;
+  return invalid_request("'" + text + "' cannot be parsed to a duration: the form is PnDTnHnMnS, for instance P7D or PT1H30M");
 }
 
 std::string plan_text(const ResetPlan& plan, bool with_group) {

@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "protocol/base/text_parts.h"
+#include "protocol/base/unit_text.h"
 #include "protocol/objects/hex_text.h"
 
 namespace quokka {
@@ -21,14 +22,6 @@ std::string percent_encoded(std::string_view text, std::string_view kept_marks) 
       encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return encoded;
-}
-
-std::string signing_time(WallTime now) {
-  const std::time_t seconds = now.ms / 1000;
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  char text[32];
-  return {text, std::strftime(text, sizeof text, "%Y%m%dT%H%M%SZ", &utc)};
 }
 
 }  // namespace
@@ -50,7 +43,7 @@ std::optional<WallTime> aws_time_in(const std::string& text) {
 
 void sign_s3_request(PooledRequest& request, const AwsKeys& keys, const std::string& region,
                      WallTime now) {
-  const std::string time = signing_time(now), day = time.substr(0, 8);
+  const std::string time = time_text(now, "%Y%m%dT%H%M%SZ"), day = time.substr(0, 8);
   HeaderMap& headers = request.headers;
   headers["host"] = authority_in(request.url);
   headers["x-amz-date"] = time;

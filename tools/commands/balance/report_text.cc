@@ -3,13 +3,14 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include "coord/balance/balance_json.h"
 #include "coord/causes/problem.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/base/unit_text.h"
 #include "protocol/base/untrusted_text.h"
+#include "tools/cli/text_columns.h"
 
 namespace quokka {
 namespace balance_text {
@@ -21,29 +22,8 @@ constexpr size_t kPartitionsShownMax = 8;  // for each message
 
 using Row = std::vector<std::string>;
 
-// The first row is the header. A column without any value is omitted, to fit narrow terminals.
-std::string table(std::vector<Row> rows) {
-  std::vector<size_t> widths(rows.front().size());
-  for (size_t row = 1; row < rows.size(); ++row) {
-    for (size_t column = 0; column < widths.size(); ++column) {
-      std::string& cell = rows[row][column];
-      cell = escape_controls(cell);
-      if (!cell.empty())
-        widths[column] = std::max({widths[column], cell.size(), rows.front()[column].size()});
-    }
-  }
-  std::string text = "\n";
-  for (const Row& row : rows) {
-    std::string line;
-    for (size_t column = 0; column < widths.size(); ++column)
-      if (widths[column] > 0)
-        line += row[column] + std::string(widths[column] + 2 - row[column].size(), ' ');
-    text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
-  }
-  return text;
-}
-
-std::string rate(int64_t bytes_per_second) { return binary_size_text(bytes_per_second) + "/s"; }
+std::string size(int64_t bytes) { return size_text(bytes, SizeForm::decimal); }
+std::string rate(int64_t bytes_per_second) { return size(bytes_per_second) + "/s"; }
 std::string number(int64_t value) { return std::to_string(value); }
 
 std::string ids(const std::vector<BrokerId>& brokers) {
@@ -61,7 +41,7 @@ std::string summary(const BalanceReport& report) {
   for (const std::string& note : report.notes) text += escape_controls(note) + "\n";
   if (progress.moves_done > 0 && !report.is_dry_run)
     text += fmt::format("Done: {}, {} copied.\n", counted_noun(progress.moves_done, "move"),
-                        binary_size_text(progress.bytes_done));
+                        size(progress.bytes_done));
   if (progress.moves_left == 0) return report.is_dry_run ? text + "Plan: no moves.\n" : text;
   text += (report.is_dry_run ? "Plan: " : "Left: ") + remaining_work_text(progress) + ".\n";
   if (report.throttle > 0 && progress.bytes_left > 0)
@@ -71,8 +51,7 @@ std::string summary(const BalanceReport& report) {
 
 std::string broker_table(const BalanceReport& report) {
   if (report.brokers.empty()) return "";
-  std::vector<Row> rows{
-      {"BROKER", "RACK", "STATE", "REPLICAS", "LEADERS", "SIZE", "TRAFFIC", "DISK"}};
+  TextRows rows;
   for (const BrokerReport& broker : report.brokers) {
     const auto change = [&](int64_t BrokerShare::*field, std::string (*text_of_value)(int64_t)) {
       const std::string now = text_of_value(broker.now.*field);
@@ -85,11 +64,11 @@ std::string broker_table(const BalanceReport& report) {
     if (broker.is_in_maintenance) states.emplace_back("maintenance");
     rows.push_back({number(broker.id.value), broker.rack, joined(states, ","),
                     change(&BrokerShare::replicas, number), change(&BrokerShare::leaders, number),
-                    change(&BrokerShare::bytes, binary_size_text),
-                    change(&BrokerShare::traffic, rate),
+                    change(&BrokerShare::bytes, size), change(&BrokerShare::traffic, rate),
                     broker.disk_percent < 0 ? "" : number(broker.disk_percent) + "%"});
   }
-  return table(std::move(rows));
+  const Row header{"BROKER", "RACK", "STATE", "REPLICAS", "LEADERS", "SIZE", "TRAFFIC", "DISK"};
+  return "\n" + text_of_table(header, std::move(rows), TableForm::compact);
 }
 
 std::string move_progress(const MoveReport& move) {
@@ -101,22 +80,23 @@ std::string move_progress(const MoveReport& move) {
 
 std::string move_table(const BalanceReport& report) {
   if (report.moves.empty()) return "";
-  std::vector<Row> rows{{"PARTITION", "REASON", "FROM", "TO", "SIZE", "PROGRESS"}};
+  TextRows rows;
   // Stalled moves come first, so that the limit does not hide them.
   for (const bool is_stalled : {true, false}) {
     for (const MoveReport& move : report.moves) {
-      if (move.stall.empty() == is_stalled || rows.size() > kMovesShownMax) continue;
+      if (move.stall.empty() == is_stalled || rows.size() == kMovesShownMax) continue;
       const auto place = [](const std::vector<BrokerId>& brokers, const std::string& directory) {
         return directory.empty() ? ids(brokers) : ids(brokers) + ":" + directory;
       };
       rows.push_back({move.partition.str(), std::string(name(move.reason)),
                       place(move.from, move.from_dir), place(move.to, move.to_dir),
-                      binary_size_text(move.bytes), move_progress(move)});
+                      size(move.bytes), move_progress(move)});
     }
   }
-  const int64_t omitted = std::max<int64_t>(report.progress.moves_left, std::ssize(report.moves)) -
-                          (std::ssize(rows) - 1);
-  const std::string text = table(std::move(rows));
+  const int64_t omitted =
+      std::max<int64_t>(report.progress.moves_left, std::ssize(report.moves)) - std::ssize(rows);
+  const Row header{"PARTITION", "REASON", "FROM", "TO", "SIZE", "PROGRESS"};
+  const std::string text = "\n" + text_of_table(header, std::move(rows), TableForm::compact);
   if (omitted == 0) return text;
   return text + fmt::format("... and {} more. --json lists up to {} moves.\n", omitted,
                             BalanceReport::kListedMax);
@@ -187,20 +167,11 @@ std::string remaining_work_text(const BalanceProgress& progress) {
     text += fmt::format(" ({} stalled)", progress.moves_stalled);
   else if (progress.moves_running > 0)
     text += fmt::format(" ({} running)", progress.moves_running);
-  text += ", " + binary_size_text(progress.bytes_left) + " to copy";
+  text += ", " + balance_text::size(progress.bytes_left) + " to copy";
   if (progress.bytes_per_second > 0) text += " at " + balance_text::rate(progress.bytes_per_second);
   if (progress.seconds_left > 0)
     text += ", about " + duration_text(Duration::seconds(progress.seconds_left));
   return text;
-}
-
-std::string binary_size_text(int64_t bytes) {
-  static constexpr std::array<std::string_view, 6> kUnits{"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-  if (bytes < 1024) return fmt::format("{} B", bytes);
-  double value = static_cast<double>(bytes) / 1024;
-  size_t unit = 0;
-  for (; value >= 1023.95; ++unit) value /= 1024;  // a larger value would be rounded to 1024.0
-  return fmt::format("{:.1f} {}", value, kUnits.at(unit));
 }
 
 std::string counted_noun(int64_t count, std::string_view noun) {

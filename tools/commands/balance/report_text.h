@@ -14,8 +14,6 @@ std::string report_text(const BalanceReport& report);
 // One line without its end: "12 moves (5 running), 1.2 GiB to copy at 48.0 MiB/s, about 25 s".
 std::string remaining_work_text(const BalanceProgress& progress);
 
-// "512 B", "1.5 KiB", "20.0 GiB".
-std::string binary_size_text(int64_t bytes);
 // "1 move", "2 moves".
 std::string counted_noun(int64_t count, std::string_view noun);
 

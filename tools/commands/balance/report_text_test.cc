@@ -80,12 +80,6 @@ TEST(BalanceReportText, EscapesControlCharacters) {
   EXPECT_THAT(ProgressDisplay(0).on_report(report, {}), Not(HasSubstr("\x1b")));
 }
 
-TEST(BalanceReportText, RoundsSizes) {
-  EXPECT_EQ(binary_size_text(1023), "1023 B");
-  EXPECT_EQ(binary_size_text(1024 * 1024 - 1), "1.0 MiB");
-  EXPECT_EQ(binary_size_text(INT64_MAX), "8.0 EiB");
-}
-
 TEST(BalanceProgressDisplay, PrintsFewLinesAndKeepsItsProgressAfterAFailover) {
   ProgressDisplay display(0);
   BalanceReport report = decommission_status();

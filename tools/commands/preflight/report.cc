@@ -7,7 +7,7 @@
 
 #include "coord/causes/problem_text.h"
 #include "protocol/base/untrusted_text.h"
-#include "tools/cli/client_tool.h"
+#include "tools/cli/text_columns.h"
 
 namespace quokka::preflight_tool {
 namespace {

@@ -9,8 +9,8 @@
 #include "coord/remote/recall_room.h"
 #include "coord/remote/tiering_configs.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/base/unit_text.h"
 #include "protocol/base/untrusted_text.h"
-#include "tools/commands/balance/report_text.h"
 #include "tools/commands/remote/cluster_wait.h"
 
 namespace quokka {
@@ -93,8 +93,9 @@ Status check_room(const ReplicaSurvey& replicas) {
     return invalid_request(fmt::format(
         "The recall does not fit: {} on broker {} needs at least {} more and must keep {} % of {} "
         "free, but has {} free. Add disk space, move replicas, or lower the topic's retention",
-        replica.log_directory, replica.broker.value, binary_size_text(need), kRecallFreePercentMin,
-        binary_size_text(replica.total_bytes), binary_size_text(replica.free_bytes)));
+        replica.log_directory, replica.broker.value, size_text(need, SizeForm::decimal),
+        kRecallFreePercentMin, size_text(replica.total_bytes, SizeForm::decimal),
+        size_text(replica.free_bytes, SizeForm::decimal)));
   }
   return {};
 }
