@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "protocol/base/guard.h"
+#include "protocol/base/text_encoding.h"
 
 namespace quokka {
 
@@ -10,16 +11,6 @@ namespace {
 
 // The tombstones of one batch: some hundred kilobytes.
 constexpr size_t kTombstonesMax = 2000;
-
-// The length of a text as Kafka counts it, in UTF-16 units.
-size_t utf16_units(std::string_view text) {
-  size_t units = 0;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte & 0xc0) != 0x80) units += byte >= 0xf0 ? 2 : 1;
-  }
-  return units;
-}
 
 // Calls f(partition, offset) for the committed offsets of the group and for those in open transactions.
 template <class AnyGroup, class F>
@@ -78,7 +69,7 @@ GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, Grou
   write.transaction = commit.transaction;
   for (size_t i = 0; i < commit.partitions.size(); ++i) {
     const OffsetCommit::Partition& each = commit.partitions[i];
-    if (utf16_units(each.record.metadata) > static_cast<size_t>(settings_.offset_metadata_bytes_max)) {
+    if (utf16_length(each.record.metadata) > static_cast<size_t>(settings_.offset_metadata_bytes_max)) {
       committed.partitions[i] = ErrorCode::OFFSET_METADATA_TOO_LARGE;
     } else {
       write.records.push_back({commit.group, each.partition, each.record, std::nullopt});

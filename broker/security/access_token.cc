@@ -1,11 +1,11 @@
 #include "broker/security/access_token.h"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <cmath>
 #include <set>
 
+#include "protocol/base/json_object.h"
 #include "protocol/base/text_parts.h"
 
 namespace quokka {
@@ -19,13 +19,7 @@ Error refused(std::string why) { return {ErrorCode::SASL_AUTHENTICATION_FAILED, 
 // Decodes the header or the payload of a JWT.
 std::optional<object> object_in(std::string_view part) {
   const auto bytes = from_base64_url(part);
-  if (!bytes) return std::nullopt;
-  boost::system::error_code problem;
-  value parsed = boost::json::parse(
-      boost::json::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size()),
-      problem);
-  if (problem || !parsed.is_object()) return std::nullopt;
-  return std::move(parsed.get_object());
+  return bytes ? parse_json_object(text_of(*bytes)) : std::nullopt;
 }
 
 const value* find(const object& from, std::string_view name) {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "protocol/base/java_pattern.h"
+#include "protocol/base/text_encoding.h"
 
 namespace quokka {
 namespace {
@@ -18,25 +19,12 @@ std::string with_replaced(const std::string& text, const std::string& pattern, c
   return replaced ? *std::move(replaced) : text;
 }
 
-void append_code_point(std::string& text, wint_t code) {
-  constexpr unsigned kLeads[] = {0x00, 0xC0, 0xE0, 0xF0};
-  const unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  text += static_cast<char>(kLeads[more] | code >> (6 * more));
-  for (unsigned left = more; left > 0; --left)
-    text += static_cast<char>(0x80 | (code >> (6 * (left - 1)) & 0x3F));
-}
-
 // Maps each code point by itself. `name` is valid UTF-8.
 std::string with_simple_case(std::string_view name, LetterCase wanted, locale_t unicode) {
   std::string text;
   while (!name.empty()) {
-    const auto lead = static_cast<unsigned char>(name[0]);
-    const size_t length = lead < 0x80 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
-    wint_t code = length == 1 ? lead : lead & (0xFFu >> (length + 1));
-    for (const char byte : name.substr(1, length - 1))
-      code = code << 6 | (static_cast<unsigned char>(byte) & 0x3Fu);
-    name.remove_prefix(std::min(length, name.size()));
-    append_code_point(
+    const wint_t code = take_code_point(name);
+    append_utf8(
         text, wanted == LetterCase::lower ? towlower_l(code, unicode) : towupper_l(code, unicode));
   }
   return text;

@@ -7,9 +7,9 @@
 #include <openssl/rsa.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
+#include "protocol/base/json_object.h"
 #include "protocol/base/owned.h"
 #include "protocol/security/crypto.h"
 
@@ -137,11 +137,8 @@ struct WebKeys::Key {
 WebKeys::~WebKeys() = default;
 
 Result<std::shared_ptr<const WebKeys>> WebKeys::parse(std::string_view json) {
-  boost::system::error_code problem;
-  const boost::json::value document =
-      boost::json::parse(boost::json::string_view(json.data(), json.size()), problem);
-  const boost::json::object* set = problem ? nullptr : document.if_object();
-  const boost::json::value* list = set == nullptr ? nullptr : set->if_contains("keys");
+  const std::optional<boost::json::object> set = parse_json_object(json);
+  const boost::json::value* list = set ? set->if_contains("keys") : nullptr;
   if (list == nullptr || list->if_array() == nullptr)
     return invalid_config("this is no key set: it needs the form {\"keys\": [...]}");
   const std::shared_ptr<WebKeys> keys(new WebKeys);
@@ -179,13 +176,6 @@ WebKeys::Verdict WebKeys::check(std::string_view algorithm, std::string_view id,
     if (is_signed_by(key->key.get(), *wanted, text, signature)) return Verdict::valid;
   }
   return is_known ? Verdict::invalid : Verdict::unknown_key;
-}
-
-std::string text_in(const boost::json::object& from, std::string_view name) {
-  const boost::json::value* found =
-      from.if_contains(boost::json::string_view(name.data(), name.size()));
-  const boost::json::string* text = found == nullptr ? nullptr : found->if_string();
-  return text == nullptr ? std::string() : std::string(text->data(), text->size());
 }
 
 }  // namespace quokka

@@ -12,10 +12,6 @@
 #include "protocol/base/result.h"
 #include "protocol/security/base64_url.h"
 
-namespace boost::json {
-class object;
-}  // namespace boost::json
-
 namespace quokka {
 
 // This class is immutable, so any thread may use it.
@@ -38,8 +34,5 @@ class WebKeys {
   struct Key;
   std::vector<std::unique_ptr<const Key>> keys_;
 };
-
-// Returns the string member `name`, or "" if there is none.
-std::string text_in(const boost::json::object& from, std::string_view name);
 
 }  // namespace quokka

@@ -6,6 +6,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "protocol/base/json_object.h"
+
 namespace quokka {
 namespace balance_json {
 namespace {
@@ -205,16 +207,6 @@ class Reader {
     }
   }
 
- private:
-  template <class T>
-  bool read_name(const json::value& from, T& value) {
-    for (int i = 0; from.is_string() && i <= static_cast<int>(last_of(value)); ++i) {
-      value = static_cast<T>(i);
-      if (name(value) == std::string_view(from.get_string())) return true;
-    }
-    return false;
-  }
-
   template <class T>
   bool read_members(const json::object& object, T& value) {
     for (const json::key_value_pair& member : object) {
@@ -230,18 +222,27 @@ class Reader {
     return true;
   }
 
+ private:
+  template <class T>
+  bool read_name(const json::value& from, T& value) {
+    for (int i = 0; from.is_string() && i <= static_cast<int>(last_of(value)); ++i) {
+      value = static_cast<T>(i);
+      if (name(value) == std::string_view(from.get_string())) return true;
+    }
+    return false;
+  }
+
   const bool is_strict_;
   std::string bad_key_;
 };
 
 template <class T>
 Result<T> parse(std::string_view text, const std::string& subject, bool is_strict) {
-  boost::system::error_code error;
-  const json::value document = json::parse(text, error);
-  if (error || !document.is_object()) return invalid_request(subject + " is not a JSON object.");
+  const std::optional<json::object> document = parse_json_object(text);
+  if (!document) return invalid_request(subject + " is not a JSON object.");
   T value;
   Reader reader(is_strict);
-  if (reader.read(document, value)) return value;
+  if (reader.read_members(*document, value)) return value;
   return invalid_request(subject + " has an unknown key or an invalid value: " + reader.bad_key() +
                          ".");
 }

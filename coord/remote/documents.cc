@@ -1,6 +1,7 @@
 #include "coord/remote/documents.h"
 
 #include <algorithm>
+#include <boost/json/value.hpp>
 
 #include <fmt/core.h>
 
@@ -65,9 +66,9 @@ void write_configs(JsonWriter& out, std::string_view key,
 std::map<std::string, std::string> read_configs(JsonReader& in, std::string_view key) {
   std::map<std::string, std::string> configs;
   for (const auto& [name, value] : in.fields(in.root(), key)) {
-    const auto* text = std::get_if<std::string>(&value.value);
+    const auto* text = value.if_string();
     if (text == nullptr) in.fail(key, "has a value that is not a string");
-    if (text != nullptr) configs[name] = *text;
+    if (text != nullptr) configs[std::string(name)] = std::string(*text);
   }
   return configs;
 }

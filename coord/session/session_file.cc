@@ -12,31 +12,15 @@
 #include <string_view>
 
 #include "protocol/base/guard.h"
+#include "protocol/base/hex_text.h"
 
 namespace quokka {
 namespace {
 
-constexpr char kHex[] = "0123456789abcdef";
-
-std::string hex(std::string_view bytes) {
-  std::string text;
-  for (const char c : bytes) {
-    text += kHex[static_cast<uint8_t>(c) >> 4];
-    text += kHex[static_cast<uint8_t>(c) & 15];
-  }
-  return text;
-}
-
 std::optional<std::string> unhex(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
   std::string bytes;
-  for (size_t i = 0; i < text.size(); i += 2) {
-    const char* high = std::strchr(kHex, text[i]);
-    const char* low = std::strchr(kHex, text[i + 1]);
-    if (text[i] == '\0' || text[i + 1] == '\0' || high == nullptr || low == nullptr) return std::nullopt;
-    bytes += static_cast<char>((high - kHex) * 16 + (low - kHex));
-  }
-  return bytes;
+  for (size_t i = 0; i < text.size(); i += 2) bytes += static_cast<char>(hex_number_in(text.substr(i, 2)).value_or(0));
+  return lower_hex(quokka::bytes_of(bytes)) == text ? std::optional(bytes) : std::nullopt;
 }
 
 std::string id_bytes(int64_t id) {
@@ -86,8 +70,8 @@ std::optional<SessionKey> read_session_file(const SessionFile& from) {
 Status write_session_file(const SessionFile& file, const SessionKey& key) {
   const std::string& path = file.path;
   const std::string temporary = path + ".tmp";
-  const std::string text = "version=3\nsession_id=" + hex(id_bytes(key.id)) + "\npassword=" + hex({key.password.data(), key.password.size()}) +
-                           "\nplace=" + file.place + "\n";
+  const std::string text = "version=3\nsession_id=" + lower_hex(bytes_of(id_bytes(key.id))) + "\npassword=" +
+                           lower_hex(bytes_of({key.password.data(), key.password.size()})) + "\nplace=" + file.place + "\n";
   ::unlink(temporary.c_str());
   const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (fd < 0) return failed(temporary, "create");

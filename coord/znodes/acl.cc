@@ -1,5 +1,7 @@
 #include "coord/znodes/acl.h"
 
+#include <boost/json/value.hpp>
+
 #include "coord/znodes/config.h"
 #include "coord/znodes/json.h"
 #include "coord/znodes/paths.h"
@@ -120,12 +122,12 @@ Result<DelegationToken> parse_delegation_token(std::string_view path, std::strin
   token.owner = principal("owner", reader.string(root, "owner"));
   token.requester = version < 3 ? token.owner : principal("tokenRequester", reader.string(root, "tokenRequester"));
   for (const JsonValue& each : reader.array(root, "renewers")) {
-    const auto* renewer = std::get_if<std::string>(&each.value);
+    const auto* renewer = each.if_string();
     if (renewer == nullptr) {
       reader.fail("renewers", "not an array of strings");
       break;
     }
-    token.renewers.push_back(principal("renewers", *renewer));
+    token.renewers.push_back(principal("renewers", std::string(*renewer)));
   }
   token.issue_timestamp_ms = reader.quoted_integer(root, "issueTimestamp");
   token.max_timestamp_ms = reader.quoted_integer(root, "maxTimestamp");

@@ -1,5 +1,7 @@
 #include "coord/znodes/admin.h"
 
+#include <boost/json/value.hpp>
+
 #include "coord/znodes/json.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/topic_name.h"

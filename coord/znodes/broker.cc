@@ -1,5 +1,6 @@
 #include "coord/znodes/broker.h"
 
+#include <boost/json/value.hpp>
 #include <charconv>
 #include <limits>
 
@@ -18,7 +19,7 @@ constexpr std::string_view kProtocolNames[] = {"PLAINTEXT", "SSL", "SASL_PLAINTE
 
 FeatureRange read_feature(JsonReader& reader, const std::string& feature, const JsonValue& value) {
   constexpr int64_t kMax = std::numeric_limits<int16_t>::max();
-  if (!std::holds_alternative<JsonValue::Object>(value.value)) {
+  if (!value.is_object()) {
     reader.fail("features." + feature, "not an object");
     return {};
   }
@@ -31,12 +32,12 @@ FeatureRange read_feature(JsonReader& reader, const std::string& feature, const 
 void read_endpoints(JsonReader& reader, Broker& broker) {
   std::map<std::string, std::string> protocols;
   for (const auto& [listener, protocol] : reader.fields(reader.root(), "listener_security_protocol_map")) {
-    const auto* text = std::get_if<std::string>(&protocol.value);
+    const auto* text = protocol.if_string();
     if (text == nullptr) return reader.fail("listener_security_protocol_map", "not a map of strings");
-    protocols[listener] = *text;
+    protocols[std::string(listener)] = std::string(*text);
   }
   for (const JsonValue& each : reader.array(reader.root(), "endpoints")) {
-    const auto* text = std::get_if<std::string>(&each.value);
+    const auto* text = each.if_string();
     std::optional<Endpoint> endpoint = text == nullptr ? std::nullopt : parse_endpoint(*text);
     if (!endpoint) return reader.fail("endpoints", "not a list of listener://host:port");
     // Before version 4 a listener was named after its protocol.
@@ -145,7 +146,7 @@ Result<Broker> parse_broker(BrokerId id, std::string_view text) {
   } else {
     read_endpoints(reader, broker);
   }
-  for (const auto& [feature, range] : reader.fields(root, "features")) broker.features[feature] = read_feature(reader, feature, range);
+  for (const auto& [feature, range] : reader.fields(root, "features")) broker.features[std::string(feature)] = read_feature(reader, std::string(feature), range);
   if (!reader.ok()) return reader.error();
   return broker;
 }

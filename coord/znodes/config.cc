@@ -1,23 +1,14 @@
 #include "coord/znodes/config.h"
 
 #include <algorithm>
+#include <boost/json/value.hpp>
 
 #include "coord/znodes/json.h"
+#include "protocol/base/hex_text.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka::znodes {
 namespace {
-
-bool is_kept(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '_';
-}
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 Error bad_entity(std::string_view entity_path) {
   return Error{ErrorCode::INVALID_REQUEST, "'" + std::string(entity_path) + "' names no entity below " + std::string(kConfig)};
@@ -29,9 +20,9 @@ bool is_broker_name(std::string_view name) {
 
 // Kafka's tools write every value as a string. A person who sets the znode by hand may write 2 and true without quotes, and means the same.
 std::optional<std::string> text_of(const JsonValue& value) {
-  if (const auto* text = std::get_if<std::string>(&value.value)) return *text;
-  if (const auto* number = std::get_if<int64_t>(&value.value)) return std::to_string(*number);
-  if (const auto* flag = std::get_if<bool>(&value.value)) return *flag ? "true" : "false";
+  if (const auto* text = value.if_string()) return std::string(*text);
+  if (const auto* number = value.if_int64()) return std::to_string(*number);
+  if (const auto* flag = value.if_bool()) return *flag ? "true" : "false";
   return std::nullopt;
 }
 
@@ -56,29 +47,16 @@ Result<ConfigMap> parse_config(std::string_view path, std::string_view text) {
   for (const auto& [key, value] : reader.fields(reader.root(), "config")) {
     const std::optional<std::string> string = text_of(value);
     if (!string) {
-      reader.fail("config." + key, "not a string");
+      reader.fail("config." + std::string(key), "not a string");
       break;
     }
-    config[key] = *string;
+    config[std::string(key)] = *string;
   }
   if (!reader.ok()) return reader.error();
   return config;
 }
 
-std::string sanitize(std::string_view name) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string text;
-  for (const char c : name) {
-    if (is_kept(c)) {
-      text += c;
-    } else {
-      text += '%';
-      text += kHex[static_cast<uint8_t>(c) >> 4];
-      text += kHex[static_cast<uint8_t>(c) & 15];
-    }
-  }
-  return text;
-}
+std::string sanitize(std::string_view name) { return percent_encoded(name, ".-_"); }
 
 std::optional<std::string> desanitize(std::string_view text) {
   std::string name;
@@ -88,10 +66,9 @@ std::optional<std::string> desanitize(std::string_view text) {
     } else if (text[i] != '%') {
       name += text[i];
     } else {
-      const int high = i + 2 < text.size() ? hex_value(text[i + 1]) : -1;
-      const int low = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
-      if (high < 0 || low < 0) return std::nullopt;
-      name += static_cast<char>(high * 16 + low);
+      const auto byte = i + 2 < text.size() ? hex_number_in(text.substr(i + 1, 2)) : std::nullopt;
+      if (!byte) return std::nullopt;
+      name += static_cast<char>(*byte);
       i += 2;
     }
   }

@@ -1,5 +1,6 @@
 #include "coord/znodes/controller.h"
 
+#include <boost/json/value.hpp>
 #include <charconv>
 #include <limits>
 
@@ -61,14 +62,14 @@ Result<Feature> parse_feature(std::string_view text) {
   if (reader.ok() && (feature.version < 1 || feature.version > 2)) reader.fail("version", std::to_string(feature.version) + " is not supported");
   feature.status = static_cast<int32_t>(reader.integer(root, "status", 0, 1));
   for (const auto& [name, value] : reader.fields(root, "features")) {
-    if (!std::holds_alternative<JsonValue::Object>(value.value)) {
-      reader.fail("features." + name, "not an object");
+    if (!value.is_object()) {
+      reader.fail("features." + std::string(name), "not an object");
       break;
     }
     FinalizedRange range;
     range.min_version_level = static_cast<int16_t>(reader.integer(value, "min_version_level", 0, kMax, 0));
     range.max_version_level = static_cast<int16_t>(reader.integer(value, "max_version_level", 0, kMax));
-    feature.features[name] = range;
+    feature.features[std::string(name)] = range;
   }
   if (!reader.ok()) return reader.error();
   return feature;

@@ -1,62 +1,19 @@
 #include "coord/znodes/json.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <charconv>
 #include <limits>
 
+#include "protocol/base/text_encoding.h"
+
 namespace quokka::znodes {
 namespace {
 
-JsonValue converted(const boost::json::value& from) {
-  JsonValue to;
-  switch (from.kind()) {
-    case boost::json::kind::null: break;
-    case boost::json::kind::bool_: to.value = from.get_bool(); break;
-    case boost::json::kind::int64: to.value = from.get_int64(); break;
-    case boost::json::kind::uint64: to.value = static_cast<double>(from.get_uint64()); break;
-    case boost::json::kind::double_: to.value = from.get_double(); break;
-    case boost::json::kind::string: to.value = std::string(from.get_string()); break;
-    case boost::json::kind::array: {
-      JsonValue::Array array;
-      array.reserve(from.get_array().size());
-      for (const auto& each : from.get_array()) array.push_back(converted(each));
-      to.value = std::move(array);
-      break;
-    }
-    case boost::json::kind::object: {
-      JsonValue::Object object;
-      object.reserve(from.get_object().size());
-      for (const auto& each : from.get_object()) object.emplace_back(std::string(each.key()), converted(each.value()));
-      to.value = std::move(object);
-      break;
-    }
-  }
-  return to;
-}
-
-// String.hashCode of Java: over UTF-16 units.
-uint32_t java_hash(std::string_view text) {
-  uint32_t hash = 0;
-  for (size_t i = 0; i < text.size();) {
-    const auto lead = static_cast<uint8_t>(text[i]);
-    const size_t length = lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-    uint32_t point = length == 1 ? lead : lead & (0xffu >> (length + 1));
-    for (size_t k = 1; k < length && i + k < text.size(); ++k) point = point << 6 | (static_cast<uint8_t>(text[i + k]) & 0x3fu);
-    i += length;
-    if (point >= 0x10000) {
-      point -= 0x10000;
-      hash = hash * 31 + (0xd800 + (point >> 10));
-      hash = hash * 31 + (0xdc00 + (point & 0x3ff));
-    } else {
-      hash = hash * 31 + point;
-    }
-  }
-  return hash;
-}
-
 uint32_t spread_hash(std::string_view text) {
-  const uint32_t hash = java_hash(text);
+  const auto hash = static_cast<uint32_t>(java_hash(text));
   return hash ^ (hash >> 16);
 }
 
@@ -81,25 +38,25 @@ std::vector<std::string> in_bucket_order(std::vector<std::string> keys, uint32_t
   return keys;
 }
 
-const JsonValue::Array kNoElements;
-const JsonValue::Object kNoFields;
+const boost::json::array kNoElements;
+const boost::json::object kNoFields;
 
 }  // namespace
 
 JsonReader::JsonReader(std::string_view path, std::string_view text, const char* kind) : kind_(kind), path_(path) {
-  root_.value = JsonValue::Object{};
+  root_ = std::make_shared<const JsonValue>(boost::json::object_kind);
   if (text.size() > kJsonBytesMax) {
     fail("", "larger than " + std::to_string(kJsonBytesMax) + " bytes");
     return;
   }
   boost::json::error_code problem;
-  const boost::json::value parsed = boost::json::parse(boost::json::string_view(text.data(), text.size()), problem);
+  JsonValue parsed = boost::json::parse(boost::json::string_view(text.data(), text.size()), problem);
   if (problem) {
     fail("", "not JSON: " + problem.message());
   } else if (!parsed.is_object()) {
     fail("", "not a JSON object");
   } else {
-    root_ = converted(parsed);
+    root_ = std::make_shared<const JsonValue>(std::move(parsed));
   }
 }
 
@@ -111,15 +68,13 @@ void JsonReader::fail(std::string_view field, std::string_view what) {
 }
 
 const JsonValue* JsonReader::find(const JsonValue& object, std::string_view key) {
-  const auto* fields = std::get_if<JsonValue::Object>(&object.value);
+  const auto* fields = object.if_object();
   if (fields == nullptr) {
     fail(key, "its parent is not an object");
     return nullptr;
   }
-  for (const auto& [name, value] : *fields) {
-    if (name == key) return value.is_null() ? nullptr : &value;
-  }
-  return nullptr;
+  const JsonValue* found = fields->if_contains(key);
+  return found == nullptr || found->is_null() ? nullptr : found;
 }
 
 int64_t JsonReader::integer(const JsonValue& object, std::string_view key, int64_t min, int64_t max, std::optional<int64_t> absent) {
@@ -128,7 +83,7 @@ int64_t JsonReader::integer(const JsonValue& object, std::string_view key, int64
     if (!absent) fail(key, "missing");
     return absent.value_or(0);
   }
-  const auto* number = std::get_if<int64_t>(&found->value);
+  const auto* number = found->if_int64();
   if (number == nullptr) {
     fail(key, "not an integer");
   } else if (*number < min || *number > max) {
@@ -146,7 +101,7 @@ int32_t JsonReader::int32(const JsonValue& object, std::string_view key, std::op
 
 int64_t JsonReader::quoted_integer(const JsonValue& object, std::string_view key, std::optional<int64_t> absent) {
   const JsonValue* found = find(object, key);
-  const auto* text = found == nullptr ? nullptr : std::get_if<std::string>(&found->value);
+  const auto* text = found == nullptr ? nullptr : found->if_string();
   if (text == nullptr) {
     using Limits = std::numeric_limits<int64_t>;
     return integer(object, key, Limits::min(), Limits::max(), absent);
@@ -155,7 +110,7 @@ int64_t JsonReader::quoted_integer(const JsonValue& object, std::string_view key
   const char* end = text->data() + text->size();
   const auto [stop, problem] = std::from_chars(text->data(), end, number);
   if (problem != std::errc() || stop != end) {
-    fail(key, "'" + *text + "' is not an integer");
+    fail(key, "'" + std::string(*text) + "' is not an integer");
     return 0;
   }
   return number;
@@ -167,37 +122,37 @@ std::string JsonReader::string(const JsonValue& object, std::string_view key, st
     if (!absent) fail(key, "missing");
     return absent.value_or("");
   }
-  const auto* text = std::get_if<std::string>(&found->value);
-  if (text != nullptr) return *text;
+  const auto* text = found->if_string();
+  if (text != nullptr) return std::string(*text);
   fail(key, "not a string");
   return {};
 }
 
-const JsonValue::Array& JsonReader::array(const JsonValue& object, std::string_view key) {
+const boost::json::array& JsonReader::array(const JsonValue& object, std::string_view key) {
   const JsonValue* found = find(object, key);
   if (found == nullptr) return kNoElements;
-  if (const auto* array = std::get_if<JsonValue::Array>(&found->value)) return *array;
+  if (const auto* array = found->if_array()) return *array;
   fail(key, "not an array");
   return kNoElements;
 }
 
-const JsonValue::Object& JsonReader::fields(const JsonValue& object, std::string_view key) {
+const boost::json::object& JsonReader::fields(const JsonValue& object, std::string_view key) {
   const JsonValue* found = find(object, key);
   if (found == nullptr) return kNoFields;
-  if (const auto* fields = std::get_if<JsonValue::Object>(&found->value)) return *fields;
+  if (const auto* fields = found->if_object()) return *fields;
   fail(key, "not an object");
   return kNoFields;
 }
 
 std::vector<int32_t> JsonReader::int32s(const JsonValue& array, std::string_view field) {
   std::vector<int32_t> numbers;
-  const auto* elements = std::get_if<JsonValue::Array>(&array.value);
+  const auto* elements = array.if_array();
   if (elements == nullptr) {
     fail(field, "not an array");
     return numbers;
   }
   for (const JsonValue& each : *elements) {
-    const auto* number = std::get_if<int64_t>(&each.value);
+    const auto* number = each.if_int64();
     if (number == nullptr || *number != static_cast<int32_t>(*number)) {
       fail(field, "not an array of 32-bit integers");
       return {};
@@ -212,7 +167,6 @@ void JsonWriter::comma() {
 }
 
 void JsonWriter::quoted(std::string_view text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
   text_ += '"';
   for (const char c : text) {
     switch (c) {
@@ -225,9 +179,7 @@ void JsonWriter::quoted(std::string_view text) {
       case '\r': text_ += "\\r"; break;
       default:
         if (static_cast<uint8_t>(c) < 0x20) {
-          text_ += "\\u00";
-          text_ += kHex[static_cast<uint8_t>(c) >> 4];
-          text_ += kHex[static_cast<uint8_t>(c) & 15];
+          text_ += fmt::format("\\u{:04X}", static_cast<int>(c));
         } else {
           text_ += c;
         }

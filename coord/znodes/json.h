@@ -1,15 +1,15 @@
-// JSON as znodes hold it: a value tree with checked access, and a writer that keeps Kafka's order of keys. coord/remote uses them too.
+// JSON as znodes hold it: checked access to Boost.JSON's values, and a writer that keeps Kafka's order of keys. coord/remote uses them too.
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "protocol/base/json_object.h"
 #include "protocol/base/result.h"
 
 namespace quokka::znodes {
@@ -17,13 +17,7 @@ namespace quokka::znodes {
 // Above ZooKeeper's own default limit (jute.maxbuffer, 1 MiB); Kafka's brokers raise theirs to this.
 inline constexpr size_t kJsonBytesMax = 4 * 1024 * 1024;
 
-struct JsonValue {
-  using Array = std::vector<JsonValue>;
-  using Object = std::vector<std::pair<std::string, JsonValue>>;  // in the order of the text
-  std::variant<std::nullptr_t, bool, int64_t, double, std::string, Array, Object> value = nullptr;
-
-  bool is_null() const { return std::holds_alternative<std::nullptr_t>(value); }
-};
+using JsonValue = boost::json::value;
 
 // Reads one document. The first thing that is wrong sticks; after it every access returns a default. Keys that nobody asks for are ignored.
 class JsonReader {
@@ -31,7 +25,7 @@ class JsonReader {
   // `kind` and `path` name the document in errors. The document must be an object.
   JsonReader(std::string_view path, std::string_view text, const char* kind = "znode");
 
-  const JsonValue& root() const { return root_; }
+  const JsonValue& root() const { return *root_; }
   bool ok() const { return !error_; }
   Error error() const { return *error_; }
   void fail(std::string_view field, std::string_view what);
@@ -44,14 +38,14 @@ class JsonReader {
   int64_t quoted_integer(const JsonValue& object, std::string_view key, std::optional<int64_t> absent = std::nullopt);
   std::string string(const JsonValue& object, std::string_view key, std::optional<std::string> absent = std::nullopt);
   // Empty when absent.
-  const JsonValue::Array& array(const JsonValue& object, std::string_view key);
-  const JsonValue::Object& fields(const JsonValue& object, std::string_view key);
+  const boost::json::array& array(const JsonValue& object, std::string_view key);
+  const boost::json::object& fields(const JsonValue& object, std::string_view key);
   std::vector<int32_t> int32s(const JsonValue& array, std::string_view field);
 
  private:
   const char* kind_;
   std::string path_;
-  JsonValue root_;
+  std::shared_ptr<const JsonValue> root_;
   std::optional<Error> error_;
 };
 

@@ -1,5 +1,6 @@
 #include "coord/znodes/removed_replica.h"
 
+#include <boost/json/value.hpp>
 #include <optional>
 
 #include "coord/znodes/json.h"
@@ -35,16 +36,17 @@ Result<RemovalRecord> parse_removal_record(std::string_view path, std::string_vi
   RemovalRecord record;
   for (const auto& [id_text, partitions] : reader.fields(reader.root(), "topic_ids")) {
     const auto id = Uuid::parse(id_text);
-    const auto* epochs = std::get_if<JsonValue::Object>(&partitions.value);
+    const auto* epochs = partitions.if_object();
     if (!id || epochs == nullptr) {
-      reader.fail("topic_ids", "'" + id_text + "' is not a topic id with partitions");
+      reader.fail("topic_ids", "'" + std::string(id_text) + "' is not a topic id with partitions");
       break;
     }
     for (const auto& [name, value] : *epochs) {
       const std::optional<int32_t> index = number_in<int32_t>(name);
-      const auto* epoch = std::get_if<int64_t>(&value.value);
+      const auto* epoch = value.if_int64();
       if (!index || *index < 0 || epoch == nullptr || *epoch < -2 || *epoch > INT32_MAX)
-        reader.fail("topic_ids", "'" + name + "' is not a partition with a leader epoch");
+        reader.fail("topic_ids",
+                    "'" + std::string(name) + "' is not a partition with a leader epoch");
       else
         record[PartitionIndex(*index)] = {*id, LeaderEpoch(static_cast<int32_t>(*epoch))};
     }

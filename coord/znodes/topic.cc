@@ -1,5 +1,6 @@
 #include "coord/znodes/topic.h"
 
+#include <boost/json/value.hpp>
 #include <charconv>
 
 #include "coord/znodes/json.h"
@@ -32,7 +33,7 @@ ReplicaLists read_lists(JsonReader& reader, std::string_view key) {
     int32_t partition = -1;
     const auto [stop, problem] = std::from_chars(name.data(), name.data() + name.size(), partition);
     if (problem != std::errc() || stop != name.data() + name.size() || partition < 0) {
-      reader.fail(key, "'" + name + "' is no partition");
+      reader.fail(key, "'" + std::string(name) + "' is no partition");
       return {};
     }
     lists[PartitionIndex(partition)] = brokers_of(reader.int32s(value, key));

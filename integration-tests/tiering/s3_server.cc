@@ -6,8 +6,9 @@
 #include <stdexcept>
 
 #include "integration-tests/cluster/local_cluster.h"
-#include "protocol/objects/hex_text.h"
+#include "protocol/base/hex_text.h"
 #include "protocol/objects/s3/s3_store.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {

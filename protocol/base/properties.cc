@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "protocol/base/hex_text.h"
 #include "protocol/base/text_encoding.h"
 
 namespace quokka {
@@ -32,16 +33,10 @@ bool ends_in_continuation(std::string_view line) {
 
 // Four hexadecimal digits at the front of `text`; -1 if they are not there.
 int32_t take_hex4(std::string_view& text) {
-  if (text.size() < 4) return -1;
-  int32_t value = 0;
-  for (size_t i = 0; i < 4; ++i) {
-    char c = text[i];
-    int32_t digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-    if (digit < 0) return -1;
-    value = value * 16 + digit;
-  }
+  const auto value = hex_number_in(text.substr(0, 4));
+  if (text.size() < 4 || !value) return -1;
   text.remove_prefix(4);
-  return value;
+  return static_cast<int32_t>(*value);
 }
 
 // Removes escapes; false for a broken \u.

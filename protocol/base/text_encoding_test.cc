@@ -25,6 +25,13 @@ TEST(TextEncodingTest, ReadsWhatEditorsSave) {
   EXPECT_EQ(read("rack=Z\xfcrich"), "rack=Z\xc3\xbcrich") << "ISO-8859-1";
 }
 
+TEST(TextEncodingTest, CountsAndHashesUtf16UnitsAsJavaDoes) {
+  EXPECT_EQ(utf16_length("a\xc3\xa9\xf0\x9f\x98\x80"), 4u);
+  EXPECT_EQ(java_hash("hello"), 99162322);
+  EXPECT_EQ(java_hash("\xf0\x9f\x98\x80"), 0xd83d * 31 + 0xde00);
+  EXPECT_EQ(java_hash("\xe2\x82"), 0xe2 * 31 + 0x82) << "a truncated character counts as its bytes";
+}
+
 TEST(TextEncodingTest, OnlyUtf8IsTakenForUtf8) {
   for (std::string_view other :
        {"\xc0\x80"sv, "\xe0\x9f\xbf"sv, "\xed\xa0\x80"sv, "\xf4\x90\x80\x80"sv, "\xf5\x80\x80\x80"sv, "\xe2\x82"sv, "\x80"sv})

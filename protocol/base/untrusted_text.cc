@@ -12,10 +12,7 @@ constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";
 
 // `character` is one valid UTF-8 sequence.
 bool is_control_character(std::string_view character) {
-  uint32_t point = static_cast<uint8_t>(character.front());
-  if (character.size() > 1) point &= 0xffu >> (character.size() + 1);
-  for (const char each : character.substr(1))
-    point = point << 6 | (static_cast<uint8_t>(each) & 0x3fu);
+  const uint32_t point = take_code_point(character);
   return point < 0x20 || (point >= 0x7f && point < 0xa0) || (point >= 0x2028 && point <= 0x202e) ||
          (point >= 0x2066 && point <= 0x2069);
 }

@@ -1,12 +1,14 @@
 #include "protocol/client/token_login.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
+#include <boost/json/value.hpp>
 #include <fstream>
 #include <iterator>
 #include <utility>
 
 #include "protocol/base/backoff.h"
+#include "protocol/base/hex_text.h"
+#include "protocol/base/json_object.h"
 #include "protocol/base/text_encoding.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/client/waiting_loop.h"
@@ -26,19 +28,8 @@ constexpr int64_t kUsedPercent = 80;
 
 // Encodes the text as application/x-www-form-urlencoded.
 std::string form_text(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF", kPlain = "-_.*";
-  std::string coded;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                          (c >= '0' && c <= '9') || kPlain.find(c) != std::string_view::npos;
-    const auto byte = static_cast<uint8_t>(c);
-    if (c == ' ')
-      coded += '+';
-    else if (is_plain)
-      coded += c;
-    else
-      coded += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
-  }
+  std::string coded = percent_encoded(text, "-_.* ");
+  std::ranges::replace(coded, ' ', '+');
   return coded;
 }
 
@@ -54,17 +45,11 @@ std::optional<WallTime> end_of(std::string_view token) {
   if (second == std::string_view::npos) return std::nullopt;
   const auto claims = from_base64_url(token.substr(first + 1, second - first - 1));
   if (!claims) return std::nullopt;
-  boost::system::error_code failed;
-  const boost::json::value parsed = boost::json::parse(
-      boost::json::string_view(reinterpret_cast<const char*>(claims->data()), claims->size()),
-      failed);
-  const boost::json::object* object = failed ? nullptr : parsed.if_object();
-  const boost::json::value* expires = object == nullptr ? nullptr : object->if_contains("exp");
+  const std::optional<boost::json::object> object = parse_json_object(text_of(*claims));
+  const boost::json::value* expires = object ? object->if_contains("exp") : nullptr;
   if (expires == nullptr || !expires->is_number()) return std::nullopt;
-  const double seconds = expires->is_double()
-                             ? expires->get_double()
-                             : static_cast<double>(expires->to_number<int64_t>(failed));
-  if (failed || !(seconds > 0 && seconds < 1e11)) return std::nullopt;
+  const auto seconds = expires->to_number<double>();
+  if (!(seconds > 0 && seconds < 1e11)) return std::nullopt;
   return WallTime{static_cast<int64_t>(seconds * 1000)};
 }
 
@@ -180,11 +165,8 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
   } else {
     const Result<std::string> page = successful_body(request_with_retries());
     if (!page) return page.error();
-    boost::system::error_code failed;
-    const boost::json::value answer = boost::json::parse(*page, failed);
-    const boost::json::object* object = failed ? nullptr : answer.if_object();
-    const boost::json::value* text =
-        object == nullptr ? nullptr : object->if_contains("access_token");
+    const std::optional<boost::json::object> object = parse_json_object(*page);
+    const boost::json::value* text = object ? object->if_contains("access_token") : nullptr;
     if (text == nullptr || !text->is_string())
       return invalid_config("the response has no access_token");
     token.text = trimmed(std::string(text->get_string().data(), text->get_string().size()));

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "protocol/objects/hex_text.h"
+#include "protocol/base/hex_text.h"
 #include "protocol/objects/object_key.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "protocol/objects/hex_text.h"
+#include "protocol/base/hex_text.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "protocol/base/check.h"
+#include "protocol/base/hex_text.h"
 
 namespace quokka {
 namespace {
@@ -34,6 +35,8 @@ std::vector<uint8_t> digest_of(Digest digest, Bytes text) {
                "OpenSSL has no SHA-2");
   return result;
 }
+
+std::string sha256_hex(Bytes content) { return lower_hex(digest_of(Digest::sha256, content)); }
 
 std::optional<std::vector<uint8_t>> md5_checksum(Bytes text) {
   std::vector<uint8_t> result(16);

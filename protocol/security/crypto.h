@@ -15,6 +15,7 @@ namespace quokka {
 enum class Digest : uint8_t { sha256, sha512 };
 
 std::vector<uint8_t> digest_of(Digest digest, Bytes text);
+std::string sha256_hex(Bytes content);  // in lower case
 // For checksums that a protocol demands. Returns nullopt if OpenSSL lacks MD5, as in FIPS mode.
 std::optional<std::vector<uint8_t>> md5_checksum(Bytes text);
 std::vector<uint8_t> hmac_of(Digest digest, Bytes key, Bytes text);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/base/hex_text.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/security/crypto.h"
 
@@ -25,16 +26,6 @@ std::optional<Md5> md5_of(std::string_view text) {
   if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_md5(), nullptr) != 1)
     return std::nullopt;
   return result;
-}
-
-std::string hex(const Md5& bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const uint8_t byte : bytes) {
-    text += kDigits[byte >> 4];
-    text += kDigits[byte & 15];
-  }
-  return text;
 }
 
 // Names and passwords are hashed as ISO-8859-1 if they can be written in it.
@@ -132,10 +123,10 @@ Result<std::string> DigestMd5Client::next(std::string_view challenge) {
     return digest_failure(
         "OpenSSL refuses MD5, as it does in FIPS mode, so that DIGEST-MD5 is not possible");
   const std::string nonces = ":" + server_nonce + ":00000001:" + nonce_ + ":auth:";
-  const std::string session =
-      hex(*md5_of(std::string(secret->begin(), secret->end()) + ":" + server_nonce + ":" + nonce_));
+  const std::string session = lower_hex(
+      *md5_of(std::string(secret->begin(), secret->end()) + ":" + server_nonce + ":" + nonce_));
   const auto proof = [&](const char* method) {
-    return hex(*md5_of(session + nonces + hex(*md5_of(method + server_))));
+    return lower_hex(*md5_of(session + nonces + lower_hex(*md5_of(method + server_))));
   };
   expected_ = proof(":");
   std::string answer = "charset=utf-8,username=" + quoted_text(user_);

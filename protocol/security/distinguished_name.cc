@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/hex_text.h"
 #include "protocol/base/text_parts.h"
 
 namespace quokka {
@@ -48,12 +49,7 @@ std::string escaped(std::string_view value) {
 std::string in_digits(const ASN1_STRING* value) {
   unsigned char* der = nullptr;
   const int size = i2d_ASN1_PRINTABLE(value, &der);
-  std::string text = "#";
-  for (int i = 0; i < size; ++i) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    text += kDigits[der[i] >> 4];
-    text += kDigits[der[i] & 15];
-  }
+  std::string text = "#" + lower_hex(Bytes(der, static_cast<size_t>(std::max(size, 0))));
   OPENSSL_free(der);
   return text;
 }

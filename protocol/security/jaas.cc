@@ -4,6 +4,8 @@
 #include <array>
 #include <cctype>
 
+#include "protocol/base/text_encoding.h"
+
 namespace quokka {
 namespace {
 
@@ -58,8 +60,9 @@ class Tokens {
     int code = text_[at_] - '0';
     for (int digits_left = code <= 3 ? 2 : 1; digits_left > 0 && is_octal(at_ + 1); --digits_left)
       code = code * 8 + (text_[++at_] - '0');
-    if (code < 0x80) return std::string(1, static_cast<char>(code));
-    return {static_cast<char>(0xC0 | code >> 6), static_cast<char>(0x80 | (code & 0x3F))};
+    std::string character;
+    append_utf8(character, static_cast<uint32_t>(code));
+    return character;
   }
 
   void skip_blanks() {

@@ -7,11 +7,11 @@
 #include <array>
 #include <boost/algorithm/string/predicate.hpp>
 #include <cctype>
-#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
+#include "protocol/base/hex_text.h"
 #include "protocol/base/text_encoding.h"
 
 namespace quokka {
@@ -86,12 +86,10 @@ Status expand_properties(JaasSections& sections, const Properties& java_properti
 std::string percent_decoded(std::string_view text) {
   std::string decoded;
   for (size_t i = 0; i < text.size(); ++i) {
-    const char* const digits = text.data() + i + 1;
-    uint8_t byte = 0;
-    const bool is_escape = text[i] == '%' && i + 2 < text.size() &&
-                           std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    decoded += is_escape ? static_cast<char>(byte) : text[i];
-    if (is_escape) i += 2;
+    const bool may_be_escape = text[i] == '%' && i + 2 < text.size();
+    const auto byte = may_be_escape ? hex_number_in(text.substr(i + 1, 2)) : std::nullopt;
+    decoded += byte ? static_cast<char>(*byte) : text[i];
+    if (byte) i += 2;
   }
   return decoded;
 }

@@ -9,6 +9,7 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/owned.h"
+#include "protocol/base/text_encoding.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/security/crypto.h"
 
@@ -45,15 +46,6 @@ std::string listed(const Named (&names)[n]) {
   std::vector<std::string_view> all;
   for (const Named& each : names) all.push_back(each.java);
   return joined(all, ", ");
-}
-
-size_t utf16_length(std::string_view utf8) {
-  size_t length = 0;
-  for (const char c : utf8) {
-    const auto byte = static_cast<uint8_t>(c);
-    if ((byte & 0xC0) != 0x80) length += byte >= 0xF0 ? 2 : 1;
-  }
-  return length;
 }
 
 // Encrypts or decrypts one password with one key. The algorithm names must have been validated.

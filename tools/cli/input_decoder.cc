@@ -9,28 +9,6 @@ constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf", kLittleEndianMark = "\xff
                            kBigEndianMark = "\xfe\xff";
 constexpr size_t kEncodingSampleBytes = 4096;
 
-uint32_t utf16_unit(std::string_view bytes, size_t at, bool is_little_endian) {
-  const uint32_t first = static_cast<uint8_t>(bytes[at]);
-  const uint32_t second = static_cast<uint8_t>(bytes[at + 1]);
-  return is_little_endian ? second << 8 | first : first << 8 | second;
-}
-
-// Converts up to the first character that is incomplete or invalid, and returns the bytes it used.
-size_t append_utf16(std::string_view bytes, bool is_little_endian, std::string& out) {
-  size_t at = 0;
-  for (; at + 2 <= bytes.size(); at += 2) {
-    uint32_t code_point = utf16_unit(bytes, at, is_little_endian);
-    if (code_point >= 0xd800 && code_point < 0xe000) {
-      const uint32_t low = at + 4 <= bytes.size() ? utf16_unit(bytes, at + 2, is_little_endian) : 0;
-      if (code_point >= 0xdc00 || low < 0xdc00 || low >= 0xe000) break;
-      code_point = 0x10000 + ((code_point - 0xd800) << 10) + (low - 0xdc00);
-      at += 2;
-    }
-    append_utf8(out, code_point);
-  }
-  return at;
-}
-
 // Counts the ASCII characters at the start of UTF-16 text. Returns 0 if the bytes are not text.
 size_t ascii_in_utf16(std::string_view bytes, bool is_little_endian) {
   const std::string_view sample = bytes.substr(0, kEncodingSampleBytes);

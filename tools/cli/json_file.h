@@ -8,12 +8,8 @@
 #include <utility>
 
 #include "protocol/base/ids.h"
+#include "protocol/base/json_object.h"
 #include "protocol/base/result.h"
-
-namespace boost::json {
-class array;
-class value;
-}  // namespace boost::json
 
 namespace quokka {
 

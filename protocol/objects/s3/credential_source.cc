@@ -1,7 +1,8 @@
 #include "protocol/objects/s3/credential_source.h"
 
-#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
 
+#include "protocol/base/json_object.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/objects/s3/s3_error.h"
 
@@ -32,12 +33,12 @@ Result<std::string> credential_body(HttpPool& pool, PooledRequest request, std::
 
 Result<ExpiringKeys> keys_in_json(const Result<std::string>& body) {
   if (!body) return body.error();
-  boost::system::error_code ignored;
-  const boost::json::value document = boost::json::parse(*body, ignored);
-  if (!document.is_object()) return malformed_response("is not a JSON object");
+  const std::optional<boost::json::object> document = parse_json_object(*body);
+  if (!document) return malformed_response("is not a JSON object");
+  // The keys become HTTP headers, which end at a zero byte.
   const auto field = [&document](const char* name) {
-    const boost::json::value* const value = document.get_object().if_contains(name);
-    return std::string(value != nullptr && value->is_string() ? value->get_string().c_str() : "");
+    const std::string text = text_in(*document, name);
+    return text.substr(0, text.find('\0'));
   };
   return role_keys({field("AccessKeyId"), field("SecretAccessKey"), field("Token")},
                    field("Expiration"));

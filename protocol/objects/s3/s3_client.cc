@@ -5,7 +5,6 @@
 #include <chrono>
 
 #include "protocol/base/crc32c.h"
-#include "protocol/objects/hex_text.h"
 #include "protocol/objects/s3/s3_error.h"
 #include "protocol/security/crypto.h"
 

@@ -5,11 +5,11 @@
 #include <algorithm>
 
 #include "protocol/base/text_parts.h"
-#include "protocol/objects/hex_text.h"
 #include "protocol/objects/object_key.h"
 #include "protocol/objects/s3/multipart_upload.h"
 #include "protocol/objects/s3/s3_error.h"
 #include "protocol/objects/s3/upload_probe.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {

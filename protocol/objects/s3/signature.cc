@@ -4,27 +4,12 @@
 
 #include <ctime>
 
+#include "protocol/base/hex_text.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/unit_text.h"
-#include "protocol/objects/hex_text.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
-namespace {
-
-std::string percent_encoded(std::string_view text, std::string_view kept_marks) {
-  std::string encoded;
-  for (const char c : text) {
-    const bool is_alphanumeric =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_alphanumeric || kept_marks.find(c) != std::string_view::npos)
-      encoded += c;
-    else
-      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return encoded;
-}
-
-}  // namespace
 
 std::string encoded_path(std::string_view path) { return percent_encoded(path, "-._~/"); }
 

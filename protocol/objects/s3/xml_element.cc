@@ -1,42 +1,43 @@
 #include "protocol/objects/s3/xml_element.h"
 
 #include <algorithm>
-#include <boost/property_tree/ptree.hpp>
-#include <boost/property_tree/xml_parser.hpp>
-#include <sstream>
+#include <pugixml.hpp>
+#include <utility>
+
+#include "protocol/base/hex_text.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka {
 namespace {
 
 constexpr int kXmlDepthMax = 16;
 constexpr int kXmlTagsMax = 100'000;
-constexpr int kXmlOpaqueTagsMax = 32;
 
-// The parser recurses without a limit, so deep nesting would overflow the stack. An attribute or a
-// comment can contain false end tags, but each hides at most kXmlDepthMax levels from this count.
-bool is_within_xml_limits(std::string_view rest) {
-  int depth = 0, tags = 0, opaque_tags = 0;
-  for (size_t begin = rest.find('<'); begin != std::string_view::npos; begin = rest.find('<')) {
-    rest.remove_prefix(begin + 1);
-    const std::string_view tag = rest.substr(0, rest.find('>'));
-    rest.remove_prefix(tag.size());
-    if (tag.find_first_of("\"'!?") != std::string_view::npos) ++opaque_tags;
-    if (tag.starts_with('/'))
-      depth = std::max(depth - 1, 0);
-    else if (!tag.ends_with('/'))
-      ++depth;
-    if (depth > kXmlDepthMax || ++tags > kXmlTagsMax || opaque_tags > kXmlOpaqueTagsMax)
-      return false;
+// pugixml keeps a malformed character reference as text, and ends the text at &#0;. Either would
+// turn one key of a listing into another.
+bool has_valid_references(std::string_view rest) {
+  for (size_t at = rest.find("&#"); at != std::string_view::npos; at = rest.find("&#")) {
+    const bool is_hex = rest.substr(at).starts_with("&#x");
+    rest.remove_prefix(at + (is_hex ? 3 : 2));
+    const std::string_view digits = rest.substr(0, rest.find(';'));
+    const auto point = is_hex ? hex_number_in(digits) : number_in<uint32_t>(digits);
+    if (!point || *point == 0 || *point > 0x10ffff) return false;
   }
   return true;
 }
 
-XmlElement element_of(const boost::property_tree::ptree::value_type& node) {
-  XmlElement element{node.first, node.second.data(), {}};
-  for (const auto& child : node.second) {
-    if (child.first != "<xmlattr>") element.children.push_back(element_of(child));
+// Copies the text and the elements below `node`. Returns false if they are nested too deeply.
+bool copy_xml_content(pugi::xml_node node, int depth, XmlElement& into) {
+  for (const pugi::xml_node child : node.children()) {
+    if (child.type() != pugi::node_element) {
+      into.text += child.value();
+      continue;
+    }
+    into.children.push_back({child.name(), "", {}});
+    if (depth == kXmlDepthMax || !copy_xml_content(child, depth + 1, into.children.back()))
+      return false;
   }
-  return element;
+  return true;
 }
 
 }  // namespace
@@ -50,22 +51,29 @@ const XmlElement& XmlElement::operator[](std::string_view child) const {
 }
 
 XmlElement parse_xml(std::string_view document) {
-  if (document.empty() || !is_within_xml_limits(document)) return {};
-  std::istringstream input{std::string(document)};
-  boost::property_tree::ptree tree;
-  try {
-    boost::property_tree::read_xml(input, tree, boost::property_tree::xml_parser::no_comments);
-  } catch (const boost::property_tree::xml_parser_error&) {
+  if (std::ranges::count(document, '<') > kXmlTagsMax || !has_valid_references(document)) return {};
+  // pugixml does not recurse, and skips a DOCTYPE without expanding its entities. It would also
+  // skip text outside of the root, unless it parses a fragment.
+  constexpr unsigned kOptions =
+      pugi::parse_cdata | pugi::parse_escapes | pugi::parse_ws_pcdata | pugi::parse_fragment;
+  pugi::xml_document tree;
+  XmlElement top;
+  if (!tree.load_buffer(document.data(), document.size(), kOptions, pugi::encoding_utf8) ||
+      !copy_xml_content(tree, 0, top) || top.children.size() != 1 ||
+      top.text.find_first_not_of(" \t\r\n") != std::string::npos)
     return {};
-  }
-  return tree.size() == 1 ? element_of(tree.front()) : XmlElement();
+  return std::move(top.children.front());
 }
 
 std::string xml_leaf(std::string_view name, std::string_view text) {
-  const std::string tag(name);
-  return "<" + tag + ">" +
-         boost::property_tree::xml_parser::encode_char_entities(std::string(text)) + "</" + tag +
-         ">";
+  constexpr std::string_view kMarks = "<>&\"'";
+  constexpr std::string_view kEntities[] = {"&lt;", "&gt;", "&amp;", "&quot;", "&apos;"};
+  std::string leaf = "<" + std::string(name) + ">";
+  for (const char& c : text) {
+    const size_t mark = kMarks.find(c);
+    leaf += mark == std::string_view::npos ? std::string_view(&c, 1) : kEntities[mark];
+  }
+  return leaf + "</" + std::string(name) + ">";
 }
 
 }  // namespace quokka

@@ -1,4 +1,4 @@
-// The XML documents of S3 and STS, parsed with Boost.PropertyTree.
+// The XML documents of S3 and STS, parsed with pugixml.
 #pragma once
 
 #include <string>

@@ -21,6 +21,24 @@ TEST(XmlElement, RejectsEveryTruncatedDocument) {
     EXPECT_EQ(parse_xml(whole.substr(0, size)).name, "") << size;
 }
 
+TEST(XmlElement, RejectsMalformedDocuments) {
+  for (const char* document : {"<a/><b/>", "x<a/>", "<a/>x", "<a></b>", "<a>k&#0;ey</a>",
+                               "<a>&#12</a>", "<a>&#x110000;</a>", "<a>&#4294967296;</a>"})
+    EXPECT_EQ(parse_xml(document).name, "") << document;
+}
+
+TEST(XmlElement, DoesNotExpandDeclaredEntities) {
+  EXPECT_EQ(parse_xml("<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;\r\n</a>").text, "&e;\r\n");
+}
+
+TEST(XmlElement, LimitsTheDepthOfWellFormedDocuments) {
+  std::string document;
+  for (int depth = 1; depth <= 17; ++depth) {
+    document = "<a>" + document + "</a>";
+    EXPECT_EQ(parse_xml(document).name, depth <= 16 ? "a" : "") << depth;
+  }
+}
+
 TEST(XmlElement, DeepNestingDoesNotOverflowTheStack) {
   for (const char* level : {"<a>", "<a b='/>'>", "<a><!--></a>-->"}) {
     std::string document;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "protocol/objects/hex_text.h"
 #include "protocol/objects/object_key.h"
+#include "protocol/security/crypto.h"
 
 namespace quokka {
 namespace {

@@ -10,13 +10,14 @@
 #include <algorithm>
 #include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
-#include <boost/json.hpp>
+#include <boost/json/value.hpp>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 
+#include "protocol/base/json_object.h"
 #include "protocol/base/text_parts.h"
 #include "tools/cli/tool_properties.h"
 
@@ -126,32 +127,25 @@ bool begins_with_byte_order_mark(const std::string& path) {
   return head == "\xef\xbb\xbf" || head.starts_with("\xff\xfe") || head.starts_with("\xfe\xff");
 }
 
-std::string string_at(const boost::json::object& object, const char* key) {
-  const boost::json::value* const value = object.if_contains(key);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
-}
-
 }  // namespace
 
 Result<std::optional<std::vector<std::string>>> take_check_output(std::string_view json,
                                                                   FileFacts& file) {
   const Error unreadable = invalid_config("its output is not the expected JSON");
-  boost::system::error_code failure;
-  const boost::json::value parsed = boost::json::parse({json.data(), json.size()}, failure);
-  const boost::json::object* const root = parsed.if_object();
+  const std::optional<boost::json::object> root = parse_json_object(json);
   const boost::json::value* const problems = root ? root->if_contains("problems") : nullptr;
   if (problems == nullptr || !problems->is_array()) return unreadable;
   for (const boost::json::value& each : problems->get_array()) {
     if (!each.is_object()) return unreadable;
     const boost::json::object& problem = each.get_object();
     file.problems.push_back(
-        {string_at(problem, "severity") == "warning" ? Severity::warning : Severity::error,
-         string_at(problem, "key"), string_at(problem, "message")});
+        {text_in(problem, "severity") == "warning" ? Severity::warning : Severity::error,
+         text_in(problem, "key"), text_in(problem, "message")});
   }
   const boost::json::value* const id = root->if_contains("broker_id");
   if (id != nullptr && id->is_int64() && id->get_int64() >= 0 && id->get_int64() <= INT32_MAX)
     file.broker_id = BrokerId(static_cast<int32_t>(id->get_int64()));
-  file.protocol = parse_release(string_at(*root, "inter_broker_protocol_version"));
+  file.protocol = parse_release(text_in(*root, "inter_broker_protocol_version"));
 
   std::optional<std::vector<std::string>> directories;
   if (const auto* const listed = root->if_contains("log_dirs"); listed && listed->is_array()) {
