@@ -7,6 +7,8 @@
 #include <set>
 #include <sstream>
 
+#include "protocol/base/log_component.h"
+
 namespace quokka {
 namespace {
 
@@ -23,7 +25,7 @@ TEST(Loggers, EveryComponentThatLogsHasOne) {
           text.str().find("log_warn") == std::string::npos &&
           text.str().find(" log_error") == std::string::npos)
         continue;
-      EXPECT_TRUE(known.contains(entry.path().parent_path().filename().string()))
+      EXPECT_TRUE(known.contains(std::string(component_of(entry.path().string()))))
           << entry.path() << " logs: add its folder to broker/config/loggers.cc";
     }
   }

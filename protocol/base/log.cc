@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "protocol/base/audit_log.h"
+#include "protocol/base/log_component.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/untrusted_text.h"
 
@@ -36,14 +37,6 @@ spdlog::level::level_enum spdlog_level(LogLevel level) {
     case LogLevel::off: return spdlog::level::off;
   }
   return spdlog::level::off;
-}
-
-// "broker/net/connection.cc" is of "net".
-std::string_view component_of(std::string_view file) {
-  size_t end = file.rfind('/');
-  if (end == std::string_view::npos) return "main";
-  size_t begin = file.rfind('/', end - 1);
-  return file.substr(begin == std::string_view::npos ? 0 : begin + 1, end - (begin == std::string_view::npos ? 0 : begin + 1));
 }
 
 std::shared_ptr<spdlog::logger> logger_of(const std::vector<spdlog::sink_ptr>& sinks) {
