@@ -1,5 +1,5 @@
 // Which part of a log may be cleaned, how dirty it is, and which log comes next. Pure, but for what a segment knows of itself (its largest timestamp),
-// which the caller has looked up.
+// which the caller has looked up. PURE.
 #pragma once
 
 #include <cstdint>

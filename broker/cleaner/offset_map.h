@@ -1,4 +1,4 @@
-// For each key of the dirty part of a log the offset of its last record, in bounded memory. Pure.
+// For each key of the dirty part of a log the offset of its last record, in bounded memory. PURE.
 //
 // A key is kept as a hash of 128 bits under a secret of this process (SipHash-2-4): two keys that collide by chance do not occur, and a client cannot
 // make them collide, which would lose records. 24 bytes a key, open addressing.

@@ -1,4 +1,4 @@
-// The quotas remote.log.manager.copy.max.bytes.per.second and ...fetch.max.bytes.per.second.
+// The quotas remote.log.manager.copy.max.bytes.per.second and ...fetch.max.bytes.per.second. PURE.
 #pragma once
 
 #include <algorithm>

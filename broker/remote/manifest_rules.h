@@ -1,5 +1,5 @@
 // The pure rules that compare a manifest with a replica's log, and those of retention.
-// ManifestWriter and TieredPartition perform their results.
+// ManifestWriter and TieredPartition perform their results. PURE.
 #pragma once
 
 #include <optional>

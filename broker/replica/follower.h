@@ -1,4 +1,4 @@
-// Decides, for one partition that this broker follows, where to fetch from and when and where to truncate. Performs nothing.
+// Decides, for one partition that this broker follows, where to fetch from and when and where to truncate. Performs nothing. PURE.
 //
 // Truncation is decided by leader epochs only, never by the high watermark (KIP-101, KIP-279, KIP-320, KIP-595's diverging epoch in Fetch): every
 // fetch names the last epoch of the log, and a leader that disagrees answers with the largest epoch that both may share.

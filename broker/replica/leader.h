@@ -1,4 +1,4 @@
-// Decides, for one partition that this broker leads, who is in sync and what is committed. Performs nothing: no log, no network, no clock.
+// Decides, for one partition that this broker leads, who is in sync and what is committed. Performs nothing: no log, no network, no clock. PURE.
 //
 // The rules are Kafka 3.9's in ZooKeeper mode: KIP-497 (the controller writes the in-sync set, one proposal in flight), KIP-841 and KIP-903
 // (who may join), KAFKA-15583 (the high watermark stands still while the in-sync set is below min.insync.replicas).

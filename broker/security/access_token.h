@@ -1,5 +1,5 @@
 // Validates the tokens with which clients authenticate over OAUTHBEARER: JWTs (RFC 7519) that an
-// identity provider has signed. PURE.
+// identity provider has signed.
 #pragma once
 
 #include <string>

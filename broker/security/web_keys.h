@@ -1,5 +1,5 @@
 // Parses the JWKS of an identity provider (JSON Web Key Set, RFC 7517), and verifies signatures
-// with it (RFC 7518). It supports RS256, PS256 and ES256, and their 384 and 512 variants. PURE.
+// with it (RFC 7518). It supports RS256, PS256 and ES256, and their 384 and 512 variants.
 #pragma once
 
 #include <memory>

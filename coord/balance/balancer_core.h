@@ -1,6 +1,6 @@
 // Decides when the balancer plans, what it plans for, and when its work has ended. It performs
 // nothing: the shell (broker/balance/) stores the intentions and the running moves whenever they
-// have changed, and only then performs the actions.
+// have changed, and only then performs the actions. PURE.
 //
 // A core lives for one term of a controller. It is a value, so a dry run is a command on a copy.
 // Only one thread at a time may call it.

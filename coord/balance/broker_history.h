@@ -1,5 +1,5 @@
 // Tracks since when brokers have been live or offline, as far as this controller has seen. A new
-// controller starts all these times again, so a failover never makes a broker count as lost.
+// controller starts all these times again, so a failover never makes a broker count as lost. PURE.
 //
 // BalancerCore owns it.
 #pragma once

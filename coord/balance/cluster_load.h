@@ -1,5 +1,6 @@
 // The input of the planner: the brokers and partitions of a cluster with their sizes and rates.
 // These are plain values. A size or rate that is not known is 0, so that a plan needs no history.
+// PURE.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A command to the balancer, as the tools send it to the controller.
+// A command to the balancer, as the tools send it to the controller. PURE.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Carries out a plan: it starts queued moves as running ones end, elects the preferred leader after
 // each, and cancels moves to brokers that stay offline. It remembers which partitions the next plan
-// must leave alone. It performs nothing; the caller carries out the returned actions.
+// must leave alone. It performs nothing; the caller carries out the returned actions. PURE.
 //
 // BalancerCore owns it.
 #pragma once

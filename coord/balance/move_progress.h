@@ -1,5 +1,6 @@
 // Measures the progress of one move from the sizes that the brokers report, and explains a stall.
 // A move is stalled if the bytes that it has left have not shrunk for a while, even if it copies.
+// PURE.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // The planned moves that have not started. It decides which of them may start now: it limits the
 // moves of each broker, and drops a move if its partition has changed since the plan was made.
+// PURE.
 //
 // BalancerCore owns it.
 #pragma once

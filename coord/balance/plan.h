@@ -1,4 +1,4 @@
-// The output of the planner: the moves, and the partitions that should move but cannot.
+// The output of the planner: the moves, and the partitions that should move but cannot. PURE.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The balancer's response to a command or a status request. The tools print it, and the dashboard
-// shows it.
+// shows it. PURE.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // The moves that the balancer has started, until they end. It tells them from other reassignments
 // by their targets, so a reassignment that an operator replaces is the operator's from then on.
+// PURE.
 //
 // BalancerCore owns it.
 #pragma once

@@ -1,4 +1,4 @@
-// The configs and time limits of the balancer.
+// The configs and time limits of the balancer. PURE.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The content of the balancer's two znodes, which only the controller writes. Kafka ignores them,
 // and its ACL migration covers everything below /cluster. The plan is not stored: a new controller
-// plans again from the intentions, and counts the moves that are in progress.
+// plans again from the intentions, and counts the moves that are in progress. PURE.
 #pragma once
 
 #include <compare>

@@ -1,4 +1,4 @@
-// The brokers' responses to DescribeLogDirs, as plain values.
+// The brokers' responses to DescribeLogDirs, as plain values. PURE.
 #pragma once
 
 #include <cstdint>

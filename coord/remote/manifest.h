@@ -1,5 +1,5 @@
 // The description of a partition's remote log. docs/reference/remote-format.md specifies its stored
-// form.
+// form. PURE.
 #pragma once
 
 #include <cstdint>

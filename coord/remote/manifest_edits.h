@@ -1,5 +1,5 @@
 // The pure changes of a manifest, for the leader of a partition and for the repair tool. After an
-// error the manifest is unchanged.
+// error the manifest is unchanged. PURE.
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// The state of tiered storage on one broker, for request handlers, metrics and diagnosis.
+// The state of tiered storage on one broker, for request handlers, metrics and diagnosis. PURE.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Addresses of brokers as people write them.
+// Addresses of brokers as people write them. PURE.
 #pragma once
 
 #include <cstdint>

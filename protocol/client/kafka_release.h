@@ -1,4 +1,4 @@
-// Tells the releases of Kafka apart, by their API versions and their topic configs.
+// Tells the releases of Kafka apart, by their API versions and their topic configs. PURE.
 #pragma once
 
 #include <span>

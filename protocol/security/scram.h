@@ -7,8 +7,7 @@
 //   c=biws,r=NONCEMORE,p=PROOF         ->
 //                                      <-       v=SIGNATURE
 //
-// The password never leaves the client, and the server does not know it. PURE, except for the
-// random part of nonces.
+// The password never leaves the client, and the server does not know it.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,7 @@
 Prints one line for each offence, `file:line: what, and what to do`, and their number if there are any.
 """
 
+import functools
 import os
 import re
 import subprocess
@@ -80,11 +81,13 @@ INCLUDES = {
 WITHOUT_FEATURES = ("broker/insight/", "broker/subsystem/", "coord/causes/")
 FEATURES = ("broker/queues/", "broker/remote/", "broker/balance/", "coord/remote/", "coord/balance/")
 
-# Cores: they decide and perform nothing. Besides the standard library they include these only.
-PURE = re.compile(r"^(broker/(producer|epochs)/|coord/(znodes|view)/|coord/causes/|broker/(queues|remote)/diagnosis/\w+_causes\.|coord/remote/(manifest|manifest_edits|tiering_status)\.|broker/remote/(manifest_rules|deletion_rule|byte_budget)\.|coord/balance/(?!balancer\.|balance_json)|coord/controller/(?!runner|peers)[a-z_]+\.|broker/replica/(leader|follower|lagging_followers)\.|broker/group/(group|group_values|group_joining|group_rebalance|group_offsets|group_consumer|group_migration)\.|broker/group/consumer/(?!consumer_records)|broker/txn/transaction\.|broker/queues/delivery/(core/|share_status\.|dead_letter_writer\.)|broker/queues/state/(share_state|state_batches|\w*core)\.|broker/queues/groups/(share_core|share_group|share_assignor|share_jobs|share_values)\.|broker/(group|txn)/\w*core|broker/cleaner/(offset_map|log_choice)\.)")
+# Cores decide and perform nothing. A header and its source are a core if the header says PURE, or if they are directly in one of PURE_FOLDERS.
+# Besides the standard library and each other, they include only PURE_INCLUDES.
+PURE_FOLDERS = {"broker/epochs", "broker/producer", "coord/balance/planner", "coord/causes", "coord/controller", "coord/view", "coord/znodes"}
+PURE_FOLDER_EXCEPTIONS = {"coord/controller/peers.h", "coord/controller/runner.h"}
 PURE_INCLUDES = ("protocol/base/", "protocol/records/", "coord/znodes/", "coord/view/")
-PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h")}
-PURE_FORBIDDEN_BASE = ("protocol/base/loop.h",)
+PURE_EXTRA_INCLUDES = {("coord/causes/problem_messages.h", "protocol/messages/describe_cluster.h"), ("protocol/client/kafka_release.h", "protocol/messages/api_versions.h")}
+PURE_FORBIDDEN_BASE = ("protocol/base/loop.h", "protocol/base/scope.h")
 PURE_FORBIDDEN_STD = {"thread", "fstream", "iostream", "filesystem", "random", "chrono", "condition_variable", "future", "mutex"}
 
 # Libraries and the places that may include them.
@@ -161,6 +164,19 @@ def is_test(file):
     return re.search(r"_(test|fuzz|bench)\.cc$|_(testing|harness|fixture)\.(h|cc)$", file) is not None or file.startswith("integration-tests/") or "/testing/" in file
 
 
+@functools.cache
+def is_pure(file: str) -> bool:
+    header = os.path.splitext(file)[0] + ".h"
+    if is_test(file):
+        return False
+    if folder_of(file) in PURE_FOLDERS:
+        return header not in PURE_FOLDER_EXCEPTIONS
+    if not os.path.isfile(header):
+        return False
+    with open(header, encoding="utf-8") as opened:
+        return re.search(r"\bPURE\b", opened.read()) is not None
+
+
 def check_names(tree, file):
     if file.split("/")[0] not in TOP_LEVEL:
         tree.say(file, 1, f"'{file.split('/')[0]}' is not among the names allowed at the top")
@@ -196,10 +212,10 @@ def check_includes(tree, file, number, line):
         for library, places in LIBRARIES:
             if library.match(path) and not places.search(file):
                 tree.say(file, number, f"<{path}> is not included here: keep it behind its own room")
-        if PURE.match(file) and not is_test(file):
+        if is_pure(file):
             if path in PURE_FORBIDDEN_STD:
                 tree.say(file, number, f"<{path}> in a core: cores have no thread, file, clock or random numbers")
-            elif "/" in path and not path.startswith("fmt/") and not (path.startswith("boost/json") and file.startswith("coord/znodes/")):
+            elif "/" in path and not path.startswith(("fmt/", "boost/json")):
                 tree.say(file, number, f"<{path}> in a core")
         return
     if not os.path.isfile(path):
@@ -213,9 +229,9 @@ def check_includes(tree, file, number, line):
         tree.say(file, number, f'"{path}" is for tests: the product does not include it')
     if not is_test(file) and not may_include(file, path):
         tree.say(file, number, f'{folder_of(file)} may not include "{path}"')
-    if PURE.match(file) and not is_test(file) and (file, path) not in PURE_EXTRA_INCLUDES:
-        if path in PURE_FORBIDDEN_BASE or not (path.startswith(PURE_INCLUDES) or PURE.match(path) or folder_of(path) == folder_of(file)):
-            tree.say(file, number, f'"{path}" in a core: cores include protocol/base, protocol/records, coord/znodes, coord/view only')
+    if is_pure(file) and (file, path) not in PURE_EXTRA_INCLUDES:
+        if path in PURE_FORBIDDEN_BASE or not (path.startswith(PURE_INCLUDES) or is_pure(path)):
+            tree.say(file, number, f'"{path}" in a core: cores include protocol/base, protocol/records, coord/znodes, coord/view and headers that say PURE')
 
 
 def check_functions(tree, file, lines):

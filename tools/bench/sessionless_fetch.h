@@ -1,7 +1,7 @@
 // The Fetch requests of a consumer without a fetch session, as librdkafka sends them: version 11,
 // with all partitions of one broker in an order that rotates by one with each poll. The request is
 // encoded once and patched, and the response is scanned instead of decoded, so that a poll of
-// 10,000 partitions costs the load generator much less than it costs a broker. PURE.
+// 10,000 partitions costs the load generator much less than it costs a broker.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A JSON file that a user wrote. Its errors are INVALID_REQUEST, and begin with the line and the
-// column of the mistake. The caller adds the name of the file.
+// column of the mistake. The caller adds the name of the file. PURE.
 #pragma once
 
 #include <cstdint>

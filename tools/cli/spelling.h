@@ -1,4 +1,4 @@
-// Suggests the key that a user meant to type.
+// Suggests the key that a user meant to type. PURE.
 #pragma once
 
 #include <string>

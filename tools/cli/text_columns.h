@@ -1,4 +1,5 @@
 // Tables for a terminal, with left-justified columns. Control characters in cells are escaped.
+// PURE.
 #pragma once
 
 #include <string>

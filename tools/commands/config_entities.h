@@ -1,5 +1,5 @@
 // Parses the arguments of kafka-configs: the entity, such as a topic or the clients of a user, and
-// the configs to set. PURE.
+// the configs to set.
 #pragma once
 
 #include <map>

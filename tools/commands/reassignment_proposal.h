@@ -20,7 +20,7 @@ PartitionSizes partition_sizes(BlockingClient& client, const ReplicaAssignments&
 
 // Places every partition on `brokers`, evenly and with few copied bytes. `brokers` ascend by id. A
 // partition without a size counts as empty. It fails as Kafka does if there are too few brokers, or
-// if only some have a rack. PURE.
+// if only some have a rack.
 Result<ReplicaAssignments> propose_assignments(const ReplicaAssignments& current,
                                                const std::vector<BrokerRack>& brokers,
                                                const PartitionSizes& sizes);

@@ -1,4 +1,4 @@
-// The port through which given-up records reach a dead-letter topic (KIP-1191).
+// The port through which given-up records reach a dead-letter topic (KIP-1191). PURE.
 #pragma once
 
 #include <string>

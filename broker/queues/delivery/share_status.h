@@ -1,4 +1,4 @@
-// What a partition leader reports about its share partitions, for metrics and diagnosis.
+// What a partition leader reports about its share partitions, for metrics and diagnosis. PURE.
 #pragma once
 
 #include <cstdint>

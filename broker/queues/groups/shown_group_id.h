@@ -1,4 +1,5 @@
 // Shortens a group id for an error message, which must also fit into a string of the protocol.
+// PURE.
 #pragma once
 
 #include <string>

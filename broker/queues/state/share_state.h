@@ -1,4 +1,5 @@
 // The durable state of a share partition, which is one partition as one share group consumes it.
+// PURE.
 #pragma once
 
 #include <cstdint>

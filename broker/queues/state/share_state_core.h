@@ -1,4 +1,4 @@
-// The rules of the share coordinator.
+// The rules of the share coordinator. PURE.
 #pragma once
 
 #include <map>

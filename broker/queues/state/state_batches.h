@@ -1,4 +1,4 @@
-// How a write changes the state of a share partition.
+// How a write changes the state of a share partition. PURE.
 #pragma once
 
 #include <vector>

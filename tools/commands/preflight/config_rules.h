@@ -1,5 +1,5 @@
 // Finds broker configs that Kafka supports and Quokka does not, and the reverse for a roll back.
-// These functions do no I/O.
+// PURE.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The arguments and results of DeliveryCore.
+// The arguments and results of DeliveryCore. PURE.
 #pragma once
 
 #include <cstdint>
