@@ -19,6 +19,7 @@
 #include "broker/config/command_line.h"
 #include "broker/config/config_reference.h"
 #include "broker/runtime/zookeeper_access.h"
+#include "protocol/base/crash_report.h"
 #include "protocol/base/log.h"
 #include "protocol/base/secret_text.h"
 #include "protocol/base/text_parts.h"
@@ -93,6 +94,7 @@ int run(const CommandLine& command_line, const sigset_t& signals) {
     return command_line.config_error_status;
   }
   if (const Status status = open_log(check.environment.log); !status) return refuse(status.error().message, 1);
+  if (const std::string& directory = check.environment.log.directory; !directory.empty()) copy_crash_reports_to(directory + "/server.log");
   log_info("Starting {}", version_text());
   if (!check.environment.ignored.empty())
     log_info("Ignoring environment variables that only have a meaning for Java: {}", check.environment.ignored);
@@ -124,6 +126,7 @@ void share_heap() {
 }  // namespace
 
 int main(int argc, char** argv) {
+  report_crashes("quokka-broker");
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   const Result<CommandLine> command_line = parse_command_line(arguments);
   hide_secret_arguments({argv + 1, argv + argc});

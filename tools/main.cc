@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/crash_report.h"
 #include "protocol/base/secret_text.h"
 #include "protocol/base/version.h"
 #include "protocol/security/java_options.h"
@@ -85,6 +86,7 @@ int print_completion(const std::string& shell) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  quokka::report_crashes("quokka-tools");
   std::signal(SIGPIPE, SIG_IGN);  // a reader that went away is an error of a write
   quokka::set_jvm_properties(quokka::java_properties_of_environment([](const char* name) { return std::getenv(name); }));
   quokka::name_kerberos_configuration(*quokka::jvm_properties());

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/net/listening_sockets.h"
+#include "protocol/base/crash_report.h"
 #include "protocol/base/ip_address.h"
 #include "protocol/base/log.h"
 #include "protocol/base/untrusted_text.h"
@@ -287,6 +288,7 @@ Result<uint16_t> AdminEndpoint::start() {
     core_->acceptors.push_back(std::move(acceptor));
   }
   core_->thread = std::thread([core = core_.get()] {
+    const SignalStack signal_stack;
     pthread_setname_np(pthread_self(), "admin");
     core->io.run();
   });

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "protocol/base/crash_report.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -56,6 +57,7 @@ void LoopThreads::start_thread(void (LoopThreads::*body)()) {
   for (std::thread& ended : ended_threads_) ended.join();
   ended_threads_.clear();
   threads_.emplace_back([this, body] {
+    const SignalStack signal_stack;
     (this->*body)();
     MutexLock lock(mutex_);
     const auto self = std::ranges::find(threads_, std::this_thread::get_id(), &std::thread::get_id);

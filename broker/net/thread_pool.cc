@@ -8,12 +8,14 @@
 #include <utility>
 
 #include "broker/net/event_loop.h"
+#include "protocol/base/crash_report.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
 
 struct ThreadPool::Core {
   void work(const std::string& thread_name) {
+    const SignalStack signal_stack;
     pthread_setname_np(pthread_self(), thread_name.substr(0, 15).c_str());
     std::unique_lock lock(mutex);
     while (true) {

@@ -1,14 +1,13 @@
 #include "protocol/base/check.h"
 
-#include <cstdio>
-#include <cstdlib>
+#include <fmt/format.h>
+
+#include "protocol/base/crash_report.h"
 
 namespace quokka {
 
 void check_failed(const char* file, int line, const char* expression, const char* detail) {
-  std::fprintf(stderr, "%s:%d: assertion failed: %s (%s)\n", file, line, expression, detail);
-  std::fflush(stderr);
-  std::abort();
+  abort_with(fmt::format("{}:{}: assertion failed: {} ({})", file, line, expression, detail));
 }
 
 void check_failed(const char* file, int line, const char* expression, const std::string& detail) {

@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "protocol/base/crash_report.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -102,6 +103,7 @@ struct NameLookups::Core : std::enable_shared_from_this<Core> {
   }
 
   void work() {
+    const SignalStack signal_stack;
     ::pthread_setname_np(::pthread_self(), "resolver");
     while (true) {
       std::string host;

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <thread>
 
+#include "protocol/base/crash_report.h"
 #include "protocol/objects/close_signal.h"
 
 namespace quokka {
@@ -89,6 +90,7 @@ Status WatchedCalls::run(Duration timeout, Work work) {
   std::thread thread;
   try {
     thread = std::thread([call, own = std::move(task)]() mutable {
+      const SignalStack signal_stack;
       own();
       call->finish();
     });

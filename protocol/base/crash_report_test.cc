@@ -1,0 +1,93 @@
+#include "protocol/base/crash_report.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <pthread.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <fstream>
+#include <sstream>
+#include <stdexcept>
+#include <string>
+#include <thread>
+
+#include "protocol/base/check.h"
+#include "protocol/base/version.h"
+
+// Builds with a sanitizer install no handlers.
+#ifndef QUOKKA_SANITIZED
+
+namespace quokka {
+namespace {
+
+void report_crashes_without_core() {
+  const rlimit none{};
+  ::setrlimit(RLIMIT_CORE, &none);
+  report_crashes("victim");
+}
+
+void crash_in_worker(void (*crash)()) {
+  report_crashes_without_core();
+  std::thread([crash] {
+    const SignalStack signal_stack;
+    ::pthread_setname_np(::pthread_self(), "worker");
+    crash();
+  }).join();
+}
+
+void write_to_protected_page() {
+  void* page = ::mmap(nullptr, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  *static_cast<volatile char*>(page) = 1;
+}
+
+int overflow_stack(int depth) {
+  volatile int frame[256] = {depth};
+  return frame[0] < 0 ? 0 : overflow_stack(depth + 1) + frame[1];
+}
+
+TEST(CrashReportDeathTest, AFaultNamesTheThreadTheVersionAndTheFrames) {
+  EXPECT_EXIT(crash_in_worker(write_to_protected_page), testing::KilledBySignal(SIGSEGV),
+              "FATAL victim crashed with SIGSEGV at address 0x[0-9a-f]+ in thread worker .*" +
+                  version_text() + ", build id [0-9a-f]{16,}\n  #0 victim\\+0x[0-9a-f]+\n  #1 ");
+}
+
+TEST(CrashReportDeathTest, AStackOverflowIsReported) {
+  EXPECT_EXIT(crash_in_worker([] { overflow_stack(0); }), testing::KilledBySignal(SIGSEGV),
+              "in thread worker .*#60 victim");
+}
+
+TEST(CrashReportDeathTest, ASignalThatWasSentEndsTheProcess) {
+  EXPECT_EXIT(crash_in_worker([] { std::raise(SIGBUS); }), testing::KilledBySignal(SIGBUS),
+              "crashed with SIGBUS in thread worker");
+}
+
+TEST(CrashReportDeathTest, AnUncaughtExceptionIsNamed) {
+  EXPECT_EXIT(crash_in_worker([] { throw std::out_of_range("no such partition"); }),
+              testing::KilledBySignal(SIGABRT),
+              "Uncaught exception std::out_of_range: no such partition\n.*SIGABRT.* victim\\+0x");
+}
+
+TEST(CrashReportDeathTest, AFailedAssertionIsAppendedToTheLog) {
+  const std::string file = testing::TempDir() + "crash-" + std::to_string(::getpid()) + ".log";
+  std::ofstream(file) << "the last line\n";
+  const auto crash = [&] {
+    report_crashes_without_core();
+    copy_crash_reports_to(file);
+    QUOKKA_CHECK_EQ(1, 2);
+  };
+  const std::string report = "assertion failed: 1 == 2 \\(1 against 2\\)\n.*SIGABRT.* victim\\+0x";
+  EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), report);
+  std::ostringstream log;
+  log << std::ifstream(file).rdbuf();
+  std::remove(file.c_str());
+  EXPECT_THAT(log.str(), testing::ContainsRegex("^the last line\nFATAL .*" + report));
+}
+
+}  // namespace
+}  // namespace quokka
+
+#endif
