@@ -1,14 +1,18 @@
-"""Tests the test runner and the class checks, since a fault in either would hide other faults."""
+"""Tests the scripts that run tests and checks, since a fault in one would hide other faults."""
 
+import contextlib
+import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 import check_classes
 
 RUNNER = pathlib.Path(__file__).with_name("run_tests.py")
+CLANG_TIDY = pathlib.Path(__file__).resolve().with_name("run_clang_tidy.py")
 PASS = "echo '[ RUN      ] A.B'; echo '[       OK ] A.B (1 ms)'\n"
 
 
@@ -63,6 +67,79 @@ class CheckClassesTest(unittest.TestCase):
         self.assertEqual(len(offences), 2)
         self.assertIn("31 public methods", offences[0])
         self.assertIn("also defined in a.h", offences[1])
+
+
+class RunClangTidyTest(unittest.TestCase):
+    """Runs the script in a small repository, with a clang-tidy that rejects the word BAD."""
+
+    FILES = {
+        ".clang-tidy": "Checks: a",
+        ".gitignore": "build",
+        "Makefile": "batches:\n\t@echo 'a.cc|b.cc|old.cc'\n",
+        "scripts/older-files.txt": "old.cc",
+        "a.cc": '#include "a.h"',
+        "a.h": '#include "deep.h"',
+        "deep.h": "int deep;",
+        "b.cc": "int b;",
+        "old.cc": '#include "for_old.h"',
+        "for_old.h": "int old;",
+        "fake": """#!/bin/sh
+            [ "$1" != --version ] || exec echo 14
+            files=$(printf '%s\\n' "$@" | grep -E '^[a-z_]+[.](cc|h)$' | sort | xargs)
+            echo "$files" >> build/runs
+            ! grep -q BAD $files""",
+    }
+    EVERYTHING = ["a.cc b.cc", "for_old.h"]
+
+    def setUp(self) -> None:
+        self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
+        # A git hook would otherwise direct git to the real repository.
+        outside = {key: value for key, value in os.environ.items() if not key.startswith("GIT_")}
+        self.enterContext(mock.patch.dict(os.environ, outside, clear=True))
+        for name, text in self.FILES.items():
+            self.write(name, text)
+        os.chmod("fake", 0o755)
+        for command in ("init -q", "add .", "commit -q --no-gpg-sign -m passed"):
+            git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid"]
+            subprocess.run([*git, *command.split()], check=True, capture_output=True)
+        self.write("scripts/dev/clang-tidy-passed.txt", "HEAD")
+
+    def write(self, name: str, text: str) -> None:
+        pathlib.Path(name).parent.mkdir(parents=True, exist_ok=True)
+        pathlib.Path(name).write_text(text)
+
+    def checked(self, *options: str, status: int = 0) -> list[str]:
+        self.write("build/runs", "")
+        ran = subprocess.run([sys.executable, CLANG_TIDY, "./fake", *options], capture_output=True)
+        self.assertEqual(ran.returncode, status, ran.stderr)
+        return sorted(pathlib.Path("build/runs").read_text().splitlines())
+
+    def test_checks_a_changed_source_once_and_an_older_one_never(self) -> None:
+        self.write("b.cc", "int changed;")
+        self.write("old.cc", "BAD")
+        self.assertEqual(self.checked(), ["b.cc"])
+        self.assertEqual(self.checked(), [])
+
+    def test_checks_a_failure_again(self) -> None:
+        self.write("new.cc", "BAD")
+        self.assertEqual(self.checked(status=1), ["new.cc"])
+        self.assertEqual(self.checked(status=1), ["new.cc"])
+
+    def test_checks_changed_headers_through_a_source_that_is_not_older(self) -> None:
+        self.write("deep.h", "int changed;")
+        self.write("for_old.h", "int changed_too;")
+        self.assertEqual(self.checked(), ["a.cc", "for_old.h"])
+        self.assertEqual(self.checked(), [])
+
+    def test_other_checks_void_the_commit_and_the_cache(self) -> None:
+        for checks in ("Checks: b", "Checks: c"):
+            self.write(".clang-tidy", checks)
+            self.assertEqual(self.checked(), self.EVERYTHING)
+
+    def test_checks_everything_if_asked_or_without_the_commit(self) -> None:
+        self.write("scripts/dev/clang-tidy-passed.txt", "0" * 40)
+        self.assertEqual(self.checked(), self.EVERYTHING)
+        self.assertEqual(self.checked("--all"), self.EVERYTHING)
 
 
 if __name__ == "__main__":

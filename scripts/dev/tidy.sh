@@ -12,22 +12,11 @@ failed=0 missing=""
 # Debian 12 has version 14, whose formatting is binding. Debian 13 has 19.
 llvm=14
 if ! command -v clang-format-14 > /dev/null && command -v clang-format-19 > /dev/null; then llvm=19; fi
-export llvm
 
 newer_files() {  # patterns...
   git ls-files --cached --others --exclude-standard -- "$@" | sort -u | grep -vxFf scripts/older-files.txt | while read -r file; do
     if [ -f "$file" ]; then echo "$file"; fi
   done || true
-}
-
-# What upstream does not have like this. In CI upstream has it all: there the work of the last four hours counts.
-changed_files() {
-  if [ -n "${CI:-}" ]; then
-    git log --since="$(($(git log -1 --format=%ct) - 4 * 3600))" --name-only --format=
-  else
-    git diff --name-only "$(git merge-base HEAD '@{upstream}' 2> /dev/null || echo HEAD)"
-    git ls-files --others --exclude-standard
-  fi
 }
 
 # Runs a tool on files, if there are any and the tool is installed.
@@ -43,8 +32,6 @@ check() {  # files, one a line; how many at a time; tool, arguments...
 }
 
 sources=$(newer_files '*.cc' '*.h')
-changed_sources=$(grep '\.cc$' <<< "$sources" | grep -xFf <(changed_files) || true)
-headers=$(grep '\.h$' <<< "$sources" | paste -sd '|' || true)
 python=$(newer_files '*.py')
 python_without_tests=$(grep -vE '^integration-tests/|_test\.py$' <<< "$python" || true)
 scripts=$(newer_files '*.sh' .ci/run)
@@ -65,29 +52,11 @@ if [ $llvm = 14 ]; then
 else
   echo "tidy: formatting is not checked, because clang-format $llvm formats differently from version 14"
 fi
-command -v "clang-tidy-$llvm" > /dev/null || missing+=" clang-tidy-$llvm"
-# Seconds for each file, so only for what changed. Most of them go into what the files include, so those that are compiled together are looked at
-# together: all but the last are included in it.
-read -r -a flags <<< "${CPPFLAGS:--I.}"
-tidied=$({ MAKEFLAGS="" "${MAKE:-make}" -s --no-print-directory batches; cat <<< "$changed_sources"; } | awk -F'|' -v changed="$changed_sources" '
-  BEGIN { count = split(changed, names, "\n"); for (i = 1; i <= count; i++) if (names[i] != "") waits[names[i]] = 1 }
-  {
-    line = ""
-    for (i = 1; i <= NF; i++) if ($i in waits) { line = line (line == "" ? "" : "|") $i; delete waits[$i] }
-    if (line != "") print line
-  }')
-tidy_headers="^(.*/)?($headers|$(paste -sd '|' <<< "$changed_sources"))\$"
-tidy_flags=${flags[*]/#/--extra-arg=}
-export tidy_headers tidy_flags
-# shellcheck disable=SC2016
-check "$tidied" 1 bash -c '
-  IFS="|" read -r -a sources <<< "$1"
-  IFS=" " read -r -a flags <<< "$tidy_flags"
-  for source in "${sources[@]:0:${#sources[@]}-1}"; do flags+=(--extra-arg=-include "--extra-arg=$source"); done
-  # Its standard error counts warnings in headers of others.
-  command -v "clang-tidy-$llvm" > /dev/null || exit 0
-  exec "clang-tidy-$llvm" --quiet --config-file=.clang-tidy --header-filter="$tidy_headers" --extra-arg=-std=c++20 "${flags[@]}" "${sources[-1]}" 2> /dev/null
-' tidy
+if command -v "clang-tidy-$llvm" > /dev/null; then
+  python3 scripts/dev/run_clang_tidy.py "clang-tidy-$llvm" || failed=1
+else
+  missing+=" clang-tidy-$llvm"
+fi
 check "$python" 100 ruff check --quiet --config .ruff.toml
 check "$python" 100 ruff format --quiet --check --config .ruff.toml
 check "$python_without_tests" 1000 mypy --strict --no-error-summary --cache-dir build/mypy
