@@ -1,9 +1,13 @@
-# Quokka's build is this one non-recursive Makefile. `make -j2` builds the release variant, and
-# VARIANT=debug|asan|tsan builds another one beside it.
+# Quokka's build is this one non-recursive Makefile. Each VARIANT is built in build/VARIANT:
 #
-#   all unit-test integration-test install-test mixed-test short-mixed-test queue-test faults simulation
-#   real-stores-test compare-simulations broken-guards check tidy format compile_commands.json asan tsan
-#   thread-safety fuzz bench bench-programs install deb tar clean
+#   release   the default and the quick start's build, which saves time on the code that is not hot
+#   shipped   optimized throughout, hardened and with line tables, for packages and benchmarks
+#   debug     the quickest build; gdb is the same with variables for a debugger
+#   asan tsan guards   for tests
+#
+#   all shipped unit-test integration-test install-test mixed-test short-mixed-test queue-test faults
+#   simulation real-stores-test compare-simulations broken-guards check tidy clang-tidy-all format
+#   compile_commands.json asan tsan thread-safety fuzz bench bench-programs install deb tar clean
 #
 # Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
 # libFuzzer target, x_bench.cc a benchmark and main.cc a program. All other sources go into the
@@ -21,60 +25,77 @@ OUT := build/$(VARIANT)
 VERSION ?= $(shell sed -n 's/.* kVersion = "\(.*\)";/\1/p' protocol/base/version.h)
 COMMIT ?= $(shell git rev-parse --short=7 HEAD 2> /dev/null || echo unknown)
 
-CPPFLAGS += -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DTHREADED
-CXXFLAGS += -std=c++20 -pthread
-# The analyses behind g++'s warnings lengthen the release build, so it runs them only with WERROR=1.
+# CPPFLAGS, CXXFLAGS and LDFLAGS are left to the user, and follow these flags.
+DEFINES := -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DTHREADED
+LANGUAGE_FLAGS := -std=c++20 -pthread
+FLAGS :=
+LINK_FLAGS := -Wl,--build-id
 WARNINGS := -Wall -Wextra -Wconversion -Wshadow
-ifneq ($(VARIANT),release)
-  CXXFLAGS += $(WARNINGS)
-else ifeq ($(WERROR),1)
-  CXXFLAGS += $(WARNINGS) -Werror
+ifeq ($(WERROR),1)
+  WARNINGS += $(if $(filter release shipped,$(VARIANT)),-Werror)
+else ifeq ($(VARIANT),release)
+  # The analyses behind g++'s warnings would lengthen the quick start.
+  WARNINGS :=
 endif
 LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy -llz4 -lxxhash -lzstd -lpcre2-8 -lre2 -lpugixml -lspdlog -lfmt -lssl -lcrypto -lpthread
 
 # Tests are compiled without optimization, which halves their build time.
 TEST_CXXFLAGS :=
-ifneq ($(filter release guards,$(VARIANT)),)
+ifneq ($(filter release shipped guards,$(VARIANT)),)
   # `guards` is the release build with the switches of protocol/base/guard.h.
   CXX := g++
-  CPPFLAGS += $(if $(filter guards,$(VARIANT)),-DQUOKKA_GUARD_SWITCHES)
+  DEFINES += $(if $(filter guards,$(VARIANT)),-DQUOKKA_GUARD_SWITCHES)
   # These warnings have false positives: in std::variant with g++ 14, and in std::string with g++ 12
   # and precompiled headers. The asan variant detects real overflows.
-  CXXFLAGS += -O2 -g1 -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
+  FLAGS += -O2 -g1 -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
   # g++ mistakes the included sources of a batch for headers.
-  CXXFLAGS += -Wno-subobject-linkage
+  FLAGS += -Wno-subobject-linkage
   # g++ starts to collect garbage at 1 GB instead of 256 MB, which shortens the build.
-  CXXFLAGS += --param=ggc-min-heapsize=524288
+  FLAGS += --param=ggc-min-heapsize=524288
   TEST_CXXFLAGS := -O0
+  ifeq ($(VARIANT),shipped)
+    # The flags of dpkg-buildflags with hardening=+all, and Debian 13's protection of the stack's
+    # guard page. The symbols name the sources relative to the tree.
+    FLAGS += -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection -fPIE \
+      -Wformat -Werror=format-security -Wdate-time -ffile-prefix-map="$$PWD"=.
+    LINK_FLAGS += -pie -Wl,-z,relro,-z,now
+    # These warnings depend on what g++ inlines, so a change elsewhere can cause a false one.
+    FLAGS += $(addprefix -Wno-error=,free-nonheap-object use-after-free dangling-pointer nonnull \
+      format-truncation stringop-truncation)
+    # _FORTIFY_SOURCE needs optimization.
+    TEST_CXXFLAGS += -U_FORTIFY_SOURCE
+  endif
 else ifeq ($(VARIANT),asan)
   # This variant uses clang, which builds it in half the time, provides libFuzzer and analyses
   # locks.
   CXX := $(CLANGXX)
-  CPPFLAGS += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
-  CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=undefined \
+  DEFINES += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
+  FLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=undefined \
     -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
   # UBSan's checks in the templates of libraries would double the size of the programs. The
   # assertions of libstdc++ detect misuse of its containers instead, and ASan covers all code.
-  CPPFLAGS += -D_GLIBCXX_ASSERTIONS
-  CXXFLAGS += -fsanitize-ignorelist=scripts/dev/ubsan-ignorelist.txt
+  DEFINES += -D_GLIBCXX_ASSERTIONS
+  FLAGS += -fsanitize-ignorelist=scripts/dev/ubsan-ignorelist.txt
   # The relocations of a position-independent program would add a quarter to its size.
-  LDFLAGS += -no-pie
+  LINK_FLAGS += -no-pie
   TEST_CXXFLAGS := -Wno-thread-safety
-else ifeq ($(VARIANT),debug)
-  # The quickest build: clang, no optimization and no sanitizers.
+else ifneq ($(filter debug gdb,$(VARIANT)),)
+  # clang, no optimization and no sanitizers. -fstandalone-debug describes libstdc++'s types too.
   CXX := $(CLANGXX)
-  CXXFLAGS += -O0 -g1 -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
+  FLAGS += -O0 $(if $(filter gdb,$(VARIANT)),-g -fstandalone-debug,-g1)
+  FLAGS += -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
   TEST_CXXFLAGS := -Wno-thread-safety
 else ifeq ($(VARIANT),tsan)
   CXX := g++
-  CPPFLAGS += -DQUOKKA_SANITIZED
-  CXXFLAGS += -O1 -g -fsanitize=thread -Wno-tsan -Wno-maybe-uninitialized
+  DEFINES += -DQUOKKA_SANITIZED
+  FLAGS += -O1 -g -fsanitize=thread -Wno-tsan -Wno-maybe-uninitialized
 else
-  $(error VARIANT is one of release, debug, asan, tsan, guards; not '$(VARIANT)')
+  $(error VARIANT is one of release, shipped, debug, gdb, asan, tsan, guards; not '$(VARIANT)')
 endif
+COMPILER = $(CXX) $(DEFINES) $(CPPFLAGS) $(LANGUAGE_FLAGS) $(WARNINGS) $(FLAGS) $(CXXFLAGS)
 
 # Some forty test programs are linked, and mold takes a tenth of the default linker's time for each.
-QUICK_LINKER := $(if $(and $(shell command -v mold),$(filter debug asan,$(VARIANT))),-fuse-ld=mold)
+QUICK_LINKER := $(if $(and $(shell command -v mold),$(filter debug gdb asan,$(VARIANT))),-fuse-ld=mold)
 
 SOURCES := $(sort $(shell find protocol coord broker tools integration-tests -name '*.cc' 2>/dev/null))
 TESTS := $(filter %_test.cc,$(SOURCES))
@@ -86,7 +107,8 @@ PRELOADS := $(filter integration-tests/faults/preload/%,$(SOURCES))
 LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOADS),$(SOURCES))
 
 # The release build compiles the sources that handle records with -O2. All others get -O1 and no
-# line tables, which saves about a third of their compile time.
+# line tables, which saves about a third of their compile time. The shipped build does that only
+# with the fakes and harnesses of tests.
 COLD_OPTIMIZATION := -O1 -g0 -fno-inline-functions-called-once
 HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
   remote replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
@@ -132,7 +154,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: always shipped clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -151,16 +173,16 @@ export CCACHE_PCH_EXTSUM := 1
 export CCACHE_NOHASHDIR := 1
 
 $(TEST_PRECOMPILED): PRECOMPILED_FLAGS := $(TEST_CXXFLAGS)
-$(OUT)/%.h.gch: protocol/base/%.h
+$(OUT)/%.h.gch: protocol/base/%.h $(OUT)/compile-flags
 	@mkdir -p $(@D)
 	@echo "c++   $<"
-	@$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(PRECOMPILED_FLAGS) -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
-	@$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(PRECOMPILED_FLAGS) -E -P -x c++-header $< | sha256sum > $@.sum
+	@$(COMPILER) $(PRECOMPILED_FLAGS) -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
+	@$(COMPILER) $(PRECOMPILED_FLAGS) -E -P -x c++-header $< | sha256sum > $@.sum
 # compile,sources,precompiled header,flags
 define compile
 	@mkdir -p $(@D)
 	@echo "c++   $(firstword $(1))$(if $(word 2,$(1)), to $(notdir $(lastword $(1))))"
-	@$(CCACHE) $(CXX) $(CPPFLAGS) $(CXXFLAGS) $(OPTIMIZATION) $(3) $(call include_precompiled,$(2)) \
+	@$(CCACHE) $(COMPILER) $(OPTIMIZATION) $(3) $(call include_precompiled,$(2)) \
 	  $(addprefix -include ,$(filter-out $(lastword $(1)),$(1))) -MMD -MP -c $(lastword $(1)) -o $@
 endef
 $(OUT)/%_test.o: %_test.cc $(TEST_PRECOMPILED)
@@ -175,17 +197,37 @@ $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rul
 
 ifeq ($(VARIANT),release)
 $(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := $(COLD_OPTIMIZATION)
+else ifeq ($(VARIANT),shipped)
+$(call objects,$(filter-out $(HOT),$(FAKES) $(filter integration-tests/%,$(filter-out $(FAKES),$(LIBRARY_SOURCES))))): \
+  OPTIMIZATION := $(COLD_OPTIMIZATION) -Wno-unused-result
 endif
 
 # libFuzzer's coverage slows the build and the tests, so only the code that is fuzzed has it.
 FUZZED := protocol/% coord/znodes/% $(addsuffix %,$(dir $(FUZZERS)))
+COVERAGE := -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table
 ifeq ($(VARIANT),asan)
-$(call objects,$(filter $(FUZZED),$(LIBRARY_SOURCES))) $(FUZZERS:%.cc=$(OUT)/%.o): \
-  OPTIMIZATION := -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table
+$(call objects,$(filter $(FUZZED),$(LIBRARY_SOURCES))) $(FUZZERS:%.cc=$(OUT)/%.o): OPTIMIZATION := $(COVERAGE)
 endif
 
+# These two files hold the flags of the last build, and are rewritten only when the flags differ.
+# All objects depend on the first through the precompiled headers, and the programs on the second.
+# WARNINGS is left out because it changes no object, so WERROR=1 alone rebuilds nothing.
+compile-flags := $(strip $(filter-out $(WARNINGS),$(COMPILER)) tests: $(TEST_CXXFLAGS) \
+  $(if $(filter release shipped,$(VARIANT)),cold: $(COLD_OPTIMIZATION) hot: $(HOT)) \
+  $(if $(filter asan,$(VARIANT)),fuzzed: $(COVERAGE) $(sort $(FUZZED))))
+link-flags := $(strip $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) $(LIBS))
+define flags_rule
+ifneq ($$($(1)),$$(strip $$(file < $(OUT)/$(1))))
+$(OUT)/$(1): always
+endif
+$(OUT)/$(1):
+	@mkdir -p $$(@D)
+	@printf '%s\n' '$$(subst ','\'',$$($(1)))' > $$@
+endef
+$(foreach name,compile-flags link-flags,$(eval $(call flags_rule,$(name))))
+
 # In a batch, the constants of one source here shadow the parameters of the next.
-$(OUT)/integration-tests/faults/%.o: private CXXFLAGS += -Wno-shadow
+$(OUT)/integration-tests/faults/%.o: private FLAGS += -Wno-shadow
 
 # The page of the dashboard is compiled in.
 $(filter $(OUT)/broker/dashboard/%,$(call library_of,broker)): $(wildcard broker/dashboard/*.html broker/dashboard/*.css broker/dashboard/*.js)
@@ -195,7 +237,7 @@ $(OUT)/commit.cc: always
 	@mkdir -p $(@D)
 	@echo 'namespace quokka { extern const char* const kCommit = "$(COMMIT)"; }' > $@.$$$$; \
 	  if cmp -s $@.$$$$ $@; then rm $@.$$$$; else mv $@.$$$$ $@; fi
-$(OUT)/commit.o: $(OUT)/commit.cc
+$(OUT)/commit.o: $(OUT)/commit.cc $(OUT)/link-flags
 	@$(CXX) -c $< -o $@
 $(OUT)/libprotocol.a: $(OUT)/commit.o
 
@@ -209,8 +251,8 @@ $(foreach r,$(ROOMS),$(eval $(call archive_rule,$(r))))
 
 # libstdc++ precedes the archives. Otherwise mold takes std::string's functions, which GoogleTest
 # needs, from an arbitrary member, and with it half of the product.
-LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(CXXFLAGS) $(QUICK_LINKER) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) \
-  $(if $(QUICK_LINKER),-lstdc++) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
+LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(LANGUAGE_FLAGS) $(FLAGS) $(CXXFLAGS) $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) \
+  -Wl,--as-needed -o $@ $(filter %.o,$^) $(if $(QUICK_LINKER),-lstdc++) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 
 # The linker keeps the first copy of a template function, so the -O2 objects precede the libraries.
 BROKER_HOT_SOURCES := $(filter broker/%,$(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES))))
@@ -222,7 +264,7 @@ $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call arc
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
-$(PORTABLE_PROGRAMS): LDFLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
+$(PORTABLE_PROGRAMS): LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
 # mold runs out of memory on this link.
 $(PORTABLE_PROGRAMS): QUICK_LINKER :=
 $(PORTABLE_PROGRAMS): LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
@@ -233,7 +275,7 @@ $(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard
 # Tests preload these libraries into a broker. They are built without sanitizers, whose runtime
 # would have to be loaded first.
 PRELOAD_LIBRARIES := $(patsubst integration-tests/faults/preload/%.cc,$(OUT)/integration-tests/faults/%.so,$(PRELOADS))
-$(PRELOAD_LIBRARIES): $(OUT)/integration-tests/faults/%.so: integration-tests/faults/preload/%.cc
+$(PRELOAD_LIBRARIES): $(OUT)/integration-tests/faults/%.so: integration-tests/faults/preload/%.cc $(OUT)/compile-flags
 	@mkdir -p $(@D)
 	@echo "link  $@"; $(CXX) -std=c++20 -O1 -Wall -Wextra -Wconversion -Wshadow -shared -fPIC -o $@ $<
 $(OUT)/integration-tests/faults/integration-tests $(OUT)/integration-tests/situations/integration-tests: $(PRELOAD_LIBRARIES)
@@ -242,7 +284,7 @@ $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS)
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest
 # The librdkafka application of scripts/bench.py.
 APPLICATION := $(OUT)/integration-tests/application/application
-$(APPLICATION): $(OUT)/integration-tests/application/main.o
+$(APPLICATION): $(OUT)/integration-tests/application/main.o $(OUT)/link-flags
 	$(LINK) -lrdkafka++ -lrdkafka
 $(OUT)/integration-tests/clients/integration-tests: | $(APPLICATION)
 # A fuzzer links only the libraries that its folder depends on, which shortens its build.
@@ -266,24 +308,24 @@ unit-test: unit-programs
 # mixed-test RUNS=2` kills 6 brokers per run in each of two clusters.
 MIXED_TEST := $(OUT)/integration-tests/mixed/integration-tests
 integration-programs: all $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
-install-test: all $(PORTABLE_PROGRAMS)
-	@integration-tests/promises/install-test.sh
 # Integration tests mostly wait, so more of them run at a time than there are CPUs.
 TEST_JOBS ?= 3
 integration-test: integration-programs
 	@scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 mixed-program: all $(MIXED_TEST)
-RUN_MIXED_TEST = QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
+# The test program of any variant starts the brokers of the shipped build.
+RUN_MIXED_TEST = QUOKKA_BIN="$${QUOKKA_BIN:-$(CURDIR)/build/shipped}" \
+  QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
 # The take-over tests also need these older releases.
 LAY_OUT_KAFKA := integration-tests/mixed/lay-out-kafka.sh build/kafka-tree 2.8.2 2.5.1
-mixed-test: mixed-program
+mixed-test: mixed-program shipped
 	@if why=$$($(LAY_OUT_KAFKA)); \
 	then $(RUN_MIXED_TEST) --timeout 3600; \
-	else echo "mixed-test skipped: $$why"; fi
+	else echo "mixed-test skipped: $$why"; echo "0 passed, 0 failed, 1 skipped"; fi
 # The form that CI runs. It fails if Kafka's jars cannot be fetched.
 SHORT_MIXED_TESTS := TakeOverTest. \
   $(addprefix TwoQuokkaOneKafka/,MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction)
-short-mixed-test: mixed-program
+short-mixed-test: mixed-program shipped
 	@$(LAY_OUT_KAFKA)
 	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
 # The clients and tools of Kafka 4, which the script installs below build/.
@@ -304,10 +346,10 @@ $(SIMULATE): $(SIMULATION) $(ARCHIVES)
 simulation: $(SIMULATE)
 	@$< $(SEEDS) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
 simulation-program: $(SIMULATE)
-# Each seed must give the same run with clang (debug) and g++ (release).
+# Each seed must give the same run with clang (debug) and g++ (shipped).
 compare-simulations:
 	+@$(MAKE) --no-print-directory VARIANT=debug simulation-program
-	+@$(MAKE) --no-print-directory VARIANT=release simulation-program
+	+@$(MAKE) --no-print-directory VARIANT=shipped simulation-program
 	@scripts/dev/compare-simulations.sh $(SEEDS) $(or $(DISTURBED),10)
 
 # `make faults RUNS=10 ROWS=F1,F4` runs rows of the fault table and writes a report to build/.
@@ -328,15 +370,18 @@ check:
 	@scripts/check.sh --no-install
 
 tidy:
-	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
+	@CPPFLAGS="$(DEFINES)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
+# Also checks the files that have passed before.
+clang-tidy-all:
+	@CPPFLAGS="$(DEFINES)" python3 scripts/dev/run_clang_tidy.py --all "$$(command -v clang-tidy-14 || echo clang-tidy-19)"
 format:
-	@CPPFLAGS="$(CPPFLAGS)" scripts/dev/tidy.sh --fix
+	@CPPFLAGS="$(DEFINES)" scripts/dev/tidy.sh --fix
 # Editors and clangd read this file. It lists each source alone, although the build uses batches.
 compile_commands.json:
 	@{ separator='['; for source in $(SOURCES); do \
 	  printf '%s\n{"directory": "%s", "file": "%s", "command": "%s -c %s"}' "$$separator" '$(CURDIR)' $$source \
-	    '$(CXX) $(CPPFLAGS) -std=c++20 -Wall -Wextra' $$source; separator=,; done; printf '\n]\n'; } > $@
-# Prints each batch on a line, for tidy.sh.
+	    '$(CXX) $(DEFINES) -std=c++20 -Wall -Wextra' $$source; separator=,; done; printf '\n]\n'; } > $@
+# Prints each batch on a line, for run_clang_tidy.py.
 batches:
 	@printf '%s\n' $(foreach batch,$(BATCHES),'$(batch)')
 
@@ -352,20 +397,15 @@ fuzz:
 	@scripts/dev/run-fuzzers.sh $(FUZZ_SECONDS) $(FUZZ_SEED) $(patsubst %.cc,build/asan/%,$(FUZZERS))
 fuzz-programs: $(FUZZ_PROGRAMS)
 
-# BENCH_OPTIONS are passed to scripts/bench.py, for example "--workloads librdkafka-wide".
-BENCH_OPTIONS ?=
-bench-programs: all $(APPLICATION)
-bench: $(BENCH_PROGRAMS) bench-programs
-	@for program in $(BENCH_PROGRAMS); do $$program || exit 1; done
-	@scripts/bench.py --lay-out-kafka $(BENCH_OPTIONS)
-
 # Scripts that work only in the source tree are not installed.
 USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh,$(wildcard scripts/*.sh))
 KAFKA_SCRIPTS = $(filter scripts/kafka-% scripts/zookeeper-% scripts/connect-% scripts/trogdor.sh,$(USER_SCRIPTS))
 BIN := $(DESTDIR)$(PREFIX)/bin
 SHARED := $(DESTDIR)$(PREFIX)/share/quokka
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
+MANUAL := $(DESTDIR)$(PREFIX)/share/doc/quokka
 COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+# It installs the programs of VARIANT. For production, use `make install VARIANT=shipped`.
 install: all
 	install -d "$(BIN)" "$(SHARED)/scripts" "$(SHARED)/config"
 	install -m 755 $(PROGRAMS) "$(BIN)"
@@ -373,6 +413,7 @@ install: all
 	@# Existing configuration files are kept, because the user may have edited them.
 	for file in config/*; do [ -e "$(SHARED)/$$file" ] || install -m 644 "$$file" "$(SHARED)/config" || exit 1; done
 	ln -sfn scripts "$(SHARED)/bin"
+	for file in README.md $$(find docs -type f); do install -D -m 644 "$$file" "$(MANUAL)/$$file" || exit 1; done
 	@# As in Kafka, the scripts are in bin/ with config/ beside it, except below /usr.
 	for script in $(KAFKA_SCRIPTS); do ln -sf "../share/quokka/$$script" "$(BIN)" || exit 1; done
 	ln -sf quokka-tools "$(BIN)/quokka"
@@ -393,12 +434,31 @@ ifneq ($(PREFIX),/usr)
 	for tool in $$($(OUT)/quokka-tools --names); do ln -sf quokka-tools "$(COMPLETIONS)/$$tool" || exit 1; done
 endif
 
+# These targets use the shipped build whatever VARIANT is. One sub-make builds all that are asked
+# for, because two would write the same objects at once.
+SHIPPED_TARGETS := deb tar install-test bench bench-programs
+ifneq ($(VARIANT),shipped)
+$(SHIPPED_TARGETS): shipped
+	@:
+shipped:
+	+@$(MAKE) --no-print-directory VARIANT=shipped all $(filter $(SHIPPED_TARGETS),$(MAKECMDGOALS))
+else
+shipped: all
 # The Debian package runs on the release that built it. The archive runs on any Linux whose C
 # library is at least as new.
 deb: all
 	+@scripts/package/make-deb.sh "$(VERSION)"
 tar: all $(PORTABLE_PROGRAMS)
 	+@scripts/package/make-tar.sh "$(VERSION)" $(PORTABLE_PROGRAMS)
+install-test: all $(PORTABLE_PROGRAMS)
+	@integration-tests/promises/install-test.sh
+# BENCH_OPTIONS are passed to scripts/bench.py, for example "--workloads librdkafka-wide".
+BENCH_OPTIONS ?=
+bench-programs: all $(APPLICATION)
+bench: $(BENCH_PROGRAMS) bench-programs
+	@for program in $(BENCH_PROGRAMS); do $$program || exit 1; done
+	@scripts/bench.py --lay-out-kafka $(BENCH_OPTIONS)
+endif
 
 clean:
 	rm -rf build

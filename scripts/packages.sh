@@ -58,6 +58,9 @@ full_check_packages() {
   echo clang-format-$version clang-tidy-$version python3-venv shellcheck dpkg-dev maven
 }
 
+# What check.sh --long needs besides: the compiler of the queue tests' Java client.
+long_check_packages() { echo default-jdk-headless; }
+
 # For tidy.sh, which names them if they are missing. Debian 12 has no ruff.
 install_python_tools() {
   local tools=build/python-tools

@@ -5,7 +5,8 @@
 # install`, the Debian package and the tar archive. With each installation it takes a new user's
 # first steps outside the tree: start ZooKeeper and a broker, create a topic, produce, consume and
 # stop. Then it runs the commands from Apache Kafka's documentation and from librdkafka's test
-# programs.
+# programs. The programs of both packages must be hardened, and the crash of their broker must
+# resolve to a source line with the separate symbols.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -18,6 +19,7 @@ finish() {
   rm -rf "$work"
 }
 trap finish EXIT
+ulimit -c 0
 
 fail() {
   echo "install-test.sh: $*" >&2
@@ -27,22 +29,28 @@ fail() {
 git clone -q "file://$PWD" "$work/clone"
 ln -s "$PWD/build" "$work/clone/build"
 make_in_clone() {
-  local portable=build/${VARIANT:-release}/portable
-  MAKEFLAGS="" make -s -C "$work/clone" -o all -o "$portable/quokka-broker" \
+  local portable=build/shipped/portable
+  MAKEFLAGS="" make -s -C "$work/clone" VARIANT=shipped -o all -o "$portable/quokka-broker" \
     -o "$portable/quokka-tools" "$@"
 }
 cd /
 
 # Below the ports that other tests and the kernel choose from.
 port=$((12000 + $$ % 6000))
-first_use() {  # installation directory, expected partition count of a new topic
-  local broker=(--bootstrap-server "127.0.0.1:$port") read_back
-  echo "== $1"
+start_cluster() {  # installation directory
   rm -rf "$work/cluster"
   "$1/share/quokka/bin/cluster-start.sh" --dir "$work/cluster" --brokers 1 --zookeepers 1 \
     --broker-port $port --zookeeper-port $((port + 1000))
   [ "$(readlink "/proc/$(cat "$work/cluster/broker-1/pid")/exe")" = "$1/bin/quokka-broker" ] ||
     fail "the running broker is not that of $1"
+}
+
+first_use() {  # installation directory, expected partition count of a new topic
+  local broker=(--bootstrap-server "127.0.0.1:$port") read_back
+  echo "== $1"
+  [[ -s $1/share/doc/quokka/README.md && -d $1/share/doc/quokka/docs/guides ]] ||
+    fail "$1 does not have the manual"
+  start_cluster "$1"
   "$1/bin/kafka-topics.sh" "${broker[@]}" --create --topic greetings
   [[ $("$1/bin/quokka" kafka-topics "${broker[@]}" --describe) == *"PartitionCount: $2"* ]] ||
     fail "the topic does not have $2 partitions"
@@ -51,6 +59,40 @@ first_use() {  # installation directory, expected partition count of a new topic
     --topic greetings --from-beginning --max-messages 100 --timeout-ms 30000 | sort -n)
   [ "$read_back" = "$(seq 100)" ] || fail "wrote the numbers from 1 to 100 and read: $read_back"
   "$1/share/quokka/bin/cluster-stop.sh" --dir "$work/cluster"
+}
+
+check_hardening() {  # installation directory
+  local program elf sign
+  for program in "$1"/bin/quokka-{broker,tools}; do
+    elf=$(LC_ALL=C readelf --wide --segments --sections --dynamic --dyn-syms --notes "$program")
+    for sign in 'FLAGS_1.* PIE' GNU_RELRO BIND_NOW 'GNU_STACK.* RW ' __stack_chk_fail \
+      ' __[a-z]+_chk@' 'Build ID'; do
+      grep -qE "$sign" <<< "$elf" || fail "$program is not hardened: readelf shows no '$sign'"
+    done
+    if grep -qE '\.(symtab|debug_line)' <<< "$elf"; then fail "$program is not stripped"; fi
+  done
+}
+
+# Kills a broker with SIGSEGV. The signal goes to the main thread, which waits in broker/main.cc.
+check_crash() {  # installation directory, command that installs the symbols...
+  local logs=$work/cluster/logs/broker-1 resolve=$1/share/quokka/bin/resolve-crash.sh log trace
+  local deadline=$((SECONDS + 60))
+  start_cluster "$1"
+  kill -SEGV "$(cat "$work/cluster/broker-1/pid")"
+  until grep -q resolve-crash.sh "$logs/kafkaServer.out"; do
+    [ $SECONDS -lt $deadline ] || fail "the broker of $1 did not report its crash"
+    sleep 0.1
+  done
+  "$1/share/quokka/bin/cluster-stop.sh" --dir "$work/cluster" --kill
+  trace=$("$resolve" "$logs/server.log" 2>&1 || true)
+  [[ $trace == *"there are no symbols for build id"* ]] ||
+    fail "resolve-crash.sh did not report that the symbols are missing: $trace"
+  "${@:2}"
+  for log in server.log kafkaServer.out; do
+    trace=$("$resolve" "$logs/$log")
+    [[ $trace =~ SIGSEGV.*Quokka\ [0-9].*broker/main\.cc:[1-9] ]] ||
+      fail "the crash in $log does not resolve to a line of broker/main.cc: $trace"
+  done
 }
 
 check_layout() {  # installation directory
@@ -98,7 +140,10 @@ later=$(failed_start several)
 make_in_clone deb VERSION=0.install-test
 dpkg-deb --extract "$work/clone"/build/quokka_0.install-test_*.deb "$work/debian"
 rm "$work/clone"/build/quokka_0.install-test_*.deb
+mv "$work/clone"/build/quokka-dbgsym_0.install-test_*.deb "$work/symbols.deb"
 first_use "$work/debian/usr" 1
+check_hardening "$work/debian/usr"
+check_crash "$work/debian/usr" dpkg-deb --extract "$work/symbols.deb" "$work/debian"
 grep -qx "log.dirs=/var/lib/quokka" "$work/debian/etc/quokka/server.properties" ||
   fail "the package's broker has no lasting log directory"
 # The command of the units exits with the status at which systemd gives up.
@@ -122,13 +167,15 @@ fi
 make_in_clone tar VERSION=0.install-test
 tar -xzf "$work/clone"/build/quokka-0.install-test-linux-*.tar.gz -C "$work"
 rm "$work/clone"/build/quokka-0.install-test-linux-*.tar.gz
+mv "$work/clone"/build/quokka-0.install-test-linux-*.symbols.tgz "$work/symbols.tgz"
 unpacked=$work/quokka-0.install-test
 of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+).*/\1/p' |
   grep -vF "$unpacked/" | xargs -n 1 basename | sort -u | xargs)
 [ "$of_machine" = "libc.so.6 libm.so.6" ] ||
   fail "the archive needs other libraries of this machine than the C library: $of_machine"
 first_use "$unpacked" 1
-
+check_hardening "$unpacked"
+check_crash "$unpacked" tar -xzf "$work/symbols.tgz" -C "$work"
 check_layout "$unpacked"
 
 # Lay the archive out as the Dockerfile does, and try the paths of the other images.

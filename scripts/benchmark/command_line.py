@@ -4,7 +4,8 @@ It starts ZooKeeper and brokers on free ports of 127.0.0.1, with data below buil
 Quokka by turns with each Apache Kafka and with the baseline. Each figure is the median of the
 rounds, with the minimum and the maximum. A ratio compares Quokka with the better Kafka for that
 figure, and is above 1 where Quokka is better. After each workload, the results so far are written
-to build/bench/ as results.md, results.json and results.svg. docs/reference/benchmarks.md has the method.
+to build/bench/ as results.md, results.json and results.svg. docs/reference/benchmarks.md has the
+method.
 """
 
 import argparse
@@ -99,7 +100,7 @@ def missing_program(workload: Workload) -> str:
 def chosen_workloads(options: argparse.Namespace, remarks: dict[str, str]) -> list[Workload]:
     for program in (PROGRAMS / "quokka-broker", TOOLS):
         if not program.exists():
-            raise BenchError(f"there is no {program}: build it with 'make'")
+            raise BenchError(f"there is no {program}: build it with 'make bench-programs'")
     names = options.workloads.split(",")
     chosen = [
         each

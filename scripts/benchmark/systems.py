@@ -7,7 +7,7 @@ from pathlib import Path
 
 from .servers import TREE, BenchError
 
-PROGRAMS = TREE / "build/release"
+PROGRAMS = TREE / "build/shipped"
 TOOLS = PROGRAMS / "quokka-tools"
 APPLICATION = PROGRAMS / "integration-tests/application/application"
 QUOKKA, BASELINE = "Quokka", "baseline"

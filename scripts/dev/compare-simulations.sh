@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: compare-simulations.sh FIRST-LAST SECONDS
 #
-# Simulates the seeds with the debug build (clang) and the release build (g++), and fails if the
+# Simulates the seeds with the debug build (clang) and the shipped build (g++), and fails if the
 # fingerprints of a seed differ. Faults occur for SECONDS. `make compare-simulations` calls it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -18,10 +18,10 @@ fingerprints() { # variant
 }
 
 debug=$(fingerprints debug)
-release=$(fingerprints release)
-if ! diff <(echo "$debug") <(echo "$release"); then
-  echo "These seeds run differently in the debug (<) and the release (>) build."
+shipped=$(fingerprints shipped)
+if ! diff <(echo "$debug") <(echo "$shipped"); then
+  echo "These seeds run differently in the debug (<) and the shipped (>) build."
   echo "docs/internals/testing.md#simulation explains how to find the cause."
   exit 1
 fi
-echo "The seeds $seeds give the same runs in the debug and the release build."
+echo "The seeds $seeds give the same runs in the debug and the shipped build."

@@ -11,6 +11,10 @@ ARG VERSION
 ARG COMMIT=unknown
 RUN make -s -j"$(nproc)" tar COMMIT="$COMMIT" ${VERSION:+VERSION="$VERSION"} && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
 
+# `docker build --target symbols --output . ...` writes the symbols of the image's programs.
+FROM scratch AS symbols
+COPY --from=build /source/build/quokka-*.symbols.tgz /
+
 FROM $DEBIAN-slim
 # The broker loads libcurl for the URL of an identity provider, and libgssapi for Kerberos. Health
 # checks and *_COMMAND variables in existing Compose files use curl, nc, route and pgrep.

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # usage: make-deb.sh VERSION
 #
-# Called by `make deb`. Packages the built programs as build/quokka_VERSION_ARCHITECTURE.deb.
+# Called by `make deb`. Packages the built programs as build/quokka_VERSION_ARCHITECTURE.deb, and
+# their symbols as build/quokka-dbgsym_VERSION_ARCHITECTURE.deb.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 version=$1
@@ -13,10 +14,13 @@ fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 tree=$work/tree
+symbols=$work/symbols
+architecture=$(dpkg --print-architecture)
+maintainer="The Quokka project <quokka@packages.invalid>"
 package=$PWD/scripts/package
 
 "${MAKE:-make}" -s -o all install DESTDIR="$tree" PREFIX=/usr
-strip --strip-unneeded "$tree"/usr/bin/quokka-{broker,tools}
+"$package/split-symbols.sh" "$symbols/usr/lib/debug" "$tree"/usr/bin/quokka-{broker,tools}
 install -D -m 644 LICENSE "$tree/usr/share/doc/quokka/copyright"
 
 mkdir -p "$tree/etc/quokka" "$tree/usr/lib/systemd/system"
@@ -46,8 +50,8 @@ done
 cat > "$tree/DEBIAN/control" <<END
 Package: quokka
 Version: 1:$version
-Architecture: $(dpkg --print-architecture)
-Maintainer: The Quokka project <quokka@packages.invalid>
+Architecture: $architecture
+Maintainer: $maintainer
 Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
 Depends: $libraries, libcurl4, adduser
 Recommends: openssl
@@ -59,6 +63,27 @@ Description: message broker that speaks the Kafka protocol
  ZooKeeper and on disk. This package has the broker, as a systemd service, and
  the command-line tools with Kafka's names and options.
 END
-rm -f build/quokka_*.deb
-dpkg-deb --root-owner-group --build "$tree" \
-  "build/quokka_${version}_$(dpkg --print-architecture).deb"
+
+# Debian's own -dbgsym packages depend on their package. This one does not, so that a crash can be
+# examined on another machine, and so that it never holds back an upgrade of the broker.
+mkdir "$symbols/DEBIAN"
+cat > "$symbols/DEBIAN/control" <<END
+Package: quokka-dbgsym
+Source: quokka
+Version: 1:$version
+Architecture: $architecture
+Maintainer: $maintainer
+Installed-Size: $(du -sk --exclude=DEBIAN "$symbols" | cut -f1)
+Depends: binutils
+Section: debug
+Priority: optional
+Description: debug symbols for quokka
+ The symbols and line tables with which resolve-crash.sh and gdb show the
+ source lines of a crash.
+END
+
+rm -f build/quokka_*.deb build/quokka-dbgsym_*.deb
+dpkg-deb --root-owner-group --build "$tree" "build/quokka_${version}_$architecture.deb"
+# The default level of compression would take several times as long.
+dpkg-deb --root-owner-group -z1 --build "$symbols" \
+  "build/quokka-dbgsym_${version}_$architecture.deb"

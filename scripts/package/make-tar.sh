@@ -4,8 +4,9 @@
 # Called by `make tar`. Packs the programs and their shared libraries into
 # build/quokka-VERSION-linux-ARCHITECTURE.tar.gz. The programs look for the libraries in libs/
 # beside bin/, so the target machine needs only the C library.
-# Two features load a library of that machine when they are configured: Kerberos, and libcurl for
-# the http and https URLs of an identity provider.
+# Kerberos, S3 and the URLs of an identity provider load libgssapi or libcurl of that machine.
+# The symbols go into build/quokka-VERSION-linux-ARCHITECTURE.symbols.tgz, which unpacks into the
+# same directory. Its name does not match the pattern quokka-*.tar.gz of install scripts.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 name=quokka-$1
@@ -16,7 +17,7 @@ trap 'rm -rf "$work"' EXIT
 tree=$work/$name
 
 "${MAKE:-make}" -s -o all install DESTDIR="$work" PREFIX="/$name" PROGRAMS="$*"
-strip --strip-unneeded "$tree"/bin/quokka-{broker,tools}
+scripts/package/split-symbols.sh "$work/symbols/$name/lib/debug" "$tree"/bin/quokka-{broker,tools}
 cp LICENSE "$tree"
 
 # The licence of a statically linked library is in its -dev package.
@@ -40,7 +41,10 @@ for package in "${packages[@]}"; do
   cp -L "/usr/share/doc/$package/copyright" "$tree/licenses/$package"
 done
 
-rm -f build/quokka-*.tar.gz
-tar -C "$work" --owner=0 --group=0 --numeric-owner \
-  -czf "build/$name-linux-$(uname -m).tar.gz" "$name"
-echo "build/$name-linux-$(uname -m).tar.gz"
+pack() {  # parent directory, archive
+  tar -C "$1" --owner=0 --group=0 --numeric-owner -czf "$2" "$name"
+  echo "$2"
+}
+rm -f build/quokka-*.tar.gz build/quokka-*.symbols.tgz
+pack "$work/symbols" "build/$name-linux-$(uname -m).symbols.tgz"
+pack "$work" "build/$name-linux-$(uname -m).tar.gz"
