@@ -7,13 +7,13 @@
 namespace quokka {
 
 // A semantic version. The Makefile reads this line to name the packages.
-inline constexpr const char* kVersion = "0.3.0";
+inline constexpr const char* kVersion = "0.4.0";
 
 // The abbreviated commit, or "unknown" outside a git clone. The Makefile generates its definition,
 // so that a new commit recompiles nothing else.
 extern const char* const kCommit;
 
-// "Quokka 0.3.0, commit 61bf79a"
+// "Quokka 0.4.0, commit 61bf79a"
 inline std::string version_text() {
   return std::string("Quokka ") + kVersion + ", commit " + kCommit;
 }

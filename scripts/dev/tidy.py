@@ -106,7 +106,7 @@ LIBRARIES = [
 ]
 
 TOP_LEVEL = {
-    ".ci", ".clang-format", ".clang-tidy", ".ruff.toml", ".gitattributes", ".gitignore", "LICENSE", "Makefile", "README.md", "broker", "config", "coord",
+    ".ci", ".clang-format", ".clang-tidy", ".ruff.toml", ".gitattributes", ".github", ".gitignore", "LICENSE", "Makefile", "README.md", "broker", "config", "coord",
     "docs", "integration-tests", "protocol", "scripts", "tools",
 }
 FORBIDDEN_NAMES = {"manager", "helper", "helpers", "util", "utils", "common", "impl", "data", "info", "process"}
