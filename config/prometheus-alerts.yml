@@ -1,6 +1,6 @@
 # Alerts for clusters of Quokka, of Kafka with Prometheus' JMX exporter, or of both.
 # Each cluster is one scrape job. If yours is not named "kafka", replace job="kafka" below.
-# docs/reference/metrics.md explains how to respond to each alert.
+# docs/guides/monitoring.md explains how to respond to each alert.
 groups:
   - name: kafka
     rules:
