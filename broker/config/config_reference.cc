@@ -182,7 +182,7 @@ std::string table_of(const KeyTable& table) {
   const bool of_groups = &table == &kGroupConfigKeys, of_topics = &table == &kTopicKeys || of_groups;
   std::string text = "\n## " + std::string(table.subject) + "\n\n";
   if (of_groups)
-    text += "All [group configs](../internals/groups.md#group-configs) are dynamic. A group that does not set a key "
+    text += "All [group configs](../guides/consumer-groups.md#group-configs) are dynamic. A group that does not set a key "
             "inherits the value of\nthe broker key. The `min` and `max` variants of that key bound "
             "the group's value.\n\n";
   else if (of_topics)
