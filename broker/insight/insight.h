@@ -2,8 +2,7 @@
 // pages /api/problems, /explain and /health/safe-to-stop, and `quokka explain`. It also owns
 // LagMonitor and ClusterFigures, which share its connections.
 //
-// The node owns it. Results are cached for a few seconds, so that many callers cost as
-// much as one.
+// The node owns it. Results are cached for a few seconds, so that many callers cost as much as one.
 #pragma once
 
 #include <memory>

@@ -12,8 +12,8 @@ namespace quokka {
 
 // Owns subsystems and forwards each hook to all of them, in the order in which they were added. A
 // step of the start or stop reaches a subsystem when the previous one is done, while findings are
-// gathered from all at once. It destroys them in reverse
-// order, so a subsystem may keep references to the parts of earlier ones. The node owns it.
+// gathered from all at once. It destroys them in reverse order, so a subsystem may keep references
+// to the parts of earlier ones. The node owns it.
 class SubsystemList final : public Subsystem {
  public:
   explicit SubsystemList(NodeContext& context) : context_(context) {}

@@ -23,13 +23,6 @@ Error Recipient::missing() const {
           partition_.str() + " has no live leader"};
 }
 
-struct BrokerClient::Exchange {
-  Recipient recipient;
-  ClientRequest request;
-  SendOptions options;
-  ClientConnection::OnAnswer done;
-};
-
 BrokerClient::BrokerClient(Loop& loop, Streams& streams, const ViewHolder& view,
                            LinkSettings settings)
     : streams_(streams),
@@ -64,34 +57,15 @@ ClientConnection* BrokerClient::route(const Recipient& recipient) {
   return links_.try_emplace(broker, loop(), streams_, view_, settings_).first->second.to(broker);
 }
 
-void BrokerClient::send_encoded(Recipient recipient, Result<ClientRequest> request,
+void BrokerClient::send_encoded(const Recipient& recipient, Result<ClientRequest> request,
                                 const SendOptions& options, ClientConnection::OnAnswer done) {
   QUOKKA_CHECK(request.ok(), request.ok() ? std::string() : request.error().message);
-  attempt(std::make_shared<Exchange>(
-      Exchange{std::move(recipient), std::move(*request), options, std::move(done)}));
-}
-
-void BrokerClient::attempt(const std::shared_ptr<Exchange>& exchange) {
-  ClientConnection* connection = route(exchange->recipient);
+  ClientConnection* connection = route(recipient);
   if (connection == nullptr)
-    return scope_.post([this, exchange] { on_result(exchange, exchange->recipient.missing()); });
-  // The exchange keeps the bytes for the next attempt.
-  ClientRequest borrowed{exchange->request.api_key, exchange->request.version, true, {}};
-  for (const Encoded::Chunk& chunk : exchange->request.body.chunks())
-    borrowed.body.append_borrowed(chunk.bytes);
-  connection->send(std::move(borrowed),
-                   exchange->options.timeout.value_or(settings_.request_timeout),
-                   scope_.bind([this, exchange](Result<ClientResponse> result) {
-                     on_result(exchange, std::move(result));
-                   }));
-}
-
-void BrokerClient::on_result(const std::shared_ptr<Exchange>& exchange,
-                             Result<ClientResponse> result) {
-  std::optional<Backoff>& retry = exchange->options.retry;
-  const auto next = !result && retry ? retry->next_attempt(loop().now()) : std::nullopt;
-  if (next) return scope_.call_at(*next, [this, exchange] { attempt(exchange); });
-  exchange->done(std::move(result));
+    return scope_.post(
+        [done = std::move(done), missing = recipient.missing()]() mutable { done(missing); });
+  connection->send(std::move(*request), options.timeout.value_or(settings_.request_timeout),
+                   scope_.bind(std::move(done)));
 }
 
 }  // namespace quokka

@@ -7,21 +7,19 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
-#include "protocol/base/backoff.h"
 #include "protocol/base/scope.h"
 #include "protocol/client/typed_call.h"
 #include "protocol/messages/api_table.h"
 
 namespace quokka {
 
-// Where a request goes. It is looked up in the cluster view for each attempt. If no such broker is
-// registered with the client's listener, the request fails with the code noted here.
+// Where a request goes. It is looked up in the cluster view when the request is sent. If no such
+// broker is registered with the client's listener, the request fails with the code noted here.
 class Recipient {
  public:
   Recipient(BrokerId broker) : broker_(broker) {}         // NOLINT: implicit. BROKER_NOT_AVAILABLE.
@@ -50,16 +48,14 @@ class Recipient {
 
 struct SendOptions {
   int16_t version = 0;
-  // The limit for each attempt. The default is the client's request timeout.
+  // The limit for this request. The default is the client's request timeout.
   std::optional<Duration> timeout{};
-  // Repeats a request that got no response, until the deadline of the backoff. The broker may have
-  // executed an earlier attempt. Error codes within a response are left to the caller.
-  std::optional<Backoff> retry{};
 };
 
 // Keeps one connection to each broker that it has used, and one that follows the controller. A
 // broker responds in the order of a connection's requests, so requests that can wait for long need
-// a client of their own.
+// a client of their own. It never repeats a request, because only the caller knows whether that is
+// safe and which error codes are retriable.
 //
 // It is called only on its loop. Callbacks run there once, never within the call, and not at all
 // after the client is destroyed.
@@ -75,11 +71,11 @@ class BrokerClient {
   // Encodes the request at once. Only the records of a Produce request must live until `done` runs.
   // After NETWORK_EXCEPTION or REQUEST_TIMED_OUT it is unknown whether the request was executed.
   template <class Response, class Request>
-  void send(Recipient recipient, const Request& request, const SendOptions& options,
+  void send(const Recipient& recipient, const Request& request, const SendOptions& options,
             Function<void(Result<Answer<Response>>)> done) {
     static_assert(Request::kApiKey == Response::kApiKey, "a response of another API");
     send_encoded(
-        std::move(recipient), encode_request(request, options.version), options,
+        recipient, encode_request(request, options.version), options,
         [version = options.version, done = std::move(done)](Result<ClientResponse> bytes) mutable {
           if (!bytes) return done(bytes.error());
           done(decode_response<Response>(std::move(*bytes), version));
@@ -88,9 +84,9 @@ class BrokerClient {
   // Sends one of several requests whose responses are gathered. `take` runs before the gathering
   // ends.
   template <class Response, class Request>
-  void send(Recipient recipient, const Request& request, const SendOptions& options,
+  void send(const Recipient& recipient, const Request& request, const SendOptions& options,
             Gathering& gathering, Function<void(Result<Answer<Response>>)> take) {
-    send<Response>(std::move(recipient), request, options,
+    send<Response>(recipient, request, options,
                    gathering.expect<Result<Answer<Response>>>(std::move(take)));
   }
 
@@ -106,13 +102,9 @@ class BrokerClient {
   bool is_connected(const Recipient& recipient);
 
  private:
-  struct Exchange;
-
   ClientConnection* route(const Recipient& recipient);
-  void send_encoded(Recipient recipient, Result<ClientRequest> request, const SendOptions& options,
-                    ClientConnection::OnAnswer done);
-  void attempt(const std::shared_ptr<Exchange>& exchange);
-  void on_result(const std::shared_ptr<Exchange>& exchange, Result<ClientResponse> result);
+  void send_encoded(const Recipient& recipient, Result<ClientRequest> request,
+                    const SendOptions& options, ClientConnection::OnAnswer done);
 
   Streams& streams_;
   const ViewHolder& view_;

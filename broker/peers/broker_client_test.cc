@@ -4,6 +4,7 @@
 
 #include "broker/peers/leader_offsets.h"
 #include "broker/peers/testing/scripted_leader.h"
+#include "broker/peers/version_probe.h"
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/list_offsets.h"
@@ -35,11 +36,6 @@ class BrokerClientTest : public ::testing::Test {
                                       });
     EXPECT_EQ(results_.size(), before) << "no callback runs within the call";
     loop_.run_ready();
-  }
-  SendOptions retrying_for(int64_t millis) const {
-    Backoff backoff{Duration::millis(100), Duration::seconds(1)};
-    backoff.deadline = loop_.now() + Duration::millis(millis);
-    return {4, std::nullopt, backoff};
   }
 
   const TopicPartition orders_{"orders", PartitionIndex(0)};
@@ -94,33 +90,9 @@ TEST_F(BrokerClientTest, ARequestMayHaveItsOwnTimeout) {
   EXPECT_EQ(results_.size(), 2u);
 }
 
-TEST_F(BrokerClientTest, ARetryTakesTheSameBytesToTheNewLeader) {
-  elect(kSecond);
-  ask(Recipient::leader_of(orders_), retrying_for(1000));
-  ASSERT_EQ(peers_.unanswered(), 1u);
-  const std::vector<uint8_t> body = peers_.requests().front().body;
-  peers_.hang_up();
-  elect(kThird);
-  loop_.advance(Duration::millis(100));
-  ASSERT_EQ(peers_.unanswered(), 1u);
-  EXPECT_EQ(peers_.requests().front().body, body);
-  EXPECT_TRUE(client_->is_connected(kThird));
-  peers_.answer(ListGroupsResponse());
-  EXPECT_EQ(results_, std::vector{ErrorCode::NONE});
-}
-
-TEST_F(BrokerClientTest, RetriesEndAtTheDeadline) {
-  ask(kAbsent, retrying_for(500));
-  loop_.advance(Duration::millis(299));
-  EXPECT_TRUE(results_.empty());
-  loop_.advance(Duration::millis(1));
-  EXPECT_EQ(results_, std::vector{ErrorCode::BROKER_NOT_AVAILABLE});
-}
-
 TEST_F(BrokerClientTest, NoCallbackRunsAfterTheClientIsDestroyed) {
   elect(kSecond);
   ask(Recipient::controller());
-  ask(kAbsent, retrying_for(500));
   elect(kAbsent);
   EXPECT_FALSE(client_->has_route(Recipient::controller())) << "this posts the first failure";
   client_.reset();
@@ -171,6 +143,24 @@ TEST_F(BrokerClientTest, AnOffsetLookupNamesEachTopicAndPartitionOnce) {
   EXPECT_EQ(offsets[0].partition, orders_);
   EXPECT_EQ(offsets[0].offset, Offset(7));
   EXPECT_EQ(offsets[1].error, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+}
+
+TEST_F(BrokerClientTest, AVersionProbeReportsWhyABrokerIsSilentAndCanBeRepeated) {
+  KafkaBrokers brokers;
+  brokers[kSecond].endpoints = {{"PLAINTEXT", "b", 9092, 0}};
+  brokers[kThird].endpoints = {{"OTHER", "c", 9092, 0}};
+  VersionProbe probe(loop_, peers_, client_->settings());
+  for (size_t round = 1; round <= 2; ++round) {
+    std::vector<KafkaPeer> found;
+    probe.ask(brokers, [&found](std::vector<KafkaPeer> peers) { found = std::move(peers); });
+    peers_.expect<ApiVersionsRequest>();
+    EXPECT_TRUE(found.empty());
+    peers_.answer(ApiVersionsResponse());
+    ASSERT_EQ(found.size(), 2u);
+    EXPECT_EQ(found[0].silence, "its release is older than Kafka 2.1");
+    EXPECT_EQ(found[1].silence, "it has no listener PLAINTEXT");
+    EXPECT_EQ(peers_.connections(), round);
+  }
 }
 
 }  // namespace

@@ -1,7 +1,5 @@
 #include "coord/causes/problem.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <set>
 #include <tuple>
