@@ -8,7 +8,7 @@
 // A write that was refused before it was written leaves no trace. One whose fate is unknown makes the state doubtful: the shard drops it and loads it
 // again from the log.
 //
-// Everything here belongs to one loop. What comes back from log and pool carries the number of the load it belongs to, so that nothing of an earlier
+// Everything here belongs to one loop. What comes back from log and pool is bound to the scope of its load, so that nothing of an earlier
 // leadership reaches a later one.
 #pragma once
 

@@ -52,14 +52,24 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
         done_(std::move(done)) {}
 
   void start() {
-    if (check_only_) return update();
-    session_.get(std::string(znodes::kController), Watch::no, [self = shared_from_this()](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-      self->controller_checks_ = self->checks_of_controller(outcome, data, stat);
-      self->update();
-    });
+    const auto self = shared_from_this();
+    compare_and_set(
+        session_, path_, [self](const StoredZnode& stored) { return self->change(stored); },
+        [self](Status status) { status && self->is_removal_ && self->entity_.client ? self->remove_parents() : self->done_(std::move(status)); },
+        [self](Task then) { self->read_controller(std::move(then)); });
   }
 
  private:
+  // Each attempt reads it, because the version of a recreated /controller starts at 0 again.
+  void read_controller(Task then) {
+    if (check_only_) return then();
+    session_.get(std::string(znodes::kController), Watch::no,
+                 [self = shared_from_this(), then = std::move(then)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) mutable {
+                   self->controller_checks_ = self->checks_of_controller(outcome, data, stat);
+                   then();
+                 });
+  }
+
   Result<std::vector<ZkOp>> checks_of_controller(ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) const {
     if (outcome == ZkOutcome::no_node && no_controller_ == NoController::allowed) return std::vector<ZkOp>();
     if (outcome == ZkOutcome::no_node) return no_controller(path_, "while there is no controller");
@@ -68,13 +78,6 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
     if (!controller.ok()) return controller.error();
     if (controller->kraft_epoch > 0) return no_controller(path_, "directly when there is a KRaft controller");
     return std::vector{ZkOp::check(std::string(znodes::kController), stat.version)};
-  }
-
-  void update() {
-    const auto self = shared_from_this();
-    compare_and_set(session_, path_, [self](const StoredZnode& stored) { return self->change(stored); }, [self](Status status) {
-      status && self->is_removal_ && self->entity_.client ? self->remove_parents() : self->done_(std::move(status));
-    });
   }
 
   Result<ZnodeWrite> change(const StoredZnode& stored) {

@@ -58,6 +58,23 @@ class ConfigsTest : public ::testing::Test {
 using ConfigWriter = ConfigsTest;
 using Paths = std::vector<std::string>;
 
+TEST_F(ConfigWriter, ARetryNoticesAKraftController) {
+  put_config(topic("t"), {});
+  std::optional<Status> done;
+  bool has_interfered = false;
+  const auto edit = [&](const Result<ConfigMap>&) {
+    if (std::exchange(has_interfered, true)) return ConfigMap{{"a", "1"}};
+    server.remove("/controller");
+    server.put("/controller", znodes::encode(znodes::Controller{BrokerId(1), {1}, 5}));
+    put_config(topic("t"), {{"b", "2"}});
+    return ConfigMap{{"a", "1"}};
+  };
+  change_config(zk, topic("t"), edit, false, [&](Status status) { done = std::move(status); });
+  loop.run_ready();
+  ASSERT_TRUE(done);
+  EXPECT_EQ(done->code(), ErrorCode::STALE_CONTROLLER_EPOCH);
+}
+
 TEST_F(ConfigWriter, ChecksTheControllerAndNotifies) {
   put_config(topic("t"), {});
   server.forget_writes();

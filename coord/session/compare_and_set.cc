@@ -17,9 +17,19 @@ constexpr int kAttemptsWithoutPause = 8;
 class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
  public:
   ZnodeUpdate(ZookeeperSession& session, std::string path, ZnodeEdit edit,
-              Function<void(Status)> done)
-      : session_(session), path_(std::move(path)), edit_(std::move(edit)), done_(std::move(done)) {}
+              Function<void(Status)> done, Function<void(Task)> prepare)
+      : session_(session),
+        path_(std::move(path)),
+        edit_(std::move(edit)),
+        done_(std::move(done)),
+        prepare_(std::move(prepare)) {}
 
+  void attempt() {
+    if (!prepare_) return read();
+    prepare_([self = shared_from_this()] { self->read(); });
+  }
+
+ private:
   void read() {
     session_.get(
         path_, Watch::no,
@@ -30,7 +40,6 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
         });
   }
 
- private:
   void on_read(const StoredZnode& now) {
     // A writer that sends no notifications may have made the same change, so it is announced again.
     Result<ZnodeWrite> wanted = unknown_.was_performed && unknown_.was_performed(now)
@@ -93,7 +102,7 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
   }
 
   void retry(ZkOutcome cause) {
-    if (++attempts_ < kAttemptsWithoutPause) return read();
+    if (++attempts_ < kAttemptsWithoutPause) return attempt();
     if (attempts_ == kZnodeAttemptsMax) {
       Error error = zookeeper_error("write", path_, cause);
       error.message += fmt::format(
@@ -105,13 +114,14 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
     // Competing writers differ in their session or in their data, and so do their pauses.
     backoff_.seed += static_cast<uint64_t>(session_.session_id());
     for (const ZkOp& op : write_.ops) backoff_.seed += std::hash<ZnodeData>()(op.data);
-    session_.call_after(backoff_.next_delay(), [self = shared_from_this()] { self->read(); });
+    session_.call_after(backoff_.next_delay(), [self = shared_from_this()] { self->attempt(); });
   }
 
   ZookeeperSession& session_;
   const std::string path_;
   ZnodeEdit edit_;
   Function<void(Status)> done_;
+  Function<void(Task)> prepare_;
   ZnodeWrite write_;    // the write of the current attempt
   ZnodeWrite unknown_;  // the last write that has an unknown outcome and can be recognized
   int attempts_ = 0;    // the attempts that have failed
@@ -126,8 +136,10 @@ ZkOp StoredZnode::put(std::string wanted) const {
 }
 
 void compare_and_set(ZookeeperSession& session, std::string path, ZnodeEdit edit,
-                     Function<void(Status)> done) {
-  std::make_shared<ZnodeUpdate>(session, std::move(path), std::move(edit), std::move(done))->read();
+                     Function<void(Status)> done, Function<void(Task then)> prepare) {
+  std::make_shared<ZnodeUpdate>(session, std::move(path), std::move(edit), std::move(done),
+                                std::move(prepare))
+      ->attempt();
 }
 
 }  // namespace quokka

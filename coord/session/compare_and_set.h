@@ -55,8 +55,8 @@ inline constexpr int kZnodeAttemptsMax = 1000;
 // The first few attempts follow each other at once, and later ones after a growing pause. `edit`
 // and `done` run on the session's loop, never inline, and not after the session is closed. On
 // success, the write that counts is the last one that `edit` returned, or one that `was_performed`
-// found.
+// found. `prepare`, if given, runs before each attempt and reads what else the edit depends on.
 void compare_and_set(ZookeeperSession& session, std::string path, ZnodeEdit edit,
-                     Function<void(Status)> done);
+                     Function<void(Status)> done, Function<void(Task then)> prepare = nullptr);
 
 }  // namespace quokka
