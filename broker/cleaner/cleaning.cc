@@ -143,9 +143,7 @@ Result<Cleaning::State> Cleaning::map_step() {
     }
     if (auto status = open_source(plan_.first_dirty); !status) return status.error();
   }
-  const int64_t before = step_bytes_;
   if (auto status = read_source([this](const BatchView& batch) { return map_batch(batch); }); !status) return status.error();
-  counts_.map_bytes_read += step_bytes_ - before;
   if (map_full_) close_source();
   // Also what lies in the gap behind the last batch is known now.
   else if (!source_) map_.set_latest(Offset(segment(next_segment_ - 1).seal()->next_offset.value - 1));

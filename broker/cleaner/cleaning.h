@@ -43,7 +43,6 @@ class Cleaning {
   };
   struct Counts {
     int64_t bytes_read = 0;  // of the copy, not of the map
-    int64_t map_bytes_read = 0;
     int64_t bytes_written = 0;
     FilterCounts records;
     double map_utilization = 0;

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "protocol/base/text_parts.h"
+
 namespace quokka {
 
 std::string bound_text(double bound) {
@@ -13,12 +15,6 @@ std::string bound_text(double bound) {
   return {text.data(), written.ptr};
 }
 
-std::string joined_words(std::span<const std::string_view> words) {
-  std::string text;
-  for (std::string_view word : words) text += (text.empty() ? "" : ", ") + std::string(word);
-  return text;
-}
-
 std::string AllowedValues::str() const {
   switch (kind) {
     case Kind::any:
@@ -26,9 +22,9 @@ std::string AllowedValues::str() const {
     case Kind::range:
       return "[" + bound_text(low) + ".." + bound_text(high) + "]" + (or_value ? " or " + bound_text(*or_value) : "");
     case Kind::words:
-      return "[" + joined_words(words) + "]";
+      return "[" + joined(words, ", ") + "]";
     case Kind::words_in_any_case:
-      return "(case insensitive) [" + joined_words(words) + "]";
+      return "(case insensitive) [" + joined(words, ", ") + "]";
     case Kind::not_empty:
       return "non-empty string";
     case Kind::protocol_version:

@@ -45,7 +45,5 @@ struct AllowedValues {
 
 // "1048576", "0.5"; "" for infinity.
 std::string bound_text(double bound);
-// "compact, delete"
-std::string joined_words(std::span<const std::string_view> words);
 
 }  // namespace quokka

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/predicate.hpp>
 #include <charconv>
 #include <cmath>
 #include <limits>
@@ -13,11 +14,6 @@
 
 namespace quokka {
 namespace {
-
-bool equal_ignoring_case(std::string_view a, std::string_view b) {
-  auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [&](char x, char y) { return lower(x) == lower(y); });
-}
 
 std::vector<std::string_view> split(std::string_view text, std::string_view separator) {
   std::vector<std::string_view> parts;
@@ -87,8 +83,8 @@ Status check_range(const ConfigKey& key, double value, const std::string& shown)
 Status check_word(const ConfigKey& key, std::string_view word) {
   const bool any_case = key.allowed.kind == AllowedValues::Kind::words_in_any_case;
   for (std::string_view allowed : key.allowed.words)
-    if (any_case ? equal_ignoring_case(allowed, word) : allowed == word) return {};
-  return invalid(key, word, (any_case ? "String must be one of (case insensitive): " : "String must be one of: ") + joined_words(key.allowed.words));
+    if (any_case ? boost::iequals(allowed, word) : allowed == word) return {};
+  return invalid(key, word, (any_case ? "String must be one of (case insensitive): " : "String must be one of: ") + joined(key.allowed.words, ", "));
 }
 
 bool is_throttled_replica(std::string_view text) {
@@ -134,7 +130,7 @@ Status check_text(const ConfigKey& key, std::string_view text) {
 Status check_value(const ConfigKey& key, std::string_view text) {
   switch (key.type) {
     case ConfigType::boolean:
-      if (equal_ignoring_case(trimmed(text), "true") || equal_ignoring_case(trimmed(text), "false")) return {};
+      if (boolean_in(text).has_value()) return {};
       return invalid(key, text, "Expected value to be either true or false");
     case ConfigType::int16:
     case ConfigType::int32:
@@ -166,19 +162,12 @@ Status check_value(const ConfigKey& key, std::string_view text) {
 
 std::string canonical_value(const ConfigKey& key, std::string_view text) {
   switch (key.type) {
-    case ConfigType::boolean: return equal_ignoring_case(trimmed(text), "true") ? "true" : "false";
+    case ConfigType::boolean: return boolean_in(text).value_or(false) ? "true" : "false";
     case ConfigType::int16:
     case ConfigType::int32:
     case ConfigType::int64: return std::to_string(integer_of(text).value_or(0));
     case ConfigType::real: return java_real(real_of(text).value_or(0));
-    case ConfigType::list: {
-      std::string joined;
-      for (std::string_view part : list_of(text)) {
-        if (!joined.empty()) joined += ',';
-        joined += part;
-      }
-      return joined;
-    }
+    case ConfigType::list: return joined(list_of(text), ",");
     case ConfigType::unknown:
     case ConfigType::text:
     case ConfigType::class_name:

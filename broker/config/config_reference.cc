@@ -85,7 +85,7 @@ std::string type_text(ConfigType type) {
 }
 
 std::string allowed_text(const ConfigKey& key) {
-  if (key.effect.kind == KeyEffect::Kind::built_in_only) return key.effect.built_in.empty() ? "unset" : joined_words(key.effect.built_in);
+  if (key.effect.kind == KeyEffect::Kind::built_in_only) return key.effect.built_in.empty() ? "unset" : joined(key.effect.built_in, ", ");
   const AllowedValues& allowed = key.allowed;
   switch (allowed.kind) {
     case AllowedValues::Kind::range: {
@@ -94,7 +94,7 @@ std::string allowed_text(const ConfigKey& key) {
     }
     case AllowedValues::Kind::words:
     case AllowedValues::Kind::words_in_any_case:
-      return joined_words(allowed.words);
+      return joined(allowed.words, ", ");
     case AllowedValues::Kind::protocol_version:
       return "a version, such as 3.9";
     case AllowedValues::Kind::throttled_replicas:

@@ -76,12 +76,6 @@ std::string advice_on(const std::string& name, std::string_view value, std::stri
          (allowed.empty() ? "" : ", " + allowed);
 }
 
-std::string without_empty_places(const std::string& list) {
-  std::string joined;
-  for (std::string_view part : between_commas(list)) joined += (joined.empty() ? "" : ",") + std::string(part);
-  return joined;
-}
-
 bool is_of_directories(const std::string& key) { return key == "log.dirs" || key == "log.dir"; }
 
 }  // namespace
@@ -105,7 +99,7 @@ Result<GivenSettings> GivenSettings::read(const std::string& path, const std::ve
   given.provided_ = resolve_given_values(given.values_);
   for (auto& [name, value] : given.values_) {
     const ConfigKey* key = find_broker_key(name);
-    if (key && key->type == ConfigType::list && !check_value(*key, value)) value = without_empty_places(value);
+    if (key && key->type == ConfigType::list && !check_value(*key, value)) value = joined(between_commas(value), ",");
   }
   return given;
 }

@@ -36,7 +36,7 @@ void check_built_in(ListenerKeys& keys, std::string_view family, std::string_vie
       return key.type == ConfigType::class_name ? each == value : boost::iequals(each, value);
     };
     if (value.empty() || std::ranges::any_of(key.effect.built_in, is_named)) continue;
-    const std::string choices = joined_words(key.effect.built_in);
+    const std::string choices = joined(key.effect.built_in, ", ");
     const bool needs_java = !name.ends_with(".type") && name != "ssl.protocol";
     keys.fail(invalid_config(
         keys.given_name(key.name, mechanism) + "=" + value + " is not supported" +

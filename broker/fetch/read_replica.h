@@ -10,8 +10,7 @@
 
 namespace quokka {
 
-// The two classes that Kafka brings; others cannot be loaded.
-inline constexpr std::string_view kLeaderSelector = "org.apache.kafka.common.replica.LeaderSelector";
+// Kafka brings this class and LeaderSelector; others cannot be loaded.
 inline constexpr std::string_view kRackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
 // Of the in-sync `holders` of the offset the one in `rack` that is nearest to the leader; nullopt where that is the leader itself or nobody, or where

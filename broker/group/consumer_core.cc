@@ -5,6 +5,7 @@
 #include "broker/group/consumer_rebalances.h"
 #include "broker/group/group_conversion.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka {
 
@@ -28,8 +29,7 @@ std::optional<Error> error_in(const ConsumerHeartbeat& beat, const ConsumerGroup
     if (!beat.topics && !beat.topic_regex) return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
   }
   if (beat.assignor && std::find(settings.assignors.begin(), settings.assignors.end(), *beat.assignor) == settings.assignors.end()) {
-    std::string names;
-    for (const std::string& each : settings.assignors) names += (names.empty() ? "" : ", ") + each;
+    const std::string names = joined(settings.assignors, ", ");
     return refused(ErrorCode::UNSUPPORTED_ASSIGNOR, "ServerAssignor " + *beat.assignor + " is not supported. Supported assignors: " + names + ".");
   }
   return std::nullopt;

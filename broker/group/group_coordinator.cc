@@ -62,21 +62,15 @@ void GroupCoordinator::on_topics_replaced() {
 // --- Requests
 
 void GroupCoordinator::join(JoinGroup join, Function<void(JoinAnswer)> done) {
-  JoinAnswer refusal;
-  refusal.member_id = join.member_id;
-  refusal.error = ErrorCode::INVALID_GROUP_ID;
-  if (join.group.empty()) return done(std::move(refusal));
+  if (join.group.empty()) return done(refused_join(join.member_id, ErrorCode::INVALID_GROUP_ID));
   join.unique = uuid_text(ports_.random);
   // A new member id is the instance id or the client id, a dash and the UUID. It must fit into a string of the group's record.
-  refusal.error = ErrorCode::INVALID_REQUEST;
-  if (join.instance_id.value_or(join.client_id).size() + 1 + join.unique.size() > static_cast<size_t>(kTextBytesMax)) return done(std::move(refusal));
-  const std::string group = join.group;
+  if (join.instance_id.value_or(join.client_id).size() + 1 + join.unique.size() > static_cast<size_t>(kTextBytesMax))
+    return done(refused_join(join.member_id, ErrorCode::INVALID_REQUEST));
+  const std::string group = join.group, member_id = join.member_id;
   with_shard(
       group, std::move(done), [join = std::move(join)](GroupShard& shard, auto answer) { shard.join(join, std::move(answer)); },
-      [refusal = std::move(refusal)](ErrorCode error, auto answer) mutable {
-        refusal.error = error;
-        answer(std::move(refusal));
-      });
+      [member_id](ErrorCode error, auto answer) { answer(refused_join(member_id, error)); });
 }
 
 void GroupCoordinator::sync(SyncGroup sync, Function<void(SyncAnswer)> done) {

@@ -4,19 +4,6 @@
 
 namespace quokka {
 
-namespace {
-
-JoinAnswer refused_join(std::string member_id, ErrorCode error) {
-  JoinAnswer answer;
-  answer.error = error;
-  answer.member_id = std::move(member_id);
-  return answer;
-}
-
-SyncAnswer refused_sync(ErrorCode error) { return {error, {}, {}, {}}; }
-
-}  // namespace
-
 // --- Members of the classic protocol
 
 GroupEffects GroupCore::on_join(GroupRequestId request, const JoinGroup& join, GroupTime now) {

@@ -10,13 +10,6 @@ namespace {
 // How long a new member waits for its first rebalance before it counts as gone.
 constexpr int64_t kNewMemberJoinTimeoutMs = 5 * 60 * 1000;
 
-JoinAnswer refusal(std::string member_id, ErrorCode error) {
-  JoinAnswer answer;
-  answer.error = error;
-  answer.member_id = std::move(member_id);
-  return answer;
-}
-
 bool same(const std::vector<GroupProtocol>& a, const std::vector<GroupProtocol>& b) { return a == b; }
 
 bool names_one_twice(const std::vector<GroupProtocol>& protocols) {
@@ -67,7 +60,7 @@ void GroupJoining::on_join(Group& group, GroupRequestId request, const JoinGroup
     if (group.has(join.member_id))
       rebalance_.drop_member(group, join.member_id, effects);
     else group.remove(join.member_id);
-    effects.joins.emplace_back(request, refusal("", ErrorCode::GROUP_MAX_SIZE_REACHED));
+    effects.joins.emplace_back(request, refused_join("", ErrorCode::GROUP_MAX_SIZE_REACHED));
   } else if (join.member_id.empty()) {
     join_new(group, request, join, now, effects);
   } else {
@@ -77,7 +70,7 @@ void GroupJoining::on_join(Group& group, GroupRequestId request, const JoinGroup
 }
 
 void GroupJoining::join_new(Group& group, GroupRequestId request, const JoinGroup& join, GroupTime now, GroupEffects& effects) {
-  const auto refuse = [&](ErrorCode error) { effects.joins.emplace_back(request, refusal("", error)); };
+  const auto refuse = [&](ErrorCode error) { effects.joins.emplace_back(request, refused_join("", error)); };
   if (group.is(GroupState::DEAD)) return refuse(ErrorCode::COORDINATOR_NOT_AVAILABLE);
   if (!group.supports(join.protocol_type, join.protocols)) return refuse(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   const std::string new_id = (join.instance_id ? *join.instance_id : join.client_id) + "-" + join.unique;
@@ -92,7 +85,7 @@ void GroupJoining::give_member_id(Group& group, GroupRequestId request, const Jo
   const MonoTime until = now.mono + Duration::millis(join.session_timeout_ms);
   group.pending_members.put(new_id, until);
   groups_.wake_by(group, until);
-  effects.joins.emplace_back(request, refusal(new_id, ErrorCode::MEMBER_ID_REQUIRED));
+  effects.joins.emplace_back(request, refused_join(new_id, ErrorCode::MEMBER_ID_REQUIRED));
 }
 
 void GroupJoining::add_member(Group& group, GroupRequestId request, const JoinGroup& join, const std::string& new_id, GroupTime now,
@@ -119,21 +112,21 @@ void GroupJoining::update_member(Group& group, GroupMember& member, GroupRequest
   group.set_protocols(member, join.protocols);
   member.rebalance_timeout_ms = join.rebalance_timeout_ms;
   member.session_timeout_ms = join.session_timeout_ms;
-  group.answer_join(member, refusal(member.id, ErrorCode::REBALANCE_IN_PROGRESS),
+  group.answer_join(member, refused_join(member.id, ErrorCode::REBALANCE_IN_PROGRESS),
                     effects);  // an earlier request, whose connection is probably closed
   group.begin_join(member, request);
 }
 
 void GroupJoining::join_known(Group& group, GroupRequestId request, const JoinGroup& join, GroupTime now, GroupEffects& effects) {
   const auto answer = [&](JoinAnswer made) { effects.joins.emplace_back(request, std::move(made)); };
-  if (group.is(GroupState::DEAD)) return answer(refusal(join.member_id, ErrorCode::COORDINATOR_NOT_AVAILABLE));
-  if (!group.supports(join.protocol_type, join.protocols)) return answer(refusal(join.member_id, ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
+  if (group.is(GroupState::DEAD)) return answer(refused_join(join.member_id, ErrorCode::COORDINATOR_NOT_AVAILABLE));
+  if (!group.supports(join.protocol_type, join.protocols)) return answer(refused_join(join.member_id, ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
   if (group.pending_members.has(join.member_id)) {
-    if (join.instance_id) return answer(refusal("", ErrorCode::UNKNOWN_SERVER_ERROR));  // static members are given none
+    if (join.instance_id) return answer(refused_join("", ErrorCode::UNKNOWN_SERVER_ERROR));  // static members are given none
     return add_member(group, request, join, join.member_id, now, effects);
   }
   if (const ErrorCode error = group.check({join.member_id, join.instance_id, {}}); error != ErrorCode::NONE)
-    return answer(refusal(join.member_id, error));
+    return answer(refused_join(join.member_id, error));
 
   GroupMember& member = group.member(join.member_id);
   const bool is_unchanged = same(member.protocols(), join.protocols);
@@ -159,7 +152,7 @@ void GroupJoining::join_known(Group& group, GroupRequestId request, const JoinGr
     case GroupState::ASSIGNING:
     case GroupState::RECONCILING:
     case GroupState::EMPTY:
-    case GroupState::DEAD: return answer(refusal(join.member_id, ErrorCode::UNKNOWN_MEMBER_ID));
+    case GroupState::DEAD: return answer(refused_join(join.member_id, ErrorCode::UNKNOWN_MEMBER_ID));
   }
 }
 
@@ -175,7 +168,7 @@ void GroupJoining::join_static_again(Group& group, GroupRequestId request, const
   replacement.may_skip_assignment = join.may_skip_assignment;
 
   GroupMember& member = group.replace_static(*join.instance_id, old_id, new_id);
-  group.answer_join(member, refusal(old_id, ErrorCode::FENCED_INSTANCE_ID), effects);
+  group.answer_join(member, refused_join(old_id, ErrorCode::FENCED_INSTANCE_ID), effects);
   member.answer_sync(SyncAnswer{ErrorCode::FENCED_INSTANCE_ID, {}, {}, {}}, effects);
   rebalance_.extend_session(group, member, now);
   replacement.old_protocols = member.protocols();

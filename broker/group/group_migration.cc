@@ -45,10 +45,7 @@ ConsumerSubscription subscription_of(const JoinGroup& join, ClassicSubscription 
 
 void GroupMigration::on_join(Group& group, GroupRequestId request, const JoinGroup& join, GroupTime now, GroupEffects& effects) {
   const auto answer = [&](const std::string& id, ErrorCode error) {
-    JoinAnswer refused;
-    refused.error = error;
-    refused.member_id = id;
-    effects.joins.emplace_back(request, std::move(refused));
+    effects.joins.emplace_back(request, refused_join(id, error));
   };
   const ConsumerGroup& before = *group.consumer;
   const bool is_new = join.member_id.empty();

@@ -11,12 +11,6 @@ namespace {
 
 constexpr Duration kWaitOnceMoreMin = Duration::seconds(1);  // a rebalance time-out may be 0
 
-SyncAnswer refusal(ErrorCode error) {
-  SyncAnswer answer;
-  answer.error = error;
-  return answer;
-}
-
 }  // namespace
 
 // --- Sessions
@@ -150,18 +144,18 @@ void GroupRebalance::begin_generation(Group& group, GroupTime now, GroupEffects&
 
 void GroupRebalance::on_sync(Group& group, GroupRequestId request, const SyncGroup& sync, GroupTime now, GroupEffects& effects) {
   const auto answer = [&](SyncAnswer made) { effects.syncs.emplace_back(request, std::move(made)); };
-  if (const ErrorCode error = group.check({sync.member_id, sync.instance_id, {}}); error != ErrorCode::NONE) return answer(refusal(error));
-  if (guard_on("sync generation") && sync.generation != group.generation) return answer(refusal(ErrorCode::ILLEGAL_GENERATION));
+  if (const ErrorCode error = group.check({sync.member_id, sync.instance_id, {}}); error != ErrorCode::NONE) return answer(refused_sync(error));
+  if (guard_on("sync generation") && sync.generation != group.generation) return answer(refused_sync(ErrorCode::ILLEGAL_GENERATION));
   if ((sync.protocol_type && sync.protocol_type != group.protocol_type) || (sync.protocol && sync.protocol != group.protocol))
-    return answer(refusal(ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
+    return answer(refused_sync(ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
 
   GroupMember& member = group.member(sync.member_id);
   switch (group.state) {
     case GroupState::ASSIGNING:
     case GroupState::RECONCILING:
     case GroupState::EMPTY:
-    case GroupState::DEAD: return answer(refusal(ErrorCode::UNKNOWN_MEMBER_ID));
-    case GroupState::PREPARING_REBALANCE: return answer(refusal(ErrorCode::REBALANCE_IN_PROGRESS));
+    case GroupState::DEAD: return answer(refused_sync(ErrorCode::UNKNOWN_MEMBER_ID));
+    case GroupState::PREPARING_REBALANCE: return answer(refused_sync(ErrorCode::REBALANCE_IN_PROGRESS));
     case GroupState::STABLE:
       group.pending_sync.erase(member.id);
       // What was loaded from the log may not be committed. Then another coordinator may give the generation away once more.
@@ -170,7 +164,7 @@ void GroupRebalance::on_sync(Group& group, GroupRequestId request, const SyncGro
       return extend_session(group, member, now);
     case GroupState::COMPLETING_REBALANCE: break;
   }
-  member.answer_sync(refusal(ErrorCode::REBALANCE_IN_PROGRESS), effects);  // an earlier request
+  member.answer_sync(refused_sync(ErrorCode::REBALANCE_IN_PROGRESS), effects);  // an earlier request
   member.syncing = request;
   group.pending_sync.erase(member.id);
   if (!group.is_leader(member.id)) return;
@@ -205,7 +199,7 @@ void GroupRebalance::refuse_assignments(Group& group, ErrorCode error, GroupTime
   for (auto& [id, member] : group.members) {
     member.assignment.clear();
     if (!member.syncing) continue;
-    member.answer_sync(refusal(error), effects);
+    member.answer_sync(refused_sync(error), effects);
     extend_session(group, member, now);
   }
 }
@@ -227,10 +221,8 @@ void GroupRebalance::on_sync_timer(Group& group, GroupTime now, GroupEffects& ef
 void GroupRebalance::drop_member(Group& group, const std::string& member_id, GroupEffects& effects) {
   if (group.has(member_id)) {
     GroupMember& member = group.member(member_id);
-    JoinAnswer answer;
-    answer.error = ErrorCode::UNKNOWN_MEMBER_ID;
-    group.answer_join(member, std::move(answer), effects);
-    member.answer_sync(refusal(ErrorCode::UNKNOWN_MEMBER_ID), effects);
+    group.answer_join(member, refused_join("", ErrorCode::UNKNOWN_MEMBER_ID), effects);
+    member.answer_sync(refused_sync(ErrorCode::UNKNOWN_MEMBER_ID), effects);
   }
   group.remove(member_id);
 }

@@ -19,13 +19,6 @@ constexpr int16_t kOffsetValueVersion = 3, kExpiringOffsetValueVersion = 1, kGro
 constexpr std::string_view kTopicIdHeader = "topic_id";
 constexpr size_t kTopicIdHeaderBytes = 16;
 
-std::optional<std::string_view> view_of(const std::optional<std::string>& text) {
-  return text ? std::optional<std::string_view>(*text) : std::nullopt;
-}
-std::optional<std::string> copy_of(const std::optional<std::string_view>& text) {
-  return text ? std::optional<std::string>(*text) : std::nullopt;
-}
-
 std::vector<uint8_t> offset_value(const OffsetRecord& record) {
   OffsetCommitValue value;
   value.offset = record.offset;
@@ -55,14 +48,14 @@ std::vector<uint8_t> group_value(const GroupRecord& record, int16_t version) {
   GroupMetadataValue value;
   value.protocol_type = record.protocol_type;
   value.generation = record.generation;
-  value.protocol = view_of(record.protocol);
-  value.leader = view_of(record.leader);
+  value.protocol = record.protocol;
+  value.leader = record.leader;
   value.current_state_timestamp = record.state_timestamp_ms;
   std::vector<GroupMetadataValue::MemberMetadata> members;
   for (const GroupRecord::Member& each : record.members) {
     GroupMetadataValue::MemberMetadata& member = members.emplace_back();
     member.member_id = each.id;
-    member.group_instance_id = view_of(each.instance_id);
+    member.group_instance_id = each.instance_id;
     member.client_id = each.client_id;
     member.client_host = each.client_host;
     member.rebalance_timeout = each.rebalance_timeout_ms;
@@ -111,13 +104,13 @@ Result<GroupRecord> read_group(Bytes bytes) {
   GroupRecord record;
   record.protocol_type = value->protocol_type;
   record.generation = value->generation;
-  record.protocol = copy_of(value->protocol);
-  record.leader = copy_of(value->leader);
+  record.protocol = value->protocol;
+  record.leader = value->leader;
   record.state_timestamp_ms = value->current_state_timestamp;
   for (const GroupMetadataValue::MemberMetadata& each : value->members) {
     GroupRecord::Member& member = record.members.emplace_back();
     member.id = each.member_id;
-    member.instance_id = copy_of(each.group_instance_id);
+    member.instance_id = each.group_instance_id;
     member.client_id = each.client_id;
     member.client_host = each.client_host;
     member.rebalance_timeout_ms = *version == 0 ? each.session_timeout : each.rebalance_timeout;

@@ -51,16 +51,8 @@ ErrorCode GroupShard::readiness() const { return coordinator_readiness(journal_)
 // --- Requests
 
 void GroupShard::join(const JoinGroup& join, Function<void(JoinAnswer)> done) {
-  if (join.instance_id && !has_static_members_) {
-    JoinAnswer refusal;
-    refusal.error = ErrorCode::UNSUPPORTED_VERSION;
-    return done(std::move(refusal));
-  }
-  if (shares_.has(join.group)) {
-    JoinAnswer refusal;
-    refusal.error = ErrorCode::INCONSISTENT_GROUP_PROTOCOL;
-    return done(std::move(refusal));
-  }
+  if (join.instance_id && !has_static_members_) return done(refused_join("", ErrorCode::UNSUPPORTED_VERSION));
+  if (shares_.has(join.group)) return done(refused_join("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
   const GroupRequestId request = next_request_++;
   joining_.emplace(request, std::move(done));
   perform(core_.on_join(request, join, now()));

@@ -72,6 +72,13 @@ struct JoinAnswer {
   std::vector<Member> members;  // for the leader only
 };
 
+inline JoinAnswer refused_join(std::string member_id, ErrorCode error) {
+  JoinAnswer answer;
+  answer.error = error;
+  answer.member_id = std::move(member_id);
+  return answer;
+}
+
 struct SyncGroup {
   std::string group;
   std::string member_id;
@@ -88,6 +95,8 @@ struct SyncAnswer {
   std::optional<std::string> protocol;
   std::string assignment;
 };
+
+inline SyncAnswer refused_sync(ErrorCode error) { return {error, {}, {}, {}}; }
 
 // The member that sends a request.
 struct MemberIdentity {

@@ -10,7 +10,6 @@
 //
 // One resource of an unknown type makes every resource INVALID_REQUEST. Client metrics exist in KRaft clusters only.
 #include <algorithm>
-#include <charconv>
 #include <deque>
 #include <map>
 #include <memory>
@@ -31,6 +30,7 @@
 #include "coord/configs/group_entities.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
+#include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/describe_configs.h"
 
@@ -66,10 +66,7 @@ bool is_in_zookeeper(const Resource& resource) { return resource.resource_type =
 // Decimal, with an optional sign, as Java reads it.
 std::optional<int32_t> broker_number(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  int32_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return number_in<int32_t>(text);
 }
 
 Status check_broker(std::string_view name, BrokerId self, std::string_view expected) {

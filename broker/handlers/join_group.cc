@@ -57,9 +57,7 @@ void answer(CallPtr call, const JoinAnswer& made) {
 }
 
 void respond_denied(CallPtr call, Decoded<JoinGroupRequest>, ErrorCode error) {
-  JoinAnswer refused;
-  refused.error = error;
-  answer(std::move(call), refused);
+  answer(std::move(call), refused_join("", error));
 }
 
 void handle(CallPtr call, Decoded<JoinGroupRequest> decoded, GroupCoordinator& groups) {

@@ -5,39 +5,18 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
-#include "broker/security/audited_changes.h"
 #include "broker/security/delegation_token_requests.h"
-#include "broker/security/delegation_token_store.h"
-#include "protocol/base/loop.h"
 
 namespace quokka {
 
 namespace renew_delegation_token {
 namespace {
 
-void answer(CallPtr call, const Result<int64_t>& expiry_ms) {
-  RenewDelegationTokenResponse response;
-  response.error_code = expiry_ms.code();
-  response.expiry_timestamp_ms = expiry_ms ? *expiry_ms : -1;
-  reply(std::move(call), response);
-}
-
 void handle(CallPtr call, Decoded<RenewDelegationTokenRequest> decoded, DelegationTokenStore& store,
             Loop& coordination) {
-  if (!may_ask_for_delegation_tokens(call->peer()))
-    return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, ""});
-  if (!store.enabled())
-    return answer(std::move(call), Error{ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED, ""});
-  const Bytes hmac = decoded.request.hmac;
-  DelegationTokenStore::Extension extension{{hmac.begin(), hmac.end()},
-                                            call->peer().principal,
-                                            decoded.request.renew_period_ms,
-                                            requester_of(*call)};
-  coordination.post([&store, call = std::move(call), extension = std::move(extension)]() mutable {
-    store.renew(extension, [call = std::move(call)](const Result<int64_t>& expiry_ms) mutable {
-      answer(std::move(call), expiry_ms);
-    });
-  });
+  change_token_expiry<RenewDelegationTokenResponse>(
+      std::move(call), decoded.request.hmac, decoded.request.renew_period_ms,
+      &DelegationTokenStore::renew, store, coordination);
 }
 
 }  // namespace

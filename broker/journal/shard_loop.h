@@ -1,7 +1,9 @@
 // The loop on which a coordinator shard runs.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <deque>
 #include <thread>
 #include <vector>
 
@@ -40,5 +42,15 @@ class ShardLoop final : public Loop {
   std::vector<Task> posted_ GUARDED_BY(mutex_);
   bool is_scheduled_ GUARDED_BY(mutex_) = false;
 };
+
+// Adds the loops for the shards of one coordinator to `all`. With the default number of partitions
+// each shard has a loop of its own, so a blocked write delays no other shard.
+std::vector<Loop*> add_shard_loops(const auto& event_loops, std::deque<ShardLoop>& all) {
+  constexpr size_t kDefaultPartitions = 50;
+  std::vector<Loop*> loops;
+  for (size_t i = 0; i < std::max(kDefaultPartitions, event_loops.size()); ++i)
+    loops.push_back(&all.emplace_back(event_loops[i % event_loops.size()].loop));
+  return loops;
+}
 
 }  // namespace quokka

@@ -1,9 +1,9 @@
 #include "broker/log/log_names.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 
+#include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
@@ -32,9 +32,8 @@ std::optional<TopicPartition> parse_partition(std::string_view name) {
   if (dash == std::string_view::npos) return std::nullopt;
   const std::string_view topic = name.substr(0, dash);
   const std::string_view digits = name.substr(dash + 1);
-  int32_t partition = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), partition);
-  if (error != std::errc() || end != digits.data() + digits.size() || partition < 0 || (digits.size() > 1 && digits[0] == '0')) return std::nullopt;
+  const int32_t partition = number_in<int32_t>(digits).value_or(-1);
+  if (partition < 0 || (digits.size() > 1 && digits[0] == '0')) return std::nullopt;
   if (!is_valid_topic_name(topic)) return std::nullopt;
   return TopicPartition{std::string(topic), PartitionIndex(partition)};
 }
@@ -74,9 +73,8 @@ std::string segment_file_name(Offset base_offset, std::string_view suffix) {
 
 std::optional<Offset> parse_segment_file_name(std::string_view name, std::string_view suffix) {
   if (name.size() != kOffsetDigits + suffix.size() || !name.ends_with(suffix)) return std::nullopt;
-  int64_t offset = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + kOffsetDigits, offset);
-  if (error != std::errc() || end != name.data() + kOffsetDigits || offset < 0) return std::nullopt;
+  const int64_t offset = number_in(name.substr(0, kOffsetDigits)).value_or(-1);
+  if (offset < 0) return std::nullopt;
   return Offset(offset);
 }
 

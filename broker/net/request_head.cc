@@ -1,7 +1,5 @@
 #include "broker/net/request_head.h"
 
-#include <cstdio>
-
 #include "protocol/base/guard.h"
 #include "protocol/messages/api_table.h"
 #include "protocol/messages/headers.h"
@@ -49,22 +47,6 @@ bool is_transactional(const RequestHead& head, Bytes body) {
   if (head.version < 3 || body.size() < 2) return false;
   if (api_entry(kProduceKey)->flexible(head.version)) return body[0] != 0;
   return load_be<int16_t>(body.data()) >= 0;
-}
-
-std::string loggable_client_id(std::string_view client_id) {
-  constexpr size_t kShownMax = 128;
-  std::string shown;
-  for (char c : client_id) {
-    if (shown.size() >= kShownMax) return shown + "...";
-    if (c >= 0x20 && c < 0x7f) {
-      shown.push_back(c);
-      continue;
-    }
-    char escaped[5];
-    std::snprintf(escaped, sizeof escaped, "\\x%02x", static_cast<unsigned>(static_cast<unsigned char>(c)));
-    shown += escaped;
-  }
-  return shown;
 }
 
 }  // namespace quokka

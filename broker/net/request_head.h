@@ -29,7 +29,6 @@ constexpr bool is_pipelined(int16_t api_key) {
   constexpr int16_t kWriteShareGroupStateKey = 85;
   return api_key == kProduceKey || api_key == kWriteShareGroupStateKey;
 }
-constexpr int16_t kFetchKey = 1;
 constexpr int16_t kApiVersionsKey = 18;
 
 // Any bytes. The error says what is wrong, for the log.
@@ -41,8 +40,5 @@ std::string_view name_of_api(Bytes frame);
 // Takes part in a transaction: EndTxn and its like, or a Produce with a transactional id. Such a request must not run once the peer is gone: it
 // may have been sent again on another connection, and would end a later transaction (A10).
 bool is_transactional(const RequestHead& head, Bytes body);
-
-// For log lines: at most 128 characters; what is not printable ASCII as \xNN.
-std::string loggable_client_id(std::string_view client_id);
 
 }  // namespace quokka

@@ -50,8 +50,7 @@ TEST(RequestHead, B12NullAndHugeClientIds) {
   EXPECT_EQ(head->client_id, "");
   auto huge = parse_request_head(bytes_of(frame_of(1, 4, std::string(32767, 'x'), "")), kServed);
   ASSERT_TRUE(huge.ok());
-  EXPECT_EQ(loggable_client_id(std::string(32767, 'x')).size(), 131u);
-  EXPECT_EQ(loggable_client_id("a\nb\x1b\xff"), "a\\x0ab\\x1b\\xff");
+  EXPECT_EQ(huge->client_id.size(), 32767u);
 }
 
 TEST(RequestHead, EveryTruncationIsAnError) {

@@ -97,17 +97,6 @@ TransactionVerifier::Settings verifier_settings(const NodeContext& context) {
   return settings;
 }
 
-// Adds the loops for the shards of one coordinator to `all`. With the default number of partitions
-// each shard has a loop of its own, so a blocked write delays no other shard.
-std::vector<Loop*> add_shard_loops(const NodeContext& context, std::deque<ShardLoop>& all) {
-  constexpr size_t kDefaultPartitions = 50;
-  const auto& event_loops = context.ports().loops;
-  std::vector<Loop*> loops;
-  for (size_t i = 0; i < std::max(kDefaultPartitions, event_loops.size()); ++i)
-    loops.push_back(&all.emplace_back(event_loops[i % event_loops.size()].loop));
-  return loops;
-}
-
 ShareGroupPorts share_ports(NodeContext& context, EndOffsetReader& end_offsets) {
   return {[&context]() -> ShareStateStore& { return context.services().get<ShareStateStore>(); },
           [&end_offsets](std::vector<TopicPartition> partitions, Function<void(EndOffsets)> done) {
@@ -141,16 +130,17 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
       transaction_topic_(kTransactionStateTopic, context.view(), assignment_reader(context)),
       end_offsets_(context, inter_broker_timeout(context)),
       groups_(group_settings(context),
-              {add_shard_loops(context, shard_loops_), context.pool(), journal_logs_,
+              {add_shard_loops(context.ports().loops, shard_loops_), context.pool(), journal_logs_,
                context.view(), group_topic_, context.ports().random,
                topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop()),
                share_ports(context, end_offsets_)}),
       marker_sender_(context.loop(), context.streams(), context.view(), marker_settings(context)),
-      transactions_(transaction_settings(context.config()), {add_shard_loops(context, shard_loops_),
-                                                             context.pool(),
-                                                             journal_logs_,
-                                                             transaction_topic_,
-                                                             {producer_ids_, marker_sender_}}),
+      transactions_(transaction_settings(context.config()),
+                    {add_shard_loops(context.ports().loops, shard_loops_),
+                     context.pool(),
+                     journal_logs_,
+                     transaction_topic_,
+                     {producer_ids_, marker_sender_}}),
       verifier_(verifier_settings(context),
                 {context.loop(), context.streams(), context.view(), transactions_}) {
   context.services().provide(groups_, transactions_, verifier_, producer_ids_);

@@ -26,17 +26,6 @@ ShareCoordinator::Settings coordinator_settings(const BrokerConfig& config) {
   return settings;
 }
 
-// With the default number of partitions, each shard has its own loop, so a blocked write delays no
-// other shard.
-std::vector<Loop*> add_shard_loops(const NodeContext& context, std::deque<ShardLoop>& all) {
-  constexpr size_t kDefaultPartitions = 50;
-  const auto& event_loops = context.ports().loops;
-  std::vector<Loop*> loops;
-  for (size_t i = 0; i < std::max(kDefaultPartitions, event_loops.size()); ++i)
-    loops.push_back(&all.emplace_back(event_loops[i % event_loops.size()].loop));
-  return loops;
-}
-
 ShareStateRouter::Settings router_settings(const NodeContext& context) {
   // A coordinator that is alive responds within its write timeout.
   const Duration timeout =
@@ -68,7 +57,7 @@ ShareStateSubsystem::ShareStateSubsystem(NodeContext& context)
       topic_(kShareGroupStateTopic, context.view(),
              coordinator_topic_reader(context.services().get<ZookeeperSession>(), context.loop())),
       coordinator_(share_state_subsystem::coordinator_settings(context.config()),
-                   {share_state_subsystem::add_shard_loops(context, shard_loops_), context.pool(),
+                   {add_shard_loops(context.ports().loops, shard_loops_), context.pool(),
                     journal_logs_, topic_}),
       router_(share_state_subsystem::router_settings(context),
               share_state_subsystem::router_ports(context, coordinator_)) {

@@ -16,15 +16,12 @@ std::optional<RuleFilter> rule_filter(const Filter& from) {
   if (from.resource_type_filter == 0 || from.pattern_type_filter == 0 || from.operation == 0 ||
       from.permission_type == 0)
     return std::nullopt;
-  const auto owned = [](const std::optional<std::string_view>& text) {
-    return text ? std::optional<std::string>(*text) : std::nullopt;
-  };
   RuleFilter filter;
   filter.type = static_cast<ResourceType>(from.resource_type_filter);
   filter.kind = static_cast<PatternKind>(from.pattern_type_filter);
-  filter.name = owned(from.resource_name_filter);
-  filter.principal = owned(from.principal_filter);
-  filter.host = owned(from.host_filter);
+  filter.name = from.resource_name_filter;
+  filter.principal = from.principal_filter;
+  filter.host = from.host_filter;
   filter.operation = static_cast<Operation>(from.operation);
   filter.permission = static_cast<Permission>(from.permission_type);
   return filter;

@@ -19,7 +19,7 @@ using SecurityByListener = std::map<std::string, ListenerSecurity>;
 
 class CurrentSecurity {
  public:
-  // check_security() must have accepted the configs.
+  // security_problems() must have found none in the configs.
   CurrentSecurity(const ConfigSources& sources, Listeners listeners);
 
   // May be called on any thread. The pointers stay the same, and only the objects behind them

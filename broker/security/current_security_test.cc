@@ -113,7 +113,6 @@ TEST_F(SecurityChanges, EveryDistinctProblemIsListedOnce) {
   ASSERT_EQ(problems.size(), expected.size());
   for (size_t i = 0; i < expected.size(); ++i)
     EXPECT_NE(problems[i].message.find(expected[i]), std::string::npos) << problems[i].message;
-  EXPECT_EQ(check_security(sources, config).error().message, problems.front().message);
 }
 
 TEST_F(SecurityChanges, ANewKeyStoreCountsForItsListener) {

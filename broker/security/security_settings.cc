@@ -254,9 +254,4 @@ std::vector<Error> security_problems(const ConfigSources& sources, const BrokerC
   return problems.take();
 }
 
-Status check_security(const ConfigSources& sources, const BrokerConfig& config) {
-  const std::vector<Error> problems = security_problems(sources, config);
-  return problems.empty() ? Status() : Status(problems.front());
-}
-
 }  // namespace quokka

@@ -51,8 +51,6 @@ Result<AdminSecurity> security_of_admin(const ConfigSources& sources);
 // discards them. Returns one error for each distinct problem: a store that several listeners share
 // is reported once. A listener's TLS and each of its SASL mechanisms are checked independently.
 std::vector<Error> security_problems(const ConfigSources& sources, const BrokerConfig& config);
-// Returns the first of the security_problems.
-Status check_security(const ConfigSources& sources, const BrokerConfig& config);
 
 // Returns the principal that the other brokers see for this one, or "" if it depends on their
 // mapping rules.

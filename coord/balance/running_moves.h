@@ -54,7 +54,6 @@ class RunningMoves {
 
   // Replaces a move with the same key.
   void add(RunningMove move);
-  void remove(const Key& key) { moves_.erase(key); }
   void set_cancelled(const Key& key, bool is_cancelled);
 
   // Removes and returns the moves that have ended.

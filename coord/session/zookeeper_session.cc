@@ -60,37 +60,19 @@ bool is_valid_znode_path(std::string_view path, CreateMode mode) {
 }
 
 ZkOp ZkOp::check(std::string path, int32_t version) {
-  ZkOp op;
-  op.kind = Kind::check;
-  op.path = std::move(path);
-  op.version = version;
-  return op;
+  return {Kind::check, std::move(path), {}, version};
 }
 
 ZkOp ZkOp::create(std::string path, ZnodeData data, CreateMode mode) {
-  ZkOp op;
-  op.kind = Kind::create;
-  op.path = std::move(path);
-  op.data = std::move(data);
-  op.mode = mode;
-  return op;
+  return {Kind::create, std::move(path), std::move(data), kAnyVersion, mode};
 }
 
 ZkOp ZkOp::set(std::string path, ZnodeData data, int32_t version) {
-  ZkOp op;
-  op.kind = Kind::set;
-  op.path = std::move(path);
-  op.data = std::move(data);
-  op.version = version;
-  return op;
+  return {Kind::set, std::move(path), std::move(data), version};
 }
 
 ZkOp ZkOp::remove(std::string path, int32_t version) {
-  ZkOp op;
-  op.kind = Kind::remove;
-  op.path = std::move(path);
-  op.version = version;
-  return op;
+  return {Kind::remove, std::move(path), {}, version};
 }
 
 std::optional<size_t> MultiResult::failed_op() const {

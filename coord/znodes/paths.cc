@@ -1,8 +1,7 @@
 #include "coord/znodes/paths.h"
 
-#include <charconv>
-
 #include "protocol/base/check.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka::znodes {
 
@@ -31,11 +30,7 @@ std::string config_change_prefix() { return std::string(kConfigChanges) + "/conf
 
 std::optional<int64_t> sequence_number(std::string_view child, std::string_view prefix) {
   if (child.substr(0, prefix.size()) != prefix) return std::nullopt;
-  const std::string_view digits = child.substr(prefix.size());
-  int64_t number = 0;
-  const auto [stop, problem] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (problem != std::errc() || stop != digits.data() + digits.size()) return std::nullopt;
-  return number;
+  return number_in(child.substr(prefix.size()));
 }
 
 std::string_view name(ConfigType type) {

@@ -1,10 +1,10 @@
 #include "coord/znodes/topic.h"
 
 #include <boost/json/value.hpp>
-#include <charconv>
 
 #include "coord/znodes/json.h"
 #include "coord/znodes/paths.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka::znodes {
 namespace {
@@ -30,9 +30,8 @@ void write_lists(JsonWriter& json, std::string_view key, const ReplicaLists& lis
 ReplicaLists read_lists(JsonReader& reader, std::string_view key) {
   ReplicaLists lists;
   for (const auto& [name, value] : reader.fields(reader.root(), key)) {
-    int32_t partition = -1;
-    const auto [stop, problem] = std::from_chars(name.data(), name.data() + name.size(), partition);
-    if (problem != std::errc() || stop != name.data() + name.size() || partition < 0) {
+    const int32_t partition = number_in<int32_t>(name).value_or(-1);
+    if (partition < 0) {
       reader.fail(key, "'" + std::string(name) + "' is no partition");
       return {};
     }

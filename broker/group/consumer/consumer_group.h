@@ -25,7 +25,6 @@ struct ConsumerMember {
   ConsumerAssignment assignment;
 
   bool is_classic() const { return subscription.classic.has_value(); }
-  bool is_reconciled_to(int32_t epoch) const { return assignment.state == ReconciliationState::STABLE && assignment.epoch == epoch; }
 };
 
 class ConsumerGroup {

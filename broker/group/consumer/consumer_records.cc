@@ -12,13 +12,6 @@ namespace quokka {
 
 namespace {
 
-std::optional<std::string_view> view_of(const std::optional<std::string>& text) {
-  return text ? std::optional<std::string_view>(*text) : std::nullopt;
-}
-std::optional<std::string> copy_of(const std::optional<std::string_view>& text) {
-  return text ? std::optional<std::string>(*text) : std::nullopt;
-}
-
 // Partitions as a message has them, with the memory of its arrays.
 class StoredPartitions {
  public:
@@ -65,15 +58,15 @@ std::vector<uint8_t> bytes_of_value(const GroupTopicsRecord& record) {
 std::vector<uint8_t> bytes_of_value(const MemberSubscriptionRecord& record) {
   const ConsumerSubscription& from = *record.value;
   ConsumerGroupMemberMetadataValue value;
-  value.instance_id = view_of(from.instance_id);
-  value.rack_id = view_of(from.rack_id);
+  value.instance_id = from.instance_id;
+  value.rack_id = from.rack_id;
   value.client_id = from.client_id;
   value.client_host = from.client_host;
   const std::vector<std::string_view> topics(from.topics.begin(), from.topics.end());
   value.subscribed_topic_names = topics;
-  value.subscribed_topic_regex = view_of(from.topic_regex);
+  value.subscribed_topic_regex = from.topic_regex;
   value.rebalance_timeout_ms = from.rebalance_timeout_ms;
-  value.server_assignor = view_of(from.assignor);
+  value.server_assignor = from.assignor;
   std::vector<StoredClassicProtocol> protocols;
   if (from.classic) {
     for (const GroupProtocol& each : from.classic->protocols) protocols.push_back({each.name, bytes_of(each.metadata)});
@@ -109,14 +102,14 @@ ConsumerRecord record_of(const ConsumerGroupPartitionMetadataValue& value, std::
 }
 ConsumerRecord record_of(const ConsumerGroupMemberMetadataValue& value, std::string member) {
   ConsumerSubscription made;
-  made.instance_id = copy_of(value.instance_id);
-  made.rack_id = copy_of(value.rack_id);
+  made.instance_id = value.instance_id;
+  made.rack_id = value.rack_id;
   made.client_id = value.client_id;
   made.client_host = value.client_host;
   made.topics.insert(value.subscribed_topic_names.begin(), value.subscribed_topic_names.end());
-  made.topic_regex = copy_of(value.subscribed_topic_regex);
+  made.topic_regex = value.subscribed_topic_regex;
   made.rebalance_timeout_ms = value.rebalance_timeout_ms;
-  made.assignor = copy_of(value.server_assignor);
+  made.assignor = value.server_assignor;
   if (value.classic_member_metadata) {
     made.classic.emplace().session_timeout_ms = value.classic_member_metadata->session_timeout_ms;
     for (const auto& each : value.classic_member_metadata->supported_protocols)

@@ -1,8 +1,8 @@
 #include "broker/queues/state/share_coordinator.h"
 
-#include <charconv>
 #include <utility>
 
+#include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
@@ -18,12 +18,10 @@ std::optional<SharePartitionKey> parse_share_coordinator_key(std::string_view te
   const size_t first = text.substr(0, last).rfind(':');
   if (first == std::string_view::npos || first == 0) return std::nullopt;
   const std::optional<Uuid> topic_id = Uuid::parse(text.substr(first + 1, last - first - 1));
-  int32_t partition = 0;
-  const char* const end = text.data() + text.size();
-  const std::from_chars_result read = std::from_chars(text.data() + last + 1, end, partition);
-  if (!topic_id || read.ec != std::errc() || read.ptr != end) return std::nullopt;
+  const std::optional<int32_t> partition = number_in<int32_t>(text.substr(last + 1));
+  if (!topic_id || !partition) return std::nullopt;
   return SharePartitionKey{std::string(text.substr(0, first)), *topic_id,
-                           PartitionIndex(partition)};
+                           PartitionIndex(*partition)};
 }
 
 ShareCoordinator::ShareCoordinator(Settings settings, Ports ports)
