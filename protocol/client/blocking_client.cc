@@ -128,6 +128,10 @@ Result<Answer<MetadataResponse>> BlockingClient::metadata(const std::optional<st
   return answer;
 }
 
+Result<Answer<MetadataResponse>> BlockingClient::await_metadata(const std::optional<std::vector<std::string>>& topics) {
+  return persist([&] { return metadata(topics, false); });
+}
+
 Result<BlockingConnection*> BlockingClient::controller() {
   const auto answer = metadata(std::vector<std::string>(), false);
   if (!answer.ok()) return answer.error();

@@ -2,10 +2,9 @@
 // its metadata asked anew when an answer says that it is old.
 //
 //   BlockingClient client({.servers = *parse_servers("localhost:9092")}, warn);
-//   auto topics = client.persist([&] { return client.metadata(std::nullopt, false); });
+//   auto topics = client.await_metadata(std::nullopt);
 //   auto created = client.call_controller<CreateTopicsResponse>(request, is_elsewhere);
-//   auto broker = client.broker(leader);
-//   if (broker.ok()) auto offsets = (*broker)->call<ListOffsetsResponse>(request, timeout);
+//   auto offsets = client.call<ListOffsetsResponse>(client.broker(leader), request);
 #pragma once
 
 #include <algorithm>
@@ -72,6 +71,17 @@ class BlockingClient {
   // nullopt: all topics.
   Result<Answer<MetadataResponse>> metadata(const std::optional<std::vector<std::string>>& topics, bool allow_auto_topic_creation);
 
+  // The same with retries, and without creating topics. By default it asks only for the brokers.
+  Result<Answer<MetadataResponse>> await_metadata(const std::optional<std::vector<std::string>>& topics = std::vector<std::string>());
+
+  // One request with request_timeout, without retries. `connection` is what any_broker(), broker() or controller() returned; its error is passed on.
+  template <class Response, class Request>
+  Result<Answer<Response>> call(const Result<BlockingConnection*>& connection, const Request& request, int16_t version_max = Request::kVersionMax,
+                                int16_t version_min = Request::kVersionMin) {
+    if (!connection.ok()) return connection.error();
+    return (*connection)->template call<Response>(request, settings_.request_timeout, version_max, version_min);
+  }
+
   // `attempt` returns a Result or Status: again while its error may pass and api_timeout lasts, with a line for each new reason.
   template <class Attempt>
   auto persist(Attempt attempt) {
@@ -94,6 +104,12 @@ class BlockingClient {
       if (answer.ok() && is_elsewhere(answer->message)) return Error{ErrorCode::NOT_CONTROLLER, (*connection)->address().str() + " is not the controller"};
       return answer;
     });
+  }
+
+  // The same for a response with an error code for the whole request.
+  template <class Response, class Request>
+  Result<Answer<Response>> call_controller(const Request& request) {
+    return call_controller<Response>(request, [](const Response& response) { return response.error_code == ErrorCode::NOT_CONTROLLER; });
   }
 
   // One request to a group's coordinator, again while that is elsewhere, not there yet or cannot be reached. `code_of` the response is its error for

@@ -41,17 +41,14 @@ Result<std::unique_ptr<BenchTopic>> BenchTopic::create(BlockingClient& client, i
 
 BenchTopic::~BenchTopic() {
   if (!exists_) return;
-  const Result<BlockingConnection*> controller = client_.controller();
+
   std::string_view name = name_;
   DeleteTopicsRequest request;
   request.topic_names = {&name, 1};
   request.timeout_ms = client_.settings().request_timeout_ms();
   constexpr int16_t kLastWithNamesOnly = 5;
-  const auto answer = controller
-                          ? (*controller)
-                                ->call<DeleteTopicsResponse>(
-                                    request, client_.settings().request_timeout, kLastWithNamesOnly)
-                          : controller.error();
+  const auto answer =
+      client_.call<DeleteTopicsResponse>(client_.controller(), request, kLastWithNamesOnly);
   const ErrorCode code = answer ? answer->message.responses.front().error_code : answer.code();
   if (code != ErrorCode::NONE)
     warn("topic " + name_ + " is left and needs to be deleted: " + std::string(quokka::name(code)));

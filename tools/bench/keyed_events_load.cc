@@ -69,10 +69,6 @@ std::string event_text(size_t size, std::minstd_rand& random) {
   return text;
 }
 
-Bytes event_bytes(const std::string& text) {
-  return {reinterpret_cast<const uint8_t*>(text.data()), text.size()};
-}
-
 class KeyedEvents {
  public:
   explicit KeyedEvents(const LoadSettings& settings) : run_(settings) {}
@@ -123,12 +119,9 @@ class KeyedEvents {
   Status request_producer_id() {
     BlockingClient client(run_.settings().client, [](const std::string&) {});
     return client.persist([&]() -> Status {
-      const Result<BlockingConnection*> broker = client.any_broker();
-      if (!broker) return broker.error();
       InitProducerIdRequest request;
       request.transactional_id.reset();
-      const auto response =
-          (*broker)->call<InitProducerIdResponse>(request, client.settings().request_timeout);
+      const auto response = client.call<InitProducerIdResponse>(client.any_broker(), request);
       if (!response) return response.error();
       if (const ErrorCode code = response->message.error_code; code != ErrorCode::NONE)
         return Error{code, "the broker grants no producer id: " + std::string(name(code))};
@@ -206,7 +199,7 @@ class KeyedEvents {
       const std::string key = std::to_string(text_random_());
       const std::string value =
           event_text(static_cast<size_t>(settings.record_bytes), text_random_);
-      builder.add(timestamp_ms, event_bytes(key), event_bytes(value));
+      builder.add(timestamp_ms, bytes_of(key), bytes_of(value));
     }
     partition.sent += builder.records_count();
     const std::vector<uint8_t> batch = builder.build();

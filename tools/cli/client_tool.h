@@ -2,6 +2,7 @@
 // and the outcome into an exit code.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,7 +16,7 @@ namespace quokka {
 struct ClientTool {
   ToolUsage usage;
   std::optional<std::string> (*mistake_in)(const Options&);
-  Status (*run)(const Options&, BlockingClient&);
+  std::function<Status(const Options&, BlockingClient&)> run;
 };
 
 // The servers come from --bootstrap-server, or from the legacy options --zookeeper and
@@ -31,5 +32,15 @@ std::string take_command(std::vector<std::string>& arguments, const ToolUsage& u
 // is OK.
 Status outcome_of(ErrorCode code, std::optional<std::string_view> message,
                   const std::string& about);
+
+// The error of a call that failed, or else the outcome that its response has for the whole request.
+template <class Response>
+Status outcome_of(const Result<Answer<Response>>& answer, const std::string& about = "") {
+  if (!answer) return answer.error();
+  std::optional<std::string_view> message;
+  if constexpr (requires { answer->message.error_message; })
+    message = answer->message.error_message;
+  return outcome_of(answer->message.error_code, message, about);
+}
 
 }  // namespace quokka

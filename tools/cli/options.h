@@ -24,6 +24,14 @@ struct OptionSpec {
   std::string value_text() const;
 };
 
+// The options that most tools declare.
+inline OptionSpec bootstrap_server_option() {
+  return {"bootstrap-server", Argument::TEXT, "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."};
+}
+inline OptionSpec command_config_option(const std::string& former_name = {}) {
+  return {"command-config", Argument::TEXT, "Properties file with client configs, such as those for TLS and SASL.", former_name};
+}
+
 // What a tool understands, in the order its help shows. Every tool also has --help and --version.
 struct ToolUsage {
   std::string tool;     // "kafka-topics"
@@ -68,11 +76,15 @@ class Options {
 std::optional<int> take_options(const ToolUsage& usage, const std::vector<std::string>& arguments,
                                 std::optional<std::string> (*mistake_in)(const Options&), Options& options);
 
+// The `mistake_in` of a tool that accepts whatever the parser accepts.
+inline std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
 // A mistake on the command line, and how to see what is possible, on standard error. Returns the exit code, 1.
 int refuse_usage(const ToolUsage& usage, const std::string& message);
 
 // What ends a tool, on standard error. Returns the exit code, 1.
 int refuse(const Error& error);
+// 0 if the tool has done its work, and otherwise as refuse().
+inline int exit_code_of(const Status& done) { return done ? 0 : refuse(done.error()); }
 
 // What a tool says on standard error while it goes on.
 void warn(const std::string& text);

@@ -18,11 +18,6 @@ constexpr Duration kUnassignedHeartbeatInterval = Duration::millis(500);
 constexpr Duration kTurnWait = Duration::millis(100);
 constexpr size_t kRememberedWarningsMax = 100;
 
-Status status_of(const Result<Answer<ShareFetchResponse>>& fetched) {
-  if (!fetched) return fetched.error();
-  return outcome_of(fetched->message.error_code, fetched->message.error_message, "ShareFetch");
-}
-
 Error unconfirmed(const Error& cause) {
   return {cause.code,
           "An acknowledgement was not confirmed, so its records may be delivered "
@@ -101,9 +96,8 @@ Status Consumer::heartbeat() {
   reached_ = [&]() -> Status {
     const Result<BlockingConnection*> coordinator = share_coordinator(client_, config_.group);
     if (!coordinator) return coordinator.error();
-    const auto response = (*coordinator)
-                              ->call<ShareGroupHeartbeatResponse>(
-                                  member_.heartbeat(), client_.settings().request_timeout);
+    const auto response =
+        client_.call<ShareGroupHeartbeatResponse>(coordinator, member_.heartbeat());
     return response ? member_.on_response(response->message) : Status(response.error());
   }();
   Duration interval = member_.heartbeat_interval();
@@ -198,7 +192,7 @@ Status Consumer::start_fetch(BrokerId id, Leader& leader, std::optional<int64_t>
 
 Status Consumer::end_fetch(Leader& leader, const Fetched& fetched) {
   leader.is_fetching = false;
-  if (const Status status = status_of(fetched); !status) {
+  if (const Status status = outcome_of(fetched, "ShareFetch"); !status) {
     leader.session.reset();
     return leader.sent_acknowledgements ? unconfirmed(status.error()) : Status();
   }
@@ -219,7 +213,7 @@ Status Consumer::deliver(BrokerId id, const Fetched& fetched, const OnRecord& on
     leader.retry_at = metadata_due_ = client_.now() + client_.settings().retry_backoff;
     return unless_retriable(failure);
   };
-  if (const Status status = status_of(fetched); !status) return back_off(status);
+  if (const Status status = outcome_of(fetched, "ShareFetch"); !status) return back_off(status);
   for (const auto& topic : fetched->message.responses) {
     for (const FetchedPartition& partition : topic.partitions) {
       if (partition.error_code != ErrorCode::NONE) {
@@ -252,18 +246,12 @@ Status Consumer::close_session(BrokerId id, Leader& leader) {
   if (!leader.session.is_open()) return {};
   const bool has_acknowledgements = leader.session.has_acknowledgements();
   const ShareAcknowledgeRequest request = leader.session.close();
-  const Result<BlockingConnection*> broker = client_.broker(id);
-  const auto response = broker ? (*broker)->call<ShareAcknowledgeResponse>(
-                                     request, client_.settings().request_timeout)
-                               : broker.error();
+  const auto response = client_.call<ShareAcknowledgeResponse>(client_.broker(id), request);
   // Without acknowledgements a failure costs nothing, because the locks expire.
   if (!has_acknowledgements) return {};
-  if (!response) return unconfirmed(response.error());
-  const ShareAcknowledgeResponse& closed = response->message;
-  if (closed.error_code != ErrorCode::NONE)
-    return unconfirmed(
-        outcome_of(closed.error_code, closed.error_message, "ShareAcknowledge").error());
-  for (const auto& topic : closed.responses)
+  if (const Status closed = outcome_of(response, "ShareAcknowledge"); !closed)
+    return unconfirmed(closed.error());
+  for (const auto& topic : response->message.responses)
     for (const auto& partition : topic.partitions)
       if (partition.error_code != ErrorCode::NONE)
         return unconfirmed(outcome_of(partition.error_code, partition.error_message,
@@ -290,10 +278,9 @@ Status Consumer::close() {
   }
   if (!member_.has_joined()) return first_failure;
   const Result<BlockingConnection*> coordinator = client_.coordinating_broker(config_.group);
-  const auto left = coordinator ? (*coordinator)
-                                      ->call<ShareGroupHeartbeatResponse>(
-                                          member_.leave(), client_.settings().request_timeout)
-                                : coordinator.error();
+  const auto left = coordinator
+                        ? client_.call<ShareGroupHeartbeatResponse>(coordinator, member_.leave())
+                        : coordinator.error();
   if (!left)
     warn_("The consumer stays in share group '" + config_.group +
           "' until its session times out: " + left.error().message);

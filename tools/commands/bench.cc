@@ -28,10 +28,8 @@ ToolUsage usage() {
   return {
       "bench",
       "Measures the throughput and latency of a cluster, on topics that it creates and deletes.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+      {bootstrap_server_option(),
+       command_config_option(),
        {"workloads", Argument::TEXT, workloads_text()},
        {"seconds", Argument::INTEGER, "The duration of each workload. Default: 5."},
        {"connections", Argument::INTEGER,
@@ -244,17 +242,16 @@ class Bench {
   std::vector<int32_t> brokers_;
 };
 
-int start(const std::vector<std::string>& arguments) {
-  Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
-  catch_interruptions();  // so that the topic is deleted after an interruption too
-  const Status done = Bench(options).run();
-  return exit_code_after(done ? 0 : refuse(done.error()));
-}
-
 }  // namespace
 }  // namespace bench_tool
 
-int bench(const std::vector<std::string>& arguments) { return bench_tool::start(arguments); }
+int bench(const std::vector<std::string>& arguments) {
+  namespace tool = bench_tool;
+  Options options;
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
+  catch_interruptions();  // so that the topic is deleted after an interruption too
+  return exit_code_after(exit_code_of(tool::Bench(options).run()));
+}
 
 }  // namespace quokka

@@ -1,7 +1,5 @@
 #include "tools/commands/consumer_group_epochs.h"
 
-#include <algorithm>
-
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/offset_fetch.h"
 #include "tools/cli/client_tool.h"
@@ -86,11 +84,7 @@ Result<std::map<TopicPartition, LeaderEpoch>> committed_leader_epochs(BlockingCl
   const auto response = client.call_coordinator<OffsetFetchResponse>(
       group, request, [](const OffsetFetchResponse& fetched) { return fetched.error_code; },
       kVersionMax, kVersionMin);
-  if (!response) return response.error();
-  if (const Status status =
-          outcome_of(response->message.error_code, std::nullopt, "group " + group);
-      !status)
-    return status.error();
+  if (const Status status = outcome_of(response, "group " + group); !status) return status.error();
   std::map<TopicPartition, LeaderEpoch> epochs;
   for (const auto& topic : response->message.topics)
     for (const auto& partition : topic.partitions)

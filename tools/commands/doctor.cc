@@ -2,7 +2,6 @@
 // protocol, so it also works with Apache Kafka brokers. Quokka brokers report additional findings.
 #include <algorithm>
 #include <iostream>
-#include <set>
 
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/partition_causes.h"
@@ -30,10 +29,7 @@ ToolUsage usage() {
   return {"doctor",
           "Checks a cluster for problems and risks, and suggests fixes. The exit status is 1 if it "
           "finds errors.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."}}};
+          {bootstrap_server_option(), command_config_option()}};
 }
 
 using Settings = std::map<std::string, std::string>;  // by key
@@ -43,7 +39,7 @@ class Examination {
   explicit Examination(BlockingClient& client) : client_(client) {}
 
   Status run() {
-    const auto metadata = client_.persist([&] { return client_.metadata(std::nullopt, false); });
+    const auto metadata = client_.await_metadata(std::nullopt);
     if (!metadata) return metadata.error();
     view_ = view_of(metadata->message);
     if (!view_->is_live(view_->controller())) add(explain_missing_controller());
@@ -219,14 +215,12 @@ Status run(const Options&, BlockingClient& patient) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool(
-      {usage(), [](const Options&) { return std::optional<std::string>(); }, run}, arguments);
-}
-
 }  // namespace
 }  // namespace doctor_tool
 
-int doctor(const std::vector<std::string>& arguments) { return doctor_tool::start(arguments); }
+int doctor(const std::vector<std::string>& arguments) {
+  namespace tool = doctor_tool;
+  return run_client_tool({tool::usage(), no_mistake, tool::run}, arguments);
+}
 
 }  // namespace quokka

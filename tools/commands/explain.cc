@@ -15,10 +15,8 @@ ToolUsage usage() {
       "explain",
       "Reports the problems of a cluster: when each began, its cause, and how to fix it. Without a "
       "topic, group or client, it reports all problems and lists the groups that lag.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+      {bootstrap_server_option(),
+       command_config_option(),
        {"topic", Argument::TEXT,
         "Explain why this topic has under-replicated or offline partitions, why its records are "
         "not deleted, compacted or consumed, or why its deletion is pending."},
@@ -55,13 +53,12 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace explain_tool
 
-int explain(const std::vector<std::string>& arguments) { return explain_tool::start(arguments); }
+int explain(const std::vector<std::string>& arguments) {
+  namespace tool = explain_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
+}
 
 }  // namespace quokka

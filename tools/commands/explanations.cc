@@ -28,17 +28,14 @@ BlockingClientSettings impatient(BlockingClientSettings settings) {
 
 Result<Explanations> ask_why(BlockingClient& patient, const Question& question) {
   BlockingClient client(impatient(patient.settings()), warn);
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata = client.await_metadata();
   if (!metadata) return metadata.error();
   const std::string query = query_of(question);
   DescribeClusterRequest request;
   request.question = query;
   for (const auto& broker : metadata->message.brokers) {
-    const Result<BlockingConnection*> connection = client.broker(broker.node_id);
-    if (!connection) continue;
     const auto answer =
-        (*connection)->call<DescribeClusterResponse>(request, client.settings().request_timeout);
+        client.call<DescribeClusterResponse>(client.broker(broker.node_id), request);
     if (!answer) continue;
     if (const Status refused =
             outcome_of(answer->message.error_code, answer->message.error_message, "");

@@ -20,14 +20,10 @@ Result<std::vector<GroupListing>> list_all_groups(BlockingClient& client) {
     if (!metadata) return metadata.error();
     std::vector<GroupListing> all;
     for (const auto& node : metadata->message.brokers) {
-      const Result<BlockingConnection*> broker = client.broker(node.node_id);
-      if (!broker) return broker.error();
-      const auto listed = (*broker)->call<ListGroupsResponse>(ListGroupsRequest(),
-                                                              client.settings().request_timeout);
-      if (!listed) return listed.error();
+      const auto listed =
+          client.call<ListGroupsResponse>(client.broker(node.node_id), ListGroupsRequest());
       const Status status =
-          outcome_of(listed->message.error_code, std::nullopt,
-                     "Listing the groups of broker " + std::to_string(node.node_id.value));
+          outcome_of(listed, "Listing the groups of broker " + std::to_string(node.node_id.value));
       if (!status) return status.error();
       for (const auto& group : listed->message.groups)
         all.push_back({std::string(group.group_id), in_lower_case(group.group_type),

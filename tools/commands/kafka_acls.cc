@@ -26,10 +26,8 @@ ToolUsage usage() {
   return {
       "kafka-acls",
       "Adds, removes and lists ACLs.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+      {bootstrap_server_option(),
+       command_config_option(),
        {"add", Argument::NONE, "Add ACLs."},
        {"remove", Argument::NONE,
         "Remove ACLs. Without a principal, remove all ACLs of the resource."},
@@ -330,16 +328,9 @@ class AclsTool {
       request.principal_filter = request.host_filter = std::nullopt;
       request.operation = static_cast<int8_t>(Operation::any);
       request.permission_type = static_cast<int8_t>(Permission::any);
-      const auto answer = client_.persist([&]() -> Result<Answer<DescribeAclsResponse>> {
-        const Result<BlockingConnection*> broker = client_.any_broker();
-        if (!broker) return broker.error();
-        return (*broker)->call<DescribeAclsResponse>(request, client_.settings().request_timeout);
-      });
-      if (!answer) return answer.error();
-      if (const Status described =
-              outcome_of(answer->message.error_code, answer->message.error_message, "");
-          !described)
-        return described;
+      const auto answer = client_.persist(
+          [&] { return client_.call<DescribeAclsResponse>(client_.any_broker(), request); });
+      if (const Status described = outcome_of(answer); !described) return described;
       for (const auto& resource : answer->message.resources) {
         Rules& rules = found[{static_cast<ResourceType>(resource.resource_type),
                               static_cast<PatternKind>(resource.pattern_type),
@@ -384,25 +375,22 @@ Result<std::string> servers(const Options& options) {
   return servers_registered_in(property.substr(kKey.size()));
 }
 
-int start(const std::vector<std::string>& arguments) {
-  Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
-  const Result<Properties> properties = client_properties_of(options, "command-config", "");
-  if (!properties) return refuse(properties.error());
-  const Result<std::string> addresses = servers(options);
-  if (!addresses) return refuse(addresses.error());
-  Result<BlockingClientSettings> settings = client_settings(*addresses, *properties, "kafka-acls");
-  if (!settings) return refuse(settings.error());
-  BlockingClient client(*std::move(settings), warn);
-  const Status done = AclsTool(options, client).run();
-  return done ? 0 : refuse(done.error());
-}
-
 }  // namespace
 }  // namespace kafka_acls_tool
 
 int kafka_acls(const std::vector<std::string>& arguments) {
-  return kafka_acls_tool::start(arguments);
+  namespace tool = kafka_acls_tool;
+  Options options;
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
+  const Result<Properties> properties = client_properties_of(options, "command-config", "");
+  if (!properties) return refuse(properties.error());
+  const Result<std::string> addresses = tool::servers(options);
+  if (!addresses) return refuse(addresses.error());
+  Result<BlockingClientSettings> settings = client_settings(*addresses, *properties, "kafka-acls");
+  if (!settings) return refuse(settings.error());
+  BlockingClient client(*std::move(settings), warn);
+  return exit_code_of(tool::AclsTool(options, client).run());
 }
 
 }  // namespace quokka

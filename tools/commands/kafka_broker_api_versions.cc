@@ -15,10 +15,7 @@ namespace {
 ToolUsage usage() {
   return {"kafka-broker-api-versions",
           "Lists the API versions that each broker supports.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."}}};
+          {bootstrap_server_option(), command_config_option()}};
 }
 
 // The APIs that Kafka 3.9 clients know and Quokka does not implement.
@@ -58,8 +55,7 @@ std::string text(const ApiVersionsResponse::ApiVersion& served, const KnownApi* 
 }
 
 Status run(const Options&, BlockingClient& client) {
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata = client.await_metadata();
   if (!metadata) return metadata.error();
   const std::map<int16_t, KnownApi> known = known_apis();
   size_t failed = 0;
@@ -69,10 +65,7 @@ Status run(const Options&, BlockingClient& client) {
     ApiVersionsRequest request;
     request.client_software_name = "quokka-tools";
     request.client_software_version = "3.9.0";
-    const Result<BlockingConnection*> broker = client.broker(node.node_id);
-    const auto answer =
-        broker ? (*broker)->call<ApiVersionsResponse>(request, client.settings().request_timeout)
-               : broker.error();
+    const auto answer = client.call<ApiVersionsResponse>(client.broker(node.node_id), request);
     if (!answer) {
       std::cout << "ERROR: " << answer.error().message << "\n";
       ++failed;
@@ -94,16 +87,12 @@ Status run(const Options&, BlockingClient& client) {
                      : invalid_request(std::to_string(failed) + " brokers did not answer");
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool(
-      {usage(), [](const Options&) { return std::optional<std::string>(); }, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_broker_api_versions_tool
 
 int kafka_broker_api_versions(const std::vector<std::string>& arguments) {
-  return kafka_broker_api_versions_tool::start(arguments);
+  namespace tool = kafka_broker_api_versions_tool;
+  return run_client_tool({tool::usage(), no_mistake, tool::run}, arguments);
 }
 
 }  // namespace quokka

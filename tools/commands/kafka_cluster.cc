@@ -31,8 +31,7 @@ ToolUsage usage() {
 }
 
 Status show_id(const Options&, BlockingClient& client) {
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata = client.await_metadata();
   if (!metadata) return metadata.error();
   if (metadata->message.cluster_id)
     std::cout << "Cluster ID: " << *metadata->message.cluster_id << "\n";
@@ -44,12 +43,10 @@ Status show_id(const Options&, BlockingClient& client) {
 Status list_endpoints(const Options& options, BlockingClient& client) {
   DescribeClusterRequest request;
   request.include_fenced_brokers = options.has("include-fenced-brokers");
-  const auto cluster = client.persist([&]() -> Result<Answer<DescribeClusterResponse>> {
-    const Result<BlockingConnection*> broker = client.any_broker();
-    if (!broker) return broker.error();
-    return (*broker)->call<DescribeClusterResponse>(request, client.settings().request_timeout,
-                                                    DescribeClusterRequest::kVersionMax,
-                                                    request.include_fenced_brokers ? 2 : 0);
+  const auto cluster = client.persist([&] {
+    return client.call<DescribeClusterResponse>(client.any_broker(), request,
+                                                DescribeClusterRequest::kVersionMax,
+                                                request.include_fenced_brokers ? 2 : 0);
   });
   if (!cluster) return cluster.error();
   const DescribeClusterResponse& described = cluster->message;
@@ -84,9 +81,13 @@ Status unregister(const Options&, BlockingClient&) {
   return {};
 }
 
-int start(const std::vector<std::string>& given) {
+}  // namespace
+}  // namespace kafka_cluster_tool
+
+int kafka_cluster(const std::vector<std::string>& given) {
+  namespace tool = kafka_cluster_tool;
   std::vector<std::string> arguments = given;
-  const std::string command = take_command(arguments, usage());
+  const std::string command = take_command(arguments, tool::usage());
   for (std::string& word : arguments)
     for (const auto& [letter, name] :
          {std::pair{"-b", "--bootstrap-server"}, std::pair{"-c", "--command-config"},
@@ -94,21 +95,15 @@ int start(const std::vector<std::string>& given) {
       if (word == letter) word = name;
   if (command.empty() && !arguments.empty() && arguments.front() != "--help" &&
       arguments.front() != "--version")
-    return refuse_usage(usage(), "A command is missing: " + joined(usage().commands, ", "));
+    return refuse_usage(tool::usage(),
+                        "A command is missing: " + joined(tool::usage().commands, ", "));
   if (command == "api-versions") return kafka_broker_api_versions(arguments);
-  return run_client_tool({usage(), [](const Options&) { return std::optional<std::string>(); },
-                          command == "list-endpoints"          ? list_endpoints
-                          : command == "unregister"            ? unregister
-                          : command == "unregister-controller" ? unregister_controller
-                                                               : show_id},
+  return run_client_tool({tool::usage(), no_mistake,
+                          command == "list-endpoints"          ? tool::list_endpoints
+                          : command == "unregister"            ? tool::unregister
+                          : command == "unregister-controller" ? tool::unregister_controller
+                                                               : tool::show_id},
                          arguments);
-}
-
-}  // namespace
-}  // namespace kafka_cluster_tool
-
-int kafka_cluster(const std::vector<std::string>& arguments) {
-  return kafka_cluster_tool::start(arguments);
 }
 
 }  // namespace quokka

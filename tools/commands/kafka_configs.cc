@@ -39,8 +39,7 @@ ToolUsage usage() {
         "The brokers to connect to, as a comma-separated list of host:port."},
        {"bootstrap-controller", Argument::TEXT,
         "For KRaft controllers, and therefore rejected: use --bootstrap-server."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+       command_config_option(),
        {"alter", Argument::NONE, "Alter the entity's configs."},
        {"describe", Argument::NONE, "List the entity's dynamic configs."},
        {"all", Argument::NONE, "With --describe: also list static configs and defaults."},
@@ -139,13 +138,9 @@ Status add_existing_groups(BlockingClient& client, std::set<std::string>& groups
   const auto metadata = client.metadata(std::vector<std::string>(), false);
   if (!metadata) return metadata.error();
   for (const auto& each : metadata->message.brokers) {
-    const Result<BlockingConnection*> broker = client.broker(each.node_id);
-    if (!broker) return broker.error();
     const auto listed =
-        (*broker)->call<ListGroupsResponse>(ListGroupsRequest(), client.settings().request_timeout);
-    if (!listed) return listed.error();
-    if (Status complete = outcome_of(listed->message.error_code, std::nullopt, ""); !complete)
-      return complete;
+        client.call<ListGroupsResponse>(client.broker(each.node_id), ListGroupsRequest());
+    if (Status complete = outcome_of(listed); !complete) return complete;
     for (const auto& group : listed->message.groups) groups.emplace(group.group_id);
   }
   return {};
@@ -153,13 +148,10 @@ Status add_existing_groups(BlockingClient& client, std::set<std::string>& groups
 
 // Adds the groups that have configs. Older brokers cannot list them, and some clients may not.
 Status add_configured_groups(BlockingClient& client, std::set<std::string>& groups) {
-  const Result<BlockingConnection*> broker = client.any_broker();
-  if (!broker) return broker.error();
   std::vector<int8_t> types = {kGroupResource};
   ListConfigResourcesRequest request;
   request.resource_types = types;
-  const auto listed = (*broker)->call<ListConfigResourcesResponse>(
-      request, client.settings().request_timeout, 1, 1);
+  const auto listed = client.call<ListConfigResourcesResponse>(client.any_broker(), request, 1, 1);
   if (!listed) return listed.error();
   for (const auto& each : listed->message.config_resources) groups.emplace(each.resource_name);
   return outcome_of(listed->message.error_code, std::nullopt, "");
@@ -214,11 +206,7 @@ class ConfigsTool {
     if (name && options_.has("all")) return describe_resource(kind, *name);
     std::set<std::string> groups;
     const auto add = [&](auto add_groups) -> Status {
-      const auto added = client_.persist([&]() -> Result<bool> {
-        if (const Status status = add_groups(client_, groups); !status) return status.error();
-        return true;
-      });
-      return added ? Status() : Status(added.error());
+      return client_.persist([&] { return add_groups(client_, groups); });
     };
     Status configured = add(add_configured_groups);
     if (name && (!configured || groups.contains(*name))) return describe_resource(kind, *name);
@@ -246,10 +234,8 @@ class ConfigsTool {
 
   Result<std::vector<std::string>> all_names() {
     std::vector<std::string> names;
-    const auto metadata = client_.persist([&] {
-      return client_.metadata(
-          type_ == "topics" ? std::nullopt : std::optional(std::vector<std::string>()), false);
-    });
+    const auto metadata = client_.await_metadata(
+        type_ == "topics" ? std::nullopt : std::optional(std::vector<std::string>()));
     if (!metadata) return metadata.error();
     if (type_ == "topics")
       for (const auto& topic : metadata->message.topics)
@@ -275,8 +261,7 @@ class ConfigsTool {
           return metadata.error();
       const Result<BlockingConnection*> broker =
           is_of_broker ? client_.broker(BrokerId(*number_in<int32_t>(name))) : client_.any_broker();
-      if (!broker) return broker.error();
-      return (*broker)->template call<Response>(request, client_.settings().request_timeout);
+      return client_.call<Response>(broker, request);
     });
     if (answer || answer.code() != ErrorCode::BROKER_NOT_AVAILABLE || type_ != "brokers")
       return answer;
@@ -354,14 +339,11 @@ class ConfigsTool {
     const auto metadata = client.metadata(std::vector<std::string>(), false);
     if (!metadata || metadata->message.brokers.empty()) return;
     if (broker.empty()) broker = std::to_string(metadata->message.brokers.front().node_id.value);
-    const Result<BlockingConnection*> connection =
-        client.broker(BrokerId(*number_in<int32_t>(broker)));
-    if (!connection) return;
+    const BrokerId id(*number_in<int32_t>(broker));
     DescribeConfigsRequest::DescribeConfigsResource resource{kind.code, broker, std::nullopt};
     DescribeConfigsRequest request;
     request.resources = {&resource, 1};
-    const auto answer =
-        (*connection)->call<DescribeConfigsResponse>(request, settings.request_timeout);
+    const auto answer = client.call<DescribeConfigsResponse>(client.broker(id), request);
     if (!answer || answer->message.results.empty()) return;
     std::set<std::string_view> known;
     for (const auto& entry : answer->message.results.front().configs) known.insert(entry.name);
@@ -440,11 +422,7 @@ class ConfigsTool {
     request.components = components;
     request.strict = true;
     const auto answer = call_for<DescribeClientQuotasResponse>("", request);
-    if (!answer) return answer.error();
-    if (const Status described =
-            outcome_of(answer->message.error_code, answer->message.error_message, "");
-        !described)
-      return described;
+    if (const Status described = outcome_of(answer); !described) return described;
     if (answer->message.entries)
       for (const auto& entry : *answer->message.entries) see(entry);
     return {};
@@ -455,15 +433,8 @@ class ConfigsTool {
     if (entities_.front().name) users.push_back({*entities_.front().name});
     DescribeUserScramCredentialsRequest request;
     request.users = users;
-    const auto answer = client_.call_controller<DescribeUserScramCredentialsResponse>(
-        request, [](const DescribeUserScramCredentialsResponse& response) {
-          return response.error_code == ErrorCode::NOT_CONTROLLER;
-        });
-    if (!answer) return answer.error();
-    if (const Status described =
-            outcome_of(answer->message.error_code, answer->message.error_message, "");
-        !described)
-      return described;
+    const auto answer = client_.call_controller<DescribeUserScramCredentialsResponse>(request);
+    if (const Status described = outcome_of(answer); !described) return described;
     for (const auto& user : answer->message.results) {
       if (user.error_code == ErrorCode::RESOURCE_NOT_FOUND) continue;
       if (const Status described = outcome_of(user.error_code, user.error_message, ""); !described)
@@ -623,19 +594,16 @@ Status run(const Options& options) {
   return options.has("alter") ? tool.alter(*added, removed) : tool.describe();
 }
 
-int start(const std::vector<std::string>& arguments) {
-  Options options;
-  if (const auto code = take_options(usage(), with_default_as_name(arguments), mistake_in, options))
-    return *code;
-  const Status done = run(options);
-  return done ? 0 : refuse(done.error());
-}
-
 }  // namespace
 }  // namespace kafka_configs_tool
 
 int kafka_configs(const std::vector<std::string>& arguments) {
-  return kafka_configs_tool::start(arguments);
+  namespace tool = kafka_configs_tool;
+  Options options;
+  if (const auto code =
+          take_options(tool::usage(), with_default_as_name(arguments), tool::mistake_in, options))
+    return *code;
+  return exit_code_of(tool::run(options));
 }
 
 }  // namespace quokka

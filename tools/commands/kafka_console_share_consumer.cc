@@ -25,8 +25,7 @@ ToolUsage usage() {
       {"kafka-console-share-consumer",
        "Consumes records from a topic as a member of a share group, and prints them to standard "
        "output.",
-       {{"bootstrap-server", Argument::TEXT,
-         "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+       {bootstrap_server_option(),
         {"topic", Argument::TEXT, "REQUIRED: The topic to consume."},
         {"group", Argument::TEXT,
          "The share group. Default: console-share-consumer. A new group starts at the latest "
@@ -148,38 +147,37 @@ class Console {
   int64_t count_ = 0;
 };
 
-int start(const std::vector<std::string>& arguments) {
+}  // namespace
+}  // namespace kafka_console_share_consumer_tool
+
+int kafka_console_share_consumer(const std::vector<std::string>& arguments) {
+  namespace tool = kafka_console_share_consumer_tool;
   Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
   const auto properties = client_properties_of(options, "command-config", "command-property");
   if (!properties) return refuse(properties.error());
   const Result<std::string> group = group_id_of(options, *properties);
   if (!group) return refuse(group.error());
-  auto config = share_client::ConsumerConfig::of(group->empty() ? kDefaultName : *group,
+  auto config = share_client::ConsumerConfig::of(group->empty() ? tool::kDefaultName : *group,
                                                  *options.text("topic"), *properties);
   if (!config) return refuse(config.error());
   Result<RecordFormatter> formatter = formatter_of(options);
   if (!formatter) return refuse(formatter.error());
-  auto cluster = client_settings(*options.text("bootstrap-server"), *properties, kDefaultName);
+  auto cluster =
+      client_settings(*options.text("bootstrap-server"), *properties, tool::kDefaultName);
   if (!cluster) return refuse(cluster.error());
 
   catch_interruptions();
   BlockingClient client(*std::move(cluster), warn);
   share_client::Consumer consumer(client, *std::move(config), warn);
-  Console console(options, *std::move(formatter), client, consumer);
+  tool::Console console(options, *std::move(formatter), client, consumer);
   int code = 0;
   for (const Status& status : {console.run(), consumer.close()})
     if (!status) code = refuse(status.error());
   std::cerr << "Processed a total of " << console.count() << " messages\n";
   if (options.has("enable-systest-events")) std::cout << "shutdown_complete\n" << std::flush;
   return exit_code_after(code);
-}
-
-}  // namespace
-}  // namespace kafka_console_share_consumer_tool
-
-int kafka_console_share_consumer(const std::vector<std::string>& arguments) {
-  return kafka_console_share_consumer_tool::start(arguments);
 }
 
 }  // namespace quokka

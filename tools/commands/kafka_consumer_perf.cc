@@ -1,6 +1,5 @@
 // kafka-consumer-perf-test: consumes many records, and reports the throughput.
 #include <cstdio>
-#include <iostream>
 
 #include "tools/cli/client_tool.h"
 #include "tools/cli/local_time.h"
@@ -21,14 +20,12 @@ ToolUsage usage() {
   return {
       "kafka-consumer-perf-test",
       "Measures the throughput of a consumer.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+      {bootstrap_server_option(),
        {"topic", Argument::TEXT,
         "The topic to consume from. This option or --include is REQUIRED."},
        {"include", Argument::TEXT, "A regular expression that selects the topics to consume from."},
        {"num-records", Argument::LONG, "REQUIRED: The number of records to consume.", "messages"},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL.", "consumer.config"},
+       command_config_option("consumer.config"),
        {"command-property", Argument::TEXTS, "A consumer config, as key=value. May be repeated."},
        {"from-latest", Argument::NONE, "Start at the latest offset instead of the earliest."},
        {"timeout", Argument::LONG, "How long to wait for the next record, in ms. Default: 10000."},
@@ -82,7 +79,7 @@ Status subscribe(const Options& options, BlockingClient& client, RecordConsumer&
   }
   const Result<TopicFilter> filter = TopicFilter::of_regex(*options.text("include"));
   if (!filter) return filter.error();
-  const auto metadata = client.persist([&] { return client.metadata(std::nullopt, false); });
+  const auto metadata = client.await_metadata(std::nullopt);
   if (!metadata) return metadata.error();
   const Result<std::set<std::string>> topics = filter->topics_in(metadata->message, true);
   if (!topics) return topics.error();
@@ -153,15 +150,12 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_consumer_perf_test_tool
 
 int kafka_consumer_perf_test(const std::vector<std::string>& arguments) {
-  return kafka_consumer_perf_test_tool::start(arguments);
+  namespace tool = kafka_consumer_perf_test_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 
 }  // namespace quokka

@@ -20,8 +20,7 @@ namespace {
 ToolUsage usage() {
   return {"kafka-delegation-tokens",
           "Creates, renews, expires and describes delegation tokens.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+          {bootstrap_server_option(),
            {"command-config", Argument::TEXT,
             "REQUIRED: Properties file with client configs. Token requests need an authenticated "
             "user."},
@@ -118,9 +117,7 @@ Error refusal(ErrorCode code) {
 
 template <class Response, class Request>
 Result<Answer<Response>> ask(BlockingClient& client, const Request& request) {
-  auto answer = client.call_controller<Response>(request, [](const Response& response) {
-    return response.error_code == ErrorCode::NOT_CONTROLLER;
-  });
+  auto answer = client.call_controller<Response>(request);
   if (answer && answer->message.error_code != ErrorCode::NONE)
     return refusal(answer->message.error_code);
   return answer;
@@ -233,15 +230,12 @@ Status run(const Options& options, BlockingClient& client) {
   return options.has("expire") ? expire(options, client) : describe(options, client);
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_delegation_tokens_tool
 
 int kafka_delegation_tokens(const std::vector<std::string>& arguments) {
-  return kafka_delegation_tokens_tool::start(arguments);
+  namespace tool = kafka_delegation_tokens_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 
 }  // namespace quokka

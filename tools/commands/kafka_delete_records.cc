@@ -17,10 +17,8 @@ ToolUsage usage() {
   return {
       "kafka-delete-records",
       "Deletes the records before a given offset, by advancing the log start offset of partitions.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+      {bootstrap_server_option(),
+       command_config_option(),
        {"offset-json-file", Argument::TEXT,
         "REQUIRED: JSON file with the offsets: "
         "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}. Offset "
@@ -67,8 +65,6 @@ Status attempt(BlockingClient& client, const Offsets& offsets, Outcomes& outcome
   }
   using Topic = DeleteRecordsRequest::DeleteRecordsTopic;
   for (const auto& [leader, partitions] : by_leader) {
-    const Result<BlockingConnection*> broker = client.broker(leader);
-    if (!broker) return broker.error();
     ByTopic<Topic, Topic::DeleteRecordsPartition> wanted(
         partitions, &Topic::name, &Topic::partitions, [&](const TopicPartition& each) {
           return Topic::DeleteRecordsPartition{each.partition, Offset(offsets.at(each))};
@@ -76,8 +72,7 @@ Status attempt(BlockingClient& client, const Offsets& offsets, Outcomes& outcome
     DeleteRecordsRequest request;
     request.topics = wanted.topics;
     request.timeout_ms = client.settings().request_timeout_ms();
-    const auto answer =
-        (*broker)->call<DeleteRecordsResponse>(request, client.settings().request_timeout);
+    const auto answer = client.call<DeleteRecordsResponse>(client.broker(leader), request);
     if (!answer) return answer.error();
     for (const auto& topic : answer->message.topics) {
       for (const auto& partition : topic.partitions) {
@@ -121,15 +116,12 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_delete_records_tool
 
 int kafka_delete_records(const std::vector<std::string>& arguments) {
-  return kafka_delete_records_tool::start(arguments);
+  namespace tool = kafka_delete_records_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 
 }  // namespace quokka

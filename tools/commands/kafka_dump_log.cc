@@ -81,6 +81,10 @@ std::optional<std::string> mistake_in(const Options& options) {
 }
 
 const char* yes(bool value) { return value ? "true" : "false"; }
+std::string size_of(const std::optional<Bytes>& bytes) {
+  return bytes ? std::to_string(bytes->size()) : "-1";
+}
+
 std::string_view name_of(std::optional<TimestampType> type) {
   if (!type) return "NoTimestampType";
   return *type == TimestampType::LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime";
@@ -208,9 +212,6 @@ class Dump {
   }
 
   static std::string metadata_of(const BatchView& batch, const RecordView& record) {
-    const auto size = [](const std::optional<Bytes>& bytes) {
-      return bytes ? std::to_string(bytes->size()) : std::string("-1");
-    };
     std::vector<std::string> headers;
     HeaderCursor cursor = record.headers();
     while (const std::optional<HeaderView> header = cursor.next())
@@ -222,7 +223,7 @@ class Dump {
     std::string line =
         "offset: " + std::to_string(record.offset.value) + " " +
         std::string(name_of(batch.timestamp_type())) + ": " + std::to_string(record.timestamp_ms) +
-        " keySize: " + size(record.key) + " valueSize: " + size(record.value) +
+        " keySize: " + size_of(record.key) + " valueSize: " + size_of(record.value) +
         " sequence: " + std::to_string(sequence) + " headerKeys: [" + joined(headers, ",") + "]";
     if (const std::optional<EndTransactionMarker> marker =
             batch.is_control() ? read_end_transaction_marker(batch) : std::nullopt)
@@ -238,16 +239,13 @@ class Dump {
     LegacyCursor cursor(entry, kLimits, scratch_, plain_);
     LegacyMessage message;
     while (cursor.next(message)) {
-      const auto size = [](const std::optional<Bytes>& bytes) {
-        return bytes ? std::to_string(bytes->size()) : std::string("-1");
-      };
       std::string line = "| ";
       if (!options_.has("skip-record-metadata"))
         line += "offset: " + std::to_string(message.offset.value) + " " +
                 std::string(name_of(entry.magic() == 0 ? std::nullopt
                                                        : std::optional(entry.timestamp_type()))) +
-                ": " + std::to_string(message.timestamp_ms) + " keySize: " + size(message.key) +
-                " valueSize: " + size(message.value);
+                ": " + std::to_string(message.timestamp_ms) + " keySize: " + size_of(message.key) +
+                " valueSize: " + size_of(message.value);
       if (prints_data_) add_data(message.offset, message.key, message.value, line);
       std::cout << line << "\n";
     }
@@ -443,22 +441,20 @@ class Dump {
   std::vector<uint8_t> plain_;
 };
 
-int start(const std::vector<std::string>& arguments) {
+}  // namespace
+}  // namespace kafka_dump_log_tool
+
+int kafka_dump_log(const std::vector<std::string>& arguments) {
+  namespace tool = kafka_dump_log_tool;
   Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
-  Dump dump(options);
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
+  tool::Dump dump(options);
   const std::string files = *options.text("files");
   for (const std::string_view path : between_commas(files))
     if (const Status dumped = dump.dump(std::string(path)); !dumped) return refuse(dumped.error());
   std::cout << std::flush;
   return dump.tell_problems() && std::cout.good() ? 0 : 1;
-}
-
-}  // namespace
-}  // namespace kafka_dump_log_tool
-
-int kafka_dump_log(const std::vector<std::string>& arguments) {
-  return kafka_dump_log_tool::start(arguments);
 }
 
 }  // namespace quokka

@@ -28,8 +28,7 @@ ToolUsage usage() {
           "Measures the end-to-end latency from a producer to a consumer. As in Kafka 3.9, the "
           "values may also be given without option names, in this order: broker_list topic "
           "num_messages producer_acks message_size_bytes [properties_file]",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+          {bootstrap_server_option(),
            {"topic", Argument::TEXT,
             "REQUIRED: The topic to produce to and consume from. It is created if it does not "
             "exist. No other producer may write to it."},
@@ -43,8 +42,7 @@ ToolUsage usage() {
             "The size of a header's key in bytes. Default: 0."},
            {"record-header-size", Argument::INTEGER,
             "The size of a header's value in bytes, or -1 for null. Default: 0."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."}}};
+           command_config_option()}};
 }
 
 std::vector<std::string> with_names(const std::vector<std::string>& arguments) {
@@ -79,7 +77,7 @@ std::optional<std::string> mistake_in(const Options& options) {
 }
 
 Status create_if_missing(BlockingClient& client, const std::string& topic) {
-  const auto metadata = client.persist([&] { return client.metadata(std::vector{topic}, false); });
+  const auto metadata = client.await_metadata(std::vector{topic});
   if (!metadata) return metadata.error();
   if (metadata->message.topics.front().error_code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
     return {};
@@ -227,15 +225,12 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, with_names(arguments));
-}
-
 }  // namespace
 }  // namespace kafka_e2e_latency_tool
 
 int kafka_e2e_latency(const std::vector<std::string>& arguments) {
-  return kafka_e2e_latency_tool::start(arguments);
+  namespace tool = kafka_e2e_latency_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, tool::with_names(arguments));
 }
 
 }  // namespace quokka

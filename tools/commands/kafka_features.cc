@@ -15,10 +15,8 @@ namespace {
 ToolUsage usage() {
   return {"kafka-features",
           "Describes and changes the feature flags of a cluster.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."},
+          {bootstrap_server_option(),
+           command_config_option(),
            {"feature", Argument::TEXTS,
             "feature=level, or only the feature's name for disable. May be repeated."},
            {"node-id", Argument::INTEGER, "For describe: the broker to ask. Default: any."},
@@ -28,8 +26,6 @@ ToolUsage usage() {
           {"describe", "upgrade", "downgrade", "disable"},
           true};
 }
-
-std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
 
 Result<BlockingConnection*> chosen_broker(const Options& options, BlockingClient& client) {
   const auto id = options.number("node-id");
@@ -46,9 +42,7 @@ Status describe(const Options& options, BlockingClient& client) {
     ApiVersionsRequest request;
     request.client_software_name = "quokka-tools";
     request.client_software_version = "3.9.0";
-    const Result<BlockingConnection*> broker = chosen_broker(options, client);
-    if (!broker) return broker.error();
-    return (*broker)->call<ApiVersionsResponse>(request, client.settings().request_timeout);
+    return client.call<ApiVersionsResponse>(chosen_broker(options, client), request);
   });
   if (!answer) return answer.error();
   std::map<std::string_view, std::string> lines;
@@ -136,38 +130,22 @@ Status update(const Options& options, BlockingClient& client, const std::string&
   return {};
 }
 
-int start(const std::vector<std::string>& given) {
-  std::vector<std::string> arguments = given;
-  const std::string command = take_command(arguments, usage());
-  if (command == "upgrade")
-    return run_client_tool({usage(), no_mistake,
-                            [](const Options& options, BlockingClient& client) {
-                              return update(options, client, "upgrade");
-                            }},
-                           arguments);
-  if (command == "downgrade")
-    return run_client_tool({usage(), no_mistake,
-                            [](const Options& options, BlockingClient& client) {
-                              return update(options, client, "downgrade");
-                            }},
-                           arguments);
-  if (command == "disable")
-    return run_client_tool({usage(), no_mistake,
-                            [](const Options& options, BlockingClient& client) {
-                              return update(options, client, "disable");
-                            }},
-                           arguments);
-  if (command.empty() && !arguments.empty() && arguments.front() != "--help" &&
-      arguments.front() != "--version")
-    return refuse_usage(usage(), "A command is missing: describe, upgrade, downgrade or disable");
-  return run_client_tool({usage(), no_mistake, describe}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_features_tool
 
-int kafka_features(const std::vector<std::string>& arguments) {
-  return kafka_features_tool::start(arguments);
+int kafka_features(const std::vector<std::string>& given) {
+  namespace tool = kafka_features_tool;
+  std::vector<std::string> arguments = given;
+  const std::string command = take_command(arguments, tool::usage());
+  if (command.empty() && !arguments.empty() && arguments.front() != "--help" &&
+      arguments.front() != "--version")
+    return refuse_usage(tool::usage(),
+                        "A command is missing: describe, upgrade, downgrade or disable");
+  const auto run = [&command](const Options& options, BlockingClient& client) {
+    return command.empty() || command == "describe" ? tool::describe(options, client)
+                                                    : tool::update(options, client, command);
+  };
+  return run_client_tool({tool::usage(), no_mistake, run}, arguments);
 }
 
 }  // namespace quokka

@@ -18,10 +18,8 @@ ToolUsage usage() {
   return {
       "kafka-get-offsets",
       "Prints the offsets of partitions: the earliest, the latest, or the first at a timestamp.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+      {bootstrap_server_option(),
+       command_config_option(),
        {"topic", Argument::TEXT, "The topic, or a regular expression. Default: all topics."},
        {"partitions", Argument::TEXT,
         "Comma-separated partition numbers. Default: all partitions."},
@@ -117,7 +115,7 @@ Result<std::vector<Wish>> wishes_in(const Options& options) {
 Status run(const Options& options, BlockingClient& client) {
   const Result<std::vector<Wish>> wishes = wishes_in(options);
   if (!wishes) return wishes.error();
-  const auto metadata = client.persist([&] { return client.metadata(std::nullopt, false); });
+  const auto metadata = client.await_metadata(std::nullopt);
   if (!metadata) return metadata.error();
   std::set<TopicPartition> chosen;
   for (const Wish& wish : *wishes) {
@@ -152,15 +150,12 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_get_offsets_tool
 
 int kafka_get_offsets(const std::vector<std::string>& arguments) {
-  return kafka_get_offsets_tool::start(arguments);
+  namespace tool = kafka_get_offsets_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 
 }  // namespace quokka

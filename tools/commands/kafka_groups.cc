@@ -14,10 +14,8 @@ namespace {
 ToolUsage usage() {
   return {"kafka-groups",
           "Lists the groups of all types.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."},
+          {bootstrap_server_option(),
+           command_config_option(),
            {"list", Argument::NONE, "REQUIRED: List the groups."},
            {"group-type", Argument::TEXT,
             "List only groups of this type: classic, consumer, share or streams."},

@@ -2,7 +2,6 @@
 // without a leader.
 #include <algorithm>
 #include <iostream>
-#include <set>
 
 #include "protocol/base/text_parts.h"
 #include "protocol/client/by_topic.h"
@@ -23,10 +22,8 @@ ToolUsage usage() {
   return {
       "kafka-leader-election",
       "Starts a preferred or an unclean leader election for partitions.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL.", "admin.config"},
+      {bootstrap_server_option(),
+       command_config_option("admin.config"),
        {"election-type", Argument::TEXT,
         "REQUIRED: preferred, or unclean for partitions without a live in-sync replica. An unclean "
         "election can lose records."},
@@ -85,15 +82,8 @@ Status run(const Options& options, BlockingClient& client) {
     request.topic_partitions = std::nullopt;
   else
     request.topic_partitions = Array(wanted.topics);
-  const auto answer = client.call_controller<ElectLeadersResponse>(
-      request, [](const ElectLeadersResponse& response) {
-        return response.error_code == ErrorCode::NOT_CONTROLLER;
-      });
-  if (!answer) return answer.error();
-  if (const Status done =
-          outcome_of(answer->message.error_code, std::nullopt, "no leader was elected");
-      !done)
-    return done;
+  const auto answer = client.call_controller<ElectLeadersResponse>(request);
+  if (const Status done = outcome_of(answer, "no leader was elected"); !done) return done;
 
   const std::string type(kTypes[*type_in(options)]);
   std::vector<std::string> elected, not_needed, failed;
@@ -123,16 +113,11 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 ToolUsage usage_of_preferred() {
   return {"kafka-preferred-replica-election",
           "Makes the preferred replicas the leaders of their partitions. Kafka 2.4 replaced this "
           "tool with kafka-leader-election.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+          {bootstrap_server_option(),
            {"zookeeper", Argument::TEXT,
             "DEPRECATED: use --bootstrap-server. The ZooKeeper ensemble in which the brokers are "
             "looked up."},
@@ -160,14 +145,15 @@ int start_preferred(const std::vector<std::string>& arguments) {
     if (const auto value = options.text(option))
       words.insert(words.end(), {"--" + std::string(option), *value});
   if (!options.has("path-to-json-file")) words.emplace_back("--all-topic-partitions");
-  return start(words);
+  return kafka_leader_election(words);
 }
 
 }  // namespace
 }  // namespace kafka_leader_election_tool
 
 int kafka_leader_election(const std::vector<std::string>& arguments) {
-  return kafka_leader_election_tool::start(arguments);
+  namespace tool = kafka_leader_election_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 int kafka_preferred_replica_election(const std::vector<std::string>& arguments) {
   return kafka_leader_election_tool::start_preferred(arguments);

@@ -18,10 +18,8 @@ namespace {
 ToolUsage usage() {
   return {"kafka-log-dirs",
           "Prints the disk usage of each partition in the log directories of brokers.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."},
+          {bootstrap_server_option(),
+           command_config_option(),
            {"describe", Argument::NONE, "REQUIRED: Describe the log directories."},
            {"topic-list", Argument::TEXT, "Comma-separated topics. Default: all topics."},
            {"broker-list", Argument::TEXT, "Comma-separated broker ids. Default: all brokers."}}};
@@ -77,8 +75,7 @@ Status run(const Options& options, BlockingClient& client) {
                     broker_list = options.text_or("broker-list", "");
   std::set<std::string, std::less<>> topics;
   for (const std::string_view each : between_commas(topic_list)) topics.emplace(each);
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata = client.await_metadata();
   if (!metadata) return metadata.error();
   std::set<int32_t> there, wanted;
   for (const auto& broker : metadata->message.brokers) there.insert(broker.node_id.value);
@@ -103,15 +100,9 @@ Status run(const Options& options, BlockingClient& client) {
     DescribeLogDirsRequest request;
     request.topics = std::nullopt;
     request.include_tiering = true;
-    const auto answer = client.persist([&]() -> Result<Answer<DescribeLogDirsResponse>> {
-      const Result<BlockingConnection*> broker = client.broker(BrokerId(id));
-      if (!broker) return broker.error();
-      return (*broker)->call<DescribeLogDirsResponse>(request, client.settings().request_timeout);
-    });
-    if (!answer) return answer.error();
-    if (const Status described =
-            outcome_of(answer->message.error_code, std::nullopt, "broker " + std::to_string(id));
-        !described)
+    const auto answer = client.persist(
+        [&] { return client.call<DescribeLogDirsResponse>(client.broker(BrokerId(id)), request); });
+    if (const Status described = outcome_of(answer, "broker " + std::to_string(id)); !described)
       return described;
     boost::json::array directories;
     for (const auto& directory : answer->message.results)
@@ -125,15 +116,12 @@ Status run(const Options& options, BlockingClient& client) {
   return {};
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_log_dirs_tool
 
 int kafka_log_dirs(const std::vector<std::string>& arguments) {
-  return kafka_log_dirs_tool::start(arguments);
+  namespace tool = kafka_log_dirs_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 
 }  // namespace quokka

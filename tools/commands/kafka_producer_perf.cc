@@ -310,19 +310,16 @@ Status run(const Options& options) {
   return report.finish(client.now());
 }
 
-int start(const std::vector<std::string>& arguments) {
-  Options options;
-  if (const auto code = take_options(usage(), with_repeated_option(arguments), mistake_in, options))
-    return *code;
-  const Status done = run(options);
-  return done ? 0 : refuse(done.error());
-}
-
 }  // namespace
 }  // namespace kafka_producer_perf_test_tool
 
 int kafka_producer_perf_test(const std::vector<std::string>& arguments) {
-  return kafka_producer_perf_test_tool::start(arguments);
+  namespace tool = kafka_producer_perf_test_tool;
+  Options options;
+  if (const auto code = take_options(tool::usage(), tool::with_repeated_option(arguments),
+                                     tool::mistake_in, options))
+    return *code;
+  return exit_code_of(tool::run(options));
 }
 
 }  // namespace quokka

@@ -32,13 +32,11 @@ ToolUsage usage() {
   return {
       "kafka-reassign-partitions",
       "Reassigns the replicas of partitions to other brokers or log directories.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+      {bootstrap_server_option(),
        {"zookeeper", Argument::TEXT,
         "DEPRECATED: use --bootstrap-server. The ZooKeeper ensemble in which the brokers are "
         "looked up."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+       command_config_option(),
        {"generate", Argument::NONE, "Propose a reassignment without executing it."},
        {"execute", Argument::NONE, "Start the reassignments in the JSON file."},
        {"verify", Argument::NONE,
@@ -161,15 +159,8 @@ class ReassignTool {
     ListPartitionReassignmentsRequest request;
     request.timeout_ms = client_.settings().request_timeout_ms();
     request.topics = std::nullopt;
-    const auto answer = client_.call_controller<ListPartitionReassignmentsResponse>(
-        request, [](const ListPartitionReassignmentsResponse& response) {
-          return response.error_code == ErrorCode::NOT_CONTROLLER;
-        });
-    if (!answer) return answer.error();
-    if (const Status listed =
-            outcome_of(answer->message.error_code, answer->message.error_message, "");
-        !listed)
-      return listed.error();
+    const auto answer = client_.call_controller<ListPartitionReassignmentsResponse>(request);
+    if (const Status listed = outcome_of(answer); !listed) return listed.error();
     OngoingMoves moves;
     const auto copy = [](const Array<BrokerId>& brokers) {
       return std::vector<BrokerId>(brokers.begin(), brokers.end());
@@ -185,9 +176,8 @@ class ReassignTool {
   // topic fails with UNKNOWN_TOPIC_OR_PARTITION, which names it.
   Result<ReplicaAssignments> current(const std::set<std::string>& topics,
                                      bool may_be_missing = false) {
-    const auto metadata = client_.persist([&] {
-      return client_.metadata(std::vector<std::string>(topics.begin(), topics.end()), false);
-    });
+    const auto metadata =
+        client_.await_metadata(std::vector<std::string>(topics.begin(), topics.end()));
     if (!metadata) return metadata.error();
     ReplicaAssignments found;
     for (const auto& topic : metadata->message.topics) {
@@ -207,8 +197,7 @@ class ReassignTool {
   }
 
   Result<std::vector<BrokerRack>> brokers() {
-    const auto metadata =
-        client_.persist([&] { return client_.metadata(std::vector<std::string>(), false); });
+    const auto metadata = client_.await_metadata();
     if (!metadata) return metadata.error();
     std::vector<BrokerRack> all;
     for (const auto& broker : metadata->message.brokers)
@@ -453,15 +442,8 @@ class ReassignTool {
     request.timeout_ms = client_.settings().request_timeout_ms();
     request.topics = topics.topics;
     request.allow_replication_factor_change = !options_.has("disallow-replication-factor-change");
-    const auto answer = client_.call_controller<AlterPartitionReassignmentsResponse>(
-        request, [](const AlterPartitionReassignmentsResponse& response) {
-          return response.error_code == ErrorCode::NOT_CONTROLLER;
-        });
-    if (!answer) return answer.error();
-    if (const Status done =
-            outcome_of(answer->message.error_code, answer->message.error_message, failure);
-        !done)
-      return done;
+    const auto answer = client_.call_controller<AlterPartitionReassignmentsResponse>(request);
+    if (const Status done = outcome_of(answer, failure); !done) return done;
     std::string errors;
     for (const auto& topic : answer->message.responses)
       for (const auto& partition : topic.partitions)
@@ -511,10 +493,8 @@ class ReassignTool {
     AlterReplicaLogDirsRequest::AlterReplicaLogDir wanted{directory, {&topic, 1}};
     AlterReplicaLogDirsRequest request;
     request.dirs = {&wanted, 1};
-    const Result<BlockingConnection*> broker = client_.broker(replica.broker);
-    if (!broker) return broker.error();
     const auto answer =
-        (*broker)->call<AlterReplicaLogDirsResponse>(request, client_.settings().request_timeout);
+        client_.call<AlterReplicaLogDirsResponse>(client_.broker(replica.broker), request);
     if (!answer) return answer.error();
     return outcome_of(answer->message.results.front().partitions.front().error_code, std::nullopt,
                       "");
@@ -534,10 +514,7 @@ class ReassignTool {
     for (const BrokerId id : asked) {
       DescribeLogDirsRequest request;
       request.topics = std::nullopt;
-      const Result<BlockingConnection*> broker = client_.broker(id);
-      if (!broker) return broker.error();
-      const auto answer =
-          (*broker)->call<DescribeLogDirsResponse>(request, client_.settings().request_timeout);
+      const auto answer = client_.call<DescribeLogDirsResponse>(client_.broker(id), request);
       if (!answer) return answer.error();
       for (const auto& directory : answer->message.results)
         for (const auto& topic : directory.topics)
@@ -675,15 +652,12 @@ Status run(const Options& options, BlockingClient& client) {
   return ReassignTool(options, client).run();
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return run_client_tool({usage(), mistake_in, run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_reassign_partitions_tool
 
 int kafka_reassign_partitions(const std::vector<std::string>& arguments) {
-  return kafka_reassign_partitions_tool::start(arguments);
+  namespace tool = kafka_reassign_partitions_tool;
+  return run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments);
 }
 
 }  // namespace quokka

@@ -32,8 +32,7 @@ ToolUsage usage() {
       {{"broker-list", Argument::TEXT,
         "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
        {"bootstrap-server", Argument::TEXT, "The same as --broker-list."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+       command_config_option(),
        {"topics-include", Argument::TEXT,
         "A regular expression that selects the topics. Default: all topics."},
        {"topic-white-list", Argument::TEXT, "DEPRECATED: use --topics-include."},
@@ -72,7 +71,7 @@ class Verification {
 
   // Finds the replicas and the offsets at which the comparison starts.
   Status open(const TopicFilter& filter, int64_t time) {
-    const auto metadata = client_.persist([&] { return client_.metadata(std::nullopt, false); });
+    const auto metadata = client_.await_metadata(std::nullopt);
     if (!metadata) return metadata.error();
     const Result<std::set<std::string>> topics = filter.topics_in(metadata->message, false);
     if (!topics) return topics.error();
@@ -301,15 +300,12 @@ Status run(const Options& options, BlockingClient& client) {
   return verification.has_differences() ? invalid_request("replicas differ") : Status();
 }
 
-int start(const std::vector<std::string>& arguments) {
-  return exit_code_after(run_client_tool({usage(), mistake_in, run}, arguments));
-}
-
 }  // namespace
 }  // namespace kafka_replica_verification_tool
 
 int kafka_replica_verification(const std::vector<std::string>& arguments) {
-  return kafka_replica_verification_tool::start(arguments);
+  namespace tool = kafka_replica_verification_tool;
+  return exit_code_after(run_client_tool({tool::usage(), tool::mistake_in, tool::run}, arguments));
 }
 
 }  // namespace quokka

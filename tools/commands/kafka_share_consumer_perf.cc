@@ -24,8 +24,7 @@ ToolUsage usage() {
   return {
       "kafka-share-consumer-perf-test",
       "Measures the throughput of share consumers.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+      {bootstrap_server_option(),
        {"topic", Argument::TEXT, "REQUIRED: The topic to consume from."},
        {"num-records", Argument::LONG,
         "REQUIRED: The minimum number of records to consume. All fetched records are accepted.",
@@ -34,8 +33,7 @@ ToolUsage usage() {
         "The share group. Default: perf-share-consumer. A new group starts at the latest offset, "
         "unless its config share.auto.offset.reset is set."},
        {"threads", Argument::INTEGER, "The number of share consumers. Default: 1."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL.", "consumer.config"},
+       command_config_option("consumer.config"),
        {"command-property", Argument::TEXTS, "A consumer config, as key=value. May be repeated."},
        {"timeout", Argument::LONG, "How long to wait for the next record, in ms. Default: 10000."},
        {"fetch-size", Argument::INTEGER,
@@ -207,19 +205,16 @@ Status run(const Options& options) {
   return Measurement(options, *std::move(config)).run(*cluster);
 }
 
-int start(const std::vector<std::string>& arguments) {
-  Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
-  catch_interruptions();  // so that the consumers release their records and leave the group
-  const Status done = run(options);
-  return exit_code_after(done ? 0 : refuse(done.error()));
-}
-
 }  // namespace
 }  // namespace kafka_share_consumer_perf_test_tool
 
 int kafka_share_consumer_perf_test(const std::vector<std::string>& arguments) {
-  return kafka_share_consumer_perf_test_tool::start(arguments);
+  namespace tool = kafka_share_consumer_perf_test_tool;
+  Options options;
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
+  catch_interruptions();  // so that the consumers release their records and leave the group
+  return exit_code_after(exit_code_of(tool::run(options)));
 }
 
 }  // namespace quokka

@@ -18,10 +18,8 @@ ToolUsage usage() {
   return {
       "kafka-share-groups",
       "Lists, describes and deletes share groups, and resets or deletes their offsets.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-       {"command-config", Argument::TEXT,
-        "Properties file with client configs, such as those for TLS and SASL."},
+      {bootstrap_server_option(),
+       command_config_option(),
        {"timeout", Argument::LONG,
         "How long to retry, in ms, for example while a coordinator is loading. Default: 30000."},
        {"list", Argument::NONE, "List all share groups."},
@@ -325,9 +323,14 @@ class ShareGroupsTool {
   BlockingClient& client_;
 };
 
-int start(const std::vector<std::string>& arguments) {
+}  // namespace
+}  // namespace kafka_share_groups_tool
+
+int kafka_share_groups(const std::vector<std::string>& arguments) {
+  namespace tool = kafka_share_groups_tool;
   Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
   const Result<Properties> properties = client_properties_of(options, "command-config", "");
   if (!properties) return refuse(properties.error());
   auto settings =
@@ -337,17 +340,10 @@ int start(const std::vector<std::string>& arguments) {
     settings->api_timeout =
         Duration::millis(std::min<int64_t>(options.number("timeout").value_or(30000), INT32_MAX));
   BlockingClient client(*std::move(settings), warn);
-  const Result<bool> done = ShareGroupsTool(options, client).run();
-  if (!done) print_failure(done.error());
+  const Result<bool> done = tool::ShareGroupsTool(options, client).run();
+  if (!done) tool::print_failure(done.error());
   std::cout << std::flush;
   return done && *done && std::cout.good() ? 0 : 1;
-}
-
-}  // namespace
-}  // namespace kafka_share_groups_tool
-
-int kafka_share_groups(const std::vector<std::string>& arguments) {
-  return kafka_share_groups_tool::start(arguments);
 }
 
 }  // namespace quokka

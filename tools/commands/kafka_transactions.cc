@@ -23,10 +23,8 @@ constexpr size_t kPartitionsAtOnce = 500;
 ToolUsage usage() {
   return {"kafka-transactions",
           "Describes transactions and their producers, and finds and aborts hanging transactions.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."},
+          {bootstrap_server_option(),
+           command_config_option(),
            {"transactional-id", Argument::TEXT, "For describe: the transactional id."},
            {"transactionalId", Argument::TEXT,
             "For forceTerminateTransaction: the transactional id whose producer is fenced and "
@@ -55,15 +53,9 @@ ToolUsage usage() {
           true};
 }
 
-std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
-
 template <class Response, class Request>
 Result<Answer<Response>> ask(BlockingClient& client, BrokerId id, const Request& request) {
-  return client.persist([&]() -> Result<Answer<Response>> {
-    const Result<BlockingConnection*> broker = client.broker(id);
-    if (!broker) return broker.error();
-    return (*broker)->call<Response>(request, client.settings().request_timeout);
-  });
+  return client.persist([&] { return client.call<Response>(client.broker(id), request); });
 }
 
 struct Listed {
@@ -74,16 +66,12 @@ struct Listed {
 
 Result<std::vector<Listed>> listed_transactions(BlockingClient& client,
                                                 const ListTransactionsRequest& request) {
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata = client.await_metadata();
   if (!metadata) return metadata.error();
   std::vector<Listed> all;
   for (const auto& broker : metadata->message.brokers) {
     const auto answer = ask<ListTransactionsResponse>(client, broker.node_id, request);
-    if (!answer) return answer.error();
-    if (const Status done =
-            outcome_of(answer->message.error_code, std::nullopt, "Failed to list transactions");
-        !done)
+    if (const Status done = outcome_of(answer, "Failed to list transactions"); !done)
       return done.error();
     for (const auto& each : answer->message.transaction_states)
       all.push_back({broker.node_id, std::string(each.transactional_id),
@@ -175,9 +163,7 @@ Status force_termination(const Options& options, BlockingClient& client) {
     request.transactional_id = id;
     request.transaction_timeout_ms = described->state.transaction_timeout_ms;
     const auto answer = ask<InitProducerIdResponse>(client, described->coordinator, request);
-    if (!answer) return answer.error();
-    return outcome_of(answer->message.error_code, std::nullopt,
-                      "Failed to force terminate transactionalId `" + id + "`");
+    return outcome_of(answer, "Failed to force terminate transactionalId `" + id + "`");
   });
 }
 
@@ -196,9 +182,8 @@ Result<Producers> producers_of(BlockingClient& client,
                                std::optional<BrokerId> replica) {
   std::set<std::string> topics;
   for (const TopicPartition& each : partitions) topics.insert(each.topic);
-  const auto metadata = client.persist([&] {
-    return client.metadata(std::vector<std::string>(topics.begin(), topics.end()), false);
-  });
+  const auto metadata =
+      client.await_metadata(std::vector<std::string>(topics.begin(), topics.end()));
   if (!metadata) return metadata.error();
   std::map<TopicPartition, BrokerId> leaders;
   for (const auto& topic : metadata->message.topics)
@@ -278,9 +263,8 @@ Result<std::vector<TopicPartition>> partitions_to_search(const Options& options,
                                                          BlockingClient& client) {
   if (options.has("partition")) return std::vector{partition_in(options)};
   const auto topic = options.text("topic");
-  const auto metadata = client.persist([&] {
-    return client.metadata(topic ? std::optional(std::vector{*topic}) : std::nullopt, false);
-  });
+  const auto metadata =
+      client.await_metadata(topic ? std::optional(std::vector{*topic}) : std::nullopt);
   if (!metadata) return metadata.error();
   const std::optional<BrokerId> broker = broker_in(options);
   std::vector<TopicPartition> partitions;
@@ -355,8 +339,7 @@ Status abort(const Options& options, BlockingClient& client) {
     producer.epoch = static_cast<int32_t>(*options.number("producer-epoch"));
     producer.coordinator_epoch = static_cast<int32_t>(*options.number("coordinator-epoch"));
   }
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector{partition.topic}, false); });
+  const auto metadata = client.await_metadata(std::vector{partition.topic});
   if (!metadata) return metadata.error();
   BrokerId leader;
   for (const auto& topic : metadata->message.topics)
@@ -430,28 +413,26 @@ constexpr Command kCommands[] = {
      }},
 };
 
-int start(const std::vector<std::string>& given) {
-  std::vector<std::string> arguments = given;
-  const std::string word = take_command(arguments, usage());
-  const Command* command = std::find_if(std::begin(kCommands), std::end(kCommands),
-                                        [&](const Command& each) { return each.name == word; });
-  const bool wants_help =
-      arguments.empty() || arguments.front() == "--help" || arguments.front() == "--version";
-  if (command == std::end(kCommands)) {
-    if (!wants_help)
-      return refuse_usage(usage(),
-                          "A command is missing: list, describe, describe-producers, find-hanging, "
-                          "abort or forceTerminateTransaction");
-    command = std::begin(kCommands);
-  }
-  return run_client_tool({usage(), command->mistake_in, command->run}, arguments);
-}
-
 }  // namespace
 }  // namespace kafka_transactions_tool
 
-int kafka_transactions(const std::vector<std::string>& arguments) {
-  return kafka_transactions_tool::start(arguments);
+int kafka_transactions(const std::vector<std::string>& given) {
+  namespace tool = kafka_transactions_tool;
+  std::vector<std::string> arguments = given;
+  const std::string word = take_command(arguments, tool::usage());
+  const tool::Command* command =
+      std::find_if(std::begin(tool::kCommands), std::end(tool::kCommands),
+                   [&](const tool::Command& each) { return each.name == word; });
+  const bool wants_help =
+      arguments.empty() || arguments.front() == "--help" || arguments.front() == "--version";
+  if (command == std::end(tool::kCommands)) {
+    if (!wants_help)
+      return refuse_usage(tool::usage(),
+                          "A command is missing: list, describe, describe-producers, find-hanging, "
+                          "abort or forceTerminateTransaction");
+    command = std::begin(tool::kCommands);
+  }
+  return run_client_tool({tool::usage(), command->mistake_in, command->run}, arguments);
 }
 
 }  // namespace quokka

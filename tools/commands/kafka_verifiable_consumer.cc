@@ -30,8 +30,7 @@ ToolUsage usage() {
       "kafka-verifiable-consumer",
       "Consumes a topic, and prints a line of JSON for each rebalance, set of consumed records and "
       "offset commit.",
-      {{"bootstrap-server", Argument::TEXT,
-        "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
+      {bootstrap_server_option(),
        {"broker-list", Argument::TEXT, "DEPRECATED: use --bootstrap-server."},
        {"topic", Argument::TEXT, "REQUIRED: The topic to consume from."},
        {"group-id", Argument::TEXT, "REQUIRED: The consumer group."},
@@ -238,18 +237,15 @@ Status run(const Options& options) {
       .run(count < 0 ? INT64_MAX : count);
 }
 
-int start(const std::vector<std::string>& arguments) {
-  Options options;
-  if (const auto code = take_options(usage(), arguments, mistake_in, options)) return *code;
-  const Status done = run(options);
-  return exit_code_after(done ? 0 : refuse(done.error()));
-}
-
 }  // namespace
 }  // namespace kafka_verifiable_consumer_tool
 
 int kafka_verifiable_consumer(const std::vector<std::string>& arguments) {
-  return kafka_verifiable_consumer_tool::start(arguments);
+  namespace tool = kafka_verifiable_consumer_tool;
+  Options options;
+  if (const auto code = take_options(tool::usage(), arguments, tool::mistake_in, options))
+    return *code;
+  return exit_code_after(exit_code_of(tool::run(options)));
 }
 
 }  // namespace quokka

@@ -12,16 +12,12 @@ namespace quokka {
 namespace kraft_tools {
 namespace {
 
-std::optional<std::string> no_mistake(const Options&) { return std::nullopt; }
-
 ToolUsage quorum_usage() {
   return {"kafka-metadata-quorum",
           "In Kafka, describes the metadata quorum of a KRaft cluster. A cluster with ZooKeeper "
           "has none, so this tool fails and names the controller.",
-          {{"bootstrap-server", Argument::TEXT,
-            "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-           {"command-config", Argument::TEXT,
-            "Properties file with client configs, such as those for TLS and SASL."},
+          {bootstrap_server_option(),
+           command_config_option(),
            {"status", Argument::NONE, "Accepted for compatibility, and ignored."},
            {"replication", Argument::NONE, "Accepted for compatibility, and ignored."},
            {"human-readable", Argument::NONE, "Accepted for compatibility, and ignored."}},
@@ -29,8 +25,7 @@ ToolUsage quorum_usage() {
 }
 
 Status name_controller(const Options&, BlockingClient& client) {
-  const auto metadata =
-      client.persist([&] { return client.metadata(std::vector<std::string>(), false); });
+  const auto metadata = client.await_metadata();
   if (!metadata) return metadata.error();
   const auto& brokers = metadata->message.brokers;
   const BrokerId id = metadata->message.controller_id;
@@ -43,12 +38,6 @@ Status name_controller(const Options&, BlockingClient& client) {
                                     std::to_string(controller->port) + ").";
   return invalid_request("This cluster is coordinated by ZooKeeper and has no metadata quorum. " +
                          who);
-}
-
-int start_quorum(const std::vector<std::string>& given) {
-  std::vector<std::string> arguments = given;
-  take_command(arguments, quorum_usage());
-  return run_client_tool({quorum_usage(), no_mistake, name_controller}, arguments);
 }
 
 ToolUsage storage_usage() {
@@ -70,29 +59,31 @@ Uuid random_uuid() {
   return id;
 }
 
-int start_storage(const std::vector<std::string>& given) {
+}  // namespace
+}  // namespace kraft_tools
+
+int kafka_metadata_quorum(const std::vector<std::string>& given) {
+  namespace tool = kraft_tools;
   std::vector<std::string> arguments = given;
-  const std::string command = take_command(arguments, storage_usage());
+  take_command(arguments, tool::quorum_usage());
+  return run_client_tool({tool::quorum_usage(), no_mistake, tool::name_controller}, arguments);
+}
+
+int kafka_storage(const std::vector<std::string>& given) {
+  namespace tool = kraft_tools;
+  std::vector<std::string> arguments = given;
+  const std::string command = take_command(arguments, tool::storage_usage());
   if (command == "random-uuid") {
-    std::cout << random_uuid().str() << "\n";
+    std::cout << tool::random_uuid().str() << "\n";
     return 0;
   }
   if (!command.empty())
     return refuse(invalid_request("Brokers that ZooKeeper coordinates need no kafka-storage " +
                                   command + ": they make their log.dirs when they start."));
   Options options;
-  if (const auto code = take_options(storage_usage(), arguments, no_mistake, options)) return *code;
-  return refuse_usage(storage_usage(), "A command is missing: random-uuid");
-}
-
-}  // namespace
-}  // namespace kraft_tools
-
-int kafka_metadata_quorum(const std::vector<std::string>& arguments) {
-  return kraft_tools::start_quorum(arguments);
-}
-int kafka_storage(const std::vector<std::string>& arguments) {
-  return kraft_tools::start_storage(arguments);
+  if (const auto code = take_options(tool::storage_usage(), arguments, no_mistake, options))
+    return *code;
+  return refuse_usage(tool::storage_usage(), "A command is missing: random-uuid");
 }
 
 }  // namespace quokka

@@ -70,12 +70,9 @@ ClusterLoad load_of(const ReplicaAssignments& current, const std::vector<BrokerR
 PartitionSizes partition_sizes(BlockingClient& client, const ReplicaAssignments& assignments) {
   PartitionSizes sizes;
   for (const BrokerId id : reassignment_proposal::holders_of(assignments)) {
-    const Result<BlockingConnection*> broker = client.broker(id);
-    if (!broker) continue;
     DescribeLogDirsRequest request;
     request.topics = std::nullopt;
-    const auto response =
-        (*broker)->call<DescribeLogDirsResponse>(request, client.settings().request_timeout);
+    const auto response = client.call<DescribeLogDirsResponse>(client.broker(id), request);
     if (!response) continue;
     for (const auto& directory : response->message.results)
       for (const auto& topic : directory.topics)

@@ -121,11 +121,7 @@ ToolUsage balance_usage(BalanceAction tool) {
   ToolUsage usage = balance_options::own_usage(tool);
   usage.purpose += " Without --execute, it only prints the plan.";
   std::vector<OptionSpec>& options = usage.options;
-  options.insert(options.begin(),
-                 {{"bootstrap-server", Argument::TEXT,
-                   "REQUIRED: The brokers to connect to, as a comma-separated list of host:port."},
-                  {"command-config", Argument::TEXT,
-                   "Properties file with client configs, such as those for TLS and SASL."}});
+  options.insert(options.begin(), {bootstrap_server_option(), command_config_option()});
   options.push_back({"execute", Argument::NONE, "Make the change."});
   options.push_back({"wait", Argument::NONE,
                      "Follow the work until it ends. Ctrl-C ends the waiting, but not the work."});

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "coord/causes/stop_safety.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/client/kafka_release.h"

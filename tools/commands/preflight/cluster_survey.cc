@@ -81,13 +81,6 @@ class ClusterSurvey {
   }
 
  private:
-  template <class Response, class Request>
-  Result<Answer<Response>> call(BrokerId id, const Request& request) {
-    const Result<BlockingConnection*> connection = client_.broker(id);
-    if (!connection) return connection.error();
-    return (*connection)->call<Response>(request, client_.settings().request_timeout);
-  }
-
   // `permission` is the ACL that the request needs.
   void add_gap(std::string subject, const std::string& missing, const Error& failure,
                const std::string& permission) {
@@ -103,8 +96,8 @@ class ClusterSurvey {
     ApiVersionsRequest request;
     request.client_software_name = "quokka-tools";
     request.client_software_version = kVersion;
-    const auto answer = call<ApiVersionsResponse>(broker.id, request);
-    const Status status = answer ? outcome_of(answer->message.error_code, {}, "") : answer.error();
+    const auto answer = client_.call<ApiVersionsResponse>(client_.broker(broker.id), request);
+    const Status status = outcome_of(answer);
     if (!status) {
       add_gap(subject_of(broker.id), "The release and the configs", status.error(), "");
       return false;
@@ -135,7 +128,7 @@ class ClusterSurvey {
     DescribeClusterRequest request;
     request.explain_alone = true;
     request.question = "client=preflight";
-    const auto answer = call<DescribeClusterResponse>(id, request);
+    const auto answer = client_.call<DescribeClusterResponse>(client_.broker(id), request);
     return answer && answer->message.wall_ms >= 0;
   }
 
@@ -146,7 +139,7 @@ class ClusterSurvey {
     DescribeConfigsRequest request;
     request.resources = resources;
     request.include_synonyms = true;
-    const auto answer = call<DescribeConfigsResponse>(broker.id, request);
+    const auto answer = client_.call<DescribeConfigsResponse>(client_.broker(broker.id), request);
     Status status = answer ? Status() : answer.error();
     if (answer) {
       for (const DescribedConfigs& each : answer->message.results) {
@@ -164,8 +157,8 @@ class ClusterSurvey {
   void read_log_directories(BrokerFacts& broker) {
     DescribeLogDirsRequest request;
     request.topics.reset();
-    const auto answer = call<DescribeLogDirsResponse>(broker.id, request);
-    Status status = answer ? outcome_of(answer->message.error_code, {}, "") : answer.error();
+    const auto answer = client_.call<DescribeLogDirsResponse>(client_.broker(broker.id), request);
+    Status status = outcome_of(answer);
     // Before version 3, a denied request has no error code and lists no directory.
     if (status && answer->message.results.empty())
       status = Error{ErrorCode::CLUSTER_AUTHORIZATION_FAILED, ""};
@@ -184,8 +177,8 @@ class ClusterSurvey {
   }
 
   void read_groups(BrokerId id) {
-    const auto answer = call<ListGroupsResponse>(id, ListGroupsRequest());
-    const Status status = answer ? outcome_of(answer->message.error_code, {}, "") : answer.error();
+    const auto answer = client_.call<ListGroupsResponse>(client_.broker(id), ListGroupsRequest());
+    const Status status = outcome_of(answer);
     if (!status) return add_gap(subject_of(id), "The groups", status.error(), kDescribeCluster);
     for (const auto& group : answer->message.groups) {
       const std::string name(group.group_id);
@@ -202,7 +195,8 @@ class ClusterSurvey {
     const std::vector<std::string_view> ids = {group.id};
     ConsumerGroupDescribeRequest request;
     request.group_ids = ids;
-    const auto answer = call<ConsumerGroupDescribeResponse>(coordinator, request);
+    const auto answer =
+        client_.call<ConsumerGroupDescribeResponse>(client_.broker(coordinator), request);
     if (!answer) return;
     for (const auto& described : answer->message.groups) {
       for (const auto& member : described.members) {
@@ -220,9 +214,9 @@ class ClusterSurvey {
     request.resource_types = types;
     for (const BrokerFacts& broker : cluster_.brokers) {
       if (broker.kind != BrokerKind::quokka) continue;
-      const auto answer = call<ListConfigResourcesResponse>(broker.id, request);
-      const Status status =
-          answer ? outcome_of(answer->message.error_code, {}, "") : answer.error();
+      const auto answer =
+          client_.call<ListConfigResourcesResponse>(client_.broker(broker.id), request);
+      const Status status = outcome_of(answer);
       if (status.code() == ErrorCode::UNSUPPORTED_VERSION) continue;
       if (!status)
         return add_gap("cluster", "The group configs", status.error(),
@@ -244,7 +238,7 @@ class ClusterSurvey {
         resources.push_back({kTopicResource, names[i], std::nullopt});
       DescribeConfigsRequest request;
       request.resources = resources;
-      const auto answer = call<DescribeConfigsResponse>(best->id, request);
+      const auto answer = client_.call<DescribeConfigsResponse>(client_.broker(best->id), request);
       if (!answer) return add_gap("cluster", "The topic configs", answer.error(), "");
       for (const DescribedConfigs& each : answer->message.results) {
         const std::string topic(each.resource_name);
@@ -260,12 +254,10 @@ class ClusterSurvey {
   void read_reassignments() {
     const BrokerId controller = cluster_.view->controller();
     if (!cluster_.view->is_live(controller)) return;
-    const auto answer =
-        call<ListPartitionReassignmentsResponse>(controller, ListPartitionReassignmentsRequest());
+    const auto answer = client_.call<ListPartitionReassignmentsResponse>(
+        client_.broker(controller), ListPartitionReassignmentsRequest());
     if (answer.code() == ErrorCode::UNSUPPORTED_VERSION) return;
-    const Status status =
-        answer ? outcome_of(answer->message.error_code, answer->message.error_message, "")
-               : answer.error();
+    const Status status = outcome_of(answer);
     if (!status) return add_gap("cluster", "Reassignments", status.error(), kDescribeCluster);
     for (const auto& topic : answer->message.topics)
       for (const auto& partition : topic.partitions)

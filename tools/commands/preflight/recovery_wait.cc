@@ -18,12 +18,9 @@ Status check_recovery(BlockingClient& client, const std::vector<BrokerId>& broke
   if (const auto known = client.metadata(std::vector<std::string>(), false); !known)
     return known.error();
   for (const BrokerId id : brokers) {
-    const Result<BlockingConnection*> connection = client.broker(id);
-    if (!connection) return connection.error();
     MetadataRequest request;
     request.topics.reset();
-    const auto answer =
-        (*connection)->call<MetadataResponse>(request, client.settings().request_timeout);
+    const auto answer = client.call<MetadataResponse>(client.broker(id), request);
     if (!answer) return answer.error();
     if (auto reason = why_not_recovered(*view_of(answer->message), brokers))
       return Error{ErrorCode::BROKER_NOT_AVAILABLE, *std::move(reason)};

@@ -1,5 +1,4 @@
 // quokka recover-metadata: writes what a stopped broker's logs prove to a ZooKeeper that lacks it.
-#include <chrono>
 #include <iostream>
 
 #include "coord/remote/layout.h"
@@ -107,11 +106,8 @@ Status recover(const Options& options) {
                            std::bind_front(&ToolSession::wait, session->get()));
   if (Status stopped = executes ? check_brokers_stopped(zookeeper) : Status(); !stopped)
     return stopped;
-  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
-  if (Status recovered = MetadataRecovery(zookeeper, *find_tiered, executes, std::cout)
-                             .run(*logs, WallTime{now.count()});
-      !recovered)
+  MetadataRecovery recovery(zookeeper, *find_tiered, executes, std::cout);
+  if (Status recovered = recovery.run(*logs, WaitingLoop().wall_now()); !recovered)
     return recovered;
   if (executes)
     std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n";
@@ -128,8 +124,7 @@ int recover_metadata(const std::vector<std::string>& arguments) {
   if (const auto code =
           take_options(recover_tool::usage(), arguments, recover_tool::mistake_in, options))
     return *code;
-  const Status status = recover_tool::recover(options);
-  return status ? 0 : refuse(status.error());
+  return exit_code_of(recover_tool::recover(options));
 }
 
 }  // namespace quokka

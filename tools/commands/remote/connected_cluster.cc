@@ -30,7 +30,7 @@ class ConnectedCluster final : public TieredCluster {
   explicit ConnectedCluster(BlockingClient& client) : client_(client) {}
 
   Result<std::string> cluster_id() override {
-    const auto answer = metadata({});
+    const auto answer = client_.await_metadata();
     if (!answer) return answer.error();
     if (!answer->message.cluster_id) return incomplete_response();
     return std::string(*answer->message.cluster_id);
@@ -38,7 +38,7 @@ class ConnectedCluster final : public TieredCluster {
 
   Result<std::string> store_url() override {
     Result<Properties> configs = client_.persist([&]() -> Result<Properties> {
-      const auto answer = metadata({});
+      const auto answer = client_.await_metadata();
       if (!answer) return answer.error();
       if (answer->message.brokers.empty())
         return Error{ErrorCode::NOT_CONTROLLER, "The cluster has no controller at the moment"};
@@ -134,10 +134,8 @@ class ConnectedCluster final : public TieredCluster {
     request.max_wait_ms = 2000;
     request.min_bytes = 1;
     request.topics = {&topic, 1};
-    const Result<BlockingConnection*> connection = client_.broker(leader);
-    if (!connection) return connection.error();
     const auto answer =
-        (*connection)->call<FetchResponse>(request, timeout(), kLastFetchVersionWithNames);
+        client_.call<FetchResponse>(client_.broker(leader), request, kLastFetchVersionWithNames);
     if (!answer) return answer.error();
     const auto& topics = answer->message.responses;
     if (topics.empty() || topics[0].partitions.empty()) return incomplete_response();
@@ -151,16 +149,16 @@ class ConnectedCluster final : public TieredCluster {
   }
 
   Result<UnassignedLogs> unassigned_logs() override {
-    const auto cluster = metadata({});
+    const auto cluster = client_.await_metadata();
     if (!cluster) return cluster.error();
     DescribeLogDirsRequest request;
     request.topics.reset();
     request.include_tiering = true;
     UnassignedLogs logs;
     for (const auto& broker : cluster->message.brokers) {
-      const auto answer = call<DescribeLogDirsResponse>(client_.broker(broker.node_id), request);
-      if (!answer) return answer.error();
-      const Status status = outcome_of(answer->message.error_code, {}, "DescribeLogDirs failed");
+      const auto answer =
+          client_.call<DescribeLogDirsResponse>(client_.broker(broker.node_id), request);
+      const Status status = outcome_of(answer, "DescribeLogDirs failed");
       if (!status) return status.error();
       std::vector<UnassignedLog>& own = logs[broker.node_id];
       const auto add = [&](std::string_view topic, const auto& log) {
@@ -187,7 +185,7 @@ class ConnectedCluster final : public TieredCluster {
     for (const auto& [key, value] : edits)
       configs.push_back({key, value ? kSetConfig : kDeleteConfig, value});
     Resource resource{kTopicResource, topic, configs};
-    const auto answer = call<IncrementalAlterConfigsResponse>(
+    const auto answer = client_.call<IncrementalAlterConfigsResponse>(
         client_.any_broker(), IncrementalAlterConfigsRequest{{&resource, 1}});
     if (!answer) return answer.error();
     if (answer->message.responses.empty()) return incomplete_response();
@@ -226,19 +224,8 @@ class ConnectedCluster final : public TieredCluster {
  private:
   Duration timeout() const { return client_.settings().request_timeout; }
 
-  template <class Response, class Request>
-  Result<Answer<Response>> call(const Result<BlockingConnection*>& connection,
-                                const Request& request) {
-    if (!connection) return connection.error();
-    return (*connection)->template call<Response>(request, timeout());
-  }
-
-  Result<Answer<MetadataResponse>> metadata(const std::vector<std::string>& topics) {
-    return client_.persist([&] { return client_.metadata(topics, false); });
-  }
-
   Result<Answer<MetadataResponse>> topic_metadata(const std::string& topic) {
-    auto answer = metadata({topic});
+    auto answer = client_.await_metadata(std::vector{topic});
     if (!answer) return answer;
     if (answer->message.topics.empty()) return incomplete_response();
     const Status status = outcome_of(answer->message.topics[0].error_code, {}, "Topic " + topic);
@@ -251,7 +238,7 @@ class ConnectedCluster final : public TieredCluster {
                               const std::string& name) {
     DescribeConfigsRequest::DescribeConfigsResource resource{type, name, std::nullopt};
     const auto answer =
-        call<DescribeConfigsResponse>(connection, DescribeConfigsRequest{{&resource, 1}});
+        client_.call<DescribeConfigsResponse>(connection, DescribeConfigsRequest{{&resource, 1}});
     if (!answer) return answer.error();
     if (answer->message.results.empty()) return incomplete_response();
     const auto& result = answer->message.results[0];
@@ -278,7 +265,7 @@ class ConnectedCluster final : public TieredCluster {
     DescribeLogDirsRequest request;
     request.topics.emplace(&wanted, 1);
     request.include_tiering = true;
-    const auto answer = call<DescribeLogDirsResponse>(client_.broker(broker), request);
+    const auto answer = client_.call<DescribeLogDirsResponse>(client_.broker(broker), request);
     if (!answer) return {};
     const auto add = [&](const auto& directory, const auto& log) {
       for (TieredReplica& replica : replicas_of(replicas, log.partition_index)) {
@@ -307,7 +294,8 @@ class ConnectedCluster final : public TieredCluster {
       ReplicaSurvey& replicas) {
     ListPartitionReassignmentsRequest request;
     request.topics.emplace(&wanted, 1);
-    const auto answer = call<ListPartitionReassignmentsResponse>(client_.controller(), request);
+    const auto answer =
+        client_.call<ListPartitionReassignmentsResponse>(client_.controller(), request);
     if (!answer) return answer.error();
     for (const auto& topic : answer->message.topics)
       for (const auto& moving : topic.partitions)

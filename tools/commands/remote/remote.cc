@@ -1,5 +1,4 @@
 // remote list, verify, repair, restore and recall: the commands for tiered storage.
-#include <chrono>
 #include <iostream>
 
 #include "protocol/base/untrusted_text.h"
@@ -55,13 +54,7 @@ std::optional<std::string> mistake_in(const Options& options) {
 }
 
 int run_list(const Options& options, ObjectStore& store) {
-  const Status status = list_store(store, topic_selection(options), std::cout);
-  return status ? 0 : refuse(status.error());
-}
-
-WallTime system_time() {
-  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
-  return {std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count()};
+  return exit_code_of(list_store(store, topic_selection(options), std::cout));
 }
 
 int exit_status_of(const Result<int64_t>& problems) {
@@ -72,12 +65,13 @@ int exit_status_of(const Result<int64_t>& problems) {
 int run_verify(const Options& options, ObjectStore& store) {
   const VerifyOrder order{topic_selection(options),
                           options.has("deep") ? VerifyDepth::content : VerifyDepth::listing,
-                          options.has("accept-gaps"), system_time()};
+                          options.has("accept-gaps"), WaitingLoop().wall_now()};
   return exit_status_of(verify_store(store, order, std::cout));
 }
 
 int run_repair(const Options& options, ObjectStore& store) {
-  return exit_status_of(repair_store(store, repair_order(options), system_time(), std::cout));
+  return exit_status_of(
+      repair_store(store, repair_order(options), WaitingLoop().wall_now(), std::cout));
 }
 
 Status run_restore(const Options& options, BlockingClient& client) {
