@@ -64,7 +64,7 @@ TEST_F(ConfigWriter, ARetryNoticesAKraftController) {
   bool has_interfered = false;
   const auto edit = [&](const Result<ConfigMap>&) {
     if (std::exchange(has_interfered, true)) return ConfigMap{{"a", "1"}};
-    server.remove("/controller");
+    server.erase("/controller");
     server.put("/controller", znodes::encode(znodes::Controller{BrokerId(1), {1}, 5}));
     put_config(topic("t"), {{"b", "2"}});
     return ConfigMap{{"a", "1"}};
