@@ -1,7 +1,5 @@
 #include "broker/admin/records_gate.h"
 
-#include <algorithm>
-
 #include "protocol/base/bytes.h"
 #include "protocol/base/log.h"
 #include "protocol/security/crypto.h"

@@ -1,6 +1,5 @@
 #include "broker/balance/job_runner.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "broker/config/group_overrides.h"
 
-#include <algorithm>
 #include <optional>
 
 #include "broker/config/keys/key_tables.h"

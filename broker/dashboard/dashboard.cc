@@ -8,7 +8,6 @@
 #include <cstdlib>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <tuple>
 #include <utility>
 

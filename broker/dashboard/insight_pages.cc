@@ -4,7 +4,6 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "broker/insight/insight.h"

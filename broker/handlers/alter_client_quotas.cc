@@ -12,7 +12,6 @@
 #include "broker/request/gathering.h"
 #include "broker/security/audited_changes.h"
 #include "coord/configs/config_store.h"
-#include "coord/configs/config_writer.h"
 #include "protocol/messages/alter_client_quotas.h"
 
 namespace quokka {

@@ -6,7 +6,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -15,7 +14,6 @@
 #include "broker/request/gathering.h"
 #include "broker/security/audited_changes.h"
 #include "coord/configs/config_store.h"
-#include "coord/configs/config_writer.h"
 #include "coord/controller/runner.h"
 #include "protocol/base/loop.h"
 #include "protocol/security/scram.h"

@@ -1,7 +1,6 @@
 #include "broker/insight/unread_records.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "broker/peers/leader_offsets.h"

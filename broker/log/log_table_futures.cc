@@ -1,5 +1,4 @@
 // The part of LogTable that manages future logs and replaced logs.
-#include <algorithm>
 
 #include "broker/log/log_table.h"
 #include "protocol/base/guard.h"

@@ -1,14 +1,11 @@
 #include "broker/remote/tiered_partition.h"
 
-#include <algorithm>
-
 #include "broker/remote/local_offload.h"
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/segment_recall.h"
 #include "broker/remote/segment_upload.h"
 #include "broker/remote/tiering_report.h"
 #include "coord/remote/layout.h"
-#include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
 namespace quokka {

@@ -10,7 +10,6 @@
 #include <string>
 
 #include "broker/log/log_directories.h"
-#include "broker/log/log_tiering.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/parked_requests.h"
 #include "protocol/base/loop.h"

@@ -14,7 +14,6 @@
 #include "broker/security/access_token.h"
 #include "broker/security/credentials.h"
 #include "broker/security/token_keys.h"
-#include "protocol/base/bytes.h"
 #include "protocol/base/current.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"

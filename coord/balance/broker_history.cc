@@ -1,7 +1,5 @@
 #include "coord/balance/broker_history.h"
 
-#include <utility>
-
 namespace quokka {
 
 std::map<BrokerId, size_t> count_replicas(const Picture& picture) {

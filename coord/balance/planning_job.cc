@@ -1,7 +1,6 @@
 #include "coord/balance/planning_job.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "coord/balance/broker_history.h"

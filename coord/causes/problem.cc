@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
-#include <utility>
 
 #include "coord/znodes/config.h"
 #include "protocol/base/text_parts.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
 
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/visit_records.h"

@@ -4,7 +4,6 @@
 #include <memory>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "broker/config/kafka4_features.h"
 #include "broker/journal/coordinator_partition.h"

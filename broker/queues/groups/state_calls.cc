@@ -1,7 +1,6 @@
 #include "broker/queues/groups/state_calls.h"
 
 #include <memory>
-#include <optional>
 
 namespace quokka {
 namespace state_calls {

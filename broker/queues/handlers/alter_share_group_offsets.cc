@@ -3,7 +3,6 @@
 // the features of Kafka 4 are not offered. If a partition is named twice, the last offset counts.
 #include <deque>
 #include <map>
-#include <memory>
 #include <utility>
 #include <vector>
 

@@ -6,7 +6,6 @@
 // once.
 #include <deque>
 #include <map>
-#include <memory>
 #include <set>
 #include <utility>
 #include <vector>

@@ -1,5 +1,4 @@
 // Moves replicas out of racks that hold more of a partition than they have to.
-#include <algorithm>
 
 #include "coord/balance/planner/destinations.h"
 #include "coord/balance/planner/steps.h"
