@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <cctype>
 #include <set>
 
@@ -17,9 +18,7 @@ constexpr std::array<std::string_view, 4> kProtocolNames = {"PLAINTEXT", "SSL", 
 using ProtocolMap = std::map<std::string, SecurityProtocol>;
 
 std::string upper(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
+  return boost::to_upper_copy(std::string(text));
 }
 
 std::string names_of(const std::vector<ListenerEndpoint>& endpoints) {

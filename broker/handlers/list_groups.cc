@@ -1,7 +1,6 @@
 // ListGroups (key 16), versions 0-5: the groups that this broker coordinates; a client asks every broker. 4: filter by state, 5: by type, both without
 // regard to case. A filter that names nothing known lists nothing.
-#include <algorithm>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <set>
 #include <utility>
 #include <vector>
@@ -22,9 +21,7 @@ std::string_view type_of(const GroupOverview& group) {
 }
 
 std::string lower(std::string_view text) {
-  std::string made(text);
-  std::transform(made.begin(), made.end(), made.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return made;
+  return boost::to_lower_copy(std::string(text));
 }
 
 std::set<std::string> lower_set(const Array<std::string_view>& words) {

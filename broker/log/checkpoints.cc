@@ -1,6 +1,5 @@
 #include "broker/log/checkpoints.h"
 
-#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -140,8 +139,7 @@ Result<PartitionMetadata> decode_partition_metadata(std::string_view text) {
     } else if (key == "topic_id") {
       topic_id = Uuid::parse(value);
     } else if (key == "topic_created") {
-      const auto [stop, problem] = std::from_chars(value.data(), value.data() + value.size(), topic_created);
-      if (problem != std::errc() || stop != value.data() + value.size()) topic_created = -1;
+      topic_created = number_in(value).value_or(-1);
     }
   }
   if (!version_seen || !topic_id || topic_id->is_zero()) return corrupt("it names no topic id");

@@ -1,11 +1,11 @@
 #include "coord/znodes/controller.h"
 
 #include <boost/json/value.hpp>
-#include <charconv>
 #include <limits>
 
 #include "coord/znodes/json.h"
 #include "coord/znodes/paths.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka::znodes {
 
@@ -34,12 +34,8 @@ Result<Controller> parse_controller(std::string_view text) {
 std::string encode_controller_epoch(ControllerEpoch epoch) { return std::to_string(epoch.value); }
 
 Result<ControllerEpoch> parse_controller_epoch(std::string_view text) {
-  ControllerEpoch epoch;
-  const auto [stop, problem] = std::from_chars(text.data(), text.data() + text.size(), epoch.value);
-  if (problem != std::errc() || stop != text.data() + text.size()) {
-    return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "znode " + std::string(kControllerEpoch) + ": '" + std::string(text.substr(0, 40)) + "' is no epoch"};
-  }
-  return epoch;
+  if (const std::optional<int32_t> epoch = number_in<int32_t>(text)) return ControllerEpoch(*epoch);
+  return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "znode " + std::string(kControllerEpoch) + ": '" + std::string(text.substr(0, 40)) + "' is no epoch"};
 }
 
 std::string encode(const Feature& feature) {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
-#include <charconv>
 #include <limits>
 
 #include "protocol/base/text_encoding.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka::znodes {
 namespace {
@@ -106,14 +106,9 @@ int64_t JsonReader::quoted_integer(const JsonValue& object, std::string_view key
     using Limits = std::numeric_limits<int64_t>;
     return integer(object, key, Limits::min(), Limits::max(), absent);
   }
-  int64_t number = 0;
-  const char* end = text->data() + text->size();
-  const auto [stop, problem] = std::from_chars(text->data(), end, number);
-  if (problem != std::errc() || stop != end) {
-    fail(key, "'" + std::string(*text) + "' is not an integer");
-    return 0;
-  }
-  return number;
+  const std::optional<int64_t> number = number_in(*text);
+  if (!number) fail(key, "'" + std::string(*text) + "' is not an integer");
+  return number.value_or(0);
 }
 
 std::string JsonReader::string(const JsonValue& object, std::string_view key, std::optional<std::string> absent) {
