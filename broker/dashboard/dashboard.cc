@@ -14,6 +14,7 @@
 #include "broker/dashboard/assets.h"
 #include "broker/dashboard/page_format.h"
 #include "broker/replica/replica_table.h"
+#include "protocol/base/json_object.h"
 #include "protocol/base/version.h"
 
 namespace quokka {
@@ -214,12 +215,11 @@ AdminAnswer Dashboard::history(const std::string& query) {
     keep_rates(told);
     json::array brokers;
     for (const BrokerFigures& each : told) {
-      boost::system::error_code error;
-      json::value history = json::parse(each.history, error);
-      if (error || !history.is_object()) continue;
-      history.as_object()["broker"] = each.broker.value;
-      history.as_object()["is_responding"] = each.is_responding;
-      brokers.push_back(std::move(history));
+      std::optional<json::object> history = parse_json_object(each.history);
+      if (!history) continue;
+      (*history)["broker"] = each.broker.value;
+      (*history)["is_responding"] = each.is_responding;
+      brokers.push_back(std::move(*history));
       std::erase(missing, each.broker);
     }
     late->set(json_answer({{"interval_ms", MetricHistory::kInterval.to_millis()},

@@ -32,7 +32,8 @@ Status append(Manifest& manifest, const RemoteSegment& segment,
               std::span<const RemoteEpoch> epochs) {
   const CheckedEvent event(manifest);
   const Offset base = segment.name.base;
-  if ((!manifest.empty() && base != manifest.end) || segment.end <= manifest.end) {
+  const bool begins_at_end = manifest.empty() ? base <= manifest.end : base == manifest.end;
+  if (!begins_at_end || segment.end <= manifest.end) {
     return Error{
         ErrorCode::CORRUPT_MESSAGE,
         fmt::format("the segment with the offsets from {} to below {} does not continue the "

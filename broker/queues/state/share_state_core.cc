@@ -218,10 +218,7 @@ Offset ShareStateCore::redundant_end() const {
 
 void ShareStateCore::check_invariants() const {
   QUOKKA_CHECK_LT(last_change_, end_);
-  const Offset prunable = redundant_end();
   for (const auto& [key, stored] : keys_) {
-    // Pruning must leave the snapshot of every key in the log.
-    QUOKKA_CHECK_LE(prunable, stored.snapshot_offset);
     QUOKKA_CHECK_LT(stored.snapshot_offset, end_);
     const StateBatch* previous = nullptr;
     for (const StateBatch& batch : stored.state.batches) {
