@@ -22,6 +22,7 @@
 #include <span>
 #include <typeinfo>
 
+#include "protocol/base/hex_text.h"
 #include "protocol/base/version.h"
 
 namespace quokka {
@@ -132,12 +133,20 @@ void raise_without_handler(int signal, bool recurs) {
   if (!recurs && ::getpid() == 1) __builtin_trap();
 }
 
+// A full pipe or a lock of the dynamic loader must not keep a crashed process alive. Unlike
+// raise(), abort() also works in a thread that is handling SIGABRT.
+void limit_time_of_report() {
+  std::signal(SIGALRM, [](int) {
+    std::signal(SIGABRT, SIG_DFL);
+    std::abort();
+  });
+  ::alarm(kCrashReportSecondsMax);
+}
+
 void on_fatal_signal(int number, siginfo_t* signal, void* /*registers*/) {
   pid_t reporter = 0;
   if (crash_context().reporting_thread.compare_exchange_strong(reporter, ::gettid())) {
-    // A full pipe or a lock of the dynamic loader must not keep a crashed process alive.
-    std::signal(SIGALRM, [](int) { raise_without_handler(SIGABRT, false); });
-    ::alarm(kCrashReportSecondsMax);
+    limit_time_of_report();
     std::array<void*, kCrashFramesMax> frames;
     const auto count = static_cast<size_t>(::backtrace(frames.data(), kCrashFramesMax));
     const size_t own = std::min<size_t>(count, 2);  // this function and the signal's trampoline
@@ -172,8 +181,7 @@ void find_build_id(const uint8_t* notes, size_t size, std::string& build_id) {
     std::memcpy(&note, notes + at, sizeof note);
     at += sizeof note + padded(note.n_namesz);
     if (note.n_type != NT_GNU_BUILD_ID || at + note.n_descsz > size) continue;
-    build_id.clear();
-    for (size_t i = 0; i < note.n_descsz; ++i) build_id += fmt::format("{:02x}", notes[at + i]);
+    build_id = lower_hex(Bytes(notes + at, note.n_descsz));
   }
 }
 
@@ -215,6 +223,7 @@ void report_crashes(std::string_view program) {
 void copy_crash_reports_to(const std::string& file) { crash_context().file = file; }
 
 void abort_with(std::string_view reason) {
+  limit_time_of_report();
   for_each_crash_destination(
       [&](int descriptor) { CrashWriter(descriptor).text("FATAL ").text(reason).text("\n"); });
   std::abort();

@@ -1,5 +1,6 @@
 #include "protocol/base/crash_report.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <pthread.h>
@@ -7,8 +8,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <sstream>
 #include <stdexcept>
@@ -69,6 +72,19 @@ TEST(CrashReportDeathTest, AnUncaughtExceptionIsNamed) {
   EXPECT_EXIT(crash_in_worker([] { throw std::out_of_range("no such partition"); }),
               testing::KilledBySignal(SIGABRT),
               "Uncaught exception std::out_of_range: no such partition\n.*SIGABRT.* victim\\+0x");
+}
+
+TEST(CrashReportDeathTest, AStandardErrorThatNobodyReadsDoesNotKeepTheProcessAlive) {
+  const auto crash = [] {
+    report_crashes_without_core();
+    std::array<int, 2> ends{};
+    if (::pipe(ends.data()) != 0) return;
+    const std::string filling(static_cast<size_t>(::fcntl(ends[1], F_GETPIPE_SZ)), 'x');
+    if (::write(ends[1], filling.data(), filling.size()) < 0) return;
+    ::dup2(ends[1], STDERR_FILENO);
+    std::abort();
+  };
+  EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), "");
 }
 
 TEST(CrashReportDeathTest, AFailedAssertionIsAppendedToTheLog) {
