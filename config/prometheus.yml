@@ -1,6 +1,7 @@
 # Configures Prometheus for a local cluster from scripts/cluster-start.sh:
 #   prometheus --config.file=config/prometheus.yml
-# For brokers on other machines set quokka.admin.host and a password, as docs/guides/monitoring.md describes.
+# For brokers on other machines set quokka.admin.host and a password, as
+# docs/guides/monitoring.md describes.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

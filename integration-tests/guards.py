@@ -264,7 +264,7 @@ UNIT = [
     ("H69 a", "broker/net", "Connection.H69AnswersLeave*"),
     ("H69 b", "broker/net", "Connection.B7*"),
     ("H70 a", "broker/log", "LogMoves.H70TheCopy*"),
-    ("H70 b", "broker/log", "LogMoves.H70WhatIsSynced*"),
+    ("H70 b", "broker/log", "LogMoves.H70ASyncOfTheOriginal*"),
     ("H70 c", "broker/log", "LogMoves.H70NoOperation*"),
     ("H70 d", "broker/log", "LogMoves.H70NoOperation*"),
     ("H70 e", "broker/cleaner", "LogCleaner.H70*"),

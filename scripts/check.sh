@@ -87,6 +87,7 @@ step() {  # name, arguments of make...
 # Tests with real clusters mostly wait, so compilers use the idle CPU at the lowest priority.
 declare -A background
 begin_in_background() {  # arguments of step...
+  local step_timeout=80m
   (renice -n 19 -p "$BASHPID" > /dev/null && step "$@") > "$work/$1.background" 2>&1 &
   background[$1]=$!
 }

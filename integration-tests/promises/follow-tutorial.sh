@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # usage: follow-tutorial.sh
 #
-# Follows docs/guides/tutorial.md in a temporary directory. It saves each `cpp` block under the name in its
-# first line and runs each `sh` block. A `text` block is the exact standard output of the block
-# before it.
+# Follows docs/guides/tutorial.md in a temporary directory. It saves each `cpp` block under the
+# name in its first line and runs each `sh` block. A `text` block is the exact standard output of
+# the block before it.
 #
 # Only the first `sh` block, which installs packages, is replaced: this script starts the cluster
 # itself, on free ports, with one ZooKeeper server and a shorter session timeout.
