@@ -11,6 +11,7 @@
 #include "broker/peers/broker_client.h"
 #include "broker/queues/state/share_coordinator.h"
 #include "broker/queues/state/share_state_store.h"
+#include "protocol/base/backoff.h"
 
 namespace quokka {
 
