@@ -2,7 +2,8 @@
 # USAGE: resolve-crash.sh [--symbols PATH] [LOG]
 #
 # Prints the crash reports in LOG, or in the standard input, with the function, file and line of
-# each frame. It needs binutils, and the symbols with the build id that the report names.
+# each frame. The log may be compressed with gzip. The script needs binutils, and the symbols with
+# the build id that the report names.
 #
 #   --symbols  An unpacked symbols archive or quokka-dbgsym package, or a program that is not
 #              stripped. Without it, the script searches this installation and /usr/lib/debug.
@@ -13,13 +14,26 @@ set -euo pipefail
 print_help_if_asked "${1:-}"
 places=("$base/../../lib/debug" /usr/lib/debug "$base"/../../bin/quokka-{broker,tools}
   "$base"/build/*/quokka-{broker,tools})
-if [ "${1:-}" = --symbols ]; then
-  [ -e "${2:-}" ] || fail "--symbols needs a file or directory that exists"
-  places=("$2")
-  shift 2
-fi
-[ $# -le 1 ] || fail "there are too many arguments: see --help"
-[ -r "${1:-/dev/null}" ] || fail "cannot read $1"
+log=""
+while [ $# -gt 0 ]; do
+  case $1 in
+    --symbols=*) set -- --symbols "${1#*=}" "${@:2}" ;;
+    --symbols)
+      [ -e "${2:-}" ] || fail "--symbols needs a file or directory that exists"
+      places=("$2")
+      if [ -d "$2" ]; then places+=("$2"/quokka-{broker,tools}); fi
+      shift 2
+      ;;
+    -?*) fail "unknown option $1: see --help" ;;
+    *)
+      [ -z "$log" ] || fail "give only one log: see --help"
+      log=$1
+      shift
+      ;;
+  esac
+done
+log=${log:--}
+[[ $log = - || (-r $log && ! -d $log) ]] || fail "cannot read $log"
 command -v addr2line > /dev/null || fail "addr2line is missing: apt-get install binutils"
 
 find_symbols() {  # build id
@@ -37,8 +51,10 @@ find_symbols() {  # build id
 }
 
 # The patterns are not anchored, because journalctl and container runtimes add a prefix.
-lines=$(grep -aE 'FATAL |, build id | #[0-9]+ [^ ]*0x' -- "${1:--}") ||
-  fail "there is no crash report in ${1:-the standard input}"
+lines=$(gzip -cdf -- "$log" | grep -aE 'FATAL |, build id |(^|[[:space:]])#[0-9]+ [^ ]*0x') || true
+[[ $lines =~ ,\ build\ id\ [0-9a-f]+.*\#[0-9]+\ quokka-[a-z]+\+0x ]] ||
+  fail "there is no complete crash report in ${log/#-/the standard input}. A report begins with" \
+    "FATAL, and has a line with the build id and numbered frames"
 
 # Reading the symbols takes seconds, so one addr2line resolves all frames of a build.
 declare -A sources
@@ -53,7 +69,7 @@ resolve_frames() {  # build id, symbols
     fi
   done < <(
     # The caller of __libc_start_main has no line, which addr2line would search very long for.
-    sed -nE "/build id $1/,/FATAL /{/__libc_start_main/{n;d}; s/.* #[0-9]+ [a-z-]+\+0x/0x/p}" \
+    sed -nE "/build id $1/,/FATAL /{/__libc_start_main/{n;d}; s/.*#[0-9]+ [a-z-]+\+0x/0x/p}" \
       <<< "$lines" | addr2line -e "$2" --addresses --functions --demangle --inlines --pretty-print
   )
 }
@@ -69,4 +85,5 @@ while IFS= read -r line; do
   fi
 done <<< "$lines"
 [ -z "$missing" ] || fail "there are no symbols for build id $missing: install the quokka-dbgsym" \
-  "package of that build, or unpack its symbols archive and pass --symbols"
+  "package of that build, or unpack its symbols archive and pass --symbols. The files of another" \
+  "build and stripped programs do not fit"
