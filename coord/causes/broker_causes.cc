@@ -75,7 +75,8 @@ Problem explain_silence(BrokerId broker, Duration timeout, const Error& error) {
           std::nullopt,
           "The broker is registered in ZooKeeper, but did not answer within " +
               std::to_string(timeout.to_millis()) + " ms: " + error.message + ".",
-          "Look into its log. It may hang, or the network between the brokers may be interrupted."};
+          "Search its log for FATAL, which begins a crash report. Otherwise it may hang, or the "
+          "network between the brokers may be interrupted."};
 }
 
 std::optional<Problem> compare_clocks(BrokerId broker, int64_t ahead_ms, BrokerId reference) {
