@@ -100,13 +100,14 @@ void SaslAuthentication::on_message(CallPtr call, Pool& pool) {
   if (!exchange_->waits()) return on_step(std::move(call), exchange_->next(message, now));
   // `message` points into the call, which the task keeps alive. The client's next request is served
   // only after the response to this one.
-  pool.run([exchange = exchange_, message, now, weak = std::weak_ptr(self_),
-            waiting = std::move(call)]() mutable {
+  auto then = scope_.bind([this](CallPtr taken, Result<SaslExchange::Step> step) {
+    on_step(std::move(taken), std::move(step));
+  });
+  pool.run([exchange = exchange_, message, now, then, waiting = std::move(call)]() mutable {
     Result<SaslExchange::Step> step = exchange->next(message, now);
     Loop& loop = waiting->loop();
-    loop.post([weak, taken = std::move(waiting), step = std::move(step)]() mutable {
-      if (const std::shared_ptr<SaslAuthentication> self = weak.lock())
-        self->on_step(std::move(taken), std::move(step));
+    loop.post([then, taken = std::move(waiting), step = std::move(step)]() mutable {
+      then(std::move(taken), std::move(step));
     });
   });
 }

@@ -15,6 +15,7 @@
 
 #include "broker/request/authentication.h"
 #include "broker/security/sasl_server.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -46,8 +47,7 @@ class SaslAuthentication final : public Authentication {
   bool comes_bare_ = false;
   bool has_failed_ = false;
   MonoTime session_ends_{};  // 0 if the session never expires
-  // Callbacks from the pool use a weak pointer to this to check that the object still exists.
-  const std::shared_ptr<SaslAuthentication> self_{this, [](SaslAuthentication*) {}};
+  Scope scope_;
 };
 
 }  // namespace quokka

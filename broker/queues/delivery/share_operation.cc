@@ -161,7 +161,7 @@ void ShareOperation::on_read(size_t index, Offset from, PartitionRead* result) {
       result->error != ErrorCode::OFFSET_OUT_OF_RANGE)
     slot.part.fetched = Error{result->error, {}};
   SourceRecords none;
-  if (progress_[index].generation == slot.partition->generation())
+  if (progress_[index].generation->is_valid())
     take(index, from, result != nullptr ? result->records : none);
   if (!pass_.is_in_loop) continue_pass();
 }
@@ -241,7 +241,7 @@ bool ShareOperation::lock_reservations() {
   for (size_t i = 0; i < slots_.size(); ++i) {
     ShareSlot& slot = slots_[i];
     if (slot.part.acquired.empty()) continue;
-    const bool is_reserved = progress_[i].generation == slot.partition->generation();
+    const bool is_reserved = progress_[i].generation->is_valid();
     if (is_reserved && progress_[i].is_confirmed && !is_abandoned_) {
       slot.partition->lock(slot.part.acquired, request_.member);
       has_records = true;

@@ -46,7 +46,7 @@ class ShareOperation final : public ShareWaiter,
   class Read;
   // The progress of one slot.
   struct Progress {
-    uint64_t generation = 0;  // of the read or the reservation
+    std::optional<Scope::Ticket> generation{};  // of the read or the reservation
     bool is_confirmed = false;
     std::optional<SharePartition::Place> place{};
   };

@@ -42,31 +42,29 @@ class SharePartition::Watch final : public FetchWaiter {
  public:
   using Slot = std::shared_ptr<FetchWaiter> SharePartition::*;
 
-  Watch(Loop& loop, std::weak_ptr<SharePartition> owner, Slot slot)
-      : loop_(loop), owner_(std::move(owner)), slot_(slot) {}
+  Watch(SharePartition& owner, Slot slot)
+      : loop_(owner.loop_), lifetime_(owner.lifetime_.ticket()), owner_(&owner), slot_(slot) {}
   void wake() override {
-    loop_.post([owner = owner_, slot = slot_] {
-      const auto partition = owner.lock();
-      if (!partition) return;
-      ((*partition).*slot).reset();
-      partition->work();
+    loop_.post([lifetime = lifetime_, owner = owner_, slot = slot_] {
+      if (!lifetime.is_valid()) return;
+      (owner->*slot).reset();
+      owner->work();
     });
   }
 
  private:
   Loop& loop_;
-  const std::weak_ptr<SharePartition> owner_;
+  const Scope::Ticket lifetime_;
+  SharePartition* const owner_;
   const Slot slot_;
 };
 
 // Returns a callback for any thread that runs `step` on the loop, unless the generation has ended.
 template <class T, class Step>
 Function<void(Result<T>)> SharePartition::on_loop(Step step) {
-  return [loop = &loop_, weak = weak_from_this(), generation = generation_,
-          step = std::move(step)](Result<T> result) mutable {
-    loop->post([weak, generation, step = std::move(step), result = std::move(result)]() mutable {
-      const auto self = weak.lock();
-      if (self && self->generation_ == generation) step(std::move(result));
+  return [loop = &loop_, bound = generation_.bind(std::move(step))](Result<T> result) mutable {
+    loop->post([bound = std::move(bound), result = std::move(result)]() mutable {
+      bound(std::move(result));
     });
   };
 }
@@ -148,7 +146,7 @@ void SharePartition::unload(const Error& why) {
   if (!core_ && !is_loading_) return;
   if (core_) earlier_counts_ += core_->counts();
   core_.reset();
-  ++generation_;
+  generation_.restart();
   is_loading_ = is_reading_ = is_writing_ = is_sending_dead_letters_ = wants_write_ = false;
   state_status_ = dead_letter_status_ = Status();
   retry_dead_letters_at_ = {};
@@ -257,12 +255,10 @@ void SharePartition::release_all(const std::string& member) {
 // The work runs in a task of its own, so that one write covers all requests that are queued.
 void SharePartition::schedule_work() {
   if (std::exchange(is_work_scheduled_, true)) return;
-  loop_.post([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) {
-      self->is_work_scheduled_ = false;
-      self->work();
-    }
-  });
+  loop_.post(lifetime_.bind([this] {
+    is_work_scheduled_ = false;
+    work();
+  }));
 }
 
 // Waiters come before the write, so that it also confirms their reservations.
@@ -289,7 +285,7 @@ void SharePartition::serve_waiters() {
 // While the window is full, new records in the log change nothing.
 void SharePartition::watch_log() {
   if (watch_ || waiters_.empty() || !core_ || !core_->next_offset()) return;
-  watch_ = std::make_shared<Watch>(loop_, weak_from_this(), &SharePartition::watch_);
+  watch_ = std::make_shared<Watch>(*this, &SharePartition::watch_);
   if (replica_->park(watch_, isolation(), offsets_.end(isolation()), offsets_.leader_epoch)) return;
   watch_.reset();
   schedule_work();
@@ -297,8 +293,7 @@ void SharePartition::watch_log() {
 
 void SharePartition::watch_download(Offset from, AwaitedRecords& download) {
   downloading_from_ = from;
-  download_watch_ =
-      std::make_shared<Watch>(loop_, weak_from_this(), &SharePartition::download_watch_);
+  download_watch_ = std::make_shared<Watch>(*this, &SharePartition::download_watch_);
   if (download.park(download_watch_)) return;
   download_watch_.reset();
   schedule_work();
@@ -309,13 +304,13 @@ void SharePartition::arm_lock_timer() {
   const MonoTime when = std::max(*core_->wake_at(), loop_.now() + kLockCheckSpacing);
   if (lock_timer_at_ && *lock_timer_at_ <= when) return;
   lock_timer_at_ = when;
-  loop_.call_at(when, [weak = weak_from_this(), when] {
-    const auto self = weak.lock();
-    if (!self || self->lock_timer_at_ != when) return;
-    self->lock_timer_at_.reset();
-    self->core_->expire_locks(self->loop_.now());
-    self->work();
-  });
+  const auto expire_locks = [this, when] {
+    if (lock_timer_at_ != when) return;
+    lock_timer_at_.reset();
+    core_->expire_locks(loop_.now());
+    work();
+  };
+  loop_.call_at(when, generation_.bind(expire_locks));
 }
 
 void SharePartition::write() {
@@ -386,9 +381,7 @@ void SharePartition::send_dead_letters(std::vector<DeadLetters::Range> letters) 
 
 void SharePartition::retry_later() {
   retry_state_at_ = loop_.now() + kStateRetry;
-  loop_.call_at(retry_state_at_, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->work();
-  });
+  loop_.call_at(retry_state_at_, lifetime_.bind([this] { work(); }));
 }
 
 void SharePartition::log_discarded_records() {

@@ -12,6 +12,7 @@
 #include "broker/queues/delivery/share_ports.h"
 #include "broker/queues/delivery/share_state_load.h"
 #include "broker/queues/delivery/share_waiter.h"
+#include "protocol/base/scope.h"
 
 namespace quokka {
 
@@ -20,7 +21,7 @@ namespace quokka {
 // shard's loop.
 //
 // At most one write is in flight, and the next one carries all changes that were made meanwhile.
-class SharePartition : public std::enable_shared_from_this<SharePartition> {
+class SharePartition {
  public:
   using Stored = Function<void(Status)>;
   using Place = ShareWaiter::Queue::iterator;
@@ -37,7 +38,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Status load_error() const;
 
   // --- Delivery. A reservation belongs to the current generation, and is void in a later one.
-  uint64_t generation() const { return generation_; }
+  Scope::Ticket generation() const { return generation_.ticket(); }
   // Returns the offset to read from, or nullopt if nothing can be delivered now.
   std::optional<Offset> begin_read();
   // The bytes to read for this many records.
@@ -103,7 +104,9 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Partition::OffsetView offsets_;
   std::shared_ptr<const GroupConfig> config_;
 
-  uint64_t generation_ = 0;  // rises when the state is dropped
+  // They own no timers, because an operation may release the partition while its loop is destroyed.
+  Scope lifetime_;
+  Scope generation_;  // restarts when the state is dropped
   std::optional<DeliveryCore> core_;
   int32_t state_epoch_ = 0;
   std::string epoch_history_;
