@@ -1,5 +1,5 @@
 // Reads a znode, computes a change from it and writes the change if the znode is still the same.
-// The controller does not use this: its writes are fenced by the controller epoch.
+// The controller's changes of topics and partitions are batched, and do not use this.
 #pragma once
 
 #include <optional>

@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "coord/controller/runner/shell.h"
+#include "coord/session/compare_and_set.h"
+#include "coord/session/ensure_path.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
@@ -128,29 +130,23 @@ void ControllerRunner::Shell::allocate(BrokerId broker, BrokerEpoch broker_epoch
   if (known == nullptr) return answer(*this, Error{ErrorCode::BROKER_ID_NOT_REGISTERED, "broker " + std::to_string(broker.value) + " is not registered"});
   if (known->epoch != broker_epoch) return answer(*this, Error{ErrorCode::STALE_BROKER_EPOCH, "the broker was registered anew"});
   const std::string path(znodes::kProducerIdBlock);
-  ports_.session.get(path, Watch::no, in_term([=](Shell& self, ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
-                       if (outcome != ZkOutcome::ok) {
-                         log_error("Cannot allocate producer ids, because znode {} cannot be read: {}", path, outcome);
-                         return answer(self, Error{ErrorCode::UNKNOWN_SERVER_ERROR, path + " cannot be read"});
-                       }
-                       const Result<znodes::ProducerIdBlock> following = znodes::next_producer_id_block(data.value_or(""), broker);
-                       if (!following) return answer(self, following.error());
-                       const znodes::ProducerIdBlock next = *following;
-                       std::vector<ZkOp> ops;
-                       ops.push_back(ZkOp::check(std::string(znodes::kControllerEpoch), self.epoch_version_));
-                       ops.push_back(ZkOp::set(path, znodes::encode(next), stat.version));
-                       self.ports_.session.multi(std::move(ops), self.in_term([=](Shell& again, MultiResult result) {
-                                                   if (result.failed_op() == size_t{0}) {
-                                                     again.on_writes_end(WritesEnd::deposed);
-                                                   } else if (result.outcome == ZkOutcome::ok) {
-                                                     answer(again, ProducerIdRange{ProducerId(next.first), static_cast<int32_t>(next.last - next.first + 1)});
-                                                   } else if (result.outcome == ZkOutcome::bad_version || result.outcome == ZkOutcome::connection_loss) {
-                                                     again.allocate(broker, broker_epoch, answered);  // a block that was lost on the way is lost
-                                                   } else {
-                                                     answer(again, Error{ErrorCode::UNKNOWN_SERVER_ERROR, path + " cannot be written"});
-                                                   }
-                                                 }));
-                     }));
+  const auto next = std::make_shared<Result<znodes::ProducerIdBlock>>(znodes::ProducerIdBlock());
+  // A block whose write has an unknown outcome is skipped.
+  const auto claim = [next, broker, epoch_version = epoch_version_](const StoredZnode& now) -> Result<ZnodeWrite> {
+    if (!now.exists) return zookeeper_error("read", now.path, ZkOutcome::no_node);
+    *next = znodes::next_producer_id_block(now.data.value_or(""), broker);
+    if (!*next) return next->error();
+    return ZnodeWrite{.ops = {ZkOp::check(std::string(znodes::kControllerEpoch), epoch_version), now.put(znodes::encode(**next))},
+                      .if_check_fails = Error{ErrorCode::NOT_CONTROLLER, {}}};
+  };
+  compare_and_set(ports_.session, path, claim, in_term([next, path, answer](Shell& self, const Status& status) {
+                    if (status.code() == ErrorCode::NOT_CONTROLLER) return void(self.on_writes_end(WritesEnd::deposed));
+                    if (!*next) return answer(self, next->error());
+                    const znodes::ProducerIdBlock& block = **next;
+                    if (status) return answer(self, ProducerIdRange{ProducerId(block.first), static_cast<int32_t>(block.last - block.first + 1)});
+                    log_error("Cannot allocate producer ids: {}", status.error().message);
+                    answer(self, Error{ErrorCode::UNKNOWN_SERVER_ERROR, path + " cannot be updated"});
+                  }));
 }
 
 void ControllerRunner::Shell::unclean_election_enabled(std::optional<std::string> topic) { post(UncleanElectionEnabled{std::move(topic)}); }
