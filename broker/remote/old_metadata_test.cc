@@ -229,6 +229,13 @@ TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
   EXPECT_TRUE(manifest().superseded.empty());
 }
 
+TEST(ManifestAppendTest, TheFirstSegmentMustNotLeaveAHole) {
+  Manifest empty;
+  empty.start = empty.end = Offset(8);
+  EXPECT_FALSE(manifest_edits::append(empty, gap_segment(Offset(9), Offset(20)), {}));
+  EXPECT_TRUE(empty.segments.empty());
+}
+
 TEST_F(OldMetadataTest, ALogThatEndsInsideTheLastGapLeadsFromThere) {
   offload(10);
   Manifest restored = manifest();

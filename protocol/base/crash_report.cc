@@ -137,7 +137,7 @@ void raise_without_handler(int signal, bool recurs) {
 // raise(), abort() also works in a thread that is handling SIGABRT.
 void limit_time_of_report() {
   std::signal(SIGALRM, [](int) {
-    std::signal(SIGABRT, SIG_DFL);
+    for (const int each : kFatalSignals) std::signal(each, SIG_DFL);
     std::abort();
   });
   ::alarm(kCrashReportSecondsMax);
