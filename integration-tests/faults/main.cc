@@ -59,7 +59,7 @@ int run(int count, char** words) {
   std::string table = "| row | fault | runs | passed | failed | invalid | skipped | findings | acknowledged | longest unavailability, ms |\n"
                       "|---|---|---|---|---|---|---|---|---|---|\n";
   std::string details;
-  bool good = true;
+  int passed = 0, failed = 0, skipped = 0;
   for (const FaultRow& row : fault_rows()) {
     if (!is_wanted(row, wanted)) continue;
     RowCount total;
@@ -73,13 +73,15 @@ int run(int count, char** words) {
       std::fflush(stdout);
       if (outcome.verdict == FaultVerdict::skipped) break;
     }
-    good = good && total.verdicts[FaultVerdict::failed] == 0 && total.verdicts[FaultVerdict::invalid] == 0;
+    passed += total.verdicts[FaultVerdict::passed];
+    failed += total.verdicts[FaultVerdict::failed] + total.verdicts[FaultVerdict::invalid];
+    skipped += total.verdicts[FaultVerdict::skipped];
     table += report_line(row, total) + '\n';
     for (const std::string& each : total.words) details += fmt::format("- {} {}: {}\n", row.name, name(row.load), each);
     std::ofstream(words[1]) << table << '\n' << details;
   }
-  std::printf("%s", table.c_str());
-  return good ? 0 : 1;
+  std::printf("%s%d passed, %d failed, %d skipped\n", table.c_str(), passed, failed, skipped);
+  return failed == 0 ? 0 : 1;
 }
 
 }  // namespace
