@@ -14,15 +14,15 @@ namespace quokka {
 // The checks are on in the whole process while an object of this class exists, in every build.
 class InvariantChecks {
  public:
-  InvariantChecks() { ++count_; }
-  ~InvariantChecks() { --count_; }
+  InvariantChecks() { ++instances; }
+  ~InvariantChecks() { --instances; }
   InvariantChecks(const InvariantChecks&) = delete;
   InvariantChecks& operator=(const InvariantChecks&) = delete;
 
-  static bool are_on() { return count_.load(std::memory_order_relaxed) > 0; }
+  static bool are_on() { return instances.load(std::memory_order_relaxed) > 0; }
 
  private:
-  static inline std::atomic<int> count_{0};
+  static inline std::atomic<int> instances{0};
 };
 
 // The first local variable of a function that changes a core. It checks the core on every return.
