@@ -51,7 +51,7 @@ class Insight final : public Subsystem, public Explainer {
 
   // --- These are called on the loop.
   void tick() override;
-  // Contributes the findings of OwnCauses.
+  // Reports the problems of this broker's disks, partitions, clients and topic deletions.
   void find_problems(const Question& question, Function<void(Problems)> done) override;
 
  private:

@@ -159,7 +159,7 @@ class ZookeeperSession {
   virtual void get(std::string path, Watch watch, DataDone done) = 0;
   virtual void get_children(std::string path, Watch watch, ChildrenDone done) = 0;
 
-  // Runs `task` after `delay`, unless this object is closed or destroyed first. It is the pause between two attempts of an operation.
+  // Runs `task` after `delay`, unless this object is closed or destroyed first. compare_and_set() waits with it between retries.
   virtual void call_after(Duration delay, Task task) = 0;
 
   // Ends the session in order: its ephemerals go. Nothing but `done` is called after it; calls under way are dropped. Destroying a session without it is

@@ -35,7 +35,7 @@ class GroupDiagnosis final : public Subsystem {
   void add_readers(const ConsumerGroupDescription& description, GroupReading& reading) const;
   void add_reader(const std::string& member, const AssignedPartitions& assigned,
                   GroupReading& reading) const;
-  // `reading` has the partitions that are assigned to members.
+  // Adds the findings about the group's lag on the partitions that `reading` assigns to members.
   void add_lag(GroupReading reading, const Found& found,
                const std::shared_ptr<Gathering>& gathering);
 
