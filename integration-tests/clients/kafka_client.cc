@@ -97,6 +97,19 @@ RdKafka::ErrorCode query_offset(RdKafka::Handle& handle, const std::string& topi
   return error == RdKafka::ERR_NO_ERROR ? asked->err() : error;
 }
 
+// The metadata names a leader before that broker serves the partition, for example while it restores the log from the store. librdkafka's offset
+// queries return this error to the caller, unlike its producer and consumer, which retry.
+int64_t offset_from_leader(RdKafka::Handle& handle, const std::string& topic, int32_t partition, int64_t time, const std::string& what) {
+  int64_t offset = -1;
+  RdKafka::ErrorCode error = RdKafka::ERR_NO_ERROR;
+  eventually(client_timeout_ms, [&] {
+    error = query_offset(handle, topic, partition, time, client_timeout_ms, offset);
+    return error != RdKafka::ERR_NOT_LEADER_FOR_PARTITION && error != RdKafka::ERR_OFFSET_NOT_AVAILABLE;
+  });
+  require(error, what);
+  return offset;
+}
+
 // The ends of partitions as their leaders know them. A leader that was just elected does not know yet what is committed and says so, in an error. After
 // an error a new client asks: librdkafka remembers for minutes who led, and goes on asking that broker.
 std::vector<int64_t> end_offsets(const std::string& bootstrap, const std::string& topic, int32_t partitions, int timeout_ms, const ClientKeys& keys) {
@@ -269,18 +282,12 @@ std::unique_ptr<RdKafka::Metadata> KafkaAdmin::metadata(int timeout_ms) {
 }
 
 std::pair<int64_t, int64_t> KafkaAdmin::watermarks(const std::string& topic, int32_t partition) {
-  std::pair<int64_t, int64_t> offsets;
-  require(query_offset(*handle_, topic, partition, earliest, client_timeout_ms, offsets.first), "the begin of " + topic);
-  require(query_offset(*handle_, topic, partition, latest, client_timeout_ms, offsets.second), "the end of " + topic);
-  return offsets;
+  return {offset_from_leader(*handle_, topic, partition, earliest, "the begin of " + topic),
+          offset_from_leader(*handle_, topic, partition, latest, "the end of " + topic)};
 }
 
 int64_t KafkaAdmin::offset_at(const std::string& topic, int32_t partition, int64_t timestamp_ms) {
-  std::unique_ptr<RdKafka::TopicPartition> asked(RdKafka::TopicPartition::create(topic, partition, timestamp_ms));
-  std::vector<RdKafka::TopicPartition*> all = {asked.get()};
-  require(handle_->offsetsForTimes(all, client_timeout_ms), "offsets of " + topic + " by time");
-  require(asked->err(), "offset of " + topic + " by time");
-  return asked->offset();
+  return offset_from_leader(*handle_, topic, partition, timestamp_ms, "offset of " + topic + " by time");
 }
 
 namespace {
