@@ -86,16 +86,16 @@ else ifneq ($(filter debug gdb,$(VARIANT)),)
   FLAGS += -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
   TEST_CXXFLAGS := -Wno-thread-safety
 else ifeq ($(VARIANT),tsan)
-  CXX := g++
+  CXX := $(CLANGXX)
   DEFINES += -DQUOKKA_SANITIZED
-  FLAGS += -O1 -g -fsanitize=thread -Wno-tsan -Wno-maybe-uninitialized
+  FLAGS += -O0 -g1 -fpch-instantiate-templates -fsanitize=thread -Wno-sign-conversion -Wno-unused-lambda-capture
 else
   $(error VARIANT is one of release, shipped, debug, gdb, asan, tsan, guards; not '$(VARIANT)')
 endif
 COMPILER = $(CXX) $(DEFINES) $(CPPFLAGS) $(LANGUAGE_FLAGS) $(WARNINGS) $(FLAGS) $(CXXFLAGS)
 
 # Some forty test programs are linked, and mold takes a tenth of the default linker's time for each.
-QUICK_LINKER := $(if $(and $(shell command -v mold),$(filter debug gdb asan,$(VARIANT))),-fuse-ld=mold)
+QUICK_LINKER := $(if $(and $(shell command -v mold),$(filter debug gdb asan tsan,$(VARIANT))),-fuse-ld=mold)
 
 SOURCES := $(sort $(shell find protocol coord broker tools integration-tests -name '*.cc' 2>/dev/null))
 TESTS := $(filter %_test.cc,$(SOURCES))
