@@ -33,7 +33,9 @@ while [ $# -gt 0 ]; do
   esac
 done
 log=${log:--}
-[[ $log = - || (-r $log && ! -d $log) ]] || fail "cannot read $log"
+[[ $log = - || (-r $log && ! -d $log) ]] ||
+  fail "cannot read $log: check the path, or run this with sudo"
+if [[ $log = - && -t 0 ]]; then echo "Paste the crash report, then press Ctrl-D." >&2; fi
 command -v addr2line > /dev/null || fail "addr2line is missing: apt-get install binutils"
 
 find_symbols() {  # build id
@@ -72,6 +74,7 @@ resolve_frames() {  # build id, symbols
     sed -nE "/build id $1/,/FATAL /{/__libc_start_main/{n;d}; s/.*#[0-9]+ [a-z-]+\+0x/0x/p}" \
       <<< "$lines" | addr2line -e "$2" --addresses --functions --demangle --inlines --pretty-print
   )
+  wait $! || fail "addr2line could not read the symbols in $2"
 }
 
 id="" missing=""

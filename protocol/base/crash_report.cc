@@ -52,6 +52,9 @@ CrashContext& crash_context() {
   return *context;
 }
 
+// The reason that this thread gave to abort_with().
+thread_local std::string_view abort_reason;
+
 // Collects text in a fixed buffer and writes it with system calls only.
 class CrashWriter {
  public:
@@ -102,6 +105,7 @@ void write_crash_report(int descriptor, const siginfo_t& signal, std::span<void*
   std::array<char, 16> thread{};
   ::prctl(PR_GET_NAME, thread.data());
   CrashWriter out(descriptor);
+  if (!abort_reason.empty()) out.text("FATAL ").text(abort_reason).text("\n");
   out.text("FATAL ").text(context.program).text(" crashed with SIG");
   out.text(::sigabbrev_np(signal.si_signo));
   if (signal.si_code > 0)
@@ -223,9 +227,16 @@ void report_crashes(std::string_view program) {
 void copy_crash_reports_to(const std::string& file) { crash_context().file = file; }
 
 void abort_with(std::string_view reason) {
-  limit_time_of_report();
-  for_each_crash_destination(
-      [&](int descriptor) { CrashWriter(descriptor).text("FATAL ").text(reason).text("\n"); });
+  // The handler writes the reason with the report. A blocked standard error then cannot keep the
+  // backtrace out of the file, and the reason of a second thread cannot land among the frames.
+  abort_reason = reason;
+  struct sigaction action {};
+  ::sigaction(SIGABRT, nullptr, &action);
+  if (action.sa_sigaction != on_fatal_signal) {
+    limit_time_of_report();
+    for_each_crash_destination(
+        [&](int descriptor) { CrashWriter(descriptor).text("FATAL ").text(reason).text("\n"); });
+  }
   std::abort();
 }
 

@@ -42,6 +42,19 @@ void crash_in_worker(void (*crash)()) {
   }).join();
 }
 
+std::string create_log() {
+  std::string file = testing::TempDir() + "crash-" + std::to_string(::getpid()) + ".log";
+  std::ofstream(file) << "the last line\n";
+  return file;
+}
+
+std::string take_log(const std::string& file) {
+  std::ostringstream log;
+  log << std::ifstream(file).rdbuf();
+  std::remove(file.c_str());
+  return log.str();
+}
+
 void write_to_protected_page() {
   void* page = ::mmap(nullptr, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   *static_cast<volatile char*>(page) = 1;
@@ -74,22 +87,24 @@ TEST(CrashReportDeathTest, AnUncaughtExceptionIsNamed) {
               "Uncaught exception std::out_of_range: no such partition\n.*SIGABRT.* victim\\+0x");
 }
 
-TEST(CrashReportDeathTest, AStandardErrorThatNobodyReadsDoesNotKeepTheProcessAlive) {
-  const auto crash = [] {
+TEST(CrashReportDeathTest, AStandardErrorThatNobodyReadsBlocksNeitherTheLogNorTheExit) {
+  const std::string file = create_log();
+  const auto crash = [&] {
     report_crashes_without_core();
+    copy_crash_reports_to(file);
     std::array<int, 2> ends{};
     if (::pipe(ends.data()) != 0) return;
     const std::string filling(static_cast<size_t>(::fcntl(ends[1], F_GETPIPE_SZ)), 'x');
     if (::write(ends[1], filling.data(), filling.size()) < 0) return;
     ::dup2(ends[1], STDERR_FILENO);
-    std::abort();
+    abort_with("the reason");
   };
   EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), "");
+  EXPECT_THAT(take_log(file), testing::ContainsRegex("the reason\n.*SIGABRT.* victim\\+0x"));
 }
 
 TEST(CrashReportDeathTest, AFailedAssertionIsAppendedToTheLog) {
-  const std::string file = testing::TempDir() + "crash-" + std::to_string(::getpid()) + ".log";
-  std::ofstream(file) << "the last line\n";
+  const std::string file = create_log();
   const auto crash = [&] {
     report_crashes_without_core();
     copy_crash_reports_to(file);
@@ -97,10 +112,7 @@ TEST(CrashReportDeathTest, AFailedAssertionIsAppendedToTheLog) {
   };
   const std::string report = "assertion failed: 1 == 2 \\(1 against 2\\)\n.*SIGABRT.* victim\\+0x";
   EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), report);
-  std::ostringstream log;
-  log << std::ifstream(file).rdbuf();
-  std::remove(file.c_str());
-  EXPECT_THAT(log.str(), testing::ContainsRegex("^the last line\nFATAL .*" + report));
+  EXPECT_THAT(take_log(file), testing::ContainsRegex("^the last line\nFATAL .*" + report));
 }
 
 }  // namespace
