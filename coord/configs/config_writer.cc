@@ -56,7 +56,7 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
     compare_and_set(
         session_, path_, [self](const StoredZnode& stored) { return self->change(stored); },
         [self](Status status) { status && self->is_removal_ && self->entity_.client ? self->remove_parents() : self->done_(std::move(status)); },
-        [self](Task then) { self->read_controller(std::move(then)); });
+        {.prepare = [self](Task then) { self->read_controller(std::move(then)); }});
   }
 
  private:

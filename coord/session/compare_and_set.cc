@@ -17,16 +17,16 @@ constexpr int kAttemptsWithoutPause = 8;
 class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
  public:
   ZnodeUpdate(ZookeeperSession& session, std::string path, ZnodeEdit edit,
-              Function<void(Status)> done, Function<void(Task)> prepare)
+              Function<void(Status)> done, ZnodeUpdateOptions options)
       : session_(session),
         path_(std::move(path)),
         edit_(std::move(edit)),
         done_(std::move(done)),
-        prepare_(std::move(prepare)) {}
+        options_(std::move(options)) {}
 
   void attempt() {
-    if (!prepare_) return read();
-    prepare_([self = shared_from_this()] { self->read(); });
+    if (!options_.prepare) return read();
+    options_.prepare([self = shared_from_this()] { self->read(); });
   }
 
  private:
@@ -35,7 +35,7 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
         path_, Watch::no,
         [self = shared_from_this()](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
           if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node)
-            return self->done_(zookeeper_error("read", self->path_, outcome));
+            return self->fail("read", outcome);
           self->on_read({self->path_, outcome == ZkOutcome::ok, std::move(data), stat});
         });
   }
@@ -70,7 +70,7 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
       return retry(outcome);
     }
     const std::optional<size_t> failed = result.failed_op();
-    if (!failed) return done_(zookeeper_error("write", path_, outcome));
+    if (!failed) return fail("write", outcome);
     if (*failed == write_.ops.size()) return on_notification_failed(outcome, may_create_parent);
     const ZkOp& op = write_.ops[*failed];
     if (op.path != path_)
@@ -101,6 +101,12 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
     done_(zookeeper_error("create", prefix, outcome));
   }
 
+  void fail(std::string_view what, ZkOutcome outcome) {
+    if (outcome == ZkOutcome::session_expired && options_.if_session_expires)
+      return done_(*options_.if_session_expires);
+    done_(zookeeper_error(what, path_, outcome));
+  }
+
   void retry(ZkOutcome cause) {
     if (++attempts_ < kAttemptsWithoutPause) return attempt();
     if (attempts_ == kZnodeAttemptsMax) {
@@ -121,7 +127,7 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
   const std::string path_;
   ZnodeEdit edit_;
   Function<void(Status)> done_;
-  Function<void(Task)> prepare_;
+  ZnodeUpdateOptions options_;
   ZnodeWrite write_;    // the write of the current attempt
   ZnodeWrite unknown_;  // the last write that has an unknown outcome and can be recognized
   int attempts_ = 0;    // the attempts that have failed
@@ -136,9 +142,9 @@ ZkOp StoredZnode::put(std::string wanted) const {
 }
 
 void compare_and_set(ZookeeperSession& session, std::string path, ZnodeEdit edit,
-                     Function<void(Status)> done, Function<void(Task then)> prepare) {
+                     Function<void(Status)> done, ZnodeUpdateOptions options) {
   std::make_shared<ZnodeUpdate>(session, std::move(path), std::move(edit), std::move(done),
-                                std::move(prepare))
+                                std::move(options))
       ->attempt();
 }
 

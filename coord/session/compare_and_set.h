@@ -1,5 +1,5 @@
 // Reads a znode, computes a change from it and writes the change if the znode is still the same.
-// The controller's changes of topics and partitions are batched, and do not use this.
+// The controller's changes of partition states are batched, and do not use this.
 #pragma once
 
 #include <optional>
@@ -49,14 +49,21 @@ struct ZnodeWrite {
 // Is called once for each attempt. An error ends the update.
 using ZnodeEdit = Function<Result<ZnodeWrite>(const StoredZnode& now)>;
 
+struct ZnodeUpdateOptions {
+  // Runs before each attempt, and reads what else the edit depends on.
+  Function<void(Task then)> prepare{};
+  // The update ends with this error if its read or write fails because the session has expired.
+  std::optional<Error> if_session_expires{};
+};
+
 // Each conflict means that another writer has succeeded, so this many simultaneous writers all do.
 inline constexpr int kZnodeAttemptsMax = 1000;
 
 // The first few attempts follow each other at once, and later ones after a growing pause. `edit`
 // and `done` run on the session's loop, never inline, and not after the session is closed. On
 // success, the write that counts is the last one that `edit` returned, or one that `was_performed`
-// found. `prepare`, if given, runs before each attempt and reads what else the edit depends on.
+// found.
 void compare_and_set(ZookeeperSession& session, std::string path, ZnodeEdit edit,
-                     Function<void(Status)> done, Function<void(Task then)> prepare = nullptr);
+                     Function<void(Status)> done, ZnodeUpdateOptions options = {});
 
 }  // namespace quokka

@@ -141,5 +141,23 @@ TEST_F(CompareAndSet, AFailedCheckOfAnotherZnodeIsNotRetried) {
   EXPECT_FALSE(server_.has("/parent/a"));
 }
 
+TEST_F(CompareAndSet, AnExpiryDuringTheReadOrTheWriteGivesTheChosenError) {
+  for (const bool is_writing : {false, true}) {
+    results_.clear();
+    const auto edit = [this](const StoredZnode& now) {
+      server_.expire(session_.session_id());
+      return append_to(now);
+    };
+    compare_and_set(session_, "/parent/a", edit,
+                    [this](Status status) { results_.push_back(std::move(status)); },
+                    {.if_session_expires = Error{ErrorCode::NOT_CONTROLLER, {}}});
+    if (!is_writing) server_.expire(session_.session_id());
+    loop_.run_ready();
+    ASSERT_EQ(results_.size(), 1u);
+    EXPECT_EQ(results_[0].code(), ErrorCode::NOT_CONTROLLER);
+    EXPECT_FALSE(server_.has("/parent/a"));
+  }
+}
+
 }  // namespace
 }  // namespace quokka

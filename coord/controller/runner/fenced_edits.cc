@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "coord/controller/runner/fenced_writes.h"
+#include "coord/session/compare_and_set.h"
 #include "coord/znodes/admin.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
@@ -21,20 +22,20 @@ void put(znodes::ReplicaLists& lists, PartitionIndex index, const Replicas& repl
 
 // `change` returns nothing when there is nothing to be written. Repeating it does no harm: a lost answer is no special case.
 void FencedWrites::edit(const std::string& path, Function<std::optional<ZkOp>(const std::string&, int32_t)> change) {
-  session_.get(path, Watch::no, [self = shared_from_this(), path, change = std::move(change)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
-    if (self->ended_) return;
-    if (outcome == ZkOutcome::no_node) return self->finish_one();
-    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
-    if (outcome != ZkOutcome::ok) return self->end(WritesEnd::failed);
-    std::optional<ZkOp> op = change(data ? *data : std::string(), stat.version);
-    if (!op) return self->finish_one();
-    std::vector<ZkOp> ops;
-    ops.push_back(*std::move(op));
-    self->fenced(std::move(ops), [self = self.get(), path, change = std::move(change)](ZkOutcome written) mutable {
-      if (written == ZkOutcome::ok || written == ZkOutcome::no_node) return self->finish_one();
-      self->edit(path, std::move(change));
-    });
-  });
+  auto attempt = [self = shared_from_this(), change = std::move(change)](const StoredZnode& now) mutable -> Result<ZnodeWrite> {
+    if (self->ended_ || !now.exists) return ZnodeWrite();
+    std::optional<ZkOp> op = change(now.data.value_or(""), now.stat.version);
+    if (!op) return ZnodeWrite();
+    return ZnodeWrite{.ops = {self->epoch_check(), *std::move(op)}, .if_check_fails = Error{ErrorCode::STALE_CONTROLLER_EPOCH, {}}};
+  };
+  const auto on_end = [self = shared_from_this()](const Status& status) {
+    if (status) return self->finish_one();
+    if (status.code() == ErrorCode::STALE_CONTROLLER_EPOCH) return self->end(WritesEnd::deposed);
+    if (status.code() == ErrorCode::NOT_CONTROLLER) return self->end(WritesEnd::expired);
+    log_error("A write of the controller to ZooKeeper failed: {}", status.error().message);
+    self->end(WritesEnd::failed);
+  };
+  compare_and_set(session_, path, std::move(attempt), on_end, {.if_session_expires = Error{ErrorCode::NOT_CONTROLLER, {}}});
 }
 
 void FencedWrites::write_topics(const std::vector<AssignmentWrite>& writes, const std::map<std::string, TopicRepair>& repairs) {

@@ -103,8 +103,10 @@ void FencedWrites::end(WritesEnd how) {
   done_(how, std::move(outcomes_));
 }
 
+ZkOp FencedWrites::epoch_check() const { return ZkOp::check(std::string(znodes::kControllerEpoch), guard_on("H29 a") ? epoch_version_ : -1); }
+
 void FencedWrites::fenced(std::vector<ZkOp> ops, Function<void(ZkOutcome)> done) {
-  ops.insert(ops.begin(), ZkOp::check(std::string(znodes::kControllerEpoch), guard_on("H29 a") ? epoch_version_ : -1));
+  ops.insert(ops.begin(), epoch_check());
   session_.multi(std::move(ops), [self = shared_from_this(), done = std::move(done)](MultiResult result) mutable {
     if (self->ended_) return;
     if (result.failed_op() == size_t{0}) return self->end(WritesEnd::deposed);

@@ -63,6 +63,7 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from, Task retry);
   void remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at, Task retry);
 
+  ZkOp epoch_check() const;
   void fenced(std::vector<ZkOp> ops, Function<void(ZkOutcome)> done);
   void finish_one();
   void end(WritesEnd how);
