@@ -156,7 +156,7 @@ void BalancerShell::perform(const CorePtr& core, MoveActions actions, Function<v
     }
     core_ = core;
     for (const auto& [request, error] : *result)
-      core_->executor().on_rejected(request, error, current->picture, context_.loop().now());
+      core_->on_rejected(request, error, current->picture, context_.loop().now());
     done({});
   };
   if (!term()) return finish(balancer_shell::not_controller());
@@ -175,8 +175,7 @@ void BalancerShell::poll_progress() {
   requests_.survey(executor.running().survey_targets(term()->picture), BrokerRequests::kTimeout,
                    [this, pause, asked = std::move(asked)](const Survey& survey) {
                      if (const std::optional<ControllerRunner::Term> current = term())
-                       core_->executor().on_survey(asked, survey, current->picture,
-                                                   context_.loop().now());
+                       core_->on_survey(asked, survey, current->picture, context_.loop().now());
                      wake();
                      context_.loop().call_after(pause, [this] {
                        is_polling_ = false;

@@ -36,6 +36,7 @@ BalancerCore::BalancerCore(BalancerSettings settings, BalanceIntentions intentio
     : settings_(std::move(settings)), intentions_(std::move(intentions)), executor_(moves, now) {}
 
 void BalancerCore::set_settings(BalancerSettings settings) {
+  const CheckedEvent event(*this);
   if (settings == settings_) return;
   settings_ = std::move(settings);
   outdate_plan();
@@ -202,7 +203,20 @@ PlanningJob BalancerCore::measuring_job(const Picture& picture) const {
 }
 
 void BalancerCore::on_measured(const PlanningOutcome& outcome) {
+  const CheckedEvent event(*this);
   last_plan_.measured = outcome.measured;
+}
+
+void BalancerCore::on_rejected(const ReassignRequest& request, ErrorCode error,
+                               const Picture& picture, MonoTime now) {
+  const CheckedEvent event(*this);
+  executor_.on_rejected(request, error, picture, now);
+}
+
+void BalancerCore::on_survey(const std::vector<StoredMove>& asked, const Survey& survey,
+                             const Picture& picture, MonoTime now) {
+  const CheckedEvent event(*this);
+  executor_.on_survey(asked, survey, picture, now);
 }
 
 void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {

@@ -43,9 +43,12 @@ class BalancerCore {
   // Returns a job that only measures the brokers' shares, for the report.
   PlanningJob measuring_job(const Picture& picture) const;
   void on_measured(const PlanningOutcome& outcome);
+  // These pass the results of actions, and of surveys of the running moves, to the executor.
+  void on_rejected(const ReassignRequest& request, ErrorCode error, const Picture& picture,
+                   MonoTime now);
+  void on_survey(const std::vector<StoredMove>& asked, const Survey& survey, const Picture& picture,
+                 MonoTime now);
 
-  // For the results of actions and of surveys of the running moves.
-  MoveExecutor& executor() { return executor_; }
   const MoveExecutor& executor() const { return executor_; }
   const BalanceIntentions& intentions() const { return intentions_; }
   const BalancerSettings& settings() const { return settings_; }

@@ -140,9 +140,7 @@ class BalancerHarness {
     }
     return survey;
   }
-  void poll() {
-    balancer->executor().on_survey(balancer->executor().stored(), survey(), picture(), now);
-  }
+  void poll() { balancer->on_survey(balancer->executor().stored(), survey(), picture(), now); }
 
   CoreHarness cluster;
   BalancerSettings settings;
@@ -170,7 +168,7 @@ class BalancerHarness {
     cluster.handle(ReassignmentsRequested{actions.reassignments});
     for (const ReassignRequest& request : actions.reassignments) {
       if (const ErrorCode error = cluster.answered->at(request.tp).error; error != ErrorCode::NONE)
-        balancer->executor().on_rejected(request, error, picture(), now);
+        balancer->on_rejected(request, error, picture(), now);
       else if (request.target)
         copies += difference(*request.target, request.expected->replicas).size();
     }
