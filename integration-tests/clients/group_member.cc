@@ -5,6 +5,8 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "integration-tests/cluster/local_cluster.h"
+
 namespace quokka {
 
 std::unique_ptr<RdKafka::KafkaConsumer> make_group_consumer(const std::string& bootstrap, const std::string& group, const ClientKeys& keys,
@@ -125,7 +127,13 @@ std::map<int32_t, int64_t> committed_offsets(const std::string& bootstrap, const
     owned.emplace_back(RdKafka::TopicPartition::create(topic, partition));
     asked.push_back(owned.back().get());
   }
-  if (const RdKafka::ErrorCode error = consumer->committed(asked, client_timeout_ms); error != RdKafka::ERR_NO_ERROR)
+  // A broker may be named as the coordinator before it has taken that role, and librdkafka does not retry this request then.
+  RdKafka::ErrorCode error = RdKafka::ERR_NO_ERROR;
+  eventually(client_timeout_ms, [&] {
+    error = consumer->committed(asked, client_timeout_ms);
+    return error != RdKafka::ERR_NOT_COORDINATOR && error != RdKafka::ERR_COORDINATOR_NOT_AVAILABLE;
+  });
+  if (error != RdKafka::ERR_NO_ERROR)
     throw std::runtime_error("committed offsets of " + group + ": " + RdKafka::err2str(error));
   std::map<int32_t, int64_t> offsets;
   for (const auto& each : owned) offsets[each->partition()] = each->offset();

@@ -104,7 +104,7 @@ int64_t offset_from_leader(RdKafka::Handle& handle, const std::string& topic, in
   RdKafka::ErrorCode error = RdKafka::ERR_NO_ERROR;
   eventually(client_timeout_ms, [&] {
     error = query_offset(handle, topic, partition, time, client_timeout_ms, offset);
-    return error != RdKafka::ERR_NOT_LEADER_FOR_PARTITION && error != RdKafka::ERR_OFFSET_NOT_AVAILABLE;
+    return error != RdKafka::ERR_NOT_LEADER_FOR_PARTITION && error != RdKafka::ERR_OFFSET_NOT_AVAILABLE && error != RdKafka::ERR_LEADER_NOT_AVAILABLE;
   });
   require(error, what);
   return offset;

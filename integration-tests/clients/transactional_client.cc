@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "integration-tests/clients/group_member.h"
+#include "integration-tests/cluster/local_cluster.h"
 
 namespace quokka {
 
@@ -76,6 +77,12 @@ std::unique_ptr<RdKafka::KafkaConsumer> make_committed_consumer(const std::strin
 
 std::vector<std::string> committed_values(const std::string& bootstrap, const std::string& topic, int32_t partitions) {
   return values_of(bootstrap, topic, partitions, "read_committed");
+}
+
+std::vector<std::string> await_committed_values(const std::string& bootstrap, const std::string& topic, int32_t partitions, size_t count) {
+  std::vector<std::string> values;
+  eventually(client_timeout_ms, [&] { return (values = committed_values(bootstrap, topic, partitions)).size() >= count; });
+  return values;
 }
 
 std::vector<std::string> all_values(const std::string& bootstrap, const std::string& topic, int32_t partitions) {

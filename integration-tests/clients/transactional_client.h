@@ -39,6 +39,8 @@ std::unique_ptr<RdKafka::KafkaConsumer> make_committed_consumer(const std::strin
 
 // The values of a topic, in the order of partitions and offsets.
 std::vector<std::string> committed_values(const std::string& bootstrap, const std::string& topic, int32_t partitions = 1);
+// A commit returns before its markers are written. This reads until there are at least `count` values, and returns the last read.
+std::vector<std::string> await_committed_values(const std::string& bootstrap, const std::string& topic, int32_t partitions, size_t count);
 std::vector<std::string> all_values(const std::string& bootstrap, const std::string& topic, int32_t partitions = 1);
 
 }  // namespace quokka

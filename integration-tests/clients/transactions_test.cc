@@ -63,7 +63,7 @@ TEST_F(TransactionsTest, CommittedRecordsAreReadAndAbortedOnesAreNot) {
       producer.commit();
     }
   }
-  EXPECT_EQ(sorted(committed_values(bootstrap(), "both", kPartitions)), sorted(committed));
+  EXPECT_EQ(sorted(await_committed_values(bootstrap(), "both", kPartitions, committed.size())), sorted(committed));
   EXPECT_EQ(sorted(all_values(bootstrap(), "both", kPartitions)), sorted(all));
 }
 
@@ -78,7 +78,7 @@ TEST_F(TransactionsTest, AZombieIsFenced) {
   successor.send("fenced", 0, "of the successor");
   successor.commit();
   EXPECT_EQ(zombie.try_commit(), RdKafka::ERR__FENCED);
-  EXPECT_EQ(committed_values(bootstrap(), "fenced", kPartitions), Values{"of the successor"});
+  EXPECT_EQ(await_committed_values(bootstrap(), "fenced", kPartitions, 1), Values{"of the successor"});
 }
 
 TEST_F(TransactionsTest, AnOpenTransactionHoldsReadersBackUntilItTimesOut) {

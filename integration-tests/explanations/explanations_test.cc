@@ -45,11 +45,11 @@ class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
                       [&] { return !problem_told_by(cluster(), broker, kind, subject); });
   }
   // Waits until a broker's response to `question`, such as "topic=orders", contains `words`.
-  static void expect_told(const std::string& question, const std::string& words) {
+  static void expect_told(const std::string& question, const std::string& words, int broker = 1) {
     std::string told;
     EXPECT_TRUE(eventually(client_timeout_ms,
                            [&] {
-                             told = page_body(cluster().page(1, "/explain?" + question));
+                             told = page_body(cluster().page(broker, "/explain?" + question));
                              return told.find(words) != std::string::npos;
                            }))
         << "not told: " << words << "\nbut: " << told;
@@ -238,8 +238,7 @@ TEST_F(ExplanationsTest, AGroupThatWaitsForAMember) {
     const std::optional<ToldGroup> told = group_told_by(cluster(), 2, "polling");
     return told && told->state == "Stable" && told->members == 2;
   }));
-  const std::string history = page_body(cluster().page(3, "/explain?group=polling"));
-  EXPECT_NE(history.find("The last rebalance began because:"), std::string::npos) << history;
+  expect_told("group=polling", "The last rebalance began because:", 3);
 }
 
 TEST_F(ExplanationsTest, AGroupThatIsBehind) {
@@ -343,15 +342,10 @@ TEST_F(ExplanationsTest, RecordsThatStay) {
   producer.send("kept-long", {0, -1, 4'000'000'000'000, std::nullopt, "from 2096", {}});
   producer.send("compacted", {0, -1, 0, "key", "value", {}});
   producer.flush_all_delivered();
-  const std::string kept = page_body(cluster().page(1, "/explain?topic=kept-long"));
-  EXPECT_NE(
-      kept.find("has a record with the timestamp 2096-10-02T07:06:40Z, which is in the future"),
-      std::string::npos)
-      << kept;
-  const std::string compacted = page_body(cluster().page(1, "/explain?topic=compacted"));
-  EXPECT_NE(compacted.find("all records are in the active segment"), std::string::npos)
-      << compacted;
-  EXPECT_NE(compacted.find("cleanup.policy is compact"), std::string::npos) << compacted;
+  expect_told("topic=kept-long",
+              "has a record with the timestamp 2096-10-02T07:06:40Z, which is in the future");
+  expect_told("topic=compacted", "all records are in the active segment");
+  expect_told("topic=compacted", "cleanup.policy is compact");
 }
 
 TEST_F(ExplanationsTest, ALogThatCannotBeCleaned) {

@@ -124,9 +124,11 @@ TEST_F(OutageFiguresTest, LagAndHistoryOutlastTheCoordinator) {
   ASSERT_TRUE(eventually(kTimeoutMs, [&] {
     return (reports(second) && !series(third, "lag")) || (reports(third) && !series(second, "lag"));
   }));
-  const json::value row = page(third, "/api/groups").at("groups").at(0);
-  EXPECT_EQ(row.at("lag"), 30) << row;
-  EXPECT_EQ(row.at("is_incomplete"), true) << row;
+  json::array rows;
+  EXPECT_TRUE(eventually(kTimeoutMs, [&] {
+    rows = page(third, "/api/groups").at("groups").as_array();
+    return !rows.empty() && rows[0].at("lag") == 30 && rows[0].at("is_incomplete") == true;
+  })) << rows;
   EXPECT_TRUE(eventually(kTimeoutMs, [&] {
     const std::string told = cluster_.page(second, "/explain?group=billing");
     return told.find("the 30 records left") != std::string::npos &&

@@ -273,7 +273,7 @@ TEST_P(CoordinatorsTest, AnOpenTransactionOutlivesItsCoordinators) {
     }
   }
   consumer->close();
-  Values read = committed_values(bootstrap, "out", partitions);
+  Values read = await_committed_values(bootstrap, "out", partitions, committed.size());
   std::sort(read.begin(), read.end());
   std::sort(committed.begin(), committed.end());
   EXPECT_EQ(read, committed);

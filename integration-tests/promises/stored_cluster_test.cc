@@ -149,7 +149,8 @@ void StoredClusterTest::expect_clients_go_on() {
     client.send("transactions", 0, "committed again");
     client.commit();
   }
-  EXPECT_EQ(committed_values(bootstrap(), "transactions", 2).size(), committed + ids.size());
+  const size_t all = committed + ids.size();
+  EXPECT_EQ(await_committed_values(bootstrap(), "transactions", 2, all).size(), all);
 
   KafkaProducer producer(bootstrap());
   producer.send("codecs", 0, "another");

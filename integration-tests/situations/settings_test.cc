@@ -29,6 +29,12 @@ RdKafka::ErrorCode produce(const LocalCluster& cluster, size_t bytes) {
   return producer.flush().front().error;
 }
 
+// The producers of these tests do not retry, and the metadata may name a leader that is still creating its logs.
+void await_leaders(const LocalCluster& cluster, int32_t partitions) {
+  KafkaAdmin admin(cluster.bootstrap());
+  for (int32_t partition = 0; partition < partitions; ++partition) admin.watermarks("t", partition);
+}
+
 TEST(SettingsTest, TheHighestProtocolVersionComesFromZooKeeperAndNotFromTheFile) {
   const std::string key = "quokka.protocol.version.highest";
   LocalCluster cluster({.brokers = 1, .keys = {{key, "2.8-IV1"}}});
@@ -57,6 +63,7 @@ TEST(SettingsTest, StoredSettingsOfBrokersAreInForceAndFollowed) {
       << cluster.broker(1).last_lines();
 
   KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("t", 1, 2);
+  await_leaders(cluster, 1);
   EXPECT_EQ(produce(cluster, 100), RdKafka::ERR_NO_ERROR);
   EXPECT_EQ(produce(cluster, 50'000), RdKafka::ERR_MSG_SIZE_TOO_LARGE);
 
@@ -82,6 +89,7 @@ TEST(SettingsTest, TheNumberOfReplicaFetchersChangesWhileRecordsAreCopied) {
   LocalCluster cluster({.brokers = 2, .keys = {{"min.insync.replicas", "2"}}});
   ClusterZnodes znodes(cluster.zookeeper_connect());
   KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("t", kPartitions, 2);
+  await_leaders(cluster, kPartitions);
   KafkaProducer producer(cluster.bootstrap(), {{"acks", "all"}, {"message.send.max.retries", "0"}});
   const auto copies = [&] {
     for (int i = 0; i < 20 * kPartitions; ++i) producer.send("t", i % kPartitions, "x");

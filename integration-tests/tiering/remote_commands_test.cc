@@ -109,7 +109,7 @@ struct Site {
   }
 
   void expect_values(const Values& committed) const {
-    EXPECT_THAT(committed_values(servers.bootstrap(), "t", 2),
+    EXPECT_THAT(await_committed_values(servers.bootstrap(), "t", 2, committed.size()),
                 ::testing::UnorderedElementsAreArray(committed));
   }
 
@@ -182,6 +182,7 @@ TEST(RemoteRestore, ATopicThatZookeeperHasLostKeepsTheRecordsOfBothTiers) {
   Values committed;
   site.write(1, committed);
   const std::string verify = "remote verify --url " + site.store->url();
+  await("the store has its marker", [&] { return read_store_marker(*site.store).ok(); });
   await("both partitions are uploaded", [&] {
     return ::testing::Value(run_tool("remote list --url " + site.store->url()),
                             ::testing::ContainsRegex("\n0 +0 +3 .*\n1 +0 +3 "));

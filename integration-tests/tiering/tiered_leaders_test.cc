@@ -60,8 +60,10 @@ TEST(TieredLeaders, OneWithoutTheStoreHandsOverAndTheNextOvertakesTheEpochOfTheM
   })) << cluster.explanation();
   EXPECT_EQ(znodes.partition_state("archive", 0)->leader, BrokerId(second));
   EXPECT_TRUE(uploads(second, "00000000000000000001.log")) << cluster.explanation();
-  EXPECT_THAT(cluster.explanation(),
-              testing::ContainsRegex("although\\s+it\\s+is\\s+the\\s+preferred"));
+  EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
+    return testing::Value(cluster.explanation(),
+                          testing::ContainsRegex("although\\s+it\\s+is\\s+the\\s+preferred"));
+  })) << cluster.explanation();
   for (const int32_t partition : {0, 1})
     EXPECT_EQ(znodes.partition_state("plain", partition)->leader_epoch, LeaderEpoch(0));
 }
