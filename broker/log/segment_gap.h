@@ -1,4 +1,4 @@
-// Pure functions that decide whether a gap between two segments is a tail lost in a power failure.
+// PURE. Decides whether a gap between two segments is a tail lost in a power failure.
 //
 // Writes to different files are not ordered, so a new segment can reach the disk while the previous
 // one ends early, at a batch boundary. Compaction leaves gaps that look the same. The files around

@@ -1,4 +1,4 @@
-// Decides with which inter.broker.protocol.version a broker joins its cluster. This is pure.
+// Decides with which inter.broker.protocol.version a broker joins its cluster.
 #pragma once
 
 #include <optional>
