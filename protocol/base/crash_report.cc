@@ -44,6 +44,9 @@ struct CrashContext {
   std::string program, build_id, version, file;
   uintptr_t load_address = 0, first = 0, end = 0;  // [first, end) is the program's code
   std::atomic<pid_t> reporting_thread = 0;
+  // The first thread that called abort_with(). Only it accesses the reason.
+  std::atomic<pid_t> aborting_thread = 0;
+  std::string_view abort_reason;
 };
 
 // It is never destroyed, because a thread may crash while the process exits.
@@ -51,9 +54,6 @@ CrashContext& crash_context() {
   static auto* const context = new CrashContext;
   return *context;
 }
-
-// The reason that this thread gave to abort_with().
-thread_local std::string_view abort_reason;
 
 // Collects text in a fixed buffer and writes it with system calls only.
 class CrashWriter {
@@ -105,7 +105,8 @@ void write_crash_report(int descriptor, const siginfo_t& signal, std::span<void*
   std::array<char, 16> thread{};
   ::prctl(PR_GET_NAME, thread.data());
   CrashWriter out(descriptor);
-  if (!abort_reason.empty()) out.text("FATAL ").text(abort_reason).text("\n");
+  if (context.aborting_thread == ::gettid())
+    out.text("FATAL ").text(context.abort_reason).text("\n");
   out.text("FATAL ").text(context.program).text(" crashed with SIG");
   out.text(::sigabbrev_np(signal.si_signo));
   if (signal.si_code > 0)
@@ -227,15 +228,20 @@ void report_crashes(std::string_view program) {
 void copy_crash_reports_to(const std::string& file) { crash_context().file = file; }
 
 void abort_with(std::string_view reason) {
-  // The handler writes the reason with the report. A blocked standard error then cannot keep the
-  // backtrace out of the file, and the reason of a second thread cannot land among the frames.
-  abort_reason = reason;
+  limit_time_of_report();
+  CrashContext& context = crash_context();
   struct sigaction action {};
   ::sigaction(SIGABRT, nullptr, &action);
+  pid_t first = 0;
   if (action.sa_sigaction != on_fatal_signal) {
-    limit_time_of_report();
     for_each_crash_destination(
         [&](int descriptor) { CrashWriter(descriptor).text("FATAL ").text(reason).text("\n"); });
+  } else if (context.aborting_thread.compare_exchange_strong(first, ::gettid())) {
+    // The handler writes the reason with the report. A blocked standard error then cannot keep the
+    // backtrace out of the file, and the reason of a second thread cannot land among the frames.
+    context.abort_reason = reason;
+  } else {
+    while (true) ::pause();  // the first thread or the alarm ends the process
   }
   std::abort();
 }
