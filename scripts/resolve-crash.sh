@@ -53,7 +53,10 @@ find_symbols() {  # build id
 }
 
 # The patterns are not anchored, because journalctl and container runtimes add a prefix.
-lines=$(gzip -cdf -- "$log" | grep -aE 'FATAL |, build id |(^|[[:space:]])#[0-9]+ [^ ]*0x') || true
+# Without cat, gzip would need a second Ctrl-D on a terminal.
+# shellcheck disable=SC2002
+lines=$(cat -- "$log" | gzip -cdf |
+  grep -aE 'FATAL |, build id |(^|[[:space:]])#[0-9]+ [^ ]*0x') || true
 [[ $lines =~ ,\ build\ id\ [0-9a-f]+.*\#[0-9]+\ quokka-[a-z]+\+0x ]] ||
   fail "there is no complete crash report in ${log/#-/the standard input}. A report begins with" \
     "FATAL, and has a line with the build id and numbered frames"
@@ -74,10 +77,10 @@ resolve_frames() {  # build id, symbols
     sed -nE "/build id $1/,/FATAL /{/__libc_start_main/{n;d}; s/.*#[0-9]+ [a-z-]+\+0x/0x/p}" \
       <<< "$lines" | addr2line -e "$2" --addresses --functions --demangle --inlines --pretty-print
   )
-  wait $! || fail "addr2line could not read the symbols in $2"
+  wait $! || unreadable=$2
 }
 
-id="" missing=""
+id="" missing="" unreadable=""
 while IFS= read -r line; do
   echo "$line"
   if [[ $line =~ ,\ build\ id\ ([0-9a-z]+) && ${BASH_REMATCH[1]} != "$id" ]]; then
@@ -87,6 +90,7 @@ while IFS= read -r line; do
     echo "${sources[$id ${BASH_REMATCH[1]}]// at .\// at }"
   fi
 done <<< "$lines"
+[ -z "$unreadable" ] || fail "addr2line could not read the symbols in $unreadable"
 [ -z "$missing" ] || fail "there are no symbols for build id $missing: install the quokka-dbgsym" \
   "package of that build, or unpack its symbols archive and pass --symbols. The files of another" \
   "build and stripped programs do not fit"

@@ -91,13 +91,15 @@ class CrashWriter {
 
 // The file is opened only now, because the log's rotation replaces it.
 template <class Write>
-void for_each_crash_destination(const Write& write_to) {
+void write_to_crash_file(const Write& write_to) {
   const int file = ::open(crash_context().file.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
-  if (file >= 0) {
-    write_to(file);
-    ::close(file);
-  }
-  write_to(STDERR_FILENO);
+  if (file < 0) return;
+  write_to(file);
+  ::close(file);
+}
+
+void write_abort_reason(int descriptor, std::string_view reason) {
+  CrashWriter(descriptor).text("FATAL ").text(reason).text("\n");
 }
 
 void write_crash_report(int descriptor, const siginfo_t& signal, std::span<void* const> frames) {
@@ -105,8 +107,6 @@ void write_crash_report(int descriptor, const siginfo_t& signal, std::span<void*
   std::array<char, 16> thread{};
   ::prctl(PR_GET_NAME, thread.data());
   CrashWriter out(descriptor);
-  if (context.aborting_thread == ::gettid())
-    out.text("FATAL ").text(context.abort_reason).text("\n");
   out.text("FATAL ").text(context.program).text(" crashed with SIG");
   out.text(::sigabbrev_np(signal.si_signo));
   if (signal.si_code > 0)
@@ -155,9 +155,13 @@ void on_fatal_signal(int number, siginfo_t* signal, void* /*registers*/) {
     std::array<void*, kCrashFramesMax> frames;
     const auto count = static_cast<size_t>(::backtrace(frames.data(), kCrashFramesMax));
     const size_t own = std::min<size_t>(count, 2);  // this function and the signal's trampoline
-    for_each_crash_destination([&](int descriptor) {
+    const auto write_report = [&](int descriptor) {
       write_crash_report(descriptor, *signal, {frames.data() + own, count - own});
-    });
+    };
+    write_to_crash_file(write_report);
+    if (crash_context().aborting_thread == ::gettid())
+      write_abort_reason(STDERR_FILENO, crash_context().abort_reason);
+    write_report(STDERR_FILENO);
   } else if (reporter != ::gettid()) {
     while (true) ::pause();  // the reporting thread ends the process
   }
@@ -229,20 +233,16 @@ void copy_crash_reports_to(const std::string& file) { crash_context().file = fil
 
 void abort_with(std::string_view reason) {
   limit_time_of_report();
-  CrashContext& context = crash_context();
+  pid_t first = 0;
+  // A second reason could land among the frames. The first thread or the alarm ends the process.
+  if (!crash_context().aborting_thread.compare_exchange_strong(first, ::gettid()))
+    while (true) ::pause();
+  crash_context().abort_reason = reason;
+  write_to_crash_file([&](int descriptor) { write_abort_reason(descriptor, reason); });
+  // Standard error may block, so the handler writes to it only when the file has the backtrace.
   struct sigaction action {};
   ::sigaction(SIGABRT, nullptr, &action);
-  pid_t first = 0;
-  if (action.sa_sigaction != on_fatal_signal) {
-    for_each_crash_destination(
-        [&](int descriptor) { CrashWriter(descriptor).text("FATAL ").text(reason).text("\n"); });
-  } else if (context.aborting_thread.compare_exchange_strong(first, ::gettid())) {
-    // The handler writes the reason with the report. A blocked standard error then cannot keep the
-    // backtrace out of the file, and the reason of a second thread cannot land among the frames.
-    context.abort_reason = reason;
-  } else {
-    while (true) ::pause();  // the first thread or the alarm ends the process
-  }
+  if (action.sa_sigaction != on_fatal_signal) write_abort_reason(STDERR_FILENO, reason);
   std::abort();
 }
 

@@ -20,7 +20,8 @@ void report_crashes(std::string_view program);
 // Also appends the reports to an existing file. Call it before other threads start.
 void copy_crash_reports_to(const std::string& file);
 
-// Writes the reason to the destinations of the reports, and aborts. Any thread may call it.
+// Writes the reason to the destinations of the reports, and aborts. Any thread may call it, but
+// only the reason of the first one is written.
 [[noreturn]] void abort_with(std::string_view reason);
 
 // Gives the calling thread a second stack for signal handlers, without which an overflow of its

@@ -13,6 +13,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <latch>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -55,6 +56,14 @@ std::string take_log(const std::string& file) {
   return log.str();
 }
 
+bool block_standard_error() {
+  std::array<int, 2> ends{};
+  if (::pipe(ends.data()) != 0) return false;
+  const std::string filling(static_cast<size_t>(::fcntl(ends[1], F_GETPIPE_SZ)), 'x');
+  return ::write(ends[1], filling.data(), filling.size()) > 0 &&
+         ::dup2(ends[1], STDERR_FILENO) >= 0;
+}
+
 void write_to_protected_page() {
   void* page = ::mmap(nullptr, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   *static_cast<volatile char*>(page) = 1;
@@ -87,20 +96,42 @@ TEST(CrashReportDeathTest, AnUncaughtExceptionIsNamed) {
               "Uncaught exception std::out_of_range: no such partition\n.*SIGABRT.* victim\\+0x");
 }
 
-TEST(CrashReportDeathTest, AStandardErrorThatNobodyReadsBlocksNeitherTheLogNorTheExit) {
+TEST(CrashReportDeathTest, ABlockedStandardErrorDoesNotKeepTheProcessAlive) {
+  const auto crash = [] {
+    report_crashes_without_core();
+    if (block_standard_error()) std::abort();
+  };
+  EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), "");
+}
+
+TEST(CrashReportDeathTest, ABlockedStandardErrorDoesNotKeepTheBacktraceOutOfTheLog) {
   const std::string file = create_log();
   const auto crash = [&] {
     report_crashes_without_core();
     copy_crash_reports_to(file);
-    std::array<int, 2> ends{};
-    if (::pipe(ends.data()) != 0) return;
-    const std::string filling(static_cast<size_t>(::fcntl(ends[1], F_GETPIPE_SZ)), 'x');
-    if (::write(ends[1], filling.data(), filling.size()) < 0) return;
-    ::dup2(ends[1], STDERR_FILENO);
-    abort_with("the reason");
+    if (block_standard_error()) abort_with("the reason");
   };
   EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), "");
   EXPECT_THAT(take_log(file), testing::ContainsRegex("the reason\n.*SIGABRT.* victim\\+0x"));
+}
+
+TEST(CrashReportDeathTest, TwoThreadsThatAbortGiveOneReasonAndOneReport) {
+  const std::string file = create_log();
+  const auto crash = [&] {
+    report_crashes_without_core();
+    copy_crash_reports_to(file);
+    std::latch both(2);
+    const auto abort_together = [&] {
+      both.arrive_and_wait();
+      abort_with("the reason");
+    };
+    const std::jthread other(abort_together);
+    abort_together();
+  };
+  EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), "the reason");
+  EXPECT_THAT(take_log(file),
+              testing::MatchesRegex("the last line\nFATAL the reason\nFATAL victim[^\n]*\n"
+                                    "(  [^\n]*\n)+"));
 }
 
 TEST(CrashReportDeathTest, AFailedAssertionIsAppendedToTheLog) {
