@@ -40,8 +40,8 @@ class QueueAlertsTest : public ClusterFixture<QueueAlertsTest> {
     KafkaProducer producer(bootstrap());
     for (const int partition : {0, 1}) producer.send("jobs", partition, "job");
     producer.flush_all_delivered();
-    consume("idle", {}, "--release");
-    consume("rejecting", {{"errors.deadletterqueue.topic.name", "dlq.jobs"}}, "--reject");
+    consume("idle", "", "--release");
+    consume("rejecting", ",errors.deadletterqueue.topic.name=dlq.jobs", "--reject");
     if (!Prometheus::programs_directory().empty())
       prometheus = std::make_unique<Prometheus>(
           std::vector{cluster().admin_address(1), cluster().admin_address(2)});
@@ -62,9 +62,12 @@ class QueueAlertsTest : public ClusterFixture<QueueAlertsTest> {
     tool.wait(kTimeoutMs);
     return text_of_file(log);
   }
-  static void consume(const std::string& group, ClientKeys configs, const std::string& outcome) {
-    configs["share.auto.offset.reset"] = "earliest";
-    set_group_configs(cluster(), group, configs);
+  static void consume(const std::string& group, const std::string& configs,
+                      const std::string& outcome) {
+    run({"kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", group,
+         "--add-config", "share.auto.offset.reset=earliest" + configs});
+    // This waits until every broker has applied the config.
+    set_group_configs(cluster(), group, {{"share.auto.offset.reset", "earliest"}});
     run({"kafka-console-share-consumer", "--topic", "jobs", "--group", group, "--max-messages", "2",
          outcome});
   }
@@ -111,7 +114,7 @@ TEST_F(QueueAlertsTest, ThePageOfAGroupHasTheFiguresOfAllLeaders) {
 }
 
 TEST_F(QueueAlertsTest, TheStepsOfTheWayBackRemoveTheFindingsOfAGroup) {
-  consume("leaving", {}, "--release");
+  consume("leaving", "", "--release");
   const std::string before = run({"preflight", "--back", "--json"});
   for (const char* kind : {"share-group", "group-config", "share-state", "group leaving"})
     EXPECT_THAT(before, HasSubstr(kind));
