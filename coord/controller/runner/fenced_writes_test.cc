@@ -1,0 +1,78 @@
+#include "coord/controller/runner/fenced_writes.h"
+
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "coord/session/compare_and_set.h"
+#include "coord/session/testing/fake_zookeeper.h"
+#include "protocol/base/testing/manual_loop.h"
+
+namespace quokka::fenced_writes_test {
+namespace {
+
+constexpr const char* kTopicPath = "/brokers/topics/t";
+constexpr const char* kTopic = R"({"version":1,"partitions":{"0":[1]}})";
+
+class FencedWritesTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    server_.put("/controller_epoch", "1");
+    server_.put(kTopicPath, kTopic);
+    loop_.run_ready();
+  }
+  FencedWrites::Done record_end() {
+    return [this](WritesEnd how, const std::vector<StateOutcome>&) { end_ = how; };
+  }
+  void begin_assignment() {
+    Effects effects;
+    AssignmentWrite& write = effects.assignment_writes.emplace_back();
+    write.tp = {"t", PartitionIndex(0)};
+    write.assignment.replicas = {BrokerId(2)};
+    FencedWrites::perform(session_, 0, effects, record_end());
+  }
+  std::optional<WritesEnd> await_end() {
+    loop_.advance(Duration::seconds(300));
+    return end_;
+  }
+
+  ManualLoop loop_;
+  FakeZookeeper server_{loop_};
+  FakeSession session_{server_, loop_};
+  std::optional<WritesEnd> end_;
+};
+
+TEST_F(FencedWritesTest, AnExpiryEndsARemoval_H34) {
+  FencedWrites::remove(session_, 0, {kTopicPath}, record_end());
+  server_.expire(session_.session_id());
+  EXPECT_EQ(await_end(), WritesEnd::expired);
+}
+
+TEST_F(FencedWritesTest, AnExpiryEndsAnEdit) {
+  begin_assignment();
+  server_.expire(session_.session_id());
+  EXPECT_EQ(await_end(), WritesEnd::expired);
+}
+
+TEST_F(FencedWritesTest, AnEditOfADeposedControllerChangesNothing) {
+  begin_assignment();
+  server_.put("/controller_epoch", "2");
+  EXPECT_EQ(await_end(), WritesEnd::deposed);
+  EXPECT_EQ(server_.data(kTopicPath), kTopic);
+}
+
+TEST_F(FencedWritesTest, AnEditSurvivesLostWrites) {
+  session_.lose_writes(20, false);
+  begin_assignment();
+  EXPECT_EQ(await_end(), WritesEnd::done);
+  EXPECT_NE(server_.data(kTopicPath), kTopic);
+}
+
+TEST_F(FencedWritesTest, AnEditThatNeverSucceedsFails) {
+  session_.lose_writes(kZnodeAttemptsMax, false);
+  begin_assignment();
+  EXPECT_EQ(await_end(), WritesEnd::failed);
+}
+
+}  // namespace
+}  // namespace quokka::fenced_writes_test
