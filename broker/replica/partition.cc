@@ -68,6 +68,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     Log& log = *log_->log;
     if (guard_on("H38 a") && log.files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     newly = !leading_;
+    if (leader_id_.value >= 0 && leader_id_ != role.leader) refused_.begin_hand_over(surroundings_.clock.now());
     following_.reset();
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
@@ -383,6 +384,8 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
   if (status = check_refused(idempotent); !status) return status.error();
   Result<AppendResult> result = log_->log->add_as_leader(append.batch, leader_epoch_, append.origin, now, append.guard, run);
   if (result.code() == ErrorCode::KAFKA_STORAGE_ERROR) remember_refusal(idempotent, result.code());
+  if (guard_on("A5 d") && result.code() == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER && refused_.is_in_hand_over(surroundings_.clock.now()))
+    return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the leader of " + name_.str() + " has just changed, and an earlier batch is missing"};
   if (!result) return result.error();
   return Appended{*std::move(result), false};
 }

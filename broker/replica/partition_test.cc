@@ -425,7 +425,20 @@ TEST(PartitionTest, BatchesBehindARefusedOneAreRefusedUntilItComesAgain) {
   ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(4), taken, Offset(4), Offset(0)).ok());
   ASSERT_EQ(broker.become(kOne, 5, {kOne, kTwo}), ErrorCode::NONE);
   EXPECT_TRUE(produce_sequence(broker, 5).ok());
+  broker.loop.advance(RefusedBatches::kHandOver);
   EXPECT_EQ(produce_sequence(broker, 7).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "nothing was refused";
+}
+
+TEST(PartitionTest, BatchesBehindOneThatTheFormerLeaderRejectedGetARetriableError) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_TRUE(produce_sequence(broker, 0).ok());
+  EXPECT_EQ(produce_sequence(broker, 2).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "there was no other leader";
+  ASSERT_EQ(broker.become(kTwo, 1, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(broker.become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
+  for (int32_t sequence : {2, 3}) EXPECT_EQ(produce_sequence(broker, sequence).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER) << sequence;
+  for (int32_t sequence : {1, 2, 3}) EXPECT_TRUE(produce_sequence(broker, sequence).ok()) << sequence;
+  EXPECT_EQ(broker.log_end(), Offset(4));
 }
 
 TEST(PartitionTest, H25AFollowerServesConsumersUpToItsHighWatermark) {
