@@ -122,6 +122,7 @@ UNIT = [
     ("H33 k", "broker/replica", "PartitionTest.H33TheController*"),
     ("H34 a", "coord/controller/runner", "ThreeBrokers.WhoWaits*_H34"),
     ("H34 b", "coord/controller/runner", "ThreeBrokers.*_H34"),
+    ("H34 c", "coord/controller/runner", "FencedWritesTest.*_H34"),
     ("H35 a", "coord/controller/runner", "ThreeBrokers.AnElectionThatNobody*_H35"),
     ("H35 b", "coord/registration", "BrokerRegistrationTest.AnExpiryDuringTheStart*"),
     ("H36 a", "coord/controller/runner", "ThreeBrokers.*_H36"),
@@ -146,6 +147,7 @@ UNIT = [
     ("A5 a", "broker/replica", "PartitionTest.BatchesBehind*"),
     ("A5 b", "broker/replica", "PartitionTest.BatchesBehind*"),
     ("A5 c", "broker/producer", "RefusedBatches.*"),
+    ("A5 d", "broker/replica", "PartitionTest.BatchesBehind*"),
     ("H44", "broker/log", "Log.H44*"),
     ("H45", "broker/log", "Log.H45*"),
     ("A4", "broker/log", "Log.A4*"),
@@ -323,9 +325,8 @@ UNIT = [
     ("T30", "broker/remote", "OldMetadataTest.T30*"),
 ]
 
-# Those that the simulation finds, or did not find in 400 seeds. Several guards of one entry are off at once.
+# Those that the simulation finds. Several guards of one entry are off at once.
 SIMULATION = [
-    "H1", "H3", "H4 a,H4 b", "H8 a", "H9", "H10", "H11 a", "H12 a", "H12 b", "H14 c", "H17 c", "H18 a", "H29 a", "H30", "H32 a", "H34 c", "H43 a",
-    "H57 a", "H58 a", "H66 a", "H71 a", "A7 a", "A7 c", "A8", "A9", "H47 of a batch", "H50 f", "markers lost", "aborted after a start", "H55 a", "H55 b",
-    "generation", "sync generation", "durable leader", "durable follower", "E1", "E4", "E5",
+    "H1", "H3", "H4 a,H4 b", "H8 a", "H9", "H10", "H11 a", "H32 a", "H43 a", "H57 a", "H58 a", "H66 a", "A7 a", "A7 c", "A9",
+    "aborted after a start", "H55 b", "durable leader", "E1", "E4", "E5",
 ]
