@@ -18,6 +18,14 @@ Error not_leader(const TopicPartition& name) {
   return {ErrorCode::NOT_LEADER_OR_FOLLOWER, "this broker does not lead " + name.str()};
 }
 
+// An unknown producer counts too. If its second batch were appended, librdkafka would report the first as delivered.
+bool skips_sequences(const ProducerBatch& batch, const std::optional<ProducerEntry>& written) {
+  if (!written || written->producer_epoch < batch.producer_epoch) return batch.base_sequence > 0;
+  // Sequences wrap at 2^31.
+  const uint32_t skipped = (static_cast<uint32_t>(batch.base_sequence) - static_cast<uint32_t>(written->last_sequence) - 1) & 0x7fffffffU;
+  return written->producer_epoch == batch.producer_epoch && skipped != 0 && skipped < 0x40000000U;
+}
+
 // min.insync.replicas is capped at the number of replicas. A replica that a reassignment adds must not raise that cap, or a partition
 // with a single replica would reject acks=all until the copy has caught up.
 Leader::Settings without_adding(Leader::Settings settings, size_t replicas, size_t adding) {
@@ -68,7 +76,8 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     Log& log = *log_->log;
     if (guard_on("H38 a") && log.files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     newly = !leading_;
-    if (leader_id_.value >= 0 && leader_id_ != role.leader) refused_.begin_hand_over(surroundings_.clock.now());
+    // After an unclean election, the missing batches are lost, and no producer will resend them.
+    if (following_ && !role.recovering) refused_.begin_hand_over(surroundings_.clock.now());
     following_.reset();
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
@@ -382,10 +391,14 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
     return status.error();
   }
   if (status = check_refused(idempotent); !status) return status.error();
+  if (guard_on("A5 d") && idempotent && refused_.is_in_hand_over(surroundings_.clock.now()) &&
+      skips_sequences(*idempotent, log_->log->producers().find(idempotent->producer_id))) {
+    log_info_every(Duration::seconds(10), "Asking producer {} to resend its batches for {}: the leader has just changed, and an earlier batch is missing",
+                   idempotent->producer_id, name_);
+    return not_leader(name_);
+  }
   Result<AppendResult> result = log_->log->add_as_leader(append.batch, leader_epoch_, append.origin, now, append.guard, run);
   if (result.code() == ErrorCode::KAFKA_STORAGE_ERROR) remember_refusal(idempotent, result.code());
-  if (guard_on("A5 d") && result.code() == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER && refused_.is_in_hand_over(surroundings_.clock.now()))
-    return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the leader of " + name_.str() + " has just changed, and an earlier batch is missing"};
   if (!result) return result.error();
   return Appended{*std::move(result), false};
 }

@@ -438,7 +438,19 @@ TEST(PartitionTest, BatchesBehindOneThatTheFormerLeaderRejectedGetARetriableErro
   ASSERT_EQ(broker.become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
   for (int32_t sequence : {2, 3}) EXPECT_EQ(produce_sequence(broker, sequence).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER) << sequence;
   for (int32_t sequence : {1, 2, 3}) EXPECT_TRUE(produce_sequence(broker, sequence).ok()) << sequence;
-  EXPECT_EQ(broker.log_end(), Offset(4));
+  for (int32_t sequence : {4, 5, 6}) ASSERT_TRUE(produce_sequence(broker, sequence).ok()) << sequence;
+  EXPECT_EQ(produce_sequence(broker, 0).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "no resend helps a retry that is too old";
+  EXPECT_EQ(broker.log_end(), Offset(7));
+}
+
+TEST(PartitionTest, BatchesBehindTheFirstOfAProducerWaitForItDuringTheHandOver) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(broker.become(BrokerId(), 1, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(broker.become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
+  EXPECT_EQ(produce_sequence(broker, 1).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  broker.loop.advance(RefusedBatches::kHandOver);
+  EXPECT_TRUE(produce_sequence(broker, 1).ok()) << "its state may have expired";
 }
 
 TEST(PartitionTest, H25AFollowerServesConsumersUpToItsHighWatermark) {
