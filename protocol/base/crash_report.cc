@@ -159,7 +159,7 @@ void on_fatal_signal(int number, siginfo_t* signal, void* /*registers*/) {
       write_crash_report(descriptor, *signal, {frames.data() + own, count - own});
     };
     write_to_crash_file(write_report);
-    if (crash_context().aborting_thread == ::gettid())
+    if (crash_context().aborting_thread == ::gettid() && !crash_context().file.empty())
       write_abort_reason(STDERR_FILENO, crash_context().abort_reason);
     write_report(STDERR_FILENO);
   } else if (reporter != ::gettid()) {
@@ -242,7 +242,8 @@ void abort_with(std::string_view reason) {
   // Standard error may block, so the handler writes to it only when the file has the backtrace.
   struct sigaction action {};
   ::sigaction(SIGABRT, nullptr, &action);
-  if (action.sa_sigaction != on_fatal_signal) write_abort_reason(STDERR_FILENO, reason);
+  if (action.sa_sigaction != on_fatal_signal || crash_context().file.empty())
+    write_abort_reason(STDERR_FILENO, reason);
   std::abort();
 }
 
