@@ -64,9 +64,10 @@ class QueueAlertsTest : public ClusterFixture<QueueAlertsTest> {
   }
   static void consume(const std::string& group, const std::string& configs,
                       const std::string& outcome) {
-    run({"kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", group,
-         "--add-config", "share.auto.offset.reset=earliest" + configs});
-    // This waits until every broker has applied the config.
+    EXPECT_THAT(run({"kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", group,
+                     "--add-config", "share.auto.offset.reset=earliest" + configs}),
+                HasSubstr("Completed updating"));
+    // This repeats the change, and waits until every broker has applied it.
     set_group_configs(cluster(), group, {{"share.auto.offset.reset", "earliest"}});
     run({"kafka-console-share-consumer", "--topic", "jobs", "--group", group, "--max-messages", "2",
          outcome});
