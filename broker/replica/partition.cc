@@ -391,11 +391,17 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
     return status.error();
   }
   if (status = check_refused(idempotent); !status) return status.error();
-  if (guard_on("A5 d") && idempotent && refused_.is_in_hand_over(surroundings_.clock.now()) &&
-      skips_sequences(*idempotent, log_->log->producers().find(idempotent->producer_id))) {
-    log_info_every(Duration::seconds(10), "Asking producer {} to resend its batches for {}: the leader has just changed, and an earlier batch is missing",
-                   idempotent->producer_id, name_);
-    return not_leader(name_);
+  if (guard_on("A5 d") && idempotent && refused_.is_in_hand_over(surroundings_.clock.now()) && !run.is_continued_by(append.batch.view())) {
+    // The producer's state does not include the batches of the run until they are written.
+    if (status = log_->log->write(run, now); !status) {
+      if (status.code() == ErrorCode::KAFKA_STORAGE_ERROR) remember_refusal(idempotent, status.code());
+      return status.error();
+    }
+    if (skips_sequences(*idempotent, log_->log->producers().find(idempotent->producer_id))) {
+      log_info_every(Duration::seconds(10), "Asking producer {} to resend its batches for {}: the leader has just changed, and an earlier batch is missing",
+                     idempotent->producer_id, name_);
+      return not_leader(name_);
+    }
   }
   Result<AppendResult> result = log_->log->add_as_leader(append.batch, leader_epoch_, append.origin, now, append.guard, run);
   if (result.code() == ErrorCode::KAFKA_STORAGE_ERROR) remember_refusal(idempotent, result.code());

@@ -443,6 +443,22 @@ TEST(PartitionTest, BatchesBehindOneThatTheFormerLeaderRejectedGetARetriableErro
   EXPECT_EQ(broker.log_end(), Offset(7));
 }
 
+TEST(PartitionTest, TheHandOverAcceptsConsecutiveBatchesOfOneAppend) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(broker.become(kOne, 1, {kOne, kTwo}), ErrorCode::NONE);
+  std::vector<Partition::Append> appends;
+  for (const auto& [producer, sequence] : {std::pair(9, 0), {9, 1}, {8, 0}, {9, 2}, {9, 4}}) {
+    auto batch = testing::batch_of({.producer_id = ProducerId(producer), .producer_epoch = ProducerEpoch(0), .base_sequence = sequence});
+    appends.push_back({testing::to_append(std::move(batch)), LeaderEpoch(1)});
+  }
+  Partition::Append* const all[] = {&appends[0], &appends[1], &appends[2], &appends[3], &appends[4]};
+  broker.partition()->append_together(all);
+  for (size_t i = 0; i < 4; ++i) EXPECT_EQ(appends[i].result.code(), ErrorCode::NONE) << i;
+  EXPECT_EQ(appends[4].result.code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(broker.log_end(), Offset(4));
+}
+
 TEST(PartitionTest, BatchesBehindTheFirstOfAProducerWaitForItDuringTheHandOver) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kTwo, 0, {kOne, kTwo}), ErrorCode::NONE);
