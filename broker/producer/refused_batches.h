@@ -33,7 +33,7 @@ class RefusedBatches {
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
 
   // librdkafka can send the next batch to the new leader before it has queued the rejected one again. This broker has not seen the rejection, so
-  // during the hand-over it answers a sequence that is out of order with a retriable error.
+  // for kHandOver after a leader change, it rejects a batch that skips sequence numbers with NOT_LEADER_OR_FOLLOWER, which producers retry.
   void begin_hand_over(MonoTime now) { hand_over_ends_ = now + kHandOver; }
   bool is_in_hand_over(MonoTime now) const { return hand_over_ends_ && now < *hand_over_ends_; }
 

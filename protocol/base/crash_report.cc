@@ -44,7 +44,7 @@ struct CrashContext {
   std::string program, build_id, version, file;
   uintptr_t load_address = 0, first = 0, end = 0;  // [first, end) is the program's code
   std::atomic<pid_t> reporting_thread = 0;
-  // The first thread that called abort_with(). Only it accesses the reason.
+  // The id of the first thread that called abort_with(). No other thread accesses abort_reason.
   std::atomic<pid_t> aborting_thread = 0;
   std::string_view abort_reason;
 };
