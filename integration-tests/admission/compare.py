@@ -137,14 +137,25 @@ def main():
     parser.add_argument(
         "--record", action="store_true", help="write Kafka's outcomes instead of comparing them"
     )
+    parser.add_argument(
+        "--shard",
+        type=int,
+        nargs=2,
+        default=(0, 1),
+        metavar=("INDEX", "COUNT"),
+        help="run one row of every COUNT, beginning with row INDEX",
+    )
     arguments = parser.parse_args()
+    shard_index, shard_count = arguments.shard
+    if not 0 <= shard_index < shard_count:
+        parser.error("--shard needs an INDEX from 0 to COUNT - 1")
     if arguments.record and not arguments.kafka:
         parser.error("--record needs --kafka")
 
     all_rows = table.rows()
     chosen = {
         name: setup
-        for name, setup in all_rows.items()
+        for name, setup in list(all_rows.items())[shard_index::shard_count]
         if re.search(arguments.only, name) and (":" not in setup.host or has_ipv6())
     }
     broker = brokers.Kafka(arguments.kafka) if arguments.kafka else brokers.Quokka(arguments.quokka)
