@@ -148,6 +148,7 @@ UNIT = [
     ("A5 b", "broker/replica", "PartitionTest.BatchesBehind*"),
     ("A5 c", "broker/producer", "RefusedBatches.*"),
     ("A5 d", "broker/replica", "PartitionTest.BatchesBehind*"),
+    ("A5 e", "broker/handlers", "ProduceBeforeCreation.*"),
     ("H44", "broker/log", "Log.H44*"),
     ("H45", "broker/log", "Log.H45*"),
     ("A4", "broker/log", "Log.A4*"),

@@ -98,6 +98,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   void verify(std::vector<size_t> places);
   void on_verified(const std::vector<size_t>& places, const std::vector<ErrorCode>& errors);
   void append_all();
+  void remember_early(const Outcome& outcome);
   // Refuses the batch, or queues it for appending.
   void append(size_t index, const ClusterView& view);
   void on_all_appended();
@@ -333,13 +334,20 @@ void Produce::drop() {
   if (appending_ == 0) call_.reset();  // the batches lie in the call's frame
 }
 
+void Produce::remember_early(const Outcome& outcome) {
+  if (outcome.topic.size() > kTopicNameBytesMax) return;  // no such topic can be created
+  const std::optional<BatchView> first = outcome.records ? BatchCursor(*outcome.records).next() : std::nullopt;
+  if (const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt)
+    AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now());
+}
+
 void Produce::append(size_t index, const ClusterView& view) {
   Outcome& outcome = outcomes_[index];
   const int16_t acks = request().acks;
   if (view.partition(outcome.topic, outcome.partition) == nullptr) {
     outcome.error = unknown_partition_error(view);  // not measured: a client may invent any number of names
     outcome.twin_refused.reset();
-    return;
+    return remember_early(outcome);
   }
   if (!outcome.records) return fail(outcome, ErrorCode::INVALID_REQUEST);
   const Bytes records = *outcome.records;
@@ -350,11 +358,16 @@ void Produce::append(size_t index, const ClusterView& view) {
   if (acks < kAcksAll || acks > 1) return fail(outcome, ErrorCode::INVALID_REQUIRED_ACKS);
   if (is_internal_topic(outcome.topic)) return fail(outcome, ErrorCode::INVALID_TOPIC_EXCEPTION);
   const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
-  if (!partition) return fail(outcome, missing_partition_error(parts_.replicas, view, outcome.topic, outcome.partition));
+  if (!partition) {
+    remember_early(outcome);
+    return fail(outcome, missing_partition_error(parts_.replicas, view, outcome.topic, outcome.partition));
+  }
   const std::optional<BatchView> first = BatchCursor(records).next();
   AppendQueue& queue = AppendQueue::in(call_->append_queue(), loop_);
-  const Result<Partition::AppendPermit> permit =
-      partition->permit_append(acks, first ? idempotent_batch(*first) : std::nullopt, queue.is_backlogged(*partition));
+  const std::optional<ProducerBatch> idempotent = first ? idempotent_batch(*first) : std::nullopt;
+  const std::optional<ProducerBatch> rejected_early =
+      idempotent ? queue.early_batches().take(outcome.topic, outcome.partition, idempotent->producer_id, loop_.now()) : std::nullopt;
+  const Result<Partition::AppendPermit> permit = partition->permit_append(acks, idempotent, queue.is_backlogged(*partition), rejected_early);
   if (!permit) return fail(outcome, permit.code());
 
   // The frame is ours to change: offsets are patched in place.

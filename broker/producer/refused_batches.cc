@@ -2,18 +2,10 @@
 
 #include <algorithm>
 
+#include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
-namespace {
-
-// Sequences wrap at 2^31: of two, the one behind is less than half of them ahead.
-bool is_behind(int32_t sequence, int32_t other) {
-  const uint32_t ahead = (static_cast<uint32_t>(sequence) - static_cast<uint32_t>(other)) & 0x7fffffffU;
-  return ahead != 0 && ahead < 0x40000000U;
-}
-
-}  // namespace
 
 std::vector<RefusedBatches::Refused>::iterator RefusedBatches::find(const ProducerBatch& batch) {
   return std::find_if(refused_.begin(), refused_.end(), [&](const Refused& refused) { return refused.producer_id == batch.producer_id; });
@@ -23,7 +15,7 @@ void RefusedBatches::refuse(const ProducerBatch& batch, ErrorCode error, MonoTim
   const auto known = find(batch);
   if (known != refused_.end()) {
     const bool is_older = batch.producer_epoch < known->producer_epoch;
-    if (is_older || (batch.producer_epoch == known->producer_epoch && is_behind(batch.base_sequence, known->base_sequence))) return;
+    if (is_older || (batch.producer_epoch == known->producer_epoch && is_later_sequence(batch.base_sequence, known->base_sequence))) return;
     refused_.erase(known);
   } else if (refused_.size() == kProducersMax) {
     refused_.erase(refused_.begin());
@@ -37,16 +29,15 @@ ErrorCode RefusedBatches::check(const ProducerBatch& batch, const std::optional<
   const bool is_over = batch.producer_epoch > known->producer_epoch || batch.base_sequence == known->base_sequence || now - known->at > kRemembered;
   const bool is_written = written && (written->producer_epoch > known->producer_epoch ||
                                       (written->producer_epoch == known->producer_epoch && written->last_sequence >= 0 &&
-                                       !is_behind(known->base_sequence, written->last_sequence)));
+                                       !is_later_sequence(known->base_sequence, written->last_sequence)));
   // Only the first rejected batch is remembered. If the log has it but this batch skips a sequence, the skipped batch was probably rejected too, so
   // this one gets the retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
-  const bool leaves_gap = written && written->producer_epoch == batch.producer_epoch &&
-                          is_behind(batch.base_sequence, static_cast<int32_t>((static_cast<uint32_t>(written->last_sequence) + 1) & 0x7fffffffU));
+  const bool leaves_gap = written && written->producer_epoch == batch.producer_epoch && skips_sequence(written->last_sequence, batch.base_sequence);
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {
     refused_.erase(known);
     return ErrorCode::NONE;
   }
-  return guard_on("A5 c") && is_behind(batch.base_sequence, known->base_sequence) ? known->error : ErrorCode::NONE;
+  return guard_on("A5 c") && is_later_sequence(batch.base_sequence, known->base_sequence) ? known->error : ErrorCode::NONE;
 }
 
 }  // namespace quokka

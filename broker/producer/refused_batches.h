@@ -22,20 +22,12 @@ class RefusedBatches {
   // A producer that gave the refused batch up goes on under another epoch; one that does not shall hear what is wrong with its sequence.
   static constexpr Duration kRemembered = Duration::seconds(30);
 
-  // For this long after a leader change, a producer may still resend a batch that the former leader rejected.
-  static constexpr Duration kHandOver = Duration::seconds(5);
-
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
   // The error that the batch is to be refused with, since one before it was; NONE if it may be looked at. Forgets a refused batch that comes again, or
   // that the log has by now: another leader may have taken it. In the second case it still rejects a `batch` that skips a sequence.
   // `written`: what the log says of the producer.
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
-
-  // librdkafka can send the next batch to the new leader before it has queued the rejected one again. This broker has not seen the rejection, so
-  // for kHandOver after a leader change, it rejects a batch that skips sequence numbers with NOT_LEADER_OR_FOLLOWER, which producers retry.
-  void begin_hand_over(MonoTime now) { hand_over_ends_ = now + kHandOver; }
-  bool is_in_hand_over(MonoTime now) const { return hand_over_ends_ && now < *hand_over_ends_; }
 
   bool empty() const { return refused_.empty(); }
 
@@ -50,7 +42,6 @@ class RefusedBatches {
   std::vector<Refused>::iterator find(const ProducerBatch& batch);
 
   std::vector<Refused> refused_;  // in the order of `at`; one a producer
-  std::optional<MonoTime> hand_over_ends_;
 };
 
 }  // namespace quokka

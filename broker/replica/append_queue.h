@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "broker/producer/early_batches.h"
 #include "broker/replica/partition.h"
 #include "protocol/base/loop.h"
 
@@ -43,6 +44,8 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   void add(PartitionPtr partition, Partition::Append append, std::shared_ptr<Requester> requester,
            size_t index);
 
+  EarlyBatches& early_batches() { return early_batches_; }
+
  private:
   struct Item {
     PartitionPtr partition;
@@ -68,6 +71,7 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   Loop& loop_;
   std::deque<DiskItems> disks_;  // one for each log directory that was used
   bool is_submit_posted_ = false;
+  EarlyBatches early_batches_;
 };
 
 }  // namespace quokka

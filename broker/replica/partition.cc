@@ -18,14 +18,6 @@ Error not_leader(const TopicPartition& name) {
   return {ErrorCode::NOT_LEADER_OR_FOLLOWER, "this broker does not lead " + name.str()};
 }
 
-// An unknown producer counts too. If its second batch were appended, librdkafka would report the first as delivered.
-bool skips_sequences(const ProducerBatch& batch, const std::optional<ProducerEntry>& written) {
-  if (!written || written->producer_epoch < batch.producer_epoch) return batch.base_sequence > 0;
-  // Sequences wrap at 2^31.
-  const uint32_t skipped = (static_cast<uint32_t>(batch.base_sequence) - static_cast<uint32_t>(written->last_sequence) - 1) & 0x7fffffffU;
-  return written->producer_epoch == batch.producer_epoch && skipped != 0 && skipped < 0x40000000U;
-}
-
 // min.insync.replicas is capped at the number of replicas. A replica that a reassignment adds must not raise that cap, or a partition
 // with a single replica would reject acks=all until the copy has caught up.
 Leader::Settings without_adding(Leader::Settings settings, size_t replicas, size_t adding) {
@@ -76,8 +68,12 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     Log& log = *log_->log;
     if (guard_on("H38 a") && log.files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     newly = !leading_;
-    // After an unclean election, the missing batches are lost, and no producer will resend them.
-    if (following_ && !role.recovering) refused_.begin_hand_over(surroundings_.clock.now());
+    // Another broker may also have led while this one was down, or in an epoch that it has skipped.
+    const bool has_missed_epochs = role.leader_epoch > (leading_ ? leader_epoch_.next() : LeaderEpoch(0));
+    if (role.recovering)
+      hand_over_.end();
+    else if (following_ || (has_missed_epochs && role.replicas.size() > 1))
+      hand_over_.begin(surroundings_.clock.now());
     following_.reset();
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
@@ -266,8 +262,10 @@ LogConfigPtr Partition::config() const {
 
 // --- Produce
 
-Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch, bool is_backlogged) {
+Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch, bool is_backlogged,
+                                                         const std::optional<ProducerBatch>& rejected_early) {
   StateLock lock(*log_->mutex);
+  if (guard_on("A5 e")) remember_refusal(rejected_early, ErrorCode::NOT_LEADER_OR_FOLLOWER);
   if (log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
   if (const Status status = check_appendable(guard_on("H18 b") && acks == -1); !status) {
     remember_refusal(batch, status.code());
@@ -391,14 +389,14 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
     return status.error();
   }
   if (status = check_refused(idempotent); !status) return status.error();
-  if (guard_on("A5 d") && idempotent && refused_.is_in_hand_over(surroundings_.clock.now()) && !run.is_continued_by(append.batch.view())) {
+  if (guard_on("A5 d") && idempotent && hand_over_.is_active() && !run.is_continued_by(append.batch.view())) {
     // The producer's state does not include the batches of the run until they are written.
     if (status = log_->log->write(run, now); !status) {
       if (status.code() == ErrorCode::KAFKA_STORAGE_ERROR) remember_refusal(idempotent, status.code());
       return status.error();
     }
-    if (skips_sequences(*idempotent, log_->log->producers().find(idempotent->producer_id))) {
-      log_info_every(Duration::seconds(10), "Asking producer {} to resend its batches for {}: the leader has just changed, and an earlier batch is missing",
+    if (hand_over_.awaits_earlier_batch(*idempotent, log_->log->producers().find(idempotent->producer_id), surroundings_.clock.now())) {
+      log_info_every(Duration::seconds(10), "Asking producer {} to resend its batches for {}: an earlier batch is missing, which the former leader may have rejected",
                      idempotent->producer_id, name_);
       return not_leader(name_);
     }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "broker/log/log_directories.h"
+#include "broker/producer/hand_over.h"
 #include "broker/producer/refused_batches.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/isr_meters.h"
@@ -114,9 +115,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset log_start;
   };
   // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR. `batch`: an idempotent client's,
-  // which is refused too if one before it was. `is_backlogged`: see AppendQueue.
-  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false)
-      EXCLUDES(*log_->mutex);
+  // which is refused too if one before it was. `is_backlogged`: see AppendQueue. `rejected_early`: see EarlyBatches.
+  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false,
+                                     const std::optional<ProducerBatch>& rejected_early = {}) EXCLUDES(*log_->mutex);
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
   // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::add_as_leader.
   static constexpr MonoTime kNever = ParkedRequests::kNever;
@@ -313,6 +314,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::vector<BrokerId> adding_ GUARDED_BY(*log_->mutex);
   LaggingFollowers lagging_ GUARDED_BY(*log_->mutex);
   RefusedBatches refused_ GUARDED_BY(*log_->mutex);
+  HandOver hand_over_ GUARDED_BY(*log_->mutex);
   std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of the markers that are queued
   uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;
   ParkedRequests parked_ GUARDED_BY(*log_->mutex);

@@ -425,7 +425,8 @@ TEST(PartitionTest, BatchesBehindARefusedOneAreRefusedUntilItComesAgain) {
   ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(4), taken, Offset(4), Offset(0)).ok());
   ASSERT_EQ(broker.become(kOne, 5, {kOne, kTwo}), ErrorCode::NONE);
   EXPECT_TRUE(produce_sequence(broker, 5).ok());
-  broker.loop.advance(RefusedBatches::kHandOver);
+  broker.loop.advance(HandOver::kStrictPeriod);
+  EXPECT_EQ(produce_sequence(broker, 7).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "the former leader may have failed a batch only now";
   EXPECT_EQ(produce_sequence(broker, 7).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "nothing was refused";
 }
 
@@ -465,8 +466,17 @@ TEST(PartitionTest, BatchesBehindTheFirstOfAProducerWaitForItDuringTheHandOver) 
   ASSERT_EQ(broker.become(BrokerId(), 1, {kOne, kTwo}), ErrorCode::NONE);
   ASSERT_EQ(broker.become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
   EXPECT_EQ(produce_sequence(broker, 1).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
-  broker.loop.advance(RefusedBatches::kHandOver);
   EXPECT_TRUE(produce_sequence(broker, 1).ok()) << "its state may have expired";
+}
+
+TEST(PartitionTest, BatchesBehindAMissingOneWaitAtALeaderThatMissedAnEpoch) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 3, {kOne, kTwo}), ErrorCode::NONE);
+  EXPECT_EQ(produce_sequence(broker, 1).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "its first role";
+  ReplicasOnMemory other;
+  ASSERT_EQ(other.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(other.become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
+  EXPECT_EQ(produce_sequence(other, 1).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }
 
 TEST(PartitionTest, H25AFollowerServesConsumersUpToItsHighWatermark) {

@@ -50,7 +50,7 @@ Scene::Scene(const SceneOptions& options)
   });
   if (!complete) throw std::runtime_error("not every broker knows all brokers");
   make_topic(topic_, partitions);
-  // A leader that knows nothing of a producer takes any sequence. Clients may hear of it before it leads: then it refuses the first batch and takes the
+  // A Kafka leader accepts any sequence of an unknown producer. Clients may hear of it before it leads: then it refuses the first batch and takes the
   // second, by which librdkafka holds the first for acknowledged. So the load begins when all leaders serve.
   const bool served = eventually(heal_timeout_ms, [&] { return can_be_read(cluster_.bootstrap(), topic_, partitions); });
   if (!served) throw std::runtime_error("not every leader serves");

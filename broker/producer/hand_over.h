@@ -1,0 +1,56 @@
+// Decides whether a new leader waits for a batch that the former leader may have rejected. PURE.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "broker/producer/producer_states.h"
+#include "protocol/base/time.h"
+
+namespace quokka {
+
+// librdkafka can send a batch to the new leader before it has queued an earlier one again that
+// failed at the former leader. OUT_OF_ORDER_SEQUENCE_NUMBER makes it bump its epoch, which causes
+// duplicates. If the producer is unknown and the batch is appended, librdkafka reports the earlier
+// batch as delivered. A retriable error makes it resend both in order.
+//
+// The requests to a frozen leader can fail minutes after the leader change, so time alone cannot
+// end the wait. A producer that sends the same batch again has no earlier one.
+//
+// A Partition owns it, and calls it under its lock.
+class HandOver {
+ public:
+  // For this long after a leader change, even a resent batch of a known producer waits. An
+  // unknown producer's state has usually expired, and it must succeed with a single retry.
+  static constexpr Duration kStrictPeriod = Duration::seconds(5);
+  // A producer is expected to resend a rejected batch within this time.
+  static constexpr Duration kResendTimeout = Duration::seconds(30);
+  // Further producers do not wait. Evicting one instead could reject its batch forever.
+  static constexpr size_t kProducersMax = 256;
+
+  // Call this after a clean leader change. An unclean election loses the missing batches, and no
+  // producer resends them.
+  void begin(MonoTime now);
+  void end();
+  bool is_active() const { return began_.has_value(); }
+
+  // Returns true if `batch` must get a retriable error. Call it once for each attempt to append the
+  // batch. `written` is the state of its producer in the log.
+  bool awaits_earlier_batch(const ProducerBatch& batch, const std::optional<ProducerEntry>& written,
+                            MonoTime now);
+
+ private:
+  // The first batch that was rejected because an earlier one is missing.
+  struct Gap {
+    ProducerId producer_id;
+    ProducerEpoch producer_epoch;
+    int32_t base_sequence;
+    MonoTime rejected_at;
+  };
+
+  std::optional<MonoTime> began_;
+  std::vector<Gap> gaps_;  // at most one for each producer
+};
+
+}  // namespace quokka
