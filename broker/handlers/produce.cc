@@ -99,6 +99,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   void on_verified(const std::vector<size_t>& places, const std::vector<ErrorCode>& errors);
   void append_all();
   void remember_early(const Outcome& outcome);
+  Result<Partition::AppendPermit> ask_permit(Partition& partition, const Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue);
   // Refuses the batch, or queues it for appending.
   void append(size_t index, const ClusterView& view);
   void on_all_appended();
@@ -341,6 +342,13 @@ void Produce::remember_early(const Outcome& outcome) {
     AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now());
 }
 
+Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, const Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue) {
+  const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt;
+  const std::optional<ProducerBatch> rejected_early =
+      batch ? queue.early_batches().take(outcome.topic, outcome.partition, batch->producer_id, loop_.now()) : std::nullopt;
+  return partition.permit_append(request().acks, batch, queue.is_backlogged(partition), rejected_early);
+}
+
 void Produce::append(size_t index, const ClusterView& view) {
   Outcome& outcome = outcomes_[index];
   const int16_t acks = request().acks;
@@ -364,10 +372,7 @@ void Produce::append(size_t index, const ClusterView& view) {
   }
   const std::optional<BatchView> first = BatchCursor(records).next();
   AppendQueue& queue = AppendQueue::in(call_->append_queue(), loop_);
-  const std::optional<ProducerBatch> idempotent = first ? idempotent_batch(*first) : std::nullopt;
-  const std::optional<ProducerBatch> rejected_early =
-      idempotent ? queue.early_batches().take(outcome.topic, outcome.partition, idempotent->producer_id, loop_.now()) : std::nullopt;
-  const Result<Partition::AppendPermit> permit = partition->permit_append(acks, idempotent, queue.is_backlogged(*partition), rejected_early);
+  const Result<Partition::AppendPermit> permit = ask_permit(*partition, outcome, first, queue);
   if (!permit) return fail(outcome, permit.code());
 
   // The frame is ours to change: offsets are patched in place.

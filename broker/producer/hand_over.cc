@@ -15,34 +15,36 @@ bool leaves_gap_after(const std::optional<ProducerEntry>& written, const Produce
 
 }  // namespace
 
-void HandOver::begin(MonoTime now) {
-  began_ = now;
+void HandOver::begin(bool is_clean) {
+  is_active_ = true;
+  is_clean_ = is_clean;
   gaps_.clear();
 }
 
-void HandOver::end() { *this = {}; }
-
 bool HandOver::awaits_earlier_batch(const ProducerBatch& batch,
                                     const std::optional<ProducerEntry>& written, MonoTime now) {
-  if (!began_) return false;
+  if (!is_active_ || (written && !is_clean_)) return false;
   const auto gap = std::ranges::find(gaps_, batch.producer_id, &Gap::producer_id);
   if (!leaves_gap_after(written, batch)) {
     if (gap != gaps_.end()) gaps_.erase(gap);
     return false;
   }
-  const bool is_strict = written && now - *began_ < kStrictPeriod;
   const Gap first{batch.producer_id, batch.producer_epoch, batch.base_sequence, now};
   const auto is_overdue = [now](const Gap& each) {
     return now - each.rejected_at > kResendTimeout;
   };
   if (gap == gaps_.end()) {
     if (gaps_.size() == kProducersMax) std::erase_if(gaps_, is_overdue);
-    if (gaps_.size() == kProducersMax) return is_strict;
+    if (gaps_.size() == kProducersMax) return false;
     gaps_.push_back(first);
     return true;
   }
   const bool is_same_epoch = gap->producer_epoch == batch.producer_epoch;
-  if (is_same_epoch && gap->base_sequence == batch.base_sequence) return is_strict;
+  if (is_same_epoch && gap->base_sequence == batch.base_sequence) {
+    if (written) return now - gap->rejected_at < kWait;
+    gaps_.erase(gap);
+    return false;
+  }
   // A later batch was in flight behind the rejected one, which the producer will resend first.
   const bool is_later = is_same_epoch && is_later_sequence(batch.base_sequence, gap->base_sequence);
   if (!is_later || is_overdue(*gap)) *gap = first;

@@ -15,25 +15,24 @@ namespace quokka {
 // duplicates. If the producer is unknown and the batch is appended, librdkafka reports the earlier
 // batch as delivered. A retriable error makes it resend both in order.
 //
-// The requests to a frozen leader can fail minutes after the leader change, so time alone cannot
-// end the wait. A producer that sends the same batch again has no earlier one.
+// The requests to a frozen leader can fail minutes after the leader change, so the wait begins with
+// the first rejection. An unknown producer is rejected only once, because its state has usually
+// just expired. That assumes that it queues an earlier batch within its retry.backoff.ms.
 //
 // A Partition owns it, and calls it under its lock.
 class HandOver {
  public:
-  // For this long after a leader change, even a resent batch of a known producer waits. An
-  // unknown producer's state has usually expired, and it must succeed with a single retry.
-  static constexpr Duration kStrictPeriod = Duration::seconds(5);
+  // A known producer that still leaves the gap after this time has no earlier batch.
+  static constexpr Duration kWait = Duration::seconds(5);
   // A producer is expected to resend a rejected batch within this time.
   static constexpr Duration kResendTimeout = Duration::seconds(30);
   // Further producers do not wait. Evicting one instead could reject its batch forever.
   static constexpr size_t kProducersMax = 256;
 
-  // Call this after a clean leader change. An unclean election loses the missing batches, and no
-  // producer resends them.
-  void begin(MonoTime now);
-  void end();
-  bool is_active() const { return began_.has_value(); }
+  // Call this after a leader change. An unclean election loses acknowledged batches, which nobody
+  // resends, so only unknown producers wait then.
+  void begin(bool is_clean);
+  bool is_active() const { return is_active_; }
 
   // Returns true if `batch` must get a retriable error. Call it once for each attempt to append the
   // batch. `written` is the state of its producer in the log.
@@ -49,7 +48,8 @@ class HandOver {
     MonoTime rejected_at;
   };
 
-  std::optional<MonoTime> began_;
+  bool is_active_ = false;
+  bool is_clean_ = false;
   std::vector<Gap> gaps_;  // at most one for each producer
 };
 

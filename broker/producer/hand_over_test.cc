@@ -7,7 +7,7 @@ namespace {
 
 class HandOverTest : public ::testing::Test {
  protected:
-  void SetUp() override { hand_over_.begin(now_); }
+  void SetUp() override { hand_over_.begin(true); }
 
   void write_through(int32_t last_sequence) {
     written_.emplace();
@@ -38,59 +38,58 @@ TEST_F(HandOverTest, OnlyABatchThatSkipsASequenceWaits) {
   write_through(INT32_MAX);
   EXPECT_FALSE(waits(0));
   EXPECT_TRUE(waits(1));
-  hand_over_.end();
+  hand_over_ = {};
   EXPECT_FALSE(waits(2));
 }
 
-TEST_F(HandOverTest, AResentBatchWaitsOnlyDuringTheStrictPeriod) {
-  write_through(1);
-  EXPECT_TRUE(waits(3));
-  EXPECT_TRUE(waits(3));
-  advance(HandOver::kStrictPeriod);
-  EXPECT_FALSE(waits(3));
+TEST_F(HandOverTest, AKnownProducerWaitsFromItsFirstRejection) {
+  advance(Duration::seconds(3600));
+  write_through(10);
+  for (const int32_t sequence : {13, 14, 13, 14}) EXPECT_TRUE(waits(sequence)) << sequence;
+  advance(HandOver::kWait);
+  EXPECT_FALSE(waits(11));
+  write_through(11);
+  EXPECT_TRUE(waits(13)) << "the producer had an earlier batch, and may have another";
+  advance(HandOver::kWait);
+  EXPECT_TRUE(waits(14));
+  EXPECT_FALSE(waits(13)) << "the producer has no earlier batch";
 }
 
 TEST_F(HandOverTest, AnUnknownProducerSucceedsWithOneRetry) {
   EXPECT_TRUE(waits(3));
   EXPECT_FALSE(waits(3));
+  EXPECT_TRUE(waits(4)) << "its state has expired again";
+  EXPECT_FALSE(waits(4));
 }
 
-TEST_F(HandOverTest, LongAfterTheLeaderChangeEachGapIsRejectedOnce) {
-  advance(Duration::seconds(3600));
-  write_through(10);
-  for (const int32_t sequence : {13, 14, 15}) EXPECT_TRUE(waits(sequence)) << sequence;
-  EXPECT_FALSE(waits(11));
-  write_through(11);
-  EXPECT_TRUE(waits(13)) << "the producer had an earlier batch, and may have another";
-  EXPECT_TRUE(waits(14));
-  EXPECT_FALSE(waits(13)) << "the producer has no earlier batch";
+TEST_F(HandOverTest, OnlyUnknownProducersWaitAfterAnUncleanElection) {
+  hand_over_.begin(false);
+  EXPECT_TRUE(waits(3));
+  write_through(1);
+  EXPECT_FALSE(waits(3, 0, 8));
 }
 
 TEST_F(HandOverTest, AnEarlierBatchOrANewEpochBecomesTheFirstRejectedOne) {
-  advance(HandOver::kStrictPeriod);
   EXPECT_TRUE(waits(5));
   EXPECT_TRUE(waits(4));
   EXPECT_TRUE(waits(5));
-  EXPECT_FALSE(waits(4));
   EXPECT_TRUE(waits(4, 1));
   EXPECT_FALSE(waits(4, 1));
 }
 
 TEST_F(HandOverTest, AProducerThatDropsTheRejectedBatchDoesNotWaitForever) {
-  advance(HandOver::kStrictPeriod);
   EXPECT_TRUE(waits(5));
   advance(HandOver::kResendTimeout);
+  EXPECT_TRUE(waits(6));
   EXPECT_TRUE(waits(6));
   advance(Duration::millis(1));
   EXPECT_TRUE(waits(6));
   EXPECT_FALSE(waits(6));
 }
 
-TEST_F(HandOverTest, MoreProducersThanTheLimitAllMakeProgress) {
-  advance(HandOver::kStrictPeriod);
+TEST_F(HandOverTest, ProducersBeyondTheLimitDoNotWait) {
   constexpr auto kLimit = static_cast<int64_t>(HandOver::kProducersMax);
   for (int64_t id = 0; id <= kLimit; ++id) EXPECT_EQ(waits(5, 0, id), id < kLimit) << id;
-  for (int64_t id = 0; id <= kLimit; ++id) EXPECT_FALSE(waits(5, 0, id)) << id;
   advance(HandOver::kResendTimeout + Duration::millis(1));
   EXPECT_TRUE(waits(5, 0, kLimit)) << "overdue producers make room";
 }

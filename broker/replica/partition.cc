@@ -70,10 +70,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     newly = !leading_;
     // Another broker may also have led while this one was down, or in an epoch that it has skipped.
     const bool has_missed_epochs = role.leader_epoch > (leading_ ? leader_epoch_.next() : LeaderEpoch(0));
-    if (role.recovering)
-      hand_over_.end();
-    else if (following_ || (has_missed_epochs && role.replicas.size() > 1))
-      hand_over_.begin(surroundings_.clock.now());
+    if (following_ || (has_missed_epochs && role.replicas.size() > 1)) hand_over_.begin(!role.recovering);
     following_.reset();
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;

@@ -425,8 +425,9 @@ TEST(PartitionTest, BatchesBehindARefusedOneAreRefusedUntilItComesAgain) {
   ASSERT_TRUE(broker.partition()->follower().append_fetched(LeaderEpoch(4), taken, Offset(4), Offset(0)).ok());
   ASSERT_EQ(broker.become(kOne, 5, {kOne, kTwo}), ErrorCode::NONE);
   EXPECT_TRUE(produce_sequence(broker, 5).ok());
-  broker.loop.advance(HandOver::kStrictPeriod);
+  broker.loop.advance(Duration::seconds(60));
   EXPECT_EQ(produce_sequence(broker, 7).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "the former leader may have failed a batch only now";
+  broker.loop.advance(HandOver::kWait);
   EXPECT_EQ(produce_sequence(broker, 7).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "nothing was refused";
 }
 

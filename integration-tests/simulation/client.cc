@@ -316,6 +316,9 @@ void Producer::on_answer(int partition, const BatchPtr& batch, ErrorCode error, 
     if (lane.in_flight == 0) send_after_pause(partition);
     return;
   }
+  if (error == ErrorCode::NOT_LEADER_OR_FOLLOWER && base.value < 0 && batch->sent_in.value >= 0 &&
+      settings_.leads(name_of(partition), lane.leader) == batch->sent_in)
+    ++batch->sends_not_appended;
   switch (error) {
     case ErrorCode::NONE:
     case ErrorCode::DUPLICATE_SEQUENCE_NUMBER: acknowledge(partition, batch, error == ErrorCode::NONE ? base : Offset()); break;
@@ -347,7 +350,7 @@ void Producer::on_answer(int partition, const BatchPtr& batch, ErrorCode error, 
 // snapshot remembers only the last batch of a producer (the file has room for one), as Kafka's does, and takes an older one for a gap. A client begins
 // anew then; what became of its unanswered batches it cannot know.
 void Producer::on_sequence_refused(int partition, const BatchPtr& batch, ErrorCode error) {
-  if (batch->sends == 1 || settings_.in_flight_max == 1)
+  if (batch->sends - batch->sends_not_appended == 1 || settings_.in_flight_max == 1)
     return history_.violated(fmt::format("{}: {} was refused with {}, although all before it are acknowledged", name_of(partition).str(),
                                          batch->ids.front().str(), name(error)));
   ++ids_given_up_;

@@ -129,6 +129,7 @@ class Producer final : public Client {
     int32_t sequence = -1;
     bool in_flight = false;
     int sends = 0;
+    int sends_not_appended = 0;  // that the leader rejected while it waited for an earlier batch
     LeaderEpoch sent_in;  // the receiver's, at the last time
   };
   using BatchPtr = std::shared_ptr<Batch>;
