@@ -92,7 +92,12 @@ TEST_F(BalanceCommands, MovesAreThrottledReassignmentsAndLeaveTheOperatorsConfig
   cluster().run(
       "kafka-configs --alter --entity-type brokers --entity-name 2 --add-config "
       "follower.replication.throttled.rate=123456789");
-  const std::string configs = dynamic_configs();
+  // The broker applies the config after the command has returned.
+  std::string configs;
+  ASSERT_TRUE(eventually_slowly(kTimeoutMs, [&] {
+    configs = dynamic_configs();
+    return configs.find("rate=123456789") != std::string::npos;
+  }));
   // At this rate the moves last until they are listed, however slow the machine is.
   cluster().run("balance --execute --throttle 10000");
   EXPECT_TRUE(eventually_slowly(kTimeoutMs, [&] {

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "integration-tests/balance/balanced_cluster.h"
+#include "integration-tests/clients/broker_configs.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/faults/reassignment.h"
 
@@ -65,6 +66,11 @@ class LostBroker : public testing::Test {
     cluster_.run(
         "kafka-configs --alter --entity-type brokers --entity-name 2 --add-config "
         "follower.replication.throttled.rate=77777");
+    // The tool asks the broker for the rate that it will restore.
+    EXPECT_TRUE(soon([&] {
+      return describe_config(cluster_.servers(), 2, "follower.replication.throttled.rate").value ==
+             "77777";
+    }));
     const std::string before = throttles();
     // The controller accepts the first entry and rejects the second.
     const ShellResult failed =
