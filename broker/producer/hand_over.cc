@@ -45,7 +45,7 @@ bool HandOver::awaits_earlier_batch(const ProducerBatch& batch,
     gaps_.erase(gap);
     return false;
   }
-  // A later batch was in flight behind the rejected one, which the producer will resend first.
+  // A batch with a later sequence than the rejected one is rejected too, to keep their order.
   const bool is_later = is_same_epoch && is_later_sequence(batch.base_sequence, gap->base_sequence);
   if (!is_later || is_overdue(*gap)) *gap = first;
   return true;

@@ -10,10 +10,11 @@
 
 namespace quokka {
 
-// librdkafka can send a batch to the new leader before it has queued an earlier one again that
-// failed at the former leader. OUT_OF_ORDER_SEQUENCE_NUMBER makes it bump its epoch, which causes
-// duplicates. If the producer is unknown and the batch is appended, librdkafka reports the earlier
-// batch as delivered. A retriable error makes it resend both in order.
+// Suppose that batch 1 fails at the former leader. librdkafka can send batch 2 to the new leader
+// before it has put batch 1 back into its queue. OUT_OF_ORDER_SEQUENCE_NUMBER would make it bump
+// its epoch, which causes duplicates. If the log has no state of the producer (it is "unknown"),
+// batch 2 would be appended, and librdkafka would report batch 1 as delivered. A retriable error
+// makes it resend both in order.
 //
 // The requests to a frozen leader can fail minutes after the leader change, so the wait begins with
 // the first rejection. An unknown producer is rejected only once, because its state has usually
@@ -26,7 +27,8 @@ class HandOver {
   static constexpr Duration kWait = Duration::seconds(5);
   // A producer is expected to resend a rejected batch within this time.
   static constexpr Duration kResendTimeout = Duration::seconds(30);
-  // Further producers do not wait. Evicting one instead could reject its batch forever.
+  // While this many producers have a gap, the batches of others are not rejected. If the oldest
+  // were evicted instead, each of its retries would look like a first attempt and be rejected.
   static constexpr size_t kProducersMax = 256;
 
   // Call this after a leader change. An unclean election loses acknowledged batches, which nobody

@@ -470,6 +470,17 @@ TEST(PartitionTest, BatchesBehindTheFirstOfAProducerWaitForItDuringTheHandOver) 
   EXPECT_TRUE(produce_sequence(broker, 1).ok()) << "its state may have expired";
 }
 
+TEST(PartitionTest, AGapIsOutOfOrderAtOnceAfterAnUncleanElection) {
+  ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_TRUE(produce_sequence(broker, 0).ok());
+  ASSERT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::NONE);
+  PartitionRole unclean = broker.role(kOne, 2, {kOne});
+  unclean.recovering = true;
+  ASSERT_TRUE(broker.partition()->take_role(unclean).ok());
+  EXPECT_EQ(produce_sequence(broker, 2).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+}
+
 TEST(PartitionTest, BatchesBehindAMissingOneWaitAtALeaderThatMissedAnEpoch) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kOne, 3, {kOne, kTwo}), ErrorCode::NONE);
