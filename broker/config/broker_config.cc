@@ -138,6 +138,13 @@ void follow_offsets_topic(BrokerConfig& config, const ConfigSources& sources) {
     config.share_coordinator_state_topic_min_isr = 1;
 }
 
+// The default grows with the session timeout, which operators of slow networks have raised.
+int32_t failover_silence_ms(const BrokerConfig& config, const Properties& effective) {
+  const auto given = effective.find("quokka.failover.silence.ms");
+  if (given == effective.end()) return std::max(1500, config.zookeeper_session_timeout_ms / 12);
+  return static_cast<int32_t>(integer_in(given->second));
+}
+
 // Kafka's default, which its sample file repeats and so nearly every file does, keeps the kernel from sizing the buffers by the speed of a
 // connection.
 void leave_buffers_to_kernel(BrokerConfig& config) {
@@ -306,6 +313,7 @@ ConfigDraft draft_broker_config(ConfigSources given, std::set<std::string> rejec
 
   if (const auto reserve = effective.find("quokka.log.dir.reserve.bytes"); reserve != effective.end())
     config.quokka_log_dir_reserve_bytes = number_in<int64_t>(reserve->second);
+  config.quokka_failover_silence_ms = failover_silence_ms(config, effective);
   set_where_given(config, sources);
   leave_buffers_to_kernel(config);
   follow_offsets_topic(config, sources);

@@ -59,6 +59,12 @@ void check_balancer(const BrokerConfig& config, Errors& errors) {
       errors.push_back("quokka.balance.exclude.topics has an entry that is no regular expression, " + topic + ": " + pattern.error().message);
 }
 
+void check_failover(const BrokerConfig& config, Errors& errors) {
+  if (config.quokka_failover_silence_ms == -1 || config.quokka_failover_silence_ms >= 300) return;
+  errors.push_back("quokka.failover.silence.ms=" + std::to_string(config.quokka_failover_silence_ms) +
+                   " would suspect healthy brokers: set at least 300, or -1 to turn fast failover off");
+}
+
 void check_tiered_storage(const BrokerConfig& config, const Properties& effective, Errors& errors) {
   if (!config.remote_log_storage_system_enable) return;
   if (effective.contains("remote.log.storage.manager.class.name"))
@@ -165,6 +171,7 @@ std::vector<std::string> check_together(const BrokerConfig& config, const Proper
   check_logs(config, effective, errors);
   check_replication(config, errors);
   check_balancer(config, errors);
+  check_failover(config, errors);
   check_tiered_storage(config, effective, errors);
   check_internal_topics(config, errors);
   check_network(config, effective, errors);

@@ -270,6 +270,17 @@ constexpr HandledApi kHandled[] = {
      {before_handler(Op::remove, On::group), in_handler(Op::read, On::topic)}},
 };
 
+constexpr HandledApi kPrivate[] = {
+    {ApiKey::PEER_HEARTBEAT,
+     &handle_peer_heartbeat,
+     {before_handler(Op::cluster_action, On::cluster)},
+     Callers::brokers},
+    {ApiKey::PREPARE_LEADER_CHANGE,
+     &handle_prepare_leader_change,
+     {before_handler(Op::cluster_action, On::cluster)},
+     Callers::brokers},
+};
+
 constexpr size_t kKeysEnd = static_cast<size_t>(kHandled[std::size(kHandled) - 1].key) + 1;
 constexpr std::array<const HandledApi*, kKeysEnd> kByKey = [] {
   std::array<const HandledApi*, kKeysEnd> by_key{};
@@ -291,7 +302,10 @@ std::span<const HandledApi> handled_apis() { return api_rows::kHandled; }
 
 const HandledApi* find_handled_api(int16_t key) {
   const auto index = static_cast<size_t>(key);
-  return key >= 0 && index < api_rows::kKeysEnd ? api_rows::kByKey[index] : nullptr;
+  if (key >= 0 && index < api_rows::kKeysEnd) return api_rows::kByKey[index];
+  for (const HandledApi& api : api_rows::kPrivate)
+    if (static_cast<int16_t>(api.key) == key) return &api;
+  return nullptr;
 }
 
 const AccessPolicy& access_policy(ApiKey key) {
@@ -303,6 +317,7 @@ const AccessPolicy& access_policy(ApiKey key) {
 std::set<int16_t> handled_keys() {
   std::set<int16_t> keys;
   for (const HandledApi& api : handled_apis()) keys.insert(static_cast<int16_t>(api.key));
+  for (const HandledApi& api : api_rows::kPrivate) keys.insert(static_cast<int16_t>(api.key));
   return keys;
 }
 
@@ -310,8 +325,8 @@ std::set<int16_t> keys_served_first() {
   std::set<int16_t> keys{static_cast<int16_t>(ApiKey::API_VERSIONS),
                          static_cast<int16_t>(ApiKey::SASL_HANDSHAKE),
                          static_cast<int16_t>(ApiKey::SASL_AUTHENTICATE)};
-  for (const HandledApi& api : handled_apis())
-    if (api.callers == Callers::brokers) keys.insert(static_cast<int16_t>(api.key));
+  for (const int16_t key : handled_keys())
+    if (find_handled_api(key)->callers == Callers::brokers) keys.insert(key);
   return keys;
 }
 

@@ -1,6 +1,5 @@
 // The table of the APIs that this broker serves, with the handler, authorization, allowed senders
-// and quota of each. ApiVersions lists exactly these. The table is constant, and any thread may
-// read it.
+// and quota of each. The table is constant, and any thread may read it.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +41,8 @@ struct HandledApi {
   int16_t version_max() const;
 };
 
-// Returns the rows in ascending order of key.
+// Returns the rows that ApiVersions lists, in ascending order of key. These are all but the private
+// APIs (kFirstPrivateApiKey).
 std::span<const HandledApi> handled_apis();
 // Returns nullptr if the API is not served.
 const HandledApi* find_handled_api(int16_t key);

@@ -66,6 +66,8 @@ void handle_offset_commit(Services&, CallPtr);
 void handle_offset_delete(Services&, CallPtr);
 void handle_offset_fetch(Services&, CallPtr);
 void handle_offset_for_leader_epoch(Services&, CallPtr);
+void handle_peer_heartbeat(Services&, CallPtr);
+void handle_prepare_leader_change(Services&, CallPtr);
 void handle_produce(Services&, CallPtr);
 void handle_read_share_group_state(Services&, CallPtr);
 void handle_read_share_group_state_summary(Services&, CallPtr);

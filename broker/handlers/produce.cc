@@ -2,7 +2,7 @@
 //
 // Each partition's batch is checked on the connection's loop, in the order of arrival. The batches of all requests that arrived together on
 // that loop are appended with one write for each partition (AppendQueue). With acks 0 nothing is answered (a failed partition closes the connection, the
-// only sign a client gets), with acks 1 the answer follows at once, with acks -1 when every partition is committed or the time-out has passed. What
+// only sign a client gets), with acks 1 the answer follows at once (but see AckHold), with acks -1 when every partition is committed or the time-out has passed. What
 // was appended and not committed (in time) is answered with its offset beside the error. Throttle times are 0.
 //
 // Versions: 3 transactional id and magic 2 only, 7 zstd, 8 record errors, 9 flexible, 10 current leader in the answer to a wrong leader, 11
@@ -394,9 +394,9 @@ void Produce::append(size_t index, const ClusterView& view) {
   if (first && !first->is_v2()) parts_.traffic.on_produce_converted(static_cast<uint64_t>(std::max(0, batch.view().records_count())));
 
   Partition::OnCommitted committed;
-  const bool for_sync = acks == 1 && permit->config->durable();
+  const bool for_sync = acks == 1;
   if (for_sync) {
-    // Nothing limits this wait but the device: the request lives until then.
+    // The partition ends this wait, if there is one: the request lives until then.
     committed = [self = shared_from_this(), index, &loop = loop_](ErrorCode error) {
       loop.post([self, index, error] { self->on_committed(index, error); });
     };

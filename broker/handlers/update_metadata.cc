@@ -59,6 +59,8 @@ BrokerView broker_of(const Broker& broker, int16_t version) {
   BrokerView view;
   view.id = broker.id;
   view.registration = broker.registration;
+  view.has_heartbeats = broker.has_heartbeats;
+  view.is_suspected = broker.is_suspected;
   if (broker.rack && version >= 2) view.rack = std::string(*broker.rack);
   if (version == 0) view.endpoints.push_back({"PLAINTEXT", std::string(broker.v0_host), broker.v0_port, 0});
   for (const auto& endpoint : broker.endpoints) {

@@ -75,7 +75,7 @@ Meter& ResponseMeters::error_meter(ApiKey api, ErrorCode code) {
 }
 
 void ResponseMeters::on_response(int16_t api_key, const ErrorCounts& counts) {
-  if (api_key < 0) return;
+  if (api_key < 0 || api_key >= kFirstPrivateApiKey) return;
   const auto api = static_cast<ApiKey>(api_key);
   for (const ErrorCounts::Entry& each : counts.errors) error_meter(api, each.code).mark(each.count);
   if (counts.none == 0) return;

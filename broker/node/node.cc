@@ -2,6 +2,7 @@
 #include "broker/node/node.h"
 
 #include "broker/balance/balance_subsystem.h"
+#include "broker/failover/failover_subsystem.h"
 #include "broker/group/diagnosis/group_diagnosis.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
@@ -64,6 +65,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<BalanceSubsystem>();
   subsystems_->add<ShareStateSubsystem>();
   subsystems_->add<CoordinatorSubsystem>();
+  subsystems_->add<FailoverSubsystem>();
   subsystems_->add<RequestSubsystem>();
   subsystems_->add<TieringSubsystem>();
   subsystems_->add<StoreAccessSubsystem>(storage_);

@@ -5,6 +5,7 @@
 
 #include "broker/config/protocol_version.h"
 #include "broker/node/shutdown_takers.h"
+#include "broker/replica/leader_change.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/controlled_shutdown.h"
 
@@ -134,8 +135,16 @@ void ReplicationSubsystem::drain(Task done) {
   const int retries = std::max(0, config.controlled_shutdown_max_retries - 1);
   const int64_t backoff_ms =
       std::min(config.controlled_shutdown_retry_backoff_ms, kShutdownBackoffMaxMs);
-  request_controlled_shutdown(context_.loop().now() + Duration::millis(backoff_ms * retries),
-                              std::move(done));
+  Task request = [this, wait = Duration::millis(backoff_ms * retries),
+                  done = std::move(done)]() mutable {
+    request_controlled_shutdown(context_.loop().now() + wait, std::move(done));
+  };
+  // The controller of Kafka or of an earlier release does not send PrepareLeaderChange.
+  const ClusterViewPtr view = context_.view().get();
+  const BrokerView* own = view->broker(context_.self());
+  if (own == nullptr || own->has_heartbeats) return request();
+  prepare_leader_change(replicas_.all(), context_.loop(),
+                        [request = std::move(request)](bool) mutable { request(); });
 }
 
 void ReplicationSubsystem::request_controlled_shutdown(MonoTime deadline, Task done) {

@@ -46,6 +46,24 @@ void ParkedRequests::release_committed(Offset high_watermark, ErrorCode result,
   }
 }
 
+void ParkedRequests::release_replicated(Offset high_watermark, ReleasedRequests& released) {
+  while (!held_.empty() && held_.front().required <= high_watermark) {
+    released.acks.emplace_back(std::move(held_.front().done), ErrorCode::NONE);
+    held_.pop_front();
+  }
+}
+
+void ParkedRequests::end_holds(MonoTime now, Offset durable_end, ReleasedRequests& released) {
+  for (Ack& parked : std::exchange(held_, {})) {
+    if (parked.give_up > now)
+      held_.push_back(std::move(parked));
+    else if (parked.required > durable_end)
+      insert(flushes_, std::move(parked));
+    else
+      released.acks.emplace_back(std::move(parked.done), ErrorCode::NONE);
+  }
+}
+
 void ParkedRequests::release_flushed(Offset recovery_point, Offset log_end,
                                      ReleasedRequests& released) {
   // A truncation may have removed the records that an ack waits for.
@@ -71,15 +89,15 @@ void ParkedRequests::release_timed_out(MonoTime now, ReleasedRequests& released)
     return true;
   });
   commits_.erase(given_up, commits_.end());
-  for (Acks* parked : {&commits_, &flushes_})
+  for (Acks* parked : {&commits_, &held_, &flushes_})
     if (parked->empty()) parked->shrink_to_fit();
 }
 
 void ParkedRequests::release_all(ErrorCode error, ReleasedRequests& released) {
-  for (Ack& parked : commits_) released.acks.emplace_back(std::move(parked.done), error);
-  commits_.clear();
-  for (Ack& parked : flushes_) released.acks.emplace_back(std::move(parked.done), error);
-  flushes_.clear();
+  for (Acks* acks : {&commits_, &held_, &flushes_}) {
+    for (Ack& parked : *acks) released.acks.emplace_back(std::move(parked.done), error);
+    acks->clear();
+  }
   for (Deletion& parked : deletions_) released.wakes.push_back(std::move(parked.waiter));
   deletions_.clear();
   wake_all(consumers_, released);

@@ -46,12 +46,17 @@ class ParkedRequests {
 
   void park_until_committed(Ack ack) { insert(commits_, std::move(ack)); }
   void park_until_flushed(Ack ack) { insert(flushes_, std::move(ack)); }
+  // An acks=1 that waits for replication, but succeeds without it at its `give_up`.
+  void hold(Ack ack) { insert(held_, std::move(ack)); }
   // Consumers wait for the high watermark or the last stable offset, followers for the log end.
   void park_consumer(const FetchWaiterPtr& waiter) { insert(consumers_, waiter); }
   void park_follower(const FetchWaiterPtr& waiter) { insert(followers_, waiter); }
   void park_deletion(Offset target, const FetchWaiterPtr& waiter);
 
   void release_committed(Offset high_watermark, ErrorCode result, ReleasedRequests& released);
+  void release_replicated(Offset high_watermark, ReleasedRequests& released);
+  // Ends the holds whose time is over. Acks above `durable_end` go on to wait for the flush.
+  void end_holds(MonoTime now, Offset durable_end, ReleasedRequests& released);
   void release_flushed(Offset recovery_point, Offset log_end, ReleasedRequests& released);
   void release_consumers(ReleasedRequests& released) { wake_all(consumers_, released); }
   void release_followers(ReleasedRequests& released) { wake_all(followers_, released); }
@@ -63,7 +68,7 @@ class ParkedRequests {
 
   bool has_commits() const { return !commits_.empty(); }
   bool has_deletions() const { return !deletions_.empty(); }
-  size_t ack_count() const { return commits_.size() + flushes_.size(); }
+  size_t ack_count() const { return commits_.size() + held_.size() + flushes_.size(); }
   size_t fetch_count() const { return consumers_.size() + followers_.size(); }
 
  private:
@@ -80,6 +85,7 @@ class ParkedRequests {
   static void wake_all(std::vector<FetchWaiterPtr>& waiters, ReleasedRequests& released);
 
   Acks commits_;
+  Acks held_;
   Acks flushes_;
   std::vector<FetchWaiterPtr> consumers_;
   std::vector<FetchWaiterPtr> followers_;

@@ -74,6 +74,7 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
     following_.reset();
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
+    successor_epoch_ = LeaderEpoch();
     controller_epoch_ = role.controller_epoch;
     defer_if_unsure(role);
     if (deferred_role_)
@@ -175,6 +176,8 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     following_.emplace(role.leader_epoch, forgot_epochs);
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
+    successor_epoch_ = LeaderEpoch();
+    holds_acks_until_ = {INT64_MIN};
     controller_epoch_ = role.controller_epoch;
     adding_ = role.adding;
     parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
@@ -194,6 +197,25 @@ void Partition::confirm_role(BrokerEpoch registration) {
 void Partition::on_registration_lost() {
   StateLock lock(*log_->mutex);
   if (!guard_on("H33 k") || role_registration_.value < 0 || surroundings_.lost_registrations.contains(role_registration_)) is_confirmed_ = false;
+}
+
+// leader_epoch_ stays, so that the controller's requests for the epochs in between are not rejected.
+bool Partition::step_down(BrokerId leader, LeaderEpoch epoch) {
+  Afterwards after;
+  {
+    StateLock lock(*log_->mutex);
+    if (epoch <= std::max(leader_epoch_, successor_epoch_)) return false;
+    leading_.reset();
+    following_.reset();
+    deferred_role_.reset();
+    log_->log->tiering().mark().set_leading(false);
+    update_purge_limit();
+    leader_id_ = leader;
+    successor_epoch_ = epoch;
+    parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
+  }
+  perform(std::move(after));
+  return true;
 }
 
 void Partition::stop(ErrorCode for_waiters) {
@@ -353,19 +375,57 @@ void Partition::append_together(std::span<Append* const> appends) {
       parked_.release_followers(after.released);
       want_flush(after);
     }
-    for (Append* const each : appends) {
-      if (!each->result || !each->on_done) continue;
-      const Offset required = each->result->result.last_offset + 1;
-      const bool for_all = each->terms.ack_when == AckWhen::committed;
-      const bool done = for_all ? leading_->high_watermark() >= required : !is_unsynced(log) || log.local().recovery_point() >= required;
-      if (done) continue;
-      each->result->waits = true;
-      ParkedRequests::Ack ack{required, each->terms.give_up, std::move(each->on_done)};
-      if (for_all)
-        parked_.park_until_committed(std::move(ack));
-      else
-        parked_.park_until_flushed(std::move(ack));
-    }
+    for (Append* const each : appends)
+      if (each->result && each->on_done) await_ack(*each, after);
+  }
+  perform(std::move(after));
+}
+
+void Partition::await_ack(Append& append, Afterwards& after) {
+  const Log& log = *log_->log;
+  const Offset required = append.result->result.last_offset + 1;
+  const bool is_committed = leading_->high_watermark() >= required;
+  const auto take_ack = [&](MonoTime give_up) {
+    append.result->waits = true;
+    return ParkedRequests::Ack{required, give_up, std::move(append.on_done)};
+  };
+  if (append.terms.ack_when == AckWhen::committed) {
+    if (!is_committed) parked_.park_until_committed(take_ack(append.terms.give_up));
+    return;
+  }
+  if (!is_committed && guard_on("W4")) {
+    const MonoTime now = surroundings_.clock.now();
+    const MonoTime held_until = std::max(holds_acks_until_, surroundings_.ack_hold.until(now));
+    if (now < held_until) return park_held(take_ack(held_until), after);
+  }
+  if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));
+}
+
+void Partition::park_held(ParkedRequests::Ack ack, Afterwards& after) {
+  if (std::exchange(holds_end_at_, ack.give_up) != ack.give_up) after.end_holds_at = std::max(after.end_holds_at.value_or(ack.give_up), ack.give_up);
+  parked_.hold(std::move(ack));
+}
+
+bool Partition::hold_acks(MonoTime until, AckCallback replicated) {
+  Afterwards after;
+  {
+    StateLock lock(*log_->mutex);
+    if (!leading_) return false;
+    holds_acks_until_ = until;
+    const Offset end = log_->log->log_end();
+    if (leading_->high_watermark() >= end) return false;
+    park_held({end, until, std::move(replicated)}, after);
+  }
+  perform(std::move(after));
+  return true;
+}
+
+void Partition::end_holds() {
+  Afterwards after;
+  {
+    StateLock lock(*log_->mutex);
+    const Log& log = *log_->log;
+    parked_.end_holds(surroundings_.clock.now(), is_unsynced(log) ? log.local().recovery_point() : log.log_end(), after.released);
   }
   perform(std::move(after));
 }
@@ -658,7 +718,7 @@ Partition::State Partition::state() const {
   State state;
   state.is_leader = leading_.has_value();
   state.leader = leader_id_;
-  state.leader_epoch = leader_epoch_;
+  state.leader_epoch = std::max(leader_epoch_, successor_epoch_);
   if (leading_) {
     state.replicas = leading_->replicas().size();
     state.in_sync = leading_->committed().isr.size();
@@ -674,7 +734,7 @@ Partition::State Partition::state() const {
   state.log_start = log.log_start();
   state.log_end = log.log_end();
   state.high_watermark = log.high_watermark();
-  state.newest_epoch = std::max(leader_epoch_, log.reader().stored_epoch());
+  state.newest_epoch = std::max(state.leader_epoch, log.reader().stored_epoch());
   if (state.log_end > state.log_start)
     state.last_epoch = log.epochs().epoch_at(Offset(state.log_end.value - 1));
   state.bytes = log.local().size_bytes();
@@ -691,6 +751,7 @@ void Partition::collect(const Leader::Effects& effects, Afterwards& after) {
   if (!effects.high_watermark) return;
   log_->log->set_high_watermark(*effects.high_watermark);
   collect_acks(after);
+  parked_.release_replicated(*effects.high_watermark, after.released);
   parked_.release_consumers(after.released);
 }
 
@@ -721,6 +782,13 @@ void Partition::on_flushed() {
 void Partition::perform(Afterwards after) {
   if (after.flush) surroundings_.directories.upkeep().flush_soon(log_);
   if (after.proposal) surroundings_.proposals.propose(shared_from_this(), *std::move(after.proposal));
+  if (after.end_holds_at) {
+    surroundings_.clock.post([&loop = surroundings_.clock, weak = weak_from_this(), at = *after.end_holds_at] {
+      loop.call_at(at, [weak] {
+        if (const auto self = weak.lock()) self->end_holds();
+      });
+    });
+  }
   after.released.notify();
 }
 

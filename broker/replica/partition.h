@@ -18,6 +18,7 @@
 #include "broker/log/log_directories.h"
 #include "broker/producer/hand_over.h"
 #include "broker/producer/refused_batches.h"
+#include "broker/replica/ack_hold.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/isr_meters.h"
 #include "broker/replica/lagging_followers.h"
@@ -72,10 +73,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
     IsrMeters meters;
     LostRegistrations lost_registrations{};
     StateChangeLog state_changes{clock};
+    AckHold ack_hold{};
   };
   // A produce's answer: NONE when enough replicas have it.
   using OnCommitted = AckCallback;
-  // What a produce waits for: acks=all, or with acks=1 and flush.messages=1 this broker's own device.
+  // `committed` is acks=all. `synced` is acks=1, which waits for the local fsync with flush.messages=1, and for replication during a hold.
   enum class AckWhen { committed, synced };
 
   Partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log, Surroundings& surroundings);
@@ -93,6 +95,12 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void confirm_role(BrokerEpoch registration) EXCLUDES(*log_->mutex);
   // One more registration was lost. A role that was given or confirmed in a later one stays confirmed.
   void on_registration_lost() EXCLUDES(*log_->mutex);
+  // Ends the current role until the next take_role, because `leader` has been elected in a later epoch. Requests get NOT_LEADER_OR_FOLLOWER with
+  // that leader. It does not wait for a blocked write. Returns false if this replica knows that epoch already.
+  bool step_down(BrokerId leader, LeaderEpoch epoch) EXCLUDES(*log_->mutex);
+  // Prepares a planned leader change: until `until`, acks=1 waits for replication. Returns false if the ISR has all records so far, or if this broker
+  // does not lead. Otherwise `replicated` is called once, on any thread, when that is so or the hold has ended.
+  bool hold_acks(MonoTime until, AckCallback replicated) EXCLUDES(*log_->mutex);
   // StopReplica, or a failed directory: no more reads or appends; everything parked is answered.
   void stop(ErrorCode for_waiters) EXCLUDES(*log_->mutex);
   LeaderEpoch leader_epoch() const EXCLUDES(*log_->mutex);
@@ -264,6 +272,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     std::optional<IsrProposal> proposal;
     ReleasedRequests released;
     bool flush = false;
+    std::optional<MonoTime> end_holds_at;
   };
 
   // Makes the log report its flushes to this partition.
@@ -282,6 +291,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Returns an error if an earlier batch of this producer was refused and has not come again.
   Status check_refused(const std::optional<ProducerBatch>& batch) REQUIRES(*log_->mutex);
   Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
+  // Parks the callback of an appended batch, unless it can be acknowledged at once.
+  void await_ack(Append& append, Afterwards& after) REQUIRES(*log_->mutex);
+  void park_held(ParkedRequests::Ack ack, Afterwards& after) REQUIRES(*log_->mutex);
+  void end_holds() EXCLUDES(*log_->mutex);
   bool has_valid_ticket(const Append& marker) const REQUIRES(*log_->mutex);
   void check_purges(const Read& read, ReadAnswer& answer) REQUIRES(*log_->mutex);
   void update_purge_limit() REQUIRES(*log_->mutex);
@@ -302,6 +315,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   BrokerId leader_id_ GUARDED_BY(*log_->mutex);
   LeaderEpoch leader_epoch_ GUARDED_BY(*log_->mutex);
+  LeaderEpoch successor_epoch_ GUARDED_BY(*log_->mutex);  // of leader_id_ after step_down(), and otherwise -1
+  MonoTime holds_acks_until_ GUARDED_BY(*log_->mutex){INT64_MIN};
+  MonoTime holds_end_at_ GUARDED_BY(*log_->mutex){INT64_MIN};  // the time of the timer that was set last
   ControllerEpoch controller_epoch_ GUARDED_BY(*log_->mutex);
   std::optional<Leader> leading_ GUARDED_BY(*log_->mutex);     // at most one of the two
   std::optional<Follower> following_ GUARDED_BY(*log_->mutex);

@@ -24,6 +24,7 @@ class Explainer;
 class FetchReader;
 class GroupConfigs;
 class GroupCoordinator;
+class HeartbeatResponder;
 class Kafka4Gate;
 class LeaderEpochRequester;
 class LogDirectories;
@@ -117,7 +118,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // replication and the controller
                                      ReplicaTable, ReplicationThrottle, ReplicationThrottles,
                                      ControlRequests, ControllerChannel, ControllerRunner,
-                                     LeaderEpochRequester,
+                                     LeaderEpochRequester, HeartbeatResponder,
                                      // coordinators
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,

@@ -31,6 +31,8 @@ std::string availability_cause(const StateChange& change, const Picture& picture
                                                  : session_ended_cause(id));
     else if (!picture.is_present(id, change.partition))
       causes.push_back(log_directory_failed_cause(id));
+    else if (picture.is_suspected(id, change.partition))
+      causes.push_back(broker + " " + picture.suspect(id)->cause);
     else if (picture.is_shutting_down(id))
       causes.push_back("controlled shutdown of " + broker);
     else

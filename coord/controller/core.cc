@@ -16,6 +16,7 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
                      reassignments_.is_at_rest() && repairs_.empty(),
                  "the event before has not ended");
     unclean_.clear();
+    suspected_.forget_reports();
   }
   return std::visit([this](const auto& each) { return on(each); }, event);
 }
@@ -23,6 +24,7 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
 Effects ControllerCore::on(const ControllerElected& event) {
   epoch_ = event.controller_epoch;
   maintenance_.set_brokers(event.maintenance);
+  picture_.suspicions = event.suspicions;
   for (const LiveBroker& broker : event.brokers) {
     // If the broker registered after a state with it in the ISR was written, it restarted while
     // there was no controller. It must not keep leading in the same leader epoch: its log could
@@ -143,6 +145,24 @@ Effects ControllerCore::on(const RetiredBrokersChanged& event) {
   return next();
 }
 
+Effects ControllerCore::on(const SuspicionsChanged& event) {
+  const bool has_news = picture_.suspicions.suspects != event.suspicions.suspects;
+  // A broker that has recovered may now replace one that is still suspected.
+  std::set<BrokerId> suspects;
+  for (const auto& [id, suspect] : event.suspicions.suspects) suspects.insert(id);
+  picture_.suspicions = event.suspicions;
+  if (!has_news) return next();
+  outbox_.live_brokers_changed();
+  if (suspects.empty()) return next();
+  for (const TopicPartition& tp : picture_.partitions_on(suspects)) {
+    if (!suspected_.has_suspect_in_sync(tp) || picture_.is_unreadable(tp)) continue;
+    mark(tp);
+    // The responses have the current min.insync.replicas, in case the estimate keeps the suspect.
+    outbox_.tell_replicas(tp);
+  }
+  return next();
+}
+
 Effects ControllerCore::on(const ControlledShutdownRequested& event) {
   auto refuse = [](ErrorCode error) {
     Effects effects;
@@ -179,6 +199,10 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
     if (picture_.partition(tp) == nullptr) continue;
     eligible_.on_log(tp.topic, answer.log);
     if (inquiries_.on_log(event.broker, tp, answer.log)) mark(tp);
+    if (suspected_.has_suspect_in_sync(tp)) {
+      suspected_.on_log(tp.topic, answer.log);
+      mark(tp);
+    }
     if (full_disks_.set(tp, event.broker, answer.space)) {
       outbox_.metadata(tp);
       mark(tp);
@@ -359,7 +383,7 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
       continue;
     }
     if (answer.error == ErrorCode::NONE)
-      answer.error = check_isr_proposal(request, asked, *partition, picture_);
+      answer.error = check_isr_proposal(request, asked, tp, picture_);
     if (strands_leader(request, answer.error, partition)) {
       answer.error = ErrorCode::FENCED_LEADER_EPOCH;
       LeaderAndIsr state = *partition->state;

@@ -17,8 +17,9 @@
 // - RemovedReplicas tracks the logs that these two leave behind, until their brokers delete them.
 // - RequestedElections runs the elections that clients, tools or the leader imbalance check
 //   request.
-// - Maintenance keeps leaderships away from the brokers that an operator has named, from
-//   the replicas that FullDisks lists, and from those that cannot use the object store.
+// - Maintenance keeps leaderships away from suspects, from the brokers that an operator has named,
+//   from the replicas that FullDisks lists, and from those that cannot use the object store.
+// - SuspectedReplicas takes suspects out of ISRs.
 //
 // Only one thread at a time may call it.
 #pragma once
@@ -39,6 +40,7 @@
 #include "coord/controller/picture.h"
 #include "coord/controller/removed_replicas.h"
 #include "coord/controller/requested_elections.h"
+#include "coord/controller/suspected_replicas.h"
 #include "coord/controller/topic_deletions.h"
 #include "protocol/base/time.h"
 
@@ -119,6 +121,7 @@ class ControllerCore {
   Effects on(const LogDirsFailed& event);
   Effects on(const MaintenanceChanged& event);
   Effects on(const RetiredBrokersChanged& event);
+  Effects on(const SuspicionsChanged& event);
   Effects on(const ControlledShutdownRequested& event);
   Effects on(const AlterPartitionRequested& event);
   Effects on(const ReassignmentsRequested& event);
@@ -146,6 +149,8 @@ class ControllerCore {
   std::optional<LeaderAndIsr> decide(const TopicPartition& tp, const PartitionPicture& partition,
                                      Effects& effects) const;
   bool has_restarted(BrokerId id) const;
+  // Returns true if propose() would replace the leader of `state` or shrink its ISR.
+  bool can_improve(const TopicPartition& tp, const LeaderAndIsr& state) const;
   std::optional<LeaderAndIsr> decide_by_logs(const TopicPartition& tp, Effects& effects) const;
   // Returns nullopt if the config must be queried first. All marked partitions are then decided
   // again.
@@ -181,6 +186,7 @@ class ControllerCore {
   Outbox outbox_{picture_, full_disks_, config_.id};
   LogInquiries inquiries_{picture_, outbox_};
   EligibleReplicas eligible_{picture_, inquiries_, config_.min_insync_replicas};
+  SuspectedReplicas suspected_{picture_, eligible_, config_.id};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_};

@@ -79,8 +79,8 @@ void ControllerCore::propose_marked(Effects& effects) {
       state->leader_epoch = state->leader_epoch.next();
     }
     if (!state && partition->state && !picture_.is_deleting(tp.topic) && !inquiries_.contains(tp) &&
-        maintenance_.substitute_leader(tp, *partition->state))
-      state = partition->state;  // propose() replaces its leader
+        can_improve(tp, *partition->state))
+      state = partition->state;
     if (state)
       proposals.push_back({tp, Cause::marked, std::move(*state), !partition->state});
     else if (picture_.is_deleting(tp.topic))
@@ -155,6 +155,10 @@ bool ControllerCore::has_restarted(BrokerId id) const {
                      [id](const LiveBroker& broker) { return broker.view.id == id; });
 }
 
+bool ControllerCore::can_improve(const TopicPartition& tp, const LeaderAndIsr& state) const {
+  return maintenance_.substitute_leader(tp, state) || !suspected_.leaving(tp, state).empty();
+}
+
 std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition& tp,
                                                            Effects& effects) const {
   const LogInquiries::Progress progress = inquiries_.progress(tp);
@@ -187,6 +191,8 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
   const PartitionPicture& before = *picture_.partition(proposal.tp);
   if (proposal.cause != Cause::alter_partition)
     maintenance_.replace_leader(proposal.tp, proposal.state);
+  if (proposal.cause == Cause::marked && !inquiries_.contains(proposal.tp))
+    suspected_.shrink(proposal.tp, proposal.state);
   if (proposal.cause == Cause::reassignment)
     proposal.state.eligibility = eligible_.after_reassignment(proposal.tp, proposal.state);
   else if (proposal.cause != Cause::alter_partition)
@@ -355,7 +361,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
-  if (maintenance_.substitute_leader(proposal.tp, proposal.state)) mark(proposal.tp);
+  if (can_improve(proposal.tp, proposal.state)) mark(proposal.tp);
   if (proposal.state.leader.value < 0 && inquiries_.can_compare(proposal.tp)) mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));
   if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))

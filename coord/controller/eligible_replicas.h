@@ -41,9 +41,12 @@ class EligibleReplicas {
   // The same for a step of a reassignment. The replicas that it takes out of the ISR are deleted.
   Eligibility after_reassignment(const TopicPartition& tp, const LeaderAndIsr& next) const;
 
- private:
+  // Returns the size below which the ISR of a partition commits nothing. It may be too low unless
+  // has_report() is true, or the controller's broker has a replica.
   int32_t estimated_minimum(const std::string& topic, const Assignment& assignment) const;
+  bool has_report(const std::string& topic) const { return reported_.contains(topic); }
 
+ private:
   const Picture& picture_;
   const LogInquiries& inquiries_;
   const ConfiguredMinimum configured_;

@@ -93,6 +93,10 @@ struct Describer {
   void operator()(const RetiredBrokersChanged& event) const {
     out << "RetiredBrokersChanged: brokers " << listed(event.brokers);
   }
+  void operator()(const SuspicionsChanged& event) const {
+    out << "SuspicionsChanged: " << event.suspicions.suspects.size() << " suspects, on probation "
+        << listed(event.suspicions.on_probation);
+  }
   void operator()(const ControlledShutdownRequested& event) const {
     out << "ControlledShutdownRequested: broker " << event.broker << "@" << event.broker_epoch;
   }

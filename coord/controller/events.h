@@ -18,6 +18,7 @@
 
 #include "coord/controller/election.h"
 #include "coord/view/cluster_view.h"
+#include "coord/view/suspicions.h"
 #include "coord/znodes/removed_replica.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
@@ -74,6 +75,7 @@ struct ControllerElected {
   std::map<TopicPartition, Replicas> reassignments;  // content of /admin/reassign_partitions
   std::set<BrokerId> maintenance;                    // see MaintenanceChanged
   std::set<BrokerId> retired;                        // see RetiredBrokersChanged
+  Suspicions suspicions;                             // see SuspicionsChanged
   RecordedRemovals removals;
   MonoTime now;
 };
@@ -139,6 +141,12 @@ struct MaintenanceChanged {
 // balancer's mode `auto` has given up. The deletion of a topic does not wait for them.
 struct RetiredBrokersChanged {
   std::set<BrokerId> brokers;  // all retired brokers
+};
+
+// Brokers have reported that registered brokers or their disks have failed, or have withdrawn such
+// reports. A suspicion may be wrong.
+struct SuspicionsChanged {
+  Suspicions suspicions;  // all of them
 };
 
 // ---- Requests from brokers and clients. Each response is a field of Effects.
@@ -268,14 +276,13 @@ struct WritesFinished {
   std::vector<StateOutcome> outcomes;
 };
 
-using ControllerEvent =
-    std::variant<ControllerElected, BrokersChanged, TopicsChanged, TopicChanged,
-                 TopicDeletionsRequested, PartitionStatesRepaired, PreferredElectionRequested,
-                 ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
-                 MaintenanceChanged, RetiredBrokersChanged, ControlledShutdownRequested,
-                 AlterPartitionRequested, ReassignmentsRequested, ElectionsRequested,
-                 LeaderAndIsrAnswered, StopReplicaAnswered, LeaderImbalanceCheckDue,
-                 LogInquiryHalfOver, UncleanElectionsAllowed, WritesFinished>;
+using ControllerEvent = std::variant<
+    ControllerElected, BrokersChanged, TopicsChanged, TopicChanged, TopicDeletionsRequested,
+    PartitionStatesRepaired, PreferredElectionRequested, ReassignmentZnodeChanged,
+    UncleanElectionEnabled, LogDirsFailed, MaintenanceChanged, RetiredBrokersChanged,
+    SuspicionsChanged, ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
+    ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered, LeaderImbalanceCheckDue,
+    LogInquiryHalfOver, UncleanElectionsAllowed, WritesFinished>;
 
 // Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
 // abbreviated.

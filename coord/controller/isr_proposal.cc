@@ -7,7 +7,8 @@
 namespace quokka {
 
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
-                             const PartitionPicture& partition, const Picture& picture) {
+                             const TopicPartition& tp, const Picture& picture) {
+  const PartitionPicture& partition = *picture.partition(tp);
   const LeaderAndIsr& state = *partition.state;
   // The leader knows newer epochs than this broker, so another broker is the controller (H13).
   if (guard_on("H13 c") &&
@@ -26,6 +27,12 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
   // Unlike in Kafka, only the leader may propose an ISR.
   if (request.broker != state.leader || !contains(asked.isr, state.leader))
     return ErrorCode::INVALID_REQUEST;
+  // A suspect that has caught up may join only an ISR that is too small without it. Kafka does not
+  // report its min.insync.replicas, so there it always may.
+  const auto is_unwanted_suspect = [&](BrokerId id) {
+    return picture.is_suspected(id, tp) && !contains(state.isr, id) &&
+           asked.min_insync_replicas > 0 && std::ssize(state.isr) >= asked.min_insync_replicas;
+  };
   for (size_t i = 0; i < asked.isr.size(); ++i) {
     const BrokerId id = asked.isr[i];
     if (!contains(partition.assignment.replicas, id) && !contains(state.isr, id))
@@ -34,7 +41,7 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
     const BrokerEpoch epoch = i < asked.isr_epochs.size() ? asked.isr_epochs[i] : BrokerEpoch();
     // The broker is not live, is shutting down, or has registered again since the leader saw it
     // fetch (H16, H17).
-    if ((guard_on("H16 d") && !picture.is_eligible(id)) ||
+    if ((guard_on("H16 d") && !picture.is_eligible(id)) || is_unwanted_suspect(id) ||
         (guard_on("H17 d") && epoch.value >= 0 && picture.broker(id)->epoch != epoch))
       return request.version > 1 ? ErrorCode::INELIGIBLE_REPLICA
                                  : ErrorCode::OPERATION_NOT_ATTEMPTED;

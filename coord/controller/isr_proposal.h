@@ -10,7 +10,7 @@ namespace quokka {
 // Returns the error code for `asked`, one partition of the request. NONE means that the proposed
 // state may be written or is already the current one. The partition must have a state.
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
-                             const PartitionPicture& partition, const Picture& picture);
+                             const TopicPartition& tp, const Picture& picture);
 
 // Kafka 2.8 and 3.0, which send version 0, neither retry nor drop a proposal that is rejected with
 // such an error. The proposed replica then holds back the high watermark, and the ISR never changes

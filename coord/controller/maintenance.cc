@@ -28,14 +28,16 @@ Replicas Maintenance::without_store(const TopicPartition& tp, BrokerId leader,
 std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
                                                        const LeaderAndIsr& state) const {
   const FullReplicas& full = full_disks_.of(tp);
-  if ((full.empty() && !brokers_.contains(state.leader) && !store_reports_.has_any(tp)) ||
-      state.recovering)
-    return std::nullopt;
+  const bool may_yield = !full.empty() || brokers_.contains(state.leader) ||
+                         store_reports_.has_any(tp) || picture_.is_suspected(state.leader, tp);
+  if (!may_yield || state.recovering) return std::nullopt;
   Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
   std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
   const Replicas avoided = without_store(tp, state.leader, candidates);
   const auto handicap = [&](BrokerId id) {
-    return std::tuple(level_of(full, id), contains(avoided, id), brokers_.contains(id));
+    return std::tuple(picture_.is_suspected(id, tp), level_of(full, id), contains(avoided, id),
+                      brokers_.contains(id),
+                      id != state.leader && picture_.suspicions.on_probation.contains(id));
   };
   std::optional<BrokerId> best;
   for (BrokerId id : candidates)
@@ -45,6 +47,8 @@ std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
 
 std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, BrokerId broker,
                                                     BrokerId other) const {
+  if (picture_.is_suspected(broker, tp) && !picture_.is_suspected(other, tp))
+    return picture_.suspect(broker)->cause;
   const FullReplicas& full = full_disks_.of(tp);
   if (level_of(full, broker) > level_of(full, other)) return "has a full log directory";
   if (store_reports_.of(tp, broker) > std::max(store_reports_.of(tp, other), StoreAccess::usable))

@@ -1,6 +1,6 @@
-// Keeps leaderships away from brokers in maintenance, from full disks, and for tiered partitions
-// from brokers that cannot use the object store. The controller applies it to the result of every
-// election, so that the election rules need not know about any of these.
+// Keeps leaderships away from suspected brokers, from brokers in maintenance, from full disks, and
+// for tiered partitions from brokers that cannot use the object store. The controller applies it to
+// the result of every election, so that the election rules need not know about any of these.
 //
 // ControllerCore owns it.
 #pragma once
@@ -30,8 +30,9 @@ class Maintenance {
   std::optional<std::string> why_avoided(const TopicPartition& tp, BrokerId broker,
                                          BrokerId other) const;
   // Returns the best replica that is online and in the ISR of `state`, if it is better than the
-  // leader. Free space counts most, because a leader without it rejects records. Then follow the
-  // access to the store and maintenance. The partition must exist.
+  // leader. A suspicion counts most, and then free space, because a leader without it rejects
+  // records. Then follow the access to the store and maintenance. Probation only decides between
+  // equal substitutes. The partition must exist.
   std::optional<BrokerId> substitute_leader(const TopicPartition& tp,
                                             const LeaderAndIsr& state) const;
   // Gives a proposed state its substitute leader, if there is one, in a new leader epoch.

@@ -36,6 +36,8 @@ ClusterUpdate live_brokers(const Picture& picture, BrokerId controller, Controll
   for (const auto& [id, broker] : picture.brokers()) {
     update.brokers.push_back(broker.view);
     update.brokers.back().registration = broker.epoch;
+    const Suspect* suspect = picture.suspect(id);
+    update.brokers.back().is_suspected = suspect != nullptr && suspect->is_unreachable;
   }
   return update;
 }

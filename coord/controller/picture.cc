@@ -9,6 +9,13 @@ const LiveBroker* Picture::broker(BrokerId id) const {
   return found == brokers_.end() ? nullptr : &found->second;
 }
 
+const Suspect* Picture::suspect(BrokerId id) const {
+  const auto found = suspicions.suspects.find(id);
+  if (found == suspicions.suspects.end()) return nullptr;
+  const LiveBroker* live = broker(id);
+  return live != nullptr && live->epoch == found->second.epoch ? &found->second : nullptr;
+}
+
 const TopicPicture* Picture::topic(const std::string& name) const {
   auto found = topics_.find(name);
   return found == topics_.end() ? nullptr : &found->second;

@@ -41,6 +41,14 @@ class Picture {
     return brokers_.contains(id) && !shutting_down_.contains(id);
   }
 
+  // Returns nullptr unless the current registration of the broker is suspected to have failed. A
+  // suspect still counts as present and online, because the suspicion may be wrong.
+  const Suspect* suspect(BrokerId id) const;
+  bool is_suspected(BrokerId id, const TopicPartition& tp) const {
+    const Suspect* found = suspect(id);
+    return found != nullptr && found->covers(tp);
+  }
+
   const std::map<std::string, TopicPicture>& topics() const { return topics_; }
   const TopicPicture* topic(const std::string& name) const;
   // nullptr when no topic has the id.
@@ -96,6 +104,7 @@ class Picture {
   std::optional<Replicas> take_unreadable(const TopicPartition& tp);
 
   RemovedLogs removed_logs;
+  Suspicions suspicions;
 
  private:
   Replicas filtered(const TopicPartition& tp, const PartitionPicture& partition,

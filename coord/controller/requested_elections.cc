@@ -29,7 +29,8 @@ void RequestedElections::request_if_imbalanced(int percent) {
     }
   }
   for (const auto& [id, balance] : by_preferred)
-    if (balance.led_by_others.size() * 100 > balance.all * static_cast<size_t>(percent))
+    if (balance.led_by_others.size() * 100 > balance.all * static_cast<size_t>(percent) &&
+        !picture_.suspicions.on_probation.contains(id))
       request_preferred(balance.led_by_others);
 }
 

@@ -18,6 +18,8 @@ std::optional<ControllerRunner::Term> ControllerRunner::term() const { return sh
 void ControllerRunner::on_event_over(Task task) { shell_->notify_events_through(std::move(task)); }
 void ControllerRunner::set_maintenance(std::set<BrokerId> brokers) { shell_->set_maintenance(std::move(brokers)); }
 void ControllerRunner::set_retired(std::set<BrokerId> brokers) { shell_->set_retired(std::move(brokers)); }
+void ControllerRunner::set_failover_hooks(FailoverHooks hooks) { shell_->set_failover_hooks(std::move(hooks)); }
+void ControllerRunner::set_suspicions(Suspicions suspicions) { shell_->set_suspicions(std::move(suspicions)); }
 
 // Everything below comes from any thread and goes on on the loop.
 

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "coord/controller/core.h"
+#include "coord/controller/leader_changes.h"
 #include "coord/controller/peers.h"
 #include "coord/view/cluster_view.h"
 #include "coord/znodes/controller.h"
@@ -90,6 +91,18 @@ class ControllerRunner {
   void set_maintenance(std::set<BrokerId> brokers);
   // The same for the brokers that topic deletions do not wait for (RetiredBrokersChanged).
   void set_retired(std::set<BrokerId> brokers);
+
+  // ---- For fast failover, on the loop.
+
+  struct FailoverHooks {
+    // Lets healthy leaders wait for their followers. The controller writes the new leaders after `done`, which must come within seconds.
+    Function<void(const PartitionsByLeader&, Task done)> prepare_leader_changes;
+    // Runs after an event in which work was taken from suspects.
+    Function<void(const MovedWorkBySuspect&)> on_moved;
+  };
+  void set_failover_hooks(FailoverHooks hooks);
+  // Like set_maintenance. This broker does not stand for election while the others cannot reach it.
+  void set_suspicions(Suspicions suspicions);
 
   // ---- For request handlers, from any thread. Answers come on the controller's loop, exactly once; NOT_CONTROLLER when this broker is not the
   // controller, or ceases to be.

@@ -38,6 +38,10 @@ struct BrokerView {
   std::optional<std::string> rack;
   // The registration that the controller has dealt with, if it is one of Quokka's; else -1.
   BrokerEpoch registration{};
+  // It serves PeerHeartbeat and PrepareLeaderChange. Only a controller that acts on suspicions reports this.
+  bool has_heartbeats = false;
+  // It is registered, but the controller keeps work away from it because other brokers cannot reach it.
+  bool is_suspected = false;
 
   // nullptr when the broker has no such listener.
   const Endpoint* endpoint(std::string_view listener) const;

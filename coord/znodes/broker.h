@@ -33,6 +33,7 @@ struct Broker {
   bool has_kafka4_features = false;    // also ours: share groups, group configs, regular expressions
   bool has_tiering = false;            // also ours: remote.log.storage.system.enable is true
   bool has_eligibility = false;        // also ours: it obeys eligible leader replicas and reports the integrity of its logs
+  bool has_heartbeats = false;         // also ours: see BrokerView
 
   bool operator==(const Broker&) const = default;
 };

@@ -108,7 +108,7 @@ void Network::knock(std::shared_ptr<Connected> done, std::string from, Loop& loo
       return agenda_.after(Duration::millis(300), [this, done, from, &loop, to, deadline, alive] { knock(done, from, loop, to, deadline, alive); });
     }
     const auto door = doors_.find(to);
-    if (door == doors_.end()) return answer(Error{ErrorCode::NETWORK_EXCEPTION, to + ": connection refused"});
+    if (door == doors_.end()) return answer(Error{ErrorCode::NETWORK_EXCEPTION, to + ": " + std::string(kConnectionRefused)});
     auto link = std::make_shared<Link>();
     link->id = next_link_++;
     link->ends[0].host = from;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/function.h"
@@ -26,6 +27,9 @@ class Stream {
   // True if the peer will soon close the stream, because its login expires. The next request then needs a new stream.
   virtual bool is_expiring() const { return false; }
 };
+
+// The end of the error message of Streams::connect if the host is up, but nothing listens on the port.
+inline constexpr std::string_view kConnectionRefused = "Connection refused";
 
 class Streams {
  public:

@@ -65,6 +65,7 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
       if (!self->done) return;
       if (error || is_late) {
         self->close_socket();
+        if (error == boost::asio::error::connection_refused) return self->try_next(std::string(kConnectionRefused));
         return self->try_next(is_late ? "no connection within the time allowed" : error.message());
       }
       boost::system::error_code ignored;

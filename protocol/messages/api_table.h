@@ -87,7 +87,13 @@ namespace quokka {
   X(READ_SHARE_GROUP_STATE_SUMMARY, ReadShareGroupStateSummary, 87, 0, 1, 0) \
   X(DESCRIBE_SHARE_GROUP_OFFSETS, DescribeShareGroupOffsets, 90, 0, 1, 0) \
   X(ALTER_SHARE_GROUP_OFFSETS, AlterShareGroupOffsets, 91, 0, 0, 0) \
-  X(DELETE_SHARE_GROUP_OFFSETS, DeleteShareGroupOffsets, 92, 0, 0, 0)
+  X(DELETE_SHARE_GROUP_OFFSETS, DeleteShareGroupOffsets, 92, 0, 0, 0) \
+  X(PEER_HEARTBEAT, PeerHeartbeat, 20000, 0, 0, 0) \
+  X(PREPARE_LEADER_CHANGE, PrepareLeaderChange, 20001, 0, 0, 0)
+
+// The APIs from this key on are Quokka's own. ApiVersions does not list them, and a broker sends
+// them only to a broker whose registration announces them.
+inline constexpr int16_t kFirstPrivateApiKey = 20000;
 
 enum class ApiKey : int16_t {
 #define X(enumerator, name, key, version_min, version_max, flexible_from) enumerator = key,

@@ -7,7 +7,7 @@
 // these the next controller need not read every state. Tag 31 of the request marks one that lists all topics. (Kafka accepts `type` FULL only from KRaft.)
 // If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
 // Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas. Tag 27 lists its replicas on
-// full disks.
+// full disks. Tags 29 and 30 of a broker are BrokerView::has_heartbeats and BrokerView::is_suspected.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -63,6 +63,8 @@ struct UpdateMetadataRequest {
     Array<UpdateMetadataEndpoint> endpoints;
     std::optional<std::string_view> rack = std::string_view();
     BrokerEpoch registration{-1};
+    bool has_heartbeats = false;
+    bool is_suspected = false;
   };
   BrokerId controller_id{0};
   bool is_kraft_controller = false;
@@ -118,6 +120,8 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataBroker& m) {
   c.field(m.v0_port, "v0_port", until(0).or_dropped());
   c.field(m.endpoints, "endpoints", since(1).or_dropped());
   c.field(m.rack, "rack", since(2).or_dropped(), always());
+  c.tag(m.has_heartbeats, 29, "has_heartbeats", since(6).or_dropped());
+  c.tag(m.is_suspected, 30, "is_suspected", since(6).or_dropped());
   c.tag(m.registration, 31, "registration", since(6).or_dropped());
 }
 inline void fields(Codec& c, UpdateMetadataRequest& m) {

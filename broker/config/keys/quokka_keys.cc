@@ -70,6 +70,11 @@ constexpr ConfigKey kQuokkaRows[] = {
      at_start(FIELD(BrokerConfig, quokka_connections_unauthenticated_max)),
      "Maximum number of connections per TLS or SASL listener that have not authenticated yet. At "
      "the limit, a new connection replaces the oldest."},
+    {"quokka.failover.silence.ms", int32, nullptr, cluster_wide, at_least(-1),
+     at_once(COMPUTED(BrokerConfig, quokka_failover_silence_ms)),
+     "How long a broker may fail to respond to its witnesses before its leaderships move. Unless "
+     "set, it is a twelfth of zookeeper.session.timeout.ms, and at least 1500. It must be at least "
+     "300, or -1, which leaves failover to the ZooKeeper session timeout."},
     {"quokka.health.host", text, "0.0.0.0", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_health_host)),
      "Bind address of the health port."},
     {"quokka.health.port", int32, "-1", read_only, between(-1, 65535), at_start(FIELD(BrokerConfig, quokka_health_port)),

@@ -77,6 +77,8 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
     for (const Endpoint& endpoint : broker.endpoints) endpoints[i].push_back({endpoint.port, endpoint.host, endpoint.listener, endpoint.security_protocol});
     brokers[i].id = broker.id;
     brokers[i].registration = broker.registration;
+    brokers[i].has_heartbeats = broker.has_heartbeats;
+    brokers[i].is_suspected = broker.is_suspected;
     brokers[i].endpoints = endpoints[i];
     brokers[i].rack = broker.rack ? std::optional<std::string_view>(*broker.rack) : std::nullopt;
   }

@@ -36,6 +36,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::optional<Term> term() const;
   void set_maintenance(std::set<BrokerId> brokers);
   void set_retired(std::set<BrokerId> brokers);
+  void set_failover_hooks(FailoverHooks hooks) { failover_ = std::move(hooks); }
+  void set_suspicions(Suspicions suspicions);
   Loop& loop() { return ports_.loop; }
 
   void alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered);
@@ -72,6 +74,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // What watches have marked to be read again.
   struct Marks {
     bool brokers = false;
+    bool suspicions = false;
     bool topics = false;
     bool deletions = false;
     bool log_dirs = false;
@@ -91,6 +94,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void look_at_controller();
   void on_controller_read(ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat);
   void replace_controller_znode(const Error& problem, const ZnodeStat& stat);
+  bool is_unreachable() const;
   void begin_election();
   void check_migration();
   void read_epoch();
@@ -141,6 +145,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // Hands the event to the core. perform() must follow.
   Effects decide(const ControllerEvent& event);
   void perform(Effects effects);
+  void write(const Effects& effects);
   void send(const Send& what);
   void on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, Bytes body);
   void set_timer(MonoTime when);
@@ -179,6 +184,9 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   Task event_over_;
   std::set<BrokerId> maintenance_;
   std::set<BrokerId> retired_;
+  FailoverHooks failover_;
+  Suspicions suspicions_;
+  MovedWorkBySuspect moved_;  // in the current event
   bool running_ = false;
   bool registered_ = false;  // in this session: may stand for election
 

@@ -111,7 +111,13 @@ void ControllerRunner::Shell::replace_controller_znode(const Error& problem, con
   ports_.session.remove(std::string(znodes::kController), stat.version, [](ZkOutcome) {});
 }
 
+bool ControllerRunner::Shell::is_unreachable() const {
+  const auto own = suspicions_.suspects.find(config_.controller.id);
+  return own != suspicions_.suspects.end() && own->second.is_unreachable;
+}
+
 void ControllerRunner::Shell::begin_election() {
+  if (is_unreachable()) return;
   electing_ = true;
   check_migration();
 }
@@ -151,6 +157,10 @@ void ControllerRunner::Shell::read_epoch() {
 }
 
 void ControllerRunner::Shell::seize(ControllerEpoch epoch, int32_t epoch_version) {
+  if (is_unreachable()) {
+    electing_ = false;
+    return look_at_controller();
+  }
   const ControllerEpoch next = epoch.next();
   znodes::Controller content;
   content.broker = config_.controller.id;
@@ -240,6 +250,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   core_.reset();
   counts_.reset();
   brokers_since_.reset();
+  moved_.clear();
   inquiries_logged_.clear();
   deletions_logged_.clear();
   watched_states_.clear();

@@ -62,6 +62,7 @@ void ControllerRunner::Shell::pump() {
 void ControllerRunner::Shell::take_event() {
   // Who is live goes first: all else depends on it.
   if (marks_.brokers) return read_brokers();
+  if (std::exchange(marks_.suspicions, false)) return perform(decide(SuspicionsChanged{suspicions_}));
   if (marks_.deletions || marks_.topics) return read_topics();
   if (!marks_.changed_topics.empty()) {
     auto first = marks_.changed_topics.extract(marks_.changed_topics.begin());
@@ -87,6 +88,8 @@ void ControllerRunner::Shell::event_over() {
   busy_ = false;
   counts_.reset();
   if (const auto since = std::exchange(brokers_since_, std::nullopt); since && brokers_dealt_with_) brokers_dealt_with_(ports_.loop.now() - *since);
+  if (!moved_.empty() && failover_.on_moved) failover_.on_moved(moved_);
+  moved_.clear();
   log_waiting_deletions();
   log_inquiries();
   end_inquiries_later();
@@ -234,6 +237,7 @@ Effects ControllerRunner::Shell::decide(const ControllerEvent& event) {
 }
 
 void ControllerRunner::Shell::perform(Effects effects) {
+  count_moved_work(core_->picture(), effects.state_changes, moved_);
   state_changes_.add(std::move(effects.state_changes));
   if (effects.wake_at) set_timer(*effects.wake_at);
   for (const Send& each : effects.sends) send(each);
@@ -244,16 +248,20 @@ void ControllerRunner::Shell::perform(Effects effects) {
                                       self.perform(self.decide(UncleanElectionsAllowed{std::move(allowed)}));
                                     }));
   }
-  if (effects.has_writes()) {
-    log_effects(effects);
-    auto written = [removals = effects.topic_removals](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
-      if (!self.on_writes_end(how)) return;
-      for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
-      self.perform(self.decide(WritesFinished{std::move(outcomes)}));
-    };
-    return FencedWrites::perform(ports_.session, epoch_version_, effects, in_term(std::move(written)));
-  }
-  event_over();
+  if (!effects.has_writes()) return event_over();
+  const PartitionsByLeader planned = planned_leader_changes(core_->picture(), effects.state_writes);
+  if (planned.empty() || !failover_.prepare_leader_changes) return write(effects);
+  failover_.prepare_leader_changes(planned, in_term([effects = std::move(effects)](Shell& self) { self.write(effects); }));
+}
+
+void ControllerRunner::Shell::write(const Effects& effects) {
+  log_effects(effects);
+  auto written = [removals = effects.topic_removals](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
+    if (!self.on_writes_end(how)) return;
+    for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
+    self.perform(self.decide(WritesFinished{std::move(outcomes)}));
+  };
+  FencedWrites::perform(ports_.session, epoch_version_, effects, in_term(std::move(written)));
 }
 
 // Logs the writes before they are performed. Changes of leaders and ISRs are logged once they are written (Effects::state_changes).

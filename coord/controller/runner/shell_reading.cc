@@ -203,6 +203,7 @@ void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
            reading->elected.topics.size(), reading->elected.states.size());
   reading->elected.maintenance = maintenance_;
   reading->elected.retired = retired_;
+  reading->elected.suspicions = suspicions_;
   reading->elected.now = ports_.loop.now();
   const std::vector<LiveBroker> brokers = reading->elected.brokers;
   Effects effects = decide(std::move(reading->elected));

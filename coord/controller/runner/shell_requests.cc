@@ -168,6 +168,15 @@ void ControllerRunner::Shell::set_retired(std::set<BrokerId> brokers) {
   post(RetiredBrokersChanged{retired_});
 }
 
+void ControllerRunner::Shell::set_suspicions(Suspicions suspicions) {
+  if (suspicions == suspicions_) return;
+  const bool was_unreachable = is_unreachable();
+  suspicions_ = std::move(suspicions);
+  if (was_unreachable && !is_unreachable()) look_at_controller();
+  marks_.suspicions = true;
+  pump();
+}
+
 ControllerCounts ControllerRunner::Shell::counts() {
   if (core_ && !counts_) counts_ = core_->counts();
   ControllerCounts counts = counts_.value_or(ControllerCounts());

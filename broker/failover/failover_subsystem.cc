@@ -1,0 +1,133 @@
+#include "broker/failover/failover_subsystem.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/replica/replica_table.h"
+#include "coord/controller/runner.h"
+#include "coord/failover/depose_controller.h"
+#include "protocol/base/log.h"
+
+namespace quokka {
+namespace {
+
+const Accusation* find_suspicion(const Accusations& accusations, BrokerId id) {
+  const auto found = accusations.find(id);
+  if (found == accusations.end()) return nullptr;
+  return found->second.outcome == Accusation::Outcome::suspected ? &found->second : nullptr;
+}
+
+}  // namespace
+
+FailoverSubsystem::FailoverSubsystem(NodeContext& context)
+    : context_(context),
+      heartbeats_(context, [this] { publish_reports(); }),
+      board_(context.services().get<ZookeeperSession>(), context.loop(), context.self(),
+             [this] { apply_reports(); }),
+      replaced_leaders_(context),
+      leader_changes_(context),
+      log_(context),
+      scope_(context.loop()) {
+  context.services().provide(responder_);
+  context.services().get<ControllerRunner>().set_failover_hooks(
+      {[this](const PartitionsByLeader& planned, Task done) {
+         leader_changes_.prepare(planned, std::move(done));
+       },
+       [this](const MovedWorkBySuspect& moved) { log_.on_moved(moved, accusations_); }});
+  reconfigure(context.configuration().get()->config);
+}
+
+Incarnation FailoverSubsystem::self() const {
+  return {context_.self(), BrokerEpoch(context_.broker_epoch().load())};
+}
+
+void FailoverSubsystem::start() {
+  is_running_ = true;
+  tick();
+}
+
+void FailoverSubsystem::reconfigure(const BrokerConfig& config) {
+  timing_ = {Duration::millis(std::max(0, config.quokka_failover_silence_ms))};
+  context_.services().get<ReplicaTable>().ack_hold().set_silence(timing_.silence);
+  tick();
+}
+
+void FailoverSubsystem::tick() {
+  if (!is_running_) return;
+  heartbeats_.update(timing_);
+  publish_reports();
+  board_.tick();
+  apply_reports();
+}
+
+// The controlled shutdown is over by now, and the listeners close next.
+void FailoverSubsystem::drain(Task done) {
+  responder_.announce_stop();
+  heartbeats_.update({});
+  is_running_ = false;
+  done();
+}
+
+void FailoverSubsystem::publish_reports() {
+  std::vector<FailureReport> reports;
+  const Incarnation witness = self();
+  if (witness.epoch.value >= 0)
+    for (const Detector::Loss& loss : heartbeats_.losses())
+      reports.push_back(
+          {loss.subject, witness, loss.evidence, Duration::millis(loss.age.to_millis())});
+  if (reports == own_reports_) return;
+  log_.on_own_reports(own_reports_, reports);
+  own_reports_ = std::move(reports);
+  board_.publish(own_reports_);
+}
+
+void FailoverSubsystem::apply_reports() {
+  if (!is_running_) return;
+  const MonoTime now = context_.loop().now();
+  const std::vector<DatedReport> reports =
+      timing_.is_on() ? board_.reports() : std::vector<DatedReport>();
+  const Accusations before = std::exchange(
+      accusations_,
+      reports.empty() ? Accusations() : judge(reports, context_.view().get()->brokers(), self()));
+  if (before != accusations_) log_.on_accusations(before, accusations_);
+
+  Suspicions suspicions{suspects_of(accusations_)};
+  probation_.update(suspicions.suspects, timing_, now);
+  for (const auto& [id, term] : probation_.terms(now)) suspicions.on_probation.insert(id);
+  context_.services().get<ControllerRunner>().set_suspicions(std::move(suspicions));
+
+  const Accusation* own = find_suspicion(accusations_, context_.self());
+  if (own != nullptr && find_suspicion(before, context_.self()) == nullptr)
+    context_.services().get<ReplicaTable>().ack_hold().begin(now);
+  replaced_leaders_.set_suspected(own != nullptr && own->suspect.is_unreachable);
+  depose_suspected_controller();
+}
+
+// Only the witnesses of the controller do this, so that a large cluster does not flood ZooKeeper.
+void FailoverSubsystem::depose_suspected_controller() {
+  const BrokerId controller = context_.services().get<ControllerRunner>().controller_id();
+  const Accusation* accusation = find_suspicion(accusations_, controller);
+  if (is_deposing_ || accusation == nullptr ||
+      std::ranges::count(accusation->witnesses, context_.self()) == 0)
+    return;
+  is_deposing_ = true;
+  depose_controller(
+      context_.services().get<ZookeeperSession>(), {controller, accusation->suspect.epoch},
+      scope_.bind([this, controller, cause = accusation->suspect.cause](ControllerEpoch ended) {
+        is_deposing_ = false;
+        if (ended.value >= 0)
+          log_warn("Deleted /controller to replace the controller of epoch {}: broker {} {}", ended,
+                   controller, cause);
+      }));
+}
+
+void FailoverSubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
+  done(question.is_about_everything() ? log_.recent_failovers() : Problems());
+}
+
+void FailoverSubsystem::draw_conclusions(const Question& question, const Problems&,
+                                         Function<void(Problems)> done) {
+  done(question.is_about_everything() ? log_.suspicions(accusations_, probation_) : Problems());
+}
+
+}  // namespace quokka

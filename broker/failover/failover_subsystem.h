@@ -1,0 +1,54 @@
+// The subsystem that detects failed brokers long before their ZooKeeper sessions expire.
+#pragma once
+
+#include <vector>
+
+#include "broker/failover/failover_log.h"
+#include "broker/failover/heartbeats.h"
+#include "broker/failover/leader_change_client.h"
+#include "broker/failover/replaced_leaders.h"
+#include "broker/peers/heartbeat_responder.h"
+#include "broker/subsystem/node_context.h"
+#include "coord/failover/probation.h"
+#include "coord/failover/report_board.h"
+
+namespace quokka {
+
+// As a witness, the broker publishes what its heartbeats find. It judges the reports of all
+// brokers, and hands the suspects to the controller's runner, which acts on them if this broker is
+// or becomes the controller. The node owns it and calls it on the coordination loop.
+class FailoverSubsystem final : public Subsystem {
+ public:
+  explicit FailoverSubsystem(NodeContext& context);
+
+  void start() override;
+  void tick() override;
+  void reconfigure(const BrokerConfig& config) override;
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
+  void draw_conclusions(const Question& question, const Problems& found,
+                        Function<void(Problems)> done) override;
+  void drain(Task done) override;
+
+ private:
+  Incarnation self() const;
+  void publish_reports();
+  void apply_reports();
+  void depose_suspected_controller();
+
+  NodeContext& context_;
+  FailoverTiming timing_;
+  bool is_running_ = false;
+  HeartbeatResponder responder_;
+  Heartbeats heartbeats_;
+  ReportBoard board_;
+  std::vector<FailureReport> own_reports_;
+  Accusations accusations_;
+  Probation probation_;
+  ReplacedLeaders replaced_leaders_;
+  LeaderChangeClient leader_changes_;
+  FailoverLog log_;
+  bool is_deposing_ = false;
+  Scope scope_;
+};
+
+}  // namespace quokka

@@ -1,0 +1,100 @@
+#include "broker/failover/heartbeats.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/peers/refused_broker.h"
+#include "coord/failover/witness_ring.h"
+#include "protocol/base/log.h"
+
+namespace quokka {
+namespace {
+
+// This limits the setup of a connection. A heartbeat has a timeout of its own.
+constexpr Duration kHeartbeatConnectTimeout = Duration::seconds(10);
+constexpr Duration kFirstHeartbeatRetry = Duration::millis(2);
+
+}  // namespace
+
+Heartbeats::Heartbeats(NodeContext& context, Task changed)
+    : context_(context), changed_(std::move(changed)), scope_(context.loop()) {}
+
+void Heartbeats::update(FailoverTiming timing) {
+  const ClusterViewPtr view = context_.view().get();
+  if (timing == timing_ && view->revision() == view_revision_) return;
+  timing_ = timing;
+  view_revision_ = view->revision();
+  const std::vector<Incarnation> subjects =
+      timing.is_on() ? watched_by(context_.self(), view->brokers()) : std::vector<Incarnation>();
+  detector_.watch(subjects, suspects_max(view->brokers()), timing, context_.loop().now());
+  std::erase_if(links_, [&](const auto& each) {
+    return std::ranges::find(subjects, each.first) == subjects.end();
+  });
+  for (const Incarnation& subject : subjects) {
+    std::unique_ptr<Link>& link = links_[subject];
+    if (link) continue;
+    link = std::make_unique<Link>(context_, kHeartbeatConnectTimeout);
+    send(subject.id, *link);
+  }
+  if (!check_.is_pending()) plan_check();
+  scope_.post([this] { report_changes(); });
+}
+
+// The connection is replaced only long after the subject counts as lost. Until then, a late
+// response still proves that it is alive.
+void Heartbeats::send(BrokerId id, Link& link) {
+  const PeerHeartbeatRequest request{
+      id, static_cast<int32_t>(timing_.heartbeat_interval().to_millis())};
+  link.client.send<PeerHeartbeatResponse>(
+      id, request, {.version = 0, .timeout = Duration{timing_.silence.us * 4}},
+      [this, id, &link](const Result<Answer<PeerHeartbeatResponse>>& result) {
+        on_result(id, link, result);
+      });
+}
+
+void Heartbeats::on_result(BrokerId id, Link& link,
+                           const Result<Answer<PeerHeartbeatResponse>>& result) {
+  const MonoTime now = context_.loop().now();
+  const ErrorCode error = result ? result->message.error_code : result.code();
+  const auto send_after = [&](Duration delay) {
+    link.scope.call_after(delay, [this, id, &link] { send(id, link); });
+  };
+  if (!result || error == ErrorCode::BROKER_NOT_AVAILABLE) {
+    const std::string cause = result ? "another broker has its address" : result.error().message;
+    log_debug("A heartbeat to broker {} failed: {}", id, cause);
+    detector_.on_failure(id, cause.ends_with(kConnectionRefused), now);
+    link.retries.first = kFirstHeartbeatRetry;
+    link.retries.cap = timing_.heartbeat_interval();
+    send_after(link.retries.next_delay());
+  } else if (result->message.is_stopping) {
+    detector_.on_stopping(id);
+  } else {
+    // A broker that denies the request is alive too.
+    detector_.on_response(id, now);
+    link.retries.reset();
+    report_refusal(error, id, ApiKey::PEER_HEARTBEAT, link.client.settings().user);
+    error == ErrorCode::NONE ? send(id, link) : send_after(timing_.heartbeat_interval());
+  }
+  // The listener may destroy this link.
+  if (detector_.losses() != losses_) scope_.post([this] { report_changes(); });
+}
+
+void Heartbeats::plan_check() {
+  const std::optional<MonoTime> planned = detector_.next_check(context_.loop().now());
+  if (!planned) return;
+  check_.call_at(*planned, [this, planned = *planned] {
+    detector_.on_check(planned, context_.loop().now());
+    update(timing_);
+    if (!check_.is_pending()) plan_check();
+    report_changes();
+  });
+}
+
+void Heartbeats::report_changes() {
+  std::vector<Detector::Loss> losses = detector_.losses();
+  if (losses == losses_) return;
+  losses_ = std::move(losses);
+  changed_();
+}
+
+}  // namespace quokka

@@ -1,0 +1,51 @@
+// Sends this broker's heartbeats to the brokers that it watches.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "broker/subsystem/node_context.h"
+#include "coord/failover/detector.h"
+#include "protocol/base/backoff.h"
+#include "protocol/messages/peer_heartbeat.h"
+
+namespace quokka {
+
+// The shell of Detector. Each subject has a connection of its own, with one request in flight.
+// FailoverSubsystem owns it and calls it on the coordination loop.
+class Heartbeats {
+ public:
+  // `changed` runs after losses() has changed, never within a call.
+  Heartbeats(NodeContext& context, Task changed);
+
+  // Follows the brokers of the view and the timing. It stops all heartbeats if failover is off.
+  void update(FailoverTiming timing);
+  const std::vector<Detector::Loss>& losses() const { return losses_; }
+
+ private:
+  struct Link {
+    Link(const NodeContext& context, Duration timeout)
+        : client(context.broker_client("heartbeat", timeout)), scope(context.loop()) {}
+    BrokerClient client;
+    Backoff retries{};
+    Scope scope;
+  };
+
+  void send(BrokerId id, Link& link);
+  void on_result(BrokerId id, Link& link, const Result<Answer<PeerHeartbeatResponse>>& result);
+  void plan_check();
+  void report_changes();
+
+  NodeContext& context_;
+  Task changed_;
+  FailoverTiming timing_;
+  uint64_t view_revision_ = 0;
+  Detector detector_;
+  std::map<Incarnation, std::unique_ptr<Link>> links_;
+  std::vector<Detector::Loss> losses_;
+  Scope scope_;
+  Scope::Timer check_{scope_};
+};
+
+}  // namespace quokka

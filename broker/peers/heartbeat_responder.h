@@ -1,0 +1,34 @@
+// Responds to the PeerHeartbeat requests of this broker's witnesses.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "broker/request/call.h"
+#include "protocol/base/mutex.h"
+
+namespace quokka {
+
+// A request waits on the loop of its connection. The coordination loop has no part in it, so a
+// controller that is busy with a large event is not taken for dead.
+//
+// FailoverSubsystem owns it. It must outlive the loops' last task.
+class HeartbeatResponder {
+ public:
+  static constexpr Duration kWaitMax = Duration::seconds(60);
+
+  // On the call's loop.
+  void respond_after(Duration wait, CallPtr call) EXCLUDES(mutex_);
+  // Any thread. Tells the witnesses at once that the coming silence is no failure.
+  void announce_stop() EXCLUDES(mutex_);
+
+ private:
+  void respond(uint64_t number) EXCLUDES(mutex_);
+
+  Mutex mutex_;
+  std::map<uint64_t, CallPtr> waiting_ GUARDED_BY(mutex_);
+  uint64_t last_number_ GUARDED_BY(mutex_) = 0;
+  bool is_stopping_ GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace quokka

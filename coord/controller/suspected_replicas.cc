@@ -1,0 +1,54 @@
+#include "coord/controller/suspected_replicas.h"
+
+#include <algorithm>
+
+#include "protocol/base/guard.h"
+
+namespace quokka {
+
+bool SuspectedReplicas::has_suspect_in_sync(const TopicPartition& tp) const {
+  if (picture_.suspicions.suspects.empty()) return false;
+  const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
+  return state && std::ranges::any_of(state->isr,
+                                      [&](BrokerId id) { return picture_.is_suspected(id, tp); });
+}
+
+void SuspectedReplicas::on_log(const std::string& topic, const ReplicaLog& log) {
+  if (log.min_insync_replicas > 0) just_reported_[topic] = log.min_insync_replicas;
+}
+
+// Returns nullopt until a replica has reported it.
+std::optional<int32_t> SuspectedReplicas::minimum(const TopicPartition& tp,
+                                                  const LeaderAndIsr& state) const {
+  const PartitionPicture& partition = *picture_.partition(tp);
+  const Assignment& assignment = partition.assignment;
+  if (const auto reported = just_reported_.find(tp.topic); reported != just_reported_.end())
+    return std::min(reported->second, static_cast<int32_t>(std::ssize(assignment.replicas) -
+                                                           std::ssize(assignment.adding)));
+  const bool has_config = partition.state && contains(state.isr, controller_);
+  if (!has_config && !eligible_.has_report(tp.topic)) return std::nullopt;
+  return eligible_.estimated_minimum(tp.topic, assignment);
+}
+
+Replicas SuspectedReplicas::leaving(const TopicPartition& tp, const LeaderAndIsr& state) const {
+  if (picture_.suspicions.suspects.empty() || state.leader.value < 0 ||
+      picture_.is_suspected(state.leader, tp))
+    return {};
+  const std::optional<int32_t> needed = guard_on("W3") ? minimum(tp, state) : 1;
+  Replicas found;
+  for (const BrokerId id : state.isr)
+    if (needed && picture_.is_suspected(id, tp) &&
+        std::ssize(state.isr) - std::ssize(found) > *needed)
+      found.push_back(id);
+  return found;
+}
+
+void SuspectedReplicas::shrink(const TopicPartition& tp, LeaderAndIsr& proposed) const {
+  const Replicas gone = leaving(tp, proposed);
+  if (gone.empty()) return;
+  proposed.isr = difference(proposed.isr, gone);
+  if (const std::optional<LeaderAndIsr>& before = picture_.partition(tp)->state)
+    proposed.leader_epoch = std::max(proposed.leader_epoch, before->leader_epoch.next());
+}
+
+}  // namespace quokka

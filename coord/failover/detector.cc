@@ -1,0 +1,98 @@
+#include "coord/failover/detector.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quokka {
+
+void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
+                     FailoverTiming timing, MonoTime now) {
+  std::map<BrokerId, Contact> contacts;
+  // A new subject gets twice the time, because the connection must be set up first.
+  const MonoTime first_due = now + timing.silence;
+  for (const Incarnation& subject : subjects) {
+    const auto known = contacts_.find(subject.id);
+    if (known == contacts_.end() || known->second.epoch != subject.epoch) {
+      contacts.emplace(subject.id, Contact{subject.epoch, first_due});
+      continue;
+    }
+    // The heartbeat in flight still has the former interval.
+    if (timing != timing_) known->second.due = first_due + timing_.heartbeat_interval();
+    contacts.insert(contacts_.extract(known));
+  }
+  contacts_ = std::move(contacts);
+  late_max_ = late_max;
+  timing_ = timing;
+}
+
+void Detector::on_response(BrokerId id, MonoTime now) {
+  Contact& contact = contacts_.at(id);
+  const bool is_late = now - contact.due >= timing_.silence;
+  contact.responses = is_late ? 1 : std::min(contact.responses + 1, kResponsesNeeded);
+  contact.due = now + timing_.heartbeat_interval();
+  contact.last_response = now;
+  contact.failing_since.reset();
+  contact.refusals = 0;
+  if (contact.responses >= kResponsesNeeded) contact.loss.reset();
+}
+
+void Detector::on_stopping(BrokerId id) {
+  Contact& contact = contacts_.at(id);
+  contact.is_stopping = true;
+  contact.loss.reset();
+}
+
+void Detector::on_failure(BrokerId id, bool is_refused, MonoTime now) {
+  Contact& contact = contacts_.at(id);
+  const MonoTime since = contact.failing_since.value_or(now);
+  contact.failing_since = since;
+  contact.responses = 0;
+  contact.refusals = is_refused ? std::min(contact.refusals + 1, kRefusalsNeeded) : 0;
+  // A port that has never responded may not be open yet, so its refusals count only as silence.
+  if (contact.loss || contact.is_stopping || !contact.last_response) return;
+  if (contact.refusals >= kRefusalsNeeded)
+    contact.loss = Loss{{id, contact.epoch}, Evidence::refused, now - since};
+}
+
+void Detector::on_check(MonoTime planned, MonoTime now) {
+  // Responses may be waiting in the sockets after a pause of this broker.
+  const Duration pause = std::max(now - planned, Duration());
+  for (auto& [id, contact] : contacts_)
+    if (contact.due < now) contact.due = std::min(contact.due + pause, now);
+  if (doubts_itself(now)) return;
+  for (auto& [id, contact] : contacts_) {
+    if (contact.loss || contact.is_stopping || now - contact.due < timing_.silence) continue;
+    const Duration age = now - contact.last_response.value_or(contact.due - timing_.silence);
+    contact.loss = Loss{{id, contact.epoch}, Evidence::silence, age};
+    contact.responses = 0;
+  }
+}
+
+// A refusal shows that the network works, so such a subject does not count.
+bool Detector::doubts_itself(MonoTime now) const {
+  size_t late = 0;
+  for (const auto& [id, contact] : contacts_)
+    if (!contact.is_stopping && contact.refusals == 0 &&
+        (now - contact.due).us * 2 >= timing_.silence.us)
+      ++late;
+  return late > late_max_ || late == contacts_.size();
+}
+
+std::optional<MonoTime> Detector::next_check(MonoTime now) const {
+  if (contacts_.empty()) return std::nullopt;
+  // Regular checks reveal the pauses of this broker.
+  MonoTime next = now + timing_.heartbeat_interval();
+  for (const auto& [id, contact] : contacts_)
+    if (const MonoTime lost_at = contact.due + timing_.silence; lost_at > now)
+      next = std::min(next, lost_at);
+  return next;
+}
+
+std::vector<Detector::Loss> Detector::losses() const {
+  std::vector<Loss> found;
+  for (const auto& [id, contact] : contacts_)
+    if (contact.loss) found.push_back(*contact.loss);
+  return found;
+}
+
+}  // namespace quokka

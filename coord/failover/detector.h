@@ -1,0 +1,70 @@
+// Decides when a witness has lost contact with a broker that it watches. PURE.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "coord/failover/timing.h"
+#include "coord/znodes/failure_report.h"
+
+namespace quokka {
+
+// Two rules keep a witness from blaming others for its own trouble, as in Lifeguard. Time in which
+// the witness itself did not run is not counted as silence. And it reports no silence while too
+// many of its subjects are late at once, because it is then probably cut off itself.
+//
+// Heartbeats owns it, reports the results of its requests, and calls on_check() at next_check().
+class Detector {
+ public:
+  struct Loss {
+    Incarnation subject;
+    Evidence evidence = Evidence::silence;
+    Duration age;  // when the loss was detected
+
+    bool operator==(const Loss&) const = default;
+  };
+
+  // The first refusal may come from a listener that is being replaced.
+  static constexpr int kRefusalsNeeded = 2;
+  // A single response over a failing link does not end a loss.
+  static constexpr int kResponsesNeeded = 2;
+
+  // Subjects that stay keep their state. `late_max` is the number of subjects that may fail at the
+  // same time without casting doubt on this witness.
+  void watch(const std::vector<Incarnation>& subjects, size_t late_max, FailoverTiming timing,
+             MonoTime now);
+
+  void on_response(BrokerId id, MonoTime now);
+  // The subject stops on purpose, so its silence means nothing from now on.
+  void on_stopping(BrokerId id);
+  // A heartbeat ended without a response.
+  void on_failure(BrokerId id, bool is_refused, MonoTime now);
+  // `planned` is the time for which the caller had set its timer.
+  void on_check(MonoTime planned, MonoTime now);
+
+  // Returns nullopt if there is nothing to watch.
+  std::optional<MonoTime> next_check(MonoTime now) const;
+  std::vector<Loss> losses() const;
+
+ private:
+  struct Contact {
+    BrokerEpoch epoch;
+    MonoTime due;  // the next response is late from this time on
+    std::optional<MonoTime> last_response{};
+    std::optional<MonoTime> failing_since{};
+    int refusals = 0;   // in a row
+    int responses = 0;  // in a row
+    bool is_stopping = false;
+    std::optional<Loss> loss{};
+  };
+
+  bool doubts_itself(MonoTime now) const;
+
+  FailoverTiming timing_;
+  size_t late_max_ = 1;
+  std::map<BrokerId, Contact> contacts_;
+};
+
+}  // namespace quokka

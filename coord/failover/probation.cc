@@ -1,0 +1,37 @@
+#include "coord/failover/probation.h"
+
+#include <utility>
+
+#include "protocol/base/backoff.h"
+
+namespace quokka {
+
+void Probation::update(const std::map<BrokerId, Suspect>& suspects, FailoverTiming timing,
+                       MonoTime now) {
+  const auto times_silence = [&](int64_t factor) { return Duration{timing.silence.us * factor}; };
+  for (const auto& [id, suspect] : suspects) {
+    History& history = histories_[id];
+    if (!std::exchange(history.is_suspected, true)) ++history.term.suspicions;
+  }
+  for (auto& [id, history] : histories_) {
+    if (!history.is_suspected || suspects.contains(id)) continue;
+    history.is_suspected = false;
+    history.recovered_at = now;
+    const Backoff waits{.first = times_silence(kFirstWait),
+                        .cap = times_silence(kWaitMax),
+                        .failures = history.term.suspicions - 2};
+    history.term.until = history.term.suspicions > 1 ? now + waits.current() : now;
+  }
+  std::erase_if(histories_, [&](const auto& each) {
+    return !each.second.is_suspected && now - each.second.recovered_at >= times_silence(kMemory);
+  });
+}
+
+std::map<BrokerId, Probation::Term> Probation::terms(MonoTime now) const {
+  std::map<BrokerId, Term> found;
+  for (const auto& [id, history] : histories_)
+    if (!history.is_suspected && now < history.term.until) found.emplace(id, history.term);
+  return found;
+}
+
+}  // namespace quokka

@@ -1,0 +1,26 @@
+// Decides which brokers watch which. PURE.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "coord/view/cluster_view.h"
+#include "coord/znodes/failure_report.h"
+
+namespace quokka {
+
+// A broker watches this many others, and has as many witnesses, whatever the size of the cluster.
+inline constexpr size_t kWitnesses = 3;
+// It takes this many of them to suspect a broker.
+inline constexpr size_t kWitnessesNeeded = 2;
+
+// Returns the brokers that `self` watches: its successors on a ring of the brokers that have
+// heartbeats. Racks alternate on the ring, so that most witnesses of a broker survive its rack. The
+// result is empty if the cluster is too small for enough witnesses.
+std::vector<Incarnation> watched_by(BrokerId self, const BrokerViews& brokers);
+
+// Returns how many brokers may be suspected at a time. More failures at once are likelier to be a
+// network partition or an overload, in which moving work does harm.
+size_t suspects_max(const BrokerViews& brokers);
+
+}  // namespace quokka

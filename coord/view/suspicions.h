@@ -1,0 +1,34 @@
+// The brokers that seem to have failed although they are still registered in ZooKeeper.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "protocol/base/ids.h"
+
+namespace quokka {
+
+struct Suspect {
+  BrokerEpoch epoch;  // of the registration that is suspected
+  // A clause that follows the broker's name, such as "refuses connections from brokers 1 and 3".
+  std::string cause{};
+  bool is_unreachable = true;  // false if it has only reported a disk that hangs
+  // The replicas on the disk that hangs. nullopt stands for all replicas of the broker.
+  std::optional<std::set<TopicPartition>> partitions{};
+
+  bool covers(const TopicPartition& tp) const { return !partitions || partitions->contains(tp); }
+  bool operator==(const Suspect&) const = default;
+};
+
+struct Suspicions {
+  std::map<BrokerId, Suspect> suspects{};
+  // These brokers have recovered from repeated suspicions only recently. They get leaderships back
+  // only on request, or if no other replica can lead.
+  std::set<BrokerId> on_probation{};
+
+  bool operator==(const Suspicions&) const = default;
+};
+
+}  // namespace quokka
