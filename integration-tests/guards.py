@@ -2,6 +2,11 @@
 
 # guard, folder of the unit tests that must turn red, filter of these tests
 UNIT = [
+    # Fast failover
+    ("W1", "coord/failover", "AccusationsTest.W1*"),
+    ("W2", "coord/failover", "DeposeControllerTest.W2*"),
+    ("W3", "coord/controller", "SuspectedReplicasTest.W3*"),
+    ("W4", "broker/replica", "LeaderChangeTest.W4*"),
     # Replication, truncation, in-sync sets
     ("H1", "broker/replica", "FollowerTest.H1*"),
     ("H1 b", "broker/replica", "FollowerTest.H1Committed*"),

@@ -39,6 +39,16 @@ TEST(BrokerConfigTest, RejectsPasswordsInTheUrlsOfTheObjectStore) {
   EXPECT_EQ(error_of({{"quokka.remote.storage.url", "file:///mnt/@archive"}}), "");
 }
 
+TEST(BrokerConfigTest, TheSilenceBeforeAFailoverGrowsWithTheSessionTimeout) {
+  const auto silence = [](Properties more) { return config_of(sources(std::move(more))).quokka_failover_silence_ms; };
+  EXPECT_EQ(silence({}), 1500);
+  EXPECT_EQ(silence({{"zookeeper.session.timeout.ms", "6000"}}), 1500);
+  EXPECT_EQ(silence({{"zookeeper.session.timeout.ms", "60000"}}), 5000);
+  EXPECT_EQ(silence({{"zookeeper.session.timeout.ms", "60000"}, {"quokka.failover.silence.ms", "300"}}), 300);
+  EXPECT_EQ(silence({{"quokka.failover.silence.ms", "-1"}}), -1);
+  expect_error({{"quokka.failover.silence.ms", "0"}}, "or -1 to turn fast failover off");
+}
+
 TEST(BrokerConfigTest, DefaultsAreKafkas) {
   BrokerConfig config = config_of(sources());
   EXPECT_EQ(config.broker_id, BrokerId(1));

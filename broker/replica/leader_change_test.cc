@@ -1,0 +1,125 @@
+// Tests what a leader does with acks=1 before a leader change, and when it may have missed one.
+#include "broker/replica/leader_change.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/replica/testing/partition_for_test.h"
+
+namespace quokka::leader_change_test {
+namespace {
+
+using testing::kOne;
+using testing::kThree;
+using testing::kTwo;
+
+class LeaderChangeTest : public ::testing::Test, public testing::ReplicasOnMemory {
+ protected:
+  LeaderChangeTest() {
+    topic_created = 5;
+    EXPECT_EQ(become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
+    table->ack_hold().set_silence(Duration::millis(1500));
+  }
+
+  // Appends one record with acks=1. Returns true if its response waits.
+  bool waits() {
+    const Result<Partition::Appended> appended =
+        append_one(*partition(), {testing::to_append(testing::batch_of({})),
+                                  partition()->leader_epoch(),
+                                  AppendOrigin::CLIENT,
+                                  [this](ErrorCode error) { acks.push_back(error); },
+                                  {Partition::kNever, Partition::AckWhen::synced}});
+    EXPECT_TRUE(appended.ok());
+    loop.run_ready();
+    return appended && appended->waits;
+  }
+  void prepare() {
+    prepare_leader_change({partition()}, loop, [this](bool is_ready) { ready_ = is_ready; });
+    loop.run_ready();
+  }
+  void replicate(int64_t end) {
+    ASSERT_TRUE(fetch_as(kTwo, end).ok());
+    loop.run_ready();
+  }
+
+  std::optional<bool> ready_;
+};
+
+TEST_F(LeaderChangeTest, W4EveryAcknowledgedRecordIsReplicatedBeforeTheChange) {
+  ASSERT_FALSE(waits());
+  prepare();
+  EXPECT_TRUE(waits());
+  EXPECT_TRUE(waits());
+  EXPECT_FALSE(ready_);
+  replicate(2);
+  EXPECT_EQ(ready_, true);
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  ASSERT_EQ(become(kTwo, 1, {kOne, kTwo}), ErrorCode::NONE);
+  EXPECT_EQ(acks, (std::vector{ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER}));
+  ASSERT_EQ(become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
+  EXPECT_FALSE(waits());
+}
+
+TEST_F(LeaderChangeTest, TheWaitsEndIfTheFollowerStaysBehindAndNoChangeComes) {
+  ASSERT_FALSE(waits());
+  prepare();
+  ASSERT_TRUE(waits());
+  loop.advance(kCatchUpTimeMax);
+  EXPECT_EQ(ready_, false);
+  EXPECT_TRUE(acks.empty());
+  loop.advance(Duration::seconds(8));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  EXPECT_FALSE(waits());
+}
+
+TEST_F(LeaderChangeTest, AHeldRecordOfADurableTopicStillWaitsForItsFsync) {
+  LogConfig durable;
+  durable.flush_messages = 1;
+  set_config(durable);
+  prepare();
+  ASSERT_TRUE(waits());
+  loop.advance(Duration::seconds(10));
+  EXPECT_TRUE(acks.empty());
+  run();
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+}
+
+TEST_F(LeaderChangeTest, W4ALeaderThatWasPausedWaitsForItsFollowersForAWhile) {
+  table->ack_hold().on_heartbeat(loop.now());
+  loop.advance(Duration::millis(750));
+  EXPECT_FALSE(waits());
+  loop.advance(Duration::seconds(10));
+  table->ack_hold().on_heartbeat(loop.now());  // It has waited in the socket.
+  EXPECT_TRUE(waits());
+  replicate(2);
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+}
+
+TEST_F(LeaderChangeTest, ALeaderWhoseWitnessesAreGoneHoldsOnlyOnce) {
+  table->ack_hold().on_heartbeat(loop.now());
+  loop.advance(Duration::seconds(1));
+  EXPECT_TRUE(waits());
+  loop.advance(Duration::seconds(3));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  EXPECT_FALSE(waits());
+}
+
+TEST_F(LeaderChangeTest, ALeaderThatStepsDownNamesItsSuccessorAndLaterFollowsIt) {
+  ASSERT_TRUE(produce()->waits);
+  EXPECT_FALSE(partition()->step_down(kThree, LeaderEpoch(0)));
+  EXPECT_TRUE(partition()->step_down(kTwo, LeaderEpoch(1)));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
+  EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(partition()->state().leader, kTwo);
+  EXPECT_EQ(partition()->state().leader_epoch, LeaderEpoch(1));
+  EXPECT_EQ(become(kTwo, 1, {kTwo}), ErrorCode::NONE);
+  EXPECT_EQ(fetchers.following.at(testing::kPartition), kTwo);
+}
+
+TEST_F(LeaderChangeTest, ADelayedRoleDoesNotMakeAReplacedLeaderLeadAgain) {
+  ASSERT_TRUE(partition()->step_down(kTwo, LeaderEpoch(2)));
+  EXPECT_EQ(become(kOne, 1, {kOne, kTwo}), ErrorCode::STALE_CONTROLLER_EPOCH);
+  EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+}
+
+}  // namespace
+}  // namespace quokka::leader_change_test
