@@ -52,6 +52,16 @@ groups:
           summary: >-
             Brokers that run but are not registered in ZooKeeper: {{ $value }}. They cannot lead
             partitions or stay in sync
+      # Only Quokka has this metric. The reports about a broker that has crashed end with its
+      # ZooKeeper session, so this fires for network faults and for disks that hang.
+      - alert: KafkaBrokerSuspected
+        expr: sum by (job, suspect, evidence) (kafka_server_failover_reported) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Broker {{ $labels.suspect }} is registered, but reported as failed. Evidence:
+            {{ $labels.evidence }}. Witnesses: {{ $value }}. `quokka explain` shows the effects
       - alert: KafkaLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: {severity: critical}

@@ -51,7 +51,8 @@ void JobRunner::run(PlanningJob job, const Picture& picture, Function<void(Plann
             std::move(done));
       });
   BrokerRequests::Targets targets;
-  for (const auto& [id, broker] : picture.brokers()) targets[id];
+  for (const auto& [id, broker] : picture.brokers())
+    if (!inputs->job.suspicions.suspects.contains(id)) targets[id];
   // A status request has a user waiting, who prefers missing sizes to a late response.
   const Duration timeout = inputs->job.goals ? BrokerRequests::kTimeout : Duration::seconds(1);
   requests_.survey(targets, timeout, gathering->expect<Survey>([inputs](Survey survey) {

@@ -1,9 +1,18 @@
 // The page of one broker: its plots, its replicas by topic, its log directories and its listeners.
-import {addressesOf, diskUsage, name, orUnknown, outOfSyncCell, topicLink} from './cells.js';
+import {
+  addressesOf,
+  brokerFailure,
+  brokerRemarks,
+  diskUsage,
+  name,
+  orUnknown,
+  outOfSyncCell,
+  topicLink,
+} from './cells.js';
 import {HistoryPlots} from './history_plots.js';
-import {hasFailedDisk, isSilent, known} from './known.js';
+import {failoverFindingsOf, hasFailedDisk, hasHungDisk, known} from './known.js';
 import {Loader, ask} from './requests.js';
-import {Table, at, separated, show} from './rows.js';
+import {Table, at, separated, show, showEach} from './rows.js';
 import {bytes, count, dateAndTime} from './words.js';
 
 let broker = null;
@@ -68,12 +77,21 @@ function topicRow({topic, replicas, leaders, out_of_sync: outOfSync, bytes: size
   };
 }
 
+function showFailoverFindings() {
+  const findings = failoverFindingsOf(described.broker).map((each, key) => ({...each, key}));
+  showEach(at('broker-failovers'), 'li', findings, (item, {severity, cause, advice}) => {
+    item.className = `box ${severity}`;
+    show(item, separated([cause, advice], ' '));
+  });
+}
+
 function showBroker() {
   if (!described) return;
   const {is_live: isLive, registered_ms: since, rack, log_dirs: directories} = described;
-  const failure = !isLive ? 'down' : isSilent(described.broker) && 'not responding';
   const facts = [
-    failure ? {text: failure, kind: 'bad'} : 'up',
+    !brokerFailure(described.broker, isLive) && 'up',
+    ...brokerRemarks(described.broker, isLive),
+    hasHungDisk(described.broker) && {text: 'a disk hangs', kind: 'bad'},
     hasFailedDisk(described.broker) && {text: 'a log directory has failed', kind: 'bad'},
     isLive && since !== null && `registered at ${dateAndTime(since)}`,
     described.is_controller && 'controller',
@@ -81,6 +99,7 @@ function showBroker() {
     rack && ['rack: ', name(rack)],
   ];
   show(at('broker-facts'), separated(facts, ' · '));
+  showFailoverFindings();
   topicTable.show(described.topics.map(topicRow), {
     total: described.topics_total,
     empty: 'The broker has no replicas.',

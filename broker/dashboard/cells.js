@@ -1,5 +1,5 @@
 // The texts that several pages show in the same way: links, states and incomplete figures.
-import {isOnlyCopying, isSilent} from './known.js';
+import {failoverFindingsOf, isOnlyCopying, isSilent, isSuspected} from './known.js';
 import {separated} from './rows.js';
 import {bytes, count, counted, duration} from './words.js';
 
@@ -36,6 +36,25 @@ export function groupState({state, coordinator, is_stale: isStale}) {
   if (coordinator === null || isSilent(coordinator)) return {text: 'no coordinator', kind: 'bad'};
   if (isStale) return {text: `${state} (last known)`, kind: 'poor'};
   return {text: state, kind: ['Stable', 'Empty'].includes(state) ? '' : 'poor'};
+}
+
+// Returns how a broker has failed, or ''.
+export function brokerFailure(broker, isLive) {
+  if (!isLive) return 'down';
+  if (isSuspected(broker)) return 'suspected';
+  return isSilent(broker) ? 'not responding' : '';
+}
+
+// Returns the remarks about a broker's state. Their tooltips have the evidence and the witnesses.
+export function brokerRemarks(broker, isLive) {
+  const causeOf = (wanted) => failoverFindingsOf(broker).find(({kind}) => kind === wanted)?.cause;
+  const failure = brokerFailure(broker, isLive);
+  const [lostContact, probation] = ['contact-lost', 'broker-flapping'].map(causeOf);
+  return [
+    failure && {text: failure, kind: 'bad', title: causeOf('broker-suspected')},
+    lostContact && {text: 'reported by one witness', kind: 'poor', title: lostContact},
+    probation && {text: 'on probation', kind: 'poor', title: probation},
+  ];
 }
 
 // Returns the addresses of an entry of /api/cluster, which are the last known ones if it is down.

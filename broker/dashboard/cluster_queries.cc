@@ -14,6 +14,15 @@ Error no_response_from(BrokerId broker, const Error& cause) {
           "Broker " + std::to_string(broker.value) + " did not respond (" + cause.message + ")."};
 }
 
+// A page does not wait for a suspect.
+Status check_not_suspected(const ViewHolder& holder, BrokerId broker) {
+  const ClusterViewPtr view = holder.get();
+  const BrokerView* found = view->broker(broker);
+  if (found == nullptr || !found->is_suspected) return {};
+  return Error{ErrorCode::BROKER_NOT_AVAILABLE,
+               "Broker " + std::to_string(broker.value) + " is suspected to have failed."};
+}
+
 }  // namespace
 
 ClusterQueries::ClusterQueries(const PagePorts& ports, const LinkSettings& link)
@@ -38,8 +47,10 @@ Status ClusterQueries::check_readable(const std::string& topic) const {
 
 void ClusterQueries::list_offsets(const OffsetQuery& query, Gathering& gathering, TakeOffset take) {
   const BrokerPermissions::Permission needed{Operation::describe, query.topic};
-  if (const Status allowed = permissions_.check(needed, ports_.loop.now()); !allowed) {
-    for (const PartitionIndex each : query.partitions) take(each, allowed.error());
+  Status may_ask = permissions_.check(needed, ports_.loop.now());
+  if (may_ask) may_ask = check_not_suspected(ports_.view, query.leader);
+  if (!may_ask) {
+    for (const PartitionIndex each : query.partitions) take(each, may_ask.error());
     return;
   }
   OffsetLookup lookup{{}, query.timestamp, BrokerId(), query.is_read_committed};
@@ -84,6 +95,8 @@ void ClusterQueries::send_log_dirs(BrokerId broker, const DescribeLogDirsRequest
 void ClusterQueries::describe_replicas(BrokerId broker, const std::string& topic,
                                        const std::vector<PartitionIndex>& partitions,
                                        Gathering& gathering, TakeLogDirs take) {
+  if (const Status may_ask = check_not_suspected(ports_.view, broker); !may_ask)
+    return take(may_ask.error());
   DescribeLogDirsRequest::DescribableLogDirTopic named{topic, partitions};
   DescribeLogDirsRequest request;
   request.topics = Array<DescribeLogDirsRequest::DescribableLogDirTopic>(&named, 1);
@@ -93,6 +106,8 @@ void ClusterQueries::describe_replicas(BrokerId broker, const std::string& topic
 
 void ClusterQueries::describe_log_dirs(BrokerId broker, const std::shared_ptr<Gathering>& gathering,
                                        TakeLogDirs take) {
+  if (const Status may_ask = check_not_suspected(ports_.view, broker); !may_ask)
+    return take(may_ask.error());
   auto describe = [this, broker, gathering,
                    take = std::move(take)](const Result<int16_t>& version) {
     if (!version) return take(no_response_from(broker, version.error()));

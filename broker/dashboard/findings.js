@@ -8,9 +8,11 @@ import {count} from './words.js';
 const SEVERITIES = ['error', 'warning', 'notice'];
 
 const TITLES = {
+  'broker-flapping': 'A broker is on probation',
   'client-refused': 'Rejected requests',
   'client-throttled': 'Quota exceeded',
   clock: 'Clock skew',
+  'contact-lost': 'One broker has lost contact with another',
   'disk-filling': 'A disk is filling up',
   'disk-full': 'A disk is full',
   'file-limit': 'Few file descriptors left',
@@ -18,6 +20,8 @@ const TITLES = {
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',
   'log-not-cleaned': 'Compaction has stopped',
+  'no-fast-failover': 'Failover waits for the ZooKeeper session timeout',
+  'recent-failover': 'Failover in the last hour',
   'remote-store-unavailable': 'Remote storage is unavailable',
   'remote-store-full': 'Remote storage is full',
   'remote-conflict': 'Tiered storage has stopped to protect records',

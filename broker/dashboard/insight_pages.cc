@@ -94,6 +94,10 @@ AdminAnswer safe_to_stop(const Insight& insight, const std::string& query, bool 
             " in-sync replicas would be left, min.insync.replicas is " +
             std::to_string(each.min_insync_replicas) + "\n";
   }
+  const auto accused = insight.accused();
+  for (const auto& [id, suspect] : accused->suspects) text += suspicion_text(id, suspect) + "\n";
+  for (const BrokerId id : accused->unconfirmed)
+    text += "Broker " + std::to_string(id.value) + " is reported as failed by one witness.\n";
   return text_answer(503, std::move(text));
 }
 

@@ -15,16 +15,38 @@ export const known = {
 const hasIncident = (wanted, broker) =>
   known.report?.incidents.some(({kind, brokers}) => kind === wanted && brokers.includes(broker));
 
+// The witnesses of a suspected broker have reported it as failed.
+export const isSuspected = (broker) => hasIncident('broker-suspected', broker);
 // A silent broker is registered, but does not respond to other brokers.
-export const isSilent = (broker) => hasIncident('broker-silent', broker);
+export const isSilent = (broker) => hasIncident('broker-silent', broker) || isSuspected(broker);
+export const hasHungDisk = (broker) => hasIncident('disk-hangs', broker);
 export const hasFailedDisk = (broker) => hasIncident('disk-failed', broker);
+
+const FAILOVER_KINDS = [
+  'broker-suspected',
+  'disk-hangs',
+  'contact-lost',
+  'no-fast-failover',
+  'broker-flapping',
+  'recent-failover',
+];
+
+// Returns the problems that concern suspicions of the broker and failovers from it.
+export const failoverFindingsOf = (broker) =>
+  (known.report?.problems ?? []).filter(
+    ({kind, subject}) => FAILOVER_KINDS.includes(kind) && subject === `broker ${broker}`,
+  );
 
 // Returns a map from a topic to the number of its partitions that have this kind of consequence.
 export function affectedBy(wanted) {
   const affected = (known.report?.incidents ?? [])
     .flatMap(({consequences}) => consequences)
-    .find(({kind}) => kind === wanted);
-  return new Map((affected?.topics ?? []).map((each) => [each.topic, each.affected]));
+    .filter(({kind}) => kind === wanted)
+    .flatMap(({topics}) => topics);
+  const counts = new Map();
+  for (const each of affected)
+    counts.set(each.topic, (counts.get(each.topic) ?? 0) + each.affected);
+  return counts;
 }
 
 // Reassignments are filling replicas of the broker, and it has no fault.

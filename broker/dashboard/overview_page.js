@@ -3,7 +3,9 @@ import {
   addressesOf,
   atLeast,
   behindOf,
+  brokerFailure,
   brokerLink,
+  brokerRemarks,
   diskUsage,
   groupCell,
   groupState,
@@ -16,7 +18,7 @@ import {
   topicState,
 } from './cells.js';
 import {HistoryPlots} from './history_plots.js';
-import {affectedBy, hasFailedDisk, isSilent, known} from './known.js';
+import {affectedBy, hasFailedDisk, hasHungDisk, isSilent, known} from './known.js';
 import {Loader, ask} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
 import {bytesPerSecond, count, counted, perSecond} from './words.js';
@@ -161,16 +163,17 @@ function showGroups() {
 
 function brokerRow(entry) {
   const {broker, is_live: isLive, rack, ...counts} = entry;
-  const failure = !isLive ? 'down' : isSilent(broker) ? 'not responding' : '';
+  const failure = brokerFailure(broker, isLive);
+  const diskFault = hasFailedDisk(broker) ? 'failed' : hasHungDisk(broker) && 'hangs';
   const {disk_bytes: all, disk_free_bytes: free} = known.histories.get(broker)?.at(-1) ?? {};
-  const disk = hasFailedDisk(broker) ? {text: 'failed', kind: 'bad'} : diskUsage(all, free);
+  const disk = diskFault ? {text: diskFault, kind: 'bad'} : diskUsage(all, free);
   const remarks = [
-    failure && {text: failure, kind: 'bad'},
+    ...brokerRemarks(broker, isLive),
     isLive && broker === known.cluster.controller && quiet('controller'),
   ];
   return {
     key: broker,
-    kind: failure || hasFailedDisk(broker) ? 'broken' : '',
+    kind: failure || diskFault ? 'broken' : '',
     cells: [
       [{...brokerLink(broker, `Broker ${broker}`), kind: 'nowrap'}, ' ', separated(remarks)],
       [

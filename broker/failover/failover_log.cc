@@ -3,7 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "broker/failover/failover_findings.h"
+#include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -18,44 +21,28 @@ Labels report_labels(const FailureReport& report) {
           {"evidence", std::string(name(report.evidence))}};
 }
 
-std::string consequence(const Accusation& accusation) {
-  switch (accusation.outcome) {
-    case Accusation::Outcome::suspected:
-      return "The controller moves its leaderships and takes it out of ISRs, as far as "
-             "min.insync.replicas allows";
-    case Accusation::Outcome::too_few_witnesses:
-      return "Its work stays where it is, because no second broker confirms this";
-    case Accusation::Outcome::too_many_suspects:
-      return "Its work stays where it is until its ZooKeeper session expires, because too many "
-             "brokers seem to have failed at once";
-  }
-  return "";
+bool is_acted_on(const Accusation& accusation) {
+  return accusation.outcome == Accusation::Outcome::suspected;
 }
 
-std::string advice_for(BrokerId id, const Accusation& accusation) {
-  if (accusation.evidence == Evidence::disk)
-    return fmt::format("Check that disk of broker {}, for example with dmesg and iostat.",
-                       id.value);
-  if (accusation.evidence == Evidence::refused)
-    return fmt::format("Check whether broker {} is running, and start it if it is not.", id.value);
-  return fmt::format(
-      "Check the machine of broker {}, and whether {} can reach its inter-broker listener.",
-      id.value, brokers_text(accusation.witnesses));
-}
-
-bool is_suspected(const Accusations& accusations, BrokerId id) {
-  const auto found = accusations.find(id);
-  return found != accusations.end() && found->second.outcome == Accusation::Outcome::suspected;
+bool is_failover_on(NodeContext& context) {
+  return context.configuration().get()->config.quokka_failover_silence_ms > 0;
 }
 
 }  // namespace
 
 FailoverLog::FailoverLog(NodeContext& context) : context_(context) {
+  context.services().provide(accused_);
   Registry& metrics = context.metrics();
   metrics.describe(kFailoverFamily,
                    "Brokers that are suspected to have failed, the reports of this witness, and "
                    "the failovers that this broker has performed as the controller");
   metrics.gauge(kFailoverFamily, "SuspectedBrokerCount");
+  metrics.gauge(kFailoverFamily, "BrokersOnProbationCount");
+  metrics.gauge(kFailoverFamily, "WatchedBrokerCount", {}, [&context] {
+    if (!is_failover_on(context)) return 0.0;
+    return static_cast<double>(watched_by(context.self(), context.view().get()->brokers()).size());
+  });
   metrics.gauge(kFailoverFamily, "LastFailoverMs");
   metrics.meter(kFailoverFamily, "FailoversPerSec");
 }
@@ -64,7 +51,7 @@ void FailoverLog::on_own_reports(const std::vector<FailureReport>& before,
                                  const std::vector<FailureReport>& now) {
   for (const FailureReport& report : before) {
     if (std::ranges::count(now, report) > 0) continue;
-    context_.metrics().gauge(kFailoverFamily, "Reported", report_labels(report)).set(0);
+    context_.metrics().remove_series(kFailoverFamily, "Reported", report_labels(report));
     if (std::ranges::count(now, report.subject, &FailureReport::subject) == 0)
       log_info("Withdrawing this broker's failure report about broker {}", report.subject.id);
   }
@@ -83,21 +70,44 @@ void FailoverLog::on_own_reports(const std::vector<FailureReport>& before,
   }
 }
 
+// The witness alone logs a report that no other broker confirms.
 void FailoverLog::on_accusations(const Accusations& before, const Accusations& now) {
+  AccusedBrokers accused = accused_in(now);
   int64_t suspects = 0;
   for (const auto& [id, accusation] : now) {
-    if (accusation.outcome == Accusation::Outcome::suspected) ++suspects;
+    if (is_acted_on(accusation)) ++suspects;
     const auto earlier = before.find(id);
-    const bool is_new = earlier == before.end() || earlier->second.outcome != accusation.outcome;
-    if (is_new && accusation.outcome != Accusation::Outcome::too_few_witnesses)
-      log_warn("Broker {} is suspected to have failed: it {}. {}", id, accusation.suspect.cause,
-               consequence(accusation));
+    const bool is_new = earlier == before.end() || earlier->second.outcome != accusation.outcome ||
+                        earlier->second.suspect.is_unreachable != accusation.suspect.is_unreachable;
+    if (is_new && accused.suspects.contains(id)) log_warn("{}", accusation_text(id, accusation));
   }
+  const auto former = accused_.get();
   for (const auto& [id, accusation] : before)
-    if (is_suspected(before, id) && !is_suspected(now, id))
-      log_info("The suspicion of broker {} has ended after {} ms", id,
-               (context_.loop().now() - accusation.since).to_millis());
+    if (former->suspects.contains(id) && !accused.suspects.contains(id))
+      log_end_of_suspicion(id, accusation);
   context_.metrics().gauge(kFailoverFamily, "SuspectedBrokerCount").set(suspects);
+  accused_.set(std::move(accused));
+}
+
+void FailoverLog::log_end_of_suspicion(BrokerId id, const Accusation& accusation) const {
+  const ClusterViewPtr view = context_.view().get();
+  const BrokerView* broker = view->broker(id);
+  const char* cause = "its failure is no longer reported";
+  if (broker == nullptr || broker->registration != accusation.suspect.epoch)
+    cause = "its ZooKeeper session has ended";
+  else if (!is_failover_on(context_))
+    cause = "fast failover was turned off";
+  log_info("The suspicion of broker {} has ended after {} ms: {}", id,
+           (context_.loop().now() - accusation.since).to_millis(), cause);
+}
+
+void FailoverLog::on_probations(std::map<BrokerId, Probation::Term> terms) {
+  for (const auto& [id, term] : terms)
+    if (!probations_.contains(id))
+      log_warn("Broker {} is on probation after {} suspicions: it gets no leaderships back for {}",
+               id, term.suspicions, duration_text(term.until - context_.loop().now()));
+  probations_ = std::move(terms);
+  context_.metrics().gauge(kFailoverFamily, "BrokersOnProbationCount").set(std::ssize(probations_));
 }
 
 // One failover may take several events. It has lasted until the last one that soon follows the
@@ -124,48 +134,41 @@ void FailoverLog::on_moved(const MovedWorkBySuspect& moved, const Accusations& a
     failover->moved.leaderships += work.leaderships;
     failover->moved.isrs += work.isrs;
     context_.metrics().gauge(kFailoverFamily, "LastFailoverMs").set(took.to_millis());
-    log_warn("{}", describe(*failover));
+    log_warn("Failed over from broker {}, which {}. {}", id, failover->cause,
+             figures_of(*failover));
   }
 }
 
-std::string FailoverLog::describe(const Failover& failover) {
+std::string FailoverLog::figures_of(const Failover& failover) {
   return fmt::format(
-      "Failed over from broker {}, which {}. Leaderships moved: {}. ISRs that it left: {}. Those "
-      "partitions were unavailable for about {} ms",
-      failover.broker.value, failover.cause, failover.moved.leaderships, failover.moved.isrs,
-      failover.took.to_millis());
-}
-
-WallTime FailoverLog::wall_time_of(MonoTime time) const {
-  return {context_.loop().wall_now().ms - (context_.loop().now() - time).to_millis()};
+      "Leaderships moved: {}. ISRs that it left: {}. Those partitions were unavailable for about "
+      "{} ms",
+      failover.moved.leaderships, failover.moved.isrs, failover.took.to_millis());
 }
 
 Problems FailoverLog::recent_failovers() const {
   Problems found;
-  for (const Failover& failover : failovers_)
-    if (context_.loop().now() - failover.since < kFailoversKeptFor)
-      found.push_back({"recent-failover", Severity::notice, brokers_text({failover.broker}),
-                       wall_time_of(failover.since), describe(failover) + ".", ""});
+  // The newest comes first, because the dashboard shows only the beginning of a list.
+  for (auto each = failovers_.rbegin(); each != failovers_.rend(); ++each) {
+    const Duration age = context_.loop().now() - each->since;
+    if (age >= kFailoversKeptFor) continue;
+    const WallTime since{context_.loop().wall_now().ms - age.to_millis()};
+    found.push_back(
+        {"recent-failover", Severity::notice, brokers_text({each->broker}), since,
+         fmt::format("The controller failed over from broker {} at {}. {}. The evidence "
+                     "at that time was that it {}.",
+                     each->broker.value, time_text(since), figures_of(*each), each->cause),
+         ""});
+  }
   return found;
 }
 
-Problems FailoverLog::suspicions(const Accusations& accusations, const Probation& probation) const {
-  Problems found;
-  for (const auto& [id, accusation] : accusations)
-    found.push_back({accusation.evidence == Evidence::disk ? "disk-hangs" : "broker-suspected",
-                     Severity::warning, brokers_text({id}), wall_time_of(accusation.since),
-                     fmt::format("Broker {} is registered in ZooKeeper, but {}. {}.", id.value,
-                                 accusation.suspect.cause, consequence(accusation)),
-                     advice_for(id, accusation)});
-  const MonoTime now = context_.loop().now();
-  for (const auto& [id, term] : probation.terms(now))
-    found.push_back({"broker-flapping", Severity::notice, brokers_text({id}), std::nullopt,
-                     fmt::format("Broker {} has been suspected {} times, so it gets no "
-                                 "leaderships back for another {}.",
-                                 id.value, term.suspicions, duration_text(term.until - now)),
-                     "Find the cause in the brokers' logs. Once it is fixed, "
-                     "kafka-leader-election.sh --election-type preferred moves them back."});
-  return found;
+Problems FailoverLog::suspicions(const Accusations& accusations, const Question& question,
+                                 const Problems& found) const {
+  const ClusterViewPtr view = context_.view().get();
+  return explain_suspicions({*view, accusations, probations_, is_failover_on(context_),
+                             context_.loop().now(), context_.loop().wall_now()},
+                            question, found);
 }
 
 }  // namespace quokka

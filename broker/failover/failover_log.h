@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/subsystem/accused_holder.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/controller/leader_changes.h"
 #include "coord/failover/accusations.h"
@@ -13,7 +14,8 @@
 
 namespace quokka {
 
-// FailoverSubsystem owns it and calls it on the coordination loop.
+// It also offers the current accusations to Insight, as an AccusedHolder. FailoverSubsystem owns it
+// and calls it on the coordination loop.
 class FailoverLog {
  public:
   explicit FailoverLog(NodeContext& context);
@@ -21,13 +23,15 @@ class FailoverLog {
   void on_own_reports(const std::vector<FailureReport>& before,
                       const std::vector<FailureReport>& now);
   void on_accusations(const Accusations& before, const Accusations& now);
+  void on_probations(std::map<BrokerId, Probation::Term> terms);
   // On the controller.
   void on_moved(const MovedWorkBySuspect& moved, const Accusations& accusations);
 
   // The failovers that this broker has performed as the controller in the last hour.
   Problems recent_failovers() const;
-  // The current accusations and probations, which every broker knows.
-  Problems suspicions(const Accusations& accusations, const Probation& probation) const;
+  // The current accusations and probations, which every broker knows. See explain_suspicions().
+  Problems suspicions(const Accusations& accusations, const Question& question,
+                      const Problems& found) const;
 
  private:
   struct Failover {
@@ -38,10 +42,12 @@ class FailoverLog {
     Duration took{};
   };
 
-  WallTime wall_time_of(MonoTime time) const;
-  static std::string describe(const Failover& failover);
+  void log_end_of_suspicion(BrokerId id, const Accusation& accusation) const;
+  static std::string figures_of(const Failover& failover);
 
   NodeContext& context_;
+  AccusedHolder accused_;
+  std::map<BrokerId, Probation::Term> probations_;
   std::deque<Failover> failovers_;
 };
 

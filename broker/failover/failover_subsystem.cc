@@ -94,6 +94,7 @@ void FailoverSubsystem::apply_reports() {
   Suspicions suspicions{suspects_of(accusations_)};
   probation_.update(suspicions.suspects, timing_, now);
   for (const auto& [id, term] : probation_.terms(now)) suspicions.on_probation.insert(id);
+  log_.on_probations(probation_.terms(now));
   context_.services().get<ControllerRunner>().set_suspicions(std::move(suspicions));
 
   const Accusation* own = find_suspicion(accusations_, context_.self());
@@ -125,9 +126,9 @@ void FailoverSubsystem::find_problems(const Question& question, Function<void(Pr
   done(question.is_about_everything() ? log_.recent_failovers() : Problems());
 }
 
-void FailoverSubsystem::draw_conclusions(const Question& question, const Problems&,
+void FailoverSubsystem::draw_conclusions(const Question& question, const Problems& found,
                                          Function<void(Problems)> done) {
-  done(question.is_about_everything() ? log_.suspicions(accusations_, probation_) : Problems());
+  done(log_.suspicions(accusations_, question, found));
 }
 
 }  // namespace quokka

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/metrics/history_messages.h"
+#include "coord/causes/suspect_causes.h"
 #include "protocol/base/bytes.h"
 #include "protocol/messages/describe_log_dirs.h"
 
@@ -72,7 +73,9 @@ void ClusterFigures::ask(WallTime after, Function<void(const std::vector<BrokerF
       });
   for (const BrokerId each : collected->live) {
     if (each == self_ || without_figures_.contains(each)) continue;
-    if (client_.settings().may_reach_kafka2)
+    if (!is_worth_asking(*view, each))
+      collected->lacking.insert(each);
+    else if (client_.settings().may_reach_kafka2)
       ask_older_release(each, collected, *gathering);
     else
       ask_samples(each, collected->live, collected, gathering);

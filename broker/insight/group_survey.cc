@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/insight/group_placement.h"
+#include "coord/causes/suspect_causes.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/describe_groups.h"
@@ -224,6 +225,8 @@ void GroupSurvey::list_groups(BrokerId broker, Gathering& gathering) {
     }
     take_listing(broker, std::move(names), share_groups);
   };
+  if (!is_worth_asking(*view_, broker))
+    return take(Error{ErrorCode::BROKER_NOT_AVAILABLE, "it is suspected"});
   ports_.client.send<ListGroupsResponse>(broker, ListGroupsRequest(), {kListGroups, patience_},
                                          gathering, take);
 }

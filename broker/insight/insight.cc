@@ -36,6 +36,7 @@ Insight::Insight(NodeContext& context, Subsystem& subsystems, const LogCleaner* 
     : self_(context.self()),
       loop_(context.loop()),
       view_(context.view()),
+      accused_(context.services().get<const AccusedHolder>()),
       session_(context.services().get<ZookeeperSession>()),
       subsystems_(subsystems),
       client_(context.broker_client("insight", kPatience)),
@@ -51,11 +52,12 @@ Insight::Insight(NodeContext& context, Subsystem& subsystems, const LogCleaner* 
   context.metrics().collect([this](MetricSink& sink) { lags_.collect(sink); });
 }
 
-std::vector<BrokerId> Insight::live_brokers() const {
+std::vector<BrokerId> Insight::brokers_to_ask() const {
   std::vector<BrokerId> others;
+  const auto known = accused();
   const ClusterViewPtr view = view_.get();
   for (const BrokerView& each : view->brokers())
-    if (each.id != self_) others.push_back(each.id);
+    if (each.id != self_ && !known->is_unreachable(each.id)) others.push_back(each.id);
   return others;
 }
 
@@ -91,11 +93,11 @@ void Insight::find_problems(const Question& question, Function<void(Problems)> d
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
-  return quokka::endangered_by_stop(*view_.get(), self_, min_insync_replicas());
+  return quokka::endangered_by_stop(*view_.get(), self_, min_insync_replicas(), *accused());
 }
 
 std::vector<Incident> Insight::incidents(const Problems& problems) const {
-  return find_incidents(*view_.get(), problems, min_insync_replicas());
+  return find_incidents(*view_.get(), problems, min_insync_replicas(), *accused());
 }
 
 MinInsyncReplicasOf Insight::min_insync_replicas() const {
@@ -132,7 +134,7 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
                               told->insert(self_);
                               std::ranges::move(own, std::back_inserter(*found));
                             }));
-  for (const BrokerId each : live_brokers()) ask_other(each, question, {found, told}, *gathering);
+  for (const BrokerId each : brokers_to_ask()) ask_other(each, question, {found, told}, *gathering);
   gathering->all_are_asked();
 }
 
@@ -157,6 +159,8 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       broker, request, {kDescribeCluster, kPatience}, gathering,
       [this, broker, answers,
        asked_at = loop_.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
+        // A suspicion explains the silence better.
+        if (!answer && accused()->suspects.contains(broker)) return;
         if (!answer)
           return answers.found->push_back(explain_silence(broker, kPatience, answer.error()));
         const DescribeClusterResponse& response = answer->message;
@@ -170,7 +174,8 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       });
 }
 
-// Adds partitions without a leader, and under-replicated partitions whose leaders did not respond.
+// Adds partitions without a leader, those that depend on a suspect, and under-replicated partitions
+// whose leaders did not respond.
 void Insight::add_from_view(const Question& question, const std::set<BrokerId>& told,
                             const Gathered& found, const std::shared_ptr<Gathering>& gathering) {
   const ClusterViewPtr view = view_.get();
@@ -180,6 +185,7 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
       found->push_back(*std::move(missing));
   if (!question.client) min_insync_.refresh(*view, loop_.now(), *gathering);
   if (question.group || question.client) return;
+  const auto known = accused();
   size_t times_read = 0;
   const auto look_at = [&](const TopicPartition& name, const PartitionView& partition) {
     if (!view->is_live(partition.leader)) {
@@ -196,15 +202,14 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
             take(outcome == ZkOutcome::ok ? std::optional(WallTime{stat.mtime_ms}) : std::nullopt);
           });
     }
+    if (auto dependent = explain_suspect_in_sync(name, partition, *known))
+      found->push_back(*std::move(dependent));
     if (told.contains(partition.leader) || partition.isr.size() >= partition.replicas.size())
       return;
-    found->push_back(quokka::explain(UnderReplicated{name,
-                                                     partition.leader,
-                                                     partition.isr.size(),
-                                                     0,
-                                                     false,
-                                                     {},
-                                                     missing_replicas(*view, partition)}));
+    std::vector<MissingReplica> missing = missing_replicas(*view, partition);
+    for (MissingReplica& each : missing) each.suspect = known->suspect_of(each.broker, name);
+    found->push_back(quokka::explain(UnderReplicated{
+        name, partition.leader, partition.isr.size(), 0, false, {}, std::move(missing)}));
   };
   view->for_each_topic([&](const TopicView& topic) {
     if (question.topic && *question.topic != topic.name) return;

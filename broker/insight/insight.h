@@ -19,6 +19,7 @@
 #include "broker/insight/own_causes.h"
 #include "broker/peers/broker_client.h"
 #include "broker/request/gathering.h"
+#include "broker/subsystem/accused_holder.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/causes/incidents.h"
 #include "coord/causes/problem.h"
@@ -46,6 +47,7 @@ class Insight final : public Subsystem, public Explainer {
   // Groups the result of explain() by root cause.
   std::vector<Incident> incidents(const Problems& problems) const;
   std::vector<EndangeredPartition> endangered_by_stop() const;
+  std::shared_ptr<const AccusedBrokers> accused() const { return accused_.get(); }
   MinInsyncReplicasOf min_insync_replicas() const;
   WallTime wall_now() const { return loop_.wall_now(); }
 
@@ -70,11 +72,13 @@ class Insight final : public Subsystem, public Explainer {
                  Gathering& gathering);
   void add_from_view(const Question& question, const std::set<BrokerId>& told,
                      const Gathered& found, const std::shared_ptr<Gathering>& gathering);
-  std::vector<BrokerId> live_brokers() const;
+  // Leaves out the unreachable suspects, which FailoverSubsystem reports.
+  std::vector<BrokerId> brokers_to_ask() const;
 
   const BrokerId self_;
   Loop& loop_;
   const ViewHolder& view_;
+  const AccusedHolder& accused_;
   ZookeeperSession& session_;
   Subsystem& subsystems_;
   BrokerClient client_;

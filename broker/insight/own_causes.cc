@@ -12,6 +12,7 @@
 #include "broker/quota/client_quotas.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/refusals.h"
+#include "broker/subsystem/accused_holder.h"
 #include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/client_causes.h"
@@ -116,11 +117,15 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
       if (auto failed = quokka::explain(LogDirectoryFacts{self_, each->path(), each->offline()}))
         found.problems.push_back(*std::move(failed));
   }
+  const auto accused = context_.services().get<const AccusedHolder>().get();
   std::set<std::string> directories;  // those with a replica of the topic in the question
   for (const PartitionPtr& partition : context_.services().get<ReplicaTable>().all()) {
     if (question.topic && !question.includes(partition->name())) continue;
+    // A look at a log on a disk that hangs could block this thread too.
+    const Suspect* own = accused->suspect_of(self_, partition->name());
+    if (own != nullptr && !own->is_unreachable) continue;
     if (question.topic) directories.insert(partition->log()->health()->path());
-    if (auto missing = missing_replicas_of(*partition))
+    if (auto missing = missing_replicas_of(*partition, *accused))
       found.problems.push_back(*std::move(missing));
     look_at_log(*partition, question.topic.has_value(), found);
   }
@@ -131,7 +136,8 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
   return found;
 }
 
-std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition) const {
+std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition,
+                                                      const AccusedBrokers& accused) const {
   const Partition::State state = partition.state();
   if (state.absent.empty()) return std::nullopt;
   const ClusterViewPtr view = context_.view().get();
@@ -151,6 +157,7 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
       missing.records_behind = std::max<int64_t>(state.log_end - each.log_end, 0);
     missing.has_full_disk =
         seen != nullptr && level_of(seen->full_replicas, each.id) != SpaceLevel::ample;
+    missing.suspect = accused.suspect_of(each.id, partition.name());
     facts.missing.push_back(missing);
     left.push_back(each.since);
   }

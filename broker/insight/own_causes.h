@@ -15,6 +15,7 @@
 
 namespace quokka {
 
+struct AccusedBrokers;
 class DiskMonitor;
 class LogCleaner;
 class Partition;
@@ -41,7 +42,8 @@ class OwnCauses {
   // Runs on the pool.
   OfPartitions look_at_partitions(const Question& question) const;
   void look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const;
-  std::optional<Problem> missing_replicas_of(const Partition& partition) const;
+  std::optional<Problem> missing_replicas_of(const Partition& partition,
+                                             const AccusedBrokers& accused) const;
 
   void add_transactions(std::vector<OpenTransaction> open, const Found& found,
                         Gathering& gathering);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/peers/leader_offsets.h"
+#include "coord/causes/suspect_causes.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/records/record_batch.h"
 
@@ -87,7 +88,7 @@ void UnreadRecords::ask_bounds(const ByBroker& wanted, BrokerId replica_id,
   const auto gathering =
       Gathering::begin(ports_.loop, [self = shared_from_this(), next] { ((*self).*next)(); });
   for (const auto& [broker, positions] : wanted) {
-    if (!view_->is_live(broker) || silent_.contains(broker)) continue;
+    if (!is_worth_asking(*view_, broker) || silent_.contains(broker)) continue;
     ask_offsets(broker, positions, replica_id, OffsetLookup::kEarliest, *gathering);
     ask_offsets(broker, positions, replica_id, OffsetLookup::kLatest, *gathering);
   }

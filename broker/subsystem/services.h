@@ -11,6 +11,7 @@
 
 namespace quokka {
 
+class AccusedHolder;
 class Authorizer;
 class Balancer;
 class ClientQuotas;
@@ -131,6 +132,6 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // balancing
                                      Balancer, PartitionRates,
                                      // diagnosis
-                                     Explainer> {};
+                                     Explainer, const AccusedHolder> {};
 
 }  // namespace quokka

@@ -63,7 +63,7 @@ AutomaticVerdict judge_brokers(const std::map<BrokerId, size_t>& replicas,
         "Replicas of the topics in quokka.balance.exclude.topics are rebuilt only by `quokka "
         "decommission`.");
   for (BrokerId id : live) {
-    if (intentions.settled.contains(id)) continue;
+    if (intentions.settled.contains(id) || history.is_suspected(id)) continue;
     const bool needs_replicas =
         replicas.at(id) * live.size() * 100 < replicas_on_live * automatic_rules::kFilledPercent;
     // A broker that keeps failing must not be filled and emptied in turns.

@@ -11,11 +11,12 @@ namespace quokka {
 namespace balancer_core {
 namespace {
 
-// Returns those of `brokers` that are not live, or have a replica that is catching up.
+// Returns those of `brokers` that are not live, are suspected, or have a replica that is catching
+// up.
 std::set<BrokerId> unready(const std::set<BrokerId>& brokers, const Picture& picture) {
   std::set<BrokerId> found;
   for (BrokerId id : brokers)
-    if (!picture.is_eligible(id)) found.insert(id);
+    if (!picture.is_eligible(id) || picture.suspect(id) != nullptr) found.insert(id);
   for (const auto& [name, topic] : picture.topics()) {
     if (picture.is_deleting(name)) continue;
     for (const auto& [index, partition] : topic.partitions) {
@@ -196,6 +197,9 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
 PlanningJob BalancerCore::measuring_job(const Picture& picture) const {
   PlanningJob job;
   job.load = load_of(picture);
+  for (const auto& [id, suspect] : picture.suspicions.suspects)
+    if (picture.suspect(id) != nullptr) job.suspicions.suspects.emplace(id, suspect);
+  job.suspicions.on_probation = picture.suspicions.on_probation;
   executor_.annotate(job.load);
   for (BrokerLoad& broker : job.load.brokers)
     broker.is_decommissioned = intentions_.decommissioned.contains(broker.id);
@@ -310,7 +314,8 @@ BalanceState BalancerCore::state(MonoTime now) const {
   });
   // An election or a deletion may have been in progress, so the first result is not final.
   const bool is_first_result = retry_.failures <= 1;
-  return may_unblock_itself_ || is_restarting || is_first_result || !last_plan_.silent.empty()
+  return may_unblock_itself_ || last_plan_.has_suspects || is_restarting || is_first_result ||
+                 !last_plan_.silent.empty()
              ? BalanceState::waiting
              : BalanceState::blocked;
 }

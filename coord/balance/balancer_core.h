@@ -61,7 +61,7 @@ class BalancerCore {
   // The result of the last plan. Its moves have gone to the executor.
   const PlanningOutcome& last_plan() const { return last_plan_; }
   bool is_repair_stopped() const { return is_repair_stopped_; }
-  // The brokers that balancing waits for, because they are offline or catching up.
+  // The brokers that balancing waits for, because they are offline, suspected or catching up.
   const std::set<BrokerId>& awaited() const { return awaited_; }
   // The partitions that must move but cannot.
   size_t blocked_count() const { return blocked_count_; }

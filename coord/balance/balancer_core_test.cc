@@ -317,6 +317,64 @@ TEST(BalancerCore, NewReplicasOnKafkaBrokersAreMarkedForKafkasThrottle) {
   EXPECT_EQ(h.balancer->executor().stored().at(0).kafka_brokers, Harness::ids({4}));
 }
 
+TEST(BalancerCore, BalancingWaitsForASuspectAndStartsNoMoveToIt) {
+  Growing h;
+  ASSERT_TRUE(h.command({}).ok());
+  const size_t started = h.copies;
+  h.suspect({4});
+  h.run(30);
+  EXPECT_EQ(h.copies, started);
+  EXPECT_THAT(h.report().moves.at(0).stall, HasSubstr("Broker 4 is suspected"));
+  EXPECT_TRUE(h.has_note("waits up to 5 min for broker 4"));
+  h.suspect({});
+  h.run(20);
+  EXPECT_EQ(h.report().state, BalanceState::idle);
+  EXPECT_GE(h.replicas_on(4), 17u);
+}
+
+TEST(BalancerCore, ADecommissionWaitsCalmlyForASuspectThatItNeeds) {
+  Even h;
+  h.suspect({3});
+  ASSERT_TRUE(h.command(decommission(4)).ok());
+  h.run(120);
+  EXPECT_EQ(h.copies, 0u) << "each partition of broker 4 has a replica on broker 3, or needs one";
+  EXPECT_EQ(h.report().state, BalanceState::waiting);
+  EXPECT_TRUE(h.has_note("Broker 3 is suspected to have failed: it does not respond."));
+  EXPECT_LT(h.plans, 12u) << "the retries slow down";
+  h.suspect({});
+  h.run(20);
+  EXPECT_TRUE(h.broker_report(4).may_stop);
+}
+
+TEST(BalancerCore, ASuspectCanBeDecommissioned) {
+  Even h;
+  h.suspect({4});
+  ASSERT_TRUE(h.command(decommission(4)).ok());
+  h.run(20);
+  EXPECT_TRUE(h.broker_report(4).may_stop);
+}
+
+TEST(BalancerCore, ABrokerOnProbationGetsReplicasButNoLeaderships) {
+  Growing h;
+  h.suspect({}, {4});
+  ASSERT_TRUE(h.command({}).ok());
+  h.run(20);
+  EXPECT_EQ(h.report().state, BalanceState::idle);
+  EXPECT_GE(h.replicas_on(4), 17u);
+  EXPECT_EQ(h.broker_report(4).now.leaders, 0);
+  EXPECT_TRUE(h.has_note("Broker 4 is on probation"));
+}
+
+TEST(AutomaticBalancer, ASuspicionStartsNoRebuild) {
+  Even h(automatic());
+  h.suspect({4});
+  h.run(150);
+  ASSERT_TRUE(h.command({}).ok());
+  h.run(10);
+  EXPECT_EQ(h.replicas_on(4), 12u);
+  EXPECT_TRUE(h.balancer->intentions().lost.empty());
+}
+
 TEST(AutomaticBalancer, FillsANewBrokerOnceAndLeavesAnOperatorsLayoutAlone) {
   Growing h(automatic());
   h.run(5);

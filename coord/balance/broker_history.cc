@@ -35,6 +35,10 @@ bool BrokerHistory::update(const Picture& picture, MonoTime now) {
     else
       known.dir_failed_at.reset();
   }
+  if (picture.suspicions != suspicions_) {
+    suspicions_ = picture.suspicions;
+    changed = true;
+  }
   if (changed) changed_at_ = now;
   return changed;
 }

@@ -19,7 +19,8 @@ std::map<BrokerId, size_t> count_replicas(const Picture& picture);
 
 class BrokerHistory {
  public:
-  // Returns true if a broker has joined, left, restarted or lost a log directory.
+  // Returns true if a broker has joined, left, restarted or lost a log directory, or if the
+  // suspicions have changed.
   bool update(const Picture& picture, MonoTime now);
 
   // The brokers that are not registered. It has those with replicas, and those that this controller
@@ -32,6 +33,8 @@ class BrokerHistory {
   Duration live_for(BrokerId id, MonoTime now) const;
   // The brokers that have been offline, or have had an offline log directory, for `timeout`.
   std::set<BrokerId> failed_for(Duration timeout, MonoTime now) const;
+  // A suspect is not offline, so it never counts as failed.
+  bool is_suspected(BrokerId id) const { return suspicions_.suspects.contains(id); }
   Duration stable_for(MonoTime now) const { return now - changed_at_.value_or(now); }
 
  private:
@@ -44,6 +47,7 @@ class BrokerHistory {
 
   std::map<BrokerId, Registration> registered_;
   std::map<BrokerId, MonoTime> offline_since_;
+  Suspicions suspicions_;
   std::optional<MonoTime> changed_at_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coord/balance/planning_job.h"
+#include "coord/causes/suspect_causes.h"
 #include "coord/controller/reassignment.h"
 
 namespace quokka {
@@ -63,7 +64,12 @@ void MoveExecutor::on_completed(const EndedMove& ended, const Picture& picture, 
   if (move.is_between_dirs()) return;
   for (BrokerId id : difference(move.from, move.to)) recently_left_[{move.partition, id}] = expiry;
   const std::optional<LeaderAndIsr>& state = picture.partition(move.partition)->state;
-  if (state && state->leader != move.to.front()) actions.elections.push_back(move.partition);
+  const BrokerId preferred = move.to.front();
+  // The leader imbalance check elects such a broker later.
+  if (picture.is_suspected(preferred, move.partition) ||
+      picture.suspicions.on_probation.contains(preferred))
+    return;
+  if (state && state->leader != preferred) actions.elections.push_back(move.partition);
 }
 
 bool MoveExecutor::start_moves(const Picture& picture, MoveQueue::Limits limits, MonoTime now,
@@ -188,6 +194,13 @@ std::string MoveExecutor::stall_of(const RunningMove& move, const Picture& pictu
       return "The replica on broker " + std::to_string(id.value) +
              " is offline. Start that broker, or decommission it.";
   const PartitionPicture* partition = picture.partition(tp);
+  Replicas needed = move.stored.to;
+  if (partition != nullptr && partition->state && !move.stored.is_between_dirs())
+    needed.push_back(partition->state->leader);
+  for (BrokerId id : needed)
+    if (picture.is_suspected(id, tp))
+      return suspicion_text(id, *picture.suspect(id)) +
+             " The move continues when it has recovered.";
   if (partition != nullptr && partition->state && partition->state->leader.value < 0)
     return "The partition has no leader to copy from. `quokka explain --topic` reports the cause.";
   // At a low rate, a fetch of 1 MiB for each of a broker's moves takes long to be paid off.

@@ -21,8 +21,11 @@ class Slots {
       if (move.stored.is_between_dirs()) {
         ++brokers_[key.second].dir_moves;
       } else if (partition != nullptr && partition->state && partition->state->leader.value >= 0) {
-        // A move that waits for an offline broker copies nothing, and must not block others.
-        const Replicas copying = difference(partition->assignment.adding, partition->state->isr);
+        // A move that waits for an offline or suspected broker copies nothing, and must not block
+        // others.
+        Replicas copying = difference(partition->assignment.adding, partition->state->isr);
+        const TopicPartition& tp = key.first;
+        std::erase_if(copying, [&](BrokerId id) { return picture.is_suspected(id, tp); });
         count(partition->state->leader,
               intersection(copying, picture.present(key.first, *partition)), move.bytes_in);
       }

@@ -5,6 +5,7 @@
 
 #include "coord/balance/broker_history.h"
 #include "coord/balance/topic_patterns.h"
+#include "coord/causes/problem.h"
 #include "coord/controller/reassignment.h"
 #include "protocol/base/topic_name.h"
 
@@ -25,8 +26,9 @@ PartitionLoad load_of_partition(const Picture& picture, const TopicPartition& tp
     ReplicaLoad& replica = load.replicas.emplace_back();
     replica.broker = id;
     replica.is_offline = !picture.is_online(id, tp);
-    replica.is_in_sync =
-        !replica.is_offline && partition.state && contains(partition.state->isr, id);
+    // A suspected replica is not offline, because that would have it rebuilt.
+    replica.is_in_sync = !replica.is_offline && !picture.is_suspected(id, tp) && partition.state &&
+                         contains(partition.state->isr, id);
     replica.is_adding = contains(assignment.adding, id);
     replica.is_removing = contains(assignment.removing, id);
   }
@@ -181,6 +183,41 @@ BalancePlan plan_around_maintenance(PlanningJob& job) {
   return plan;
 }
 
+// The planner gives a suspect no new replicas. A move must also wait if it would copy from a
+// suspect, or keep one: it could not complete, or would leave the partition with the suspect.
+void avoid_suspects(PlanningJob& job, BalancePlan& plan) {
+  const std::map<BrokerId, Suspect>& suspects = job.suspicions.suspects;
+  if (suspects.empty()) return;
+  std::erase_if(plan.dir_moves,
+                [&](const PlannedDirMove& move) { return suspects.contains(move.broker); });
+  std::erase_if(plan.moves, [&](const PlannedMove& move) {
+    const BrokerId leader = find_partition(job.load, move.partition)->leader;
+    const auto needed = std::ranges::find_if(suspects, [&](const auto& each) {
+      return (each.first == leader || contains(move.to, each.first)) &&
+             each.second.covers(move.partition);
+    });
+    if (needed == suspects.end()) return false;
+    if (is_mandatory(move.reason))
+      plan.blocked.push_back({move.partition, move.reason, Obstacle::replica_offline,
+                              "The move needs its replica on " + brokers_text({needed->first}) +
+                                  ", which is suspected. It starts when the suspicion has ended."});
+    return true;
+  });
+}
+
+// A broker on probation may become the preferred leader, because MoveExecutor does not elect it.
+// But a reassignment that removes the leader elects the first replica by itself.
+void avoid_probation(PlanningJob& job, BalancePlan& plan) {
+  const auto may_lead = [&](BrokerId id) { return !job.suspicions.on_probation.contains(id); };
+  std::erase_if(plan.moves, [&](const PlannedMove& move) {
+    return move.from == move.to && !may_lead(move.to.front());
+  });
+  for (PlannedMove& move : plan.moves)
+    if (!may_lead(move.to.front()) &&
+        !contains(move.to, find_partition(job.load, move.partition)->leader))
+      std::rotate(move.to.begin(), std::ranges::find_if(move.to, may_lead), move.to.end());
+}
+
 }  // namespace
 }  // namespace planning_job
 
@@ -189,7 +226,7 @@ ClusterLoad load_of(const Picture& picture) {
   for (const auto& [id, count] : count_replicas(picture)) {
     BrokerLoad& broker = load.brokers.emplace_back();
     broker.id = id;
-    broker.is_live = picture.is_eligible(id);
+    broker.is_live = picture.is_eligible(id) && picture.suspect(id) == nullptr;
     if (const LiveBroker* live = picture.broker(id)) broker.rack = live->view.rack;
   }
   for (const auto& [name, topic] : picture.topics()) {
@@ -234,11 +271,14 @@ PlanningOutcome run_planning_job(PlanningJob job, const Survey& survey,
         found == min_insync_replicas.end() ? min_insync_replicas_default : found->second;
   }
   outcome.exclusion = planning_job::exclude_topics(load, job.excluded_topics);
+  outcome.has_suspects = !job.suspicions.suspects.empty();
   outcome.changes = planning_job::set_replication_factors(job);
   if (std::ranges::any_of(job.awaited, [&](BrokerId id) { return survey.silent.contains(id); }))
     job.goals->even_out = false;
   outcome.evens_out = job.goals->even_out;
   outcome.plan = planning_job::plan_around_maintenance(job);
+  planning_job::avoid_suspects(job, outcome.plan);
+  planning_job::avoid_probation(job, outcome.plan);
   for (size_t i = 0; i < outcome.plan.shares_after.size(); ++i)
     outcome.shares_after[load.brokers[i].id] = outcome.plan.shares_after[i];
   return outcome;

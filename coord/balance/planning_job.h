@@ -23,6 +23,7 @@ struct PlanningJob {
   // Balancing is skipped if one of these brokers does not respond to the survey.
   std::set<BrokerId> awaited;
   std::set<BrokerId> in_maintenance;
+  Suspicions suspicions;  // the survey leaves out the suspects
   std::vector<std::string> excluded_topics;
   std::vector<int64_t> topics_created;  // the zxids, in the order of ClusterLoad::topics
   std::vector<ReplicationFactorChange> replication_factors;
@@ -36,6 +37,7 @@ struct MeasuredBroker {
 struct PlanningOutcome {
   std::map<BrokerId, MeasuredBroker> measured;
   std::set<BrokerId> silent;
+  bool has_suspects = false;
   std::set<BrokerId> kafka_brokers;  // they lack the balancer's throttle
 
   BalancePlan plan;

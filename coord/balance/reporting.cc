@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "coord/causes/problem.h"
+#include "coord/causes/suspect_causes.h"
 #include "coord/controller/maintenance.h"
 #include "coord/controller/reassignment.h"
 
@@ -212,6 +213,19 @@ std::vector<std::string> notes_of(const BalancerCore& core, const Brokers& broke
   return notes;
 }
 
+void add_suspicion_notes(const Picture& picture, std::vector<std::string>& notes) {
+  for (const auto& [id, broker] : picture.brokers()) {
+    if (const Suspect* suspect = picture.suspect(id))
+      notes.push_back(suspicion_text(id, *suspect) +
+                      " It gets no replicas or leaderships, and moves that need it wait. A "
+                      "suspicion does not start a rebuild of its replicas.");
+    else if (picture.suspicions.on_probation.contains(id))
+      notes.push_back(fmt::format(
+          "Broker {} is on probation after repeated suspicions, so it gets no leaderships.",
+          id.value));
+  }
+}
+
 }  // namespace
 }  // namespace reporting
 
@@ -224,6 +238,7 @@ BalanceReport report_of(const BalancerCore& core, const Picture& picture,
   report.progress = core.executor().progress(picture, core.limits(), now);
   reporting::Brokers brokers = reporting::brokers_of(core, picture);
   report.notes = reporting::notes_of(core, brokers, now);
+  reporting::add_suspicion_notes(picture, report.notes);
   reporting::add_moves(core, picture, now, report);
   const std::vector<BlockedMove>& blocked = core.last_plan().plan.blocked;
   report.progress.partitions_blocked = std::ssize(blocked);

@@ -142,7 +142,10 @@ std::map<BrokerId, std::set<TopicPartition>> RunningMoves::survey_targets(
       for (BrokerId id : partition->assignment.adding) targets[id].insert(tp);
     }
   }
-  std::erase_if(targets, [&](const auto& each) { return picture.broker(each.first) == nullptr; });
+  std::erase_if(targets, [&](const auto& each) {
+    const Suspect* suspect = picture.suspect(each.first);
+    return picture.broker(each.first) == nullptr || (suspect != nullptr && suspect->is_unreachable);
+  });
   return targets;
 }
 

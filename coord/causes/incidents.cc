@@ -90,12 +90,17 @@ std::set<BrokerId> brokers_with(std::string_view kind, const ClusterView& view,
   return found;
 }
 
+RootCause root_cause_of(const Suspect& suspect) {
+  return suspect.is_unreachable ? RootCause::broker_suspected : RootCause::disk_hangs;
+}
+
 // Walks over all partitions once and assigns the harmed ones to their root causes.
 class DamageSurvey {
  public:
   DamageSurvey(const ClusterView& view, const Problems& problems,
-               const MinInsyncReplicasOf& min_insync_replicas)
+               const MinInsyncReplicasOf& min_insync_replicas, const AccusedBrokers& accused)
       : view_(view),
+        accused_(accused),
         silent_(brokers_with("broker-silent", view, problems)),
         may_be_cut_(problems.size() >= kReportedProblemsMax) {
     for (const Problem& each : problems) {
@@ -103,7 +108,11 @@ class DamageSurvey {
       reported_.emplace(each.subject, &each);
       has_reassignments_ |= each.severity == Severity::notice;
     }
+    // The problems may be older than the suspicions.
+    std::erase_if(silent_, [&](BrokerId id) { return accused.suspects.contains(id); });
     for (const BrokerId id : silent_) damages_[RootCause::broker_silent].brokers.insert(id);
+    for (const auto& [id, suspect] : accused.suspects)
+      if (view.is_live(id)) damages_[root_cause_of(suspect)].brokers.insert(id);
     for (const BrokerId id : brokers_with("disk-failed", view, problems))
       damages_[RootCause::disk_failed].brokers.insert(id);
     view.for_each_topic([&](const TopicView& topic) {
@@ -115,11 +124,26 @@ class DamageSurvey {
   std::map<RootCause, Damage>& damages() { return damages_; }
 
  private:
+  std::map<BrokerId, RootCause> silent_replicas(const TopicView& topic,
+                                                const PartitionView& partition) const {
+    std::map<BrokerId, RootCause> found;
+    if (silent_.empty() && accused_.suspects.empty()) return found;
+    const TopicPartition tp{topic.name, partition.index};
+    for (const BrokerId id : partition.replicas) {
+      if (const Suspect* suspect = accused_.suspect_of(id, tp))
+        found.emplace(id, root_cause_of(*suspect));
+      else if (silent_.contains(id))
+        found.emplace(id, RootCause::broker_silent);
+    }
+    return found;
+  }
+
   void add(const TopicView& topic, const PartitionView& partition, int32_t min_insync_replicas) {
     // A broker is named even if another fault is blamed for all of its partitions.
     for (const BrokerId id : partition.replicas)
       if (!view_.is_live(id)) damages_[RootCause::broker_down].brokers.insert(id);
-    std::optional<PartitionHarm> found = harm_of(view_, partition, min_insync_replicas, silent_);
+    std::optional<PartitionHarm> found =
+        harm_of(view_, partition, min_insync_replicas, silent_replicas(topic, partition));
     if (!found) return;
     const auto report = reported_.find(TopicPartition{topic.name, partition.index}.str());
     const Problem* problem = report == reported_.end() ? nullptr : report->second;
@@ -148,7 +172,8 @@ class DamageSurvey {
   }
 
   const ClusterView& view_;
-  const std::set<BrokerId> silent_;
+  const AccusedBrokers& accused_;
+  std::set<BrokerId> silent_;
   const bool may_be_cut_;
   std::map<std::string_view, const Problem*> reported_;  // by subject
   bool has_reassignments_ = false;
@@ -165,9 +190,30 @@ std::string causes_of_kind(std::string_view kind, const Problems& problems) {
   return text;
 }
 
+// The findings about the suspects have the evidence, and say what the controller does. A suspicion
+// may be newer than `problems`, and then only its evidence is known.
+void describe_suspects(const AccusedBrokers& accused, const Problems& problems,
+                       Incident& incident) {
+  constexpr size_t kDescribedMax = 5;
+  for (size_t i = 0; i < std::min(incident.brokers.size(), kDescribedMax); ++i) {
+    const BrokerId id = incident.brokers[i];
+    const Suspect& suspect = accused.suspects.at(id);
+    const auto finding = std::ranges::find_if(problems, [&](const Problem& each) {
+      return each.kind == incident.kind && each.subject == brokers_text({id});
+    });
+    const bool is_found = finding != problems.end();
+    const std::string separator = i > 0 ? " " : "";
+    incident.cause += separator + (is_found ? finding->cause : suspicion_text(id, suspect));
+    incident.advice += separator + (is_found ? finding->advice : suspicion_advice(id, suspect));
+    if (is_found && finding->since && (!incident.since || *finding->since < *incident.since))
+      incident.since = finding->since;
+  }
+}
+
 // Fills in the kind, the title, the cause and the advice.
 void describe_incident(RootCause cause, const Damage& damage, const ClusterView& view,
-                       const Problems& problems, Incident& incident) {
+                       const Problems& problems, const AccusedBrokers& accused,
+                       Incident& incident) {
   const std::vector<BrokerId>& brokers = incident.brokers;
   const std::string who = brokers_text(brokers);
   switch (cause) {
@@ -179,6 +225,15 @@ void describe_incident(RootCause cause, const Damage& damage, const ClusterView&
           ". That happens when a broker is stopped, crashes or cannot reach ZooKeeper.";
       incident.advice = start_or_decommission(brokers);
       return;
+    case RootCause::broker_suspected:
+      incident.kind = "broker-suspected";
+      incident.title =
+          brokers_title(brokers, "is suspected to have failed", "are suspected to have failed");
+      return describe_suspects(accused, problems, incident);
+    case RootCause::disk_hangs:
+      incident.kind = "disk-hangs";
+      incident.title = brokers_title(brokers, "has a disk that hangs", "have disks that hang");
+      return describe_suspects(accused, problems, incident);
     case RootCause::broker_silent:
       incident.kind = "broker-silent";
       incident.title = brokers_title(brokers, "does not respond", "do not respond");
@@ -218,12 +273,14 @@ void describe_incident(RootCause cause, const Damage& damage, const ClusterView&
 }
 
 Incident incident_of(RootCause cause, Damage damage, const ClusterView& view,
-                     const Problems& problems) {
+                     const Problems& problems, const AccusedBrokers& accused) {
   Incident incident;
   incident.brokers.assign(damage.brokers.begin(), damage.brokers.end());
   incident.since = damage.since;
-  describe_incident(cause, damage, view, problems, incident);
-  incident.severity = cause == RootCause::disk_failed    ? Severity::error
+  describe_incident(cause, damage, view, problems, accused, incident);
+  const bool is_suspicion = cause == RootCause::broker_suspected || cause == RootCause::disk_hangs;
+  const bool is_disk = cause == RootCause::disk_failed || cause == RootCause::disk_hangs;
+  incident.severity = is_disk                            ? Severity::error
                       : cause == RootCause::reassignment ? Severity::notice
                                                          : Severity::warning;
   for (auto& [harm, topics] : damage.topics) {
@@ -236,6 +293,12 @@ Incident incident_of(RootCause cause, Damage damage, const ClusterView& view,
       added.text = std::to_string(partitions) +
                    (partitions == 1 ? " partition is" : " partitions are") +
                    " being copied to new replicas";
+    }
+    if (is_suspicion && harm == Harm::follower_silent) {
+      added.severity = Severity::error;
+      added.text = std::to_string(partitions) +
+                   (partitions == 1 ? " partition delays" : " partitions delay") +
+                   " writes with acks=all, because a suspected follower is still in the ISR";
     }
     incident.severity = std::min(incident.severity, added.severity);
   }
@@ -266,7 +329,8 @@ std::optional<Incident> zookeeper_incident(const ClusterView& view, const Proble
 }  // namespace
 
 std::vector<Incident> find_incidents(const ClusterView& view, const Problems& problems,
-                                     const MinInsyncReplicasOf& min_insync_replicas) {
+                                     const MinInsyncReplicasOf& min_insync_replicas,
+                                     const AccusedBrokers& accused) {
   std::vector<Incident> incidents;
   if (std::optional<Incident> found = zookeeper_incident(view, problems))
     incidents.push_back(*std::move(found));
@@ -281,17 +345,18 @@ std::vector<Incident> find_incidents(const ClusterView& view, const Problems& pr
                          missing.advice,
                          {}});
   }
-  DamageSurvey survey(view, problems, min_insync_replicas);
+  DamageSurvey survey(view, problems, min_insync_replicas, accused);
   for (auto& [cause, damage] : survey.damages())
-    incidents.push_back(incident_of(cause, std::move(damage), view, problems));
+    incidents.push_back(incident_of(cause, std::move(damage), view, problems, accused));
   std::ranges::stable_sort(incidents, {}, &Incident::severity);
   return incidents;
 }
 
 bool is_part_of_incident(const Problem& problem) {
-  constexpr std::array<std::string_view, 7> kKinds{
-      "reassigning",   "offline",     "under-min-isr",        "under-replicated",
-      "broker-silent", "disk-failed", "zookeeper-unreachable"};
+  constexpr std::array<std::string_view, 11> kKinds{
+      "reassigning",   "offline",          "under-min-isr",         "under-replicated",
+      "broker-silent", "disk-failed",      "zookeeper-unreachable", "broker-suspected",
+      "disk-hangs",    "leader-suspected", "follower-suspected"};
   return std::ranges::find(kKinds, problem.kind) != kKinds.end();
 }
 

@@ -9,6 +9,7 @@
 
 #include "coord/causes/partition_state.h"
 #include "coord/causes/problem.h"
+#include "coord/causes/suspect_causes.h"
 #include "coord/view/cluster_view.h"
 
 namespace quokka {
@@ -47,7 +48,8 @@ struct Incident {
 // Returns the incidents, the most severe first. Partitions are counted in `view`, so the counts are
 // complete even if `problems` was cut off. `problems` must be sorted by put_in_order().
 std::vector<Incident> find_incidents(const ClusterView& view, const Problems& problems,
-                                     const MinInsyncReplicasOf& min_insync_replicas);
+                                     const MinInsyncReplicasOf& min_insync_replicas,
+                                     const AccusedBrokers& accused);
 
 // Returns true for the kinds of problem that find_incidents() covers.
 bool is_part_of_incident(const Problem& problem);

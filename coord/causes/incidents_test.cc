@@ -39,8 +39,9 @@ class IncidentsTest : public ::testing::Test {
       update.topics.push_back({topic, {}, partitions});
     ViewChanges changes;
     put_in_order(problems_);
-    return find_incidents(*ClusterView().after(update, changes), problems_,
-                          [](const std::string& topic) { return topic == "payments" ? 2 : 1; });
+    return find_incidents(
+        *ClusterView().after(update, changes), problems_,
+        [](const std::string& topic) { return topic == "payments" ? 2 : 1; }, accused_);
   }
   // Returns one line for each incident, such as "error: Broker 3 is down; offline: clicks 1/2".
   std::string outline() {
@@ -61,6 +62,7 @@ class IncidentsTest : public ::testing::Test {
   Ids live_{1, 2, 3};
   std::map<std::string, std::vector<PartitionView>> topics_;
   Problems problems_;
+  AccusedBrokers accused_;
 };
 
 TEST_F(IncidentsTest, AHealthyClusterHasNone) {
@@ -108,6 +110,30 @@ TEST_F(IncidentsTest, ABrokerThatHasJustCrashedIsAnErrorAlthoughItIsRegistered) 
             "error: Broker 1 does not respond; leader-silent: clicks 1/3; "
             "follower-silent: clicks 1/3\n");
   EXPECT_THAT(incidents().at(0).cause, ::testing::HasSubstr("Broker 1 is the controller"));
+}
+
+TEST_F(IncidentsTest, ASuspectIsOneIncidentWithItsEvidence) {
+  accused_.suspects[BrokerId(3)] = {BrokerEpoch(7), "does not respond to brokers 1 and 2"};
+  report_silence(3);
+  add("clicks", 1, {1, 2}, {3, 1, 2});
+  EXPECT_EQ(outline(),
+            "warning: Broker 3 is suspected to have failed; under-replicated: clicks 1/1\n");
+  EXPECT_THAT(incidents().at(0).cause, ::testing::HasSubstr("does not respond to brokers 1 and 2"));
+  add("payments", 1, {1, 3}, {1, 3});
+  EXPECT_EQ(outline(),
+            "error: Broker 3 is suspected to have failed; follower-silent: payments 1/1; "
+            "under-replicated: clicks 1/1\n");
+  problems_ = {{"broker-suspected", Severity::warning, "broker 3", WallTime{7}, "Evidence.", ""}};
+  EXPECT_EQ(incidents().at(0).cause, "Evidence.");
+  EXPECT_EQ(incidents().at(0).since, WallTime{7});
+}
+
+TEST_F(IncidentsTest, AHungDiskIsBlamedOnlyForItsReplicas) {
+  accused_.suspects[BrokerId(3)] = {BrokerEpoch(7), "reports that writes hang", false,
+                                    std::set{TopicPartition{"clicks", PartitionIndex(0)}}};
+  add("clicks", 3, {3}, {3});
+  add("clicks", 3, {3}, {3});
+  EXPECT_EQ(outline(), "error: Broker 3 has a disk that hangs; leader-silent: clicks 1/2\n");
 }
 
 TEST_F(IncidentsTest, ABrokerIdIsNotMistakenForALongerOne) {

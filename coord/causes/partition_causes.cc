@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "coord/causes/suspect_causes.h"
+
 namespace quokka {
 namespace {
 
@@ -27,6 +29,9 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
                 " is not registered in ZooKeeper: it was stopped, has crashed, or cannot reach "
                 "ZooKeeper.",
             start_or_decommission({replica.broker})};
+  if (replica.suspect != nullptr)
+    return {suspicion_text(replica.broker, *replica.suspect),
+            suspicion_advice(replica.broker, *replica.suspect)};
   if (replica.has_full_disk)
     return {"The disk with the replica on " + who + " is full, so replication to it is paused.",
             "Free space on " + who + ". The replica then catches up without a restart."};
@@ -103,7 +108,8 @@ Problem explain(const UnderReplicated& facts) {
   problem.subject = facts.partition.str();
   problem.since = facts.since;
   const auto copies = [](const MissingReplica& each) {
-    return each.is_registered && each.silence && *each.silence < kSilentInReassignmentAfter;
+    return each.is_registered && each.suspect == nullptr && each.silence &&
+           *each.silence < kSilentInReassignmentAfter;
   };
   const bool is_being_copied = facts.is_reassigning && std::ranges::all_of(facts.missing, copies);
   if (is_being_copied) problem.kind = "reassigning";

@@ -8,6 +8,7 @@
 
 #include "coord/causes/problem.h"
 #include "coord/view/cluster_view.h"
+#include "coord/view/suspicions.h"
 
 namespace quokka {
 
@@ -23,6 +24,7 @@ struct MissingReplica {
   std::optional<Duration> silence{};  // time since its last fetch, or since this leader's election
   std::optional<int64_t> records_behind{};  // nullopt: it has not fetched from this leader
   bool has_full_disk = false;
+  const Suspect* suspect = nullptr;  // set if a suspicion covers the replica
 };
 
 // A partition that has a leader and out-of-sync replicas.

@@ -8,10 +8,10 @@ namespace quokka {
 
 std::optional<PartitionHarm> harm_of(const ClusterView& view, const PartitionView& partition,
                                      int32_t min_insync_replicas,
-                                     const std::set<BrokerId>& silent) {
+                                     const std::map<BrokerId, RootCause>& silent) {
   const auto fault_of = [&](BrokerId id) {
     if (!view.is_live(id)) return RootCause::broker_down;
-    if (silent.contains(id)) return RootCause::broker_silent;
+    if (silent.contains(id)) return silent.at(id);
     return std::ranges::count(partition.offline_replicas, id) > 0 ? RootCause::disk_failed
                                                                   : RootCause::replica_behind;
   };

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "coord/view/cluster_view.h"
@@ -13,7 +13,9 @@ namespace quokka {
 // If several faults harm a partition, the first one in this order is blamed.
 enum class RootCause : uint8_t {
   broker_down,       // the broker is not registered in ZooKeeper
+  broker_suspected,  // it is registered, but its witnesses have lost contact with it
   broker_silent,     // it is registered, but does not respond
+  disk_hangs,        // the broker reports that writes hang in the log directory of its replica
   disk_failed,       // the log directory of its replica is offline
   election_pending,  // an in-sync replica could lead, but the controller has not elected it
   replica_behind,    // the broker works, but its replica is not in the ISR
@@ -35,9 +37,11 @@ struct PartitionHarm {
   std::vector<BrokerId> brokers;  // the brokers that have this fault
 };
 
-// `silent` has the registered brokers that do not respond. Returns nullopt for a healthy partition.
-// The metadata does not show reassignments, so their replicas are reported as replica_behind.
+// `silent` has the registered brokers whose replica does not respond, each with its fault. Returns
+// nullopt for a healthy partition. The metadata does not show reassignments, so their replicas are
+// reported as replica_behind.
 std::optional<PartitionHarm> harm_of(const ClusterView& view, const PartitionView& partition,
-                                     int32_t min_insync_replicas, const std::set<BrokerId>& silent);
+                                     int32_t min_insync_replicas,
+                                     const std::map<BrokerId, RootCause>& silent);
 
 }  // namespace quokka

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "coord/causes/partition_state.h"
+#include "coord/causes/suspect_causes.h"
 #include "coord/view/cluster_view.h"
 
 namespace quokka {
@@ -19,8 +20,10 @@ struct EndangeredPartition {
 };
 
 // Returns the partitions that would lose their last in-sync replica or fall below
-// min.insync.replicas, sorted by name.
+// min.insync.replicas, sorted by name. A replica does not count as in sync if even one failure
+// report covers it, whether or not the controller acts on that report.
 std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, BrokerId broker,
-                                                    const MinInsyncReplicasOf& min_insync_replicas);
+                                                    const MinInsyncReplicasOf& min_insync_replicas,
+                                                    const AccusedBrokers& accused = {});
 
 }  // namespace quokka

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <sched.h>
 
+#include <algorithm>
 #include <atomic>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json/parse.hpp>
@@ -254,6 +255,31 @@ TEST_F(PrometheusTest, NoControllerIsReportedIfThereAreNoTargets) {
     const std::vector<PrometheusAlert> alerts = prometheus.alerts();
     return alerts.size() == 1 && alerts[0].is_firing && alerts[0].name == "KafkaNoController";
   })) << prometheus.state();
+}
+
+// The shared cluster's sessions would expire too soon.
+TEST_F(PrometheusTest, KafkaBrokerSuspectedWhenABrokerFreezes) {
+  ClusterOptions options;
+  options.tick_ms = 3000;
+  options.session_timeout_ms = 60'000;
+  options.keys = {{"quokka.failover.silence.ms", "1500"}};
+  LocalCluster cluster(options);
+  const Prometheus prometheus(
+      {cluster.admin_address(1), cluster.admin_address(2), cluster.admin_address(3)});
+  ASSERT_TRUE(prometheus_shows([&] {
+    return prometheus.count("kafka_server_failover_watchedbrokercount == 2") == 3;
+  })) << prometheus.state();
+  cluster.broker(3).pause();
+  EXPECT_TRUE(prometheus_shows([&] {
+    return std::ranges::any_of(prometheus.alerts(), [](const PrometheusAlert& alert) {
+      return alert.is_firing && alert.name == "KafkaBrokerSuspected" &&
+             alert.summary.starts_with(
+                 "Broker 3 is registered, but reported as failed. Evidence: silence. Witnesses: "
+                 "2.");
+    });
+  })) << prometheus.state();
+  cluster.broker(3).resume();
+  EXPECT_TRUE(prometheus_shows([&] { return prometheus.alerts().empty(); })) << prometheus.state();
 }
 
 TEST_F(AlertsTest, AHealthyClusterFillsTheGrafanaDashboardAndFiresNothing) {

@@ -128,5 +128,34 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   EXPECT_TRUE(plots_show_the_same_past()) << plotted_rates(until_ms) << " instead of " << past;
 }
 
+class SuspectTest : public BrowserFixture<SuspectTest> {
+ public:
+  static ClusterOptions options() {
+    ClusterOptions wanted;
+    // The paused broker must stay registered.
+    wanted.tick_ms = 3000;
+    wanted.session_timeout_ms = 60'000;
+    wanted.keys = {{"quokka.failover.silence.ms", "3000"}};
+    return wanted;
+  }
+};
+
+TEST_F(SuspectTest, TheDashboardShowsTheSuspectItsWitnessesAndTheFailover) {
+  KafkaAdmin(bootstrap()).create_topic_and_wait("clicks", 3, 3);
+  cluster().broker(3).pause();
+  open(1);
+  EXPECT_TRUE(shows("#verdict", "Broker 3 is suspected to have failed"));
+  EXPECT_TRUE(shows("#health .effects .warning", "can be read and written: clicks"));
+  EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 suspected"));
+  EXPECT_TRUE(shows("#findings", "Failover in the last hour: broker 3"));
+
+  open(1, "broker=3");
+  EXPECT_TRUE(shows("#broker-facts", "suspected"));
+  EXPECT_TRUE(shows("#broker-failovers", "failed: it does not respond to brokers 1 and 2"));
+  cluster().broker(3).resume();
+  EXPECT_TRUE(shows("#broker-facts", "up"));
+  EXPECT_TRUE(shows("#broker-failovers", "The controller failed over from broker 3"));
+}
+
 }  // namespace
 }  // namespace quokka

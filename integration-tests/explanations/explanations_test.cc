@@ -193,9 +193,7 @@ TEST_F(ExplanationsTest, ABrokerThatHangs) {
   KafkaProducer producer(cluster().address(other), {{"acks", "1"}});
   producer.send("followed", partition, "x");
   producer.flush_all_delivered();
-  const std::string cause = name(hanging) +
-                            " is registered but has not fetched from the leader, broker " +
-                            std::to_string(other);
+  const std::string cause = name(hanging) + " is suspected to have failed: it does not respond to";
   await_problem(cluster(), other, "under-replicated", "followed-" + std::to_string(partition),
                 cause);
   cluster().broker(hanging).resume();

@@ -15,9 +15,10 @@ constexpr int kTimeoutMs = 60'000;
 class OutageFiguresTest : public ::testing::Test {
  protected:
   static ClusterOptions options() {
-    ClusterOptions wanted = coordinator_options(
-        {{"offsets.topic.num.partitions", "1"}, {"replica.lag.time.max.ms", "60000"}});
-    // A paused broker stays registered, and in sync, for this long.
+    ClusterOptions wanted = coordinator_options({{"offsets.topic.num.partitions", "1"},
+                                                 {"replica.lag.time.max.ms", "60000"},
+                                                 {"quokka.failover.silence.ms", "-1"}});
+    // Without fast failover, a paused broker stays registered and in sync for this long.
     wanted.session_timeout_ms = 60'000;
     wanted.tick_ms = 3000;
     return wanted;

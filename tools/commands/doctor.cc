@@ -43,12 +43,16 @@ class Examination {
     if (!metadata) return metadata.error();
     view_ = view_of(metadata->message);
     if (!view_->is_live(view_->controller())) add(explain_missing_controller());
+    if (const Status asked = ask_brokers(); !asked) return asked;
     look_at_addresses(metadata->message);
     look_at_settings();
     look_at_topics();
-    if (const Status asked = ask_brokers(); !asked) return asked;
     if (std::ranges::count(reachable_, view_->controller()) > 0)
       for (Problem& each : find_balancer_problems(client_)) add(std::move(each));
+    // Leaderships stay away from these brokers on purpose, and balancing would not change that.
+    if (has_finding("broker-suspected") || has_finding("disk-hangs") ||
+        has_finding("broker-flapping"))
+      std::erase_if(problems_, [](const Problem& each) { return each.kind == "lopsided"; });
     put_in_order(problems_);
     return {};
   }
@@ -59,10 +63,19 @@ class Examination {
  private:
   void add(Problem problem) { problems_.push_back(std::move(problem)); }
 
+  // An empty `subject` matches all.
+  bool has_finding(std::string_view kind, std::string_view subject = {}) const {
+    return std::ranges::any_of(problems_, [&](const Problem& each) {
+      return each.kind == kind && (subject.empty() || each.subject == subject);
+    });
+  }
+
   // Clients connect to the address that a broker advertises (advertised.listeners), not to the
   // bootstrap address.
   void look_at_addresses(const MetadataResponse& metadata) {
     for (const auto& each : metadata.brokers) {
+      // A suspect would only delay the doctor, and its address is not the problem.
+      if (has_finding("broker-suspected", brokers_text({each.node_id}))) continue;
       const Result<BlockingConnection*> connection = client_.broker(each.node_id);
       if (connection) {
         reachable_.push_back(each.node_id);

@@ -1,6 +1,7 @@
 #include "tools/commands/explanations.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "coord/causes/problem_messages.h"
 #include "tools/cli/client_tool.h"
@@ -33,9 +34,14 @@ Result<Explanations> ask_why(BlockingClient& patient, const Question& question) 
   const std::string query = query_of(question);
   DescribeClusterRequest request;
   request.question = query;
-  for (const auto& broker : metadata->message.brokers) {
-    const auto answer =
-        client.call<DescribeClusterResponse>(client.broker(broker.node_id), request);
+  // The controller comes first, because it is replaced within seconds if it hangs.
+  std::vector<BrokerId> brokers;
+  for (const auto& each : metadata->message.brokers) {
+    const bool is_controller = each.node_id == metadata->message.controller_id;
+    brokers.insert(is_controller ? brokers.begin() : brokers.end(), each.node_id);
+  }
+  for (const BrokerId id : brokers) {
+    const auto answer = client.call<DescribeClusterResponse>(client.broker(id), request);
     if (!answer) continue;
     if (const Status refused =
             outcome_of(answer->message.error_code, answer->message.error_message, "");

@@ -56,6 +56,15 @@ class BalancerHarness {
     cluster.registered.erase(BrokerId(id));
     cluster.handle(BrokersChanged{cluster.live_brokers()});
   }
+  // Replaces all suspicions.
+  void suspect(const std::vector<int32_t>& suspects,
+               const std::vector<int32_t>& on_probation = {}) {
+    Suspicions suspicions;
+    for (BrokerId id : ids(suspects))
+      suspicions.suspects[id] = {cluster.registered.at(id), "does not respond"};
+    for (BrokerId id : ids(on_probation)) suspicions.on_probation.insert(id);
+    cluster.handle(SuspicionsChanged{suspicions});
+  }
   // Only what the znodes hold survives.
   void fail_over() {
     const std::string intentions = json_of(balancer->intentions());
@@ -85,13 +94,15 @@ class BalancerHarness {
     }
   }
 
-  // The live replicas of the partition join its ISR.
+  // The live replicas of the partition join its ISR, unless they are suspected.
   void catch_up(const TopicPartition& tp) {
     const PartitionPicture& partition = *picture().partition(tp);
     const LeaderAndIsr state = *partition.state;
     if (state.leader.value < 0) return;
-    const Replicas isr =
-        intersection(partition.assignment.replicas, picture().online(tp, partition));
+    Replicas isr = intersection(partition.assignment.replicas, picture().online(tp, partition));
+    std::erase_if(isr, [&](BrokerId id) {
+      return picture().is_suspected(id, tp) && !contains(state.isr, id);
+    });
     if (std::ranges::is_permutation(isr, state.isr)) return;
     const AlterIsr proposal{tp.topic, {}, tp.partition, state.leader_epoch, state.partition_epoch,
                             isr,      {}, false};

@@ -1,0 +1,127 @@
+#include "broker/failover/failover_findings.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "coord/failover/witness_ring.h"
+
+namespace quokka {
+namespace failover_findings {
+namespace {
+
+bool is_confirmed(const Accusation& accusation) {
+  return accusation.outcome != Accusation::Outcome::too_few_witnesses;
+}
+
+Problem finding_of(BrokerId id, const Accusation& accusation, const FailoverFacts& facts) {
+  Problem problem{"broker-suspected",
+                  Severity::warning,
+                  brokers_text({id}),
+                  WallTime{facts.wall_now.ms - (facts.now - accusation.since).to_millis()},
+                  accusation_text(id, accusation) + ".",
+                  suspicion_advice(id, accusation.suspect)};
+  if (accusation.evidence == Evidence::disk) {
+    problem.kind = "disk-hangs";
+    problem.severity = Severity::error;
+  } else if (!is_confirmed(accusation)) {
+    problem.kind = "contact-lost";
+    problem.advice =
+        fmt::format("Check the network between broker {0} and {1}, and the log of {1}.", id.value,
+                    brokers_text(accusation.witnesses));
+  } else if (accusation.outcome == Accusation::Outcome::too_many_suspects) {
+    problem.severity = Severity::error;
+    problem.advice += " Look for a common cause, such as a rack, a switch or an overload.";
+  }
+  return problem;
+}
+
+// Returns why the work of a silent broker has not moved, or "" if its witnesses have not reported.
+std::string obstacle_to_failover(const BrokerView& broker, const FailoverFacts& facts) {
+  const BrokerViews& brokers = facts.view.brokers();
+  const auto members = std::ranges::count(brokers, true, &BrokerView::has_heartbeats);
+  if (!facts.is_on) return "quokka.failover.silence.ms is -1";
+  if (members == 0) return "the controller runs Apache Kafka or an earlier release of Quokka";
+  if (!broker.has_heartbeats) return "it runs Apache Kafka or an earlier release of Quokka";
+  if (std::cmp_less_equal(members, kWitnessesNeeded))
+    return "fast failover needs three live brokers that send heartbeats";
+  const auto accusation = facts.accusations.find(broker.id);
+  if (accusation == facts.accusations.end() || is_confirmed(accusation->second)) return "";
+  return "only " + brokers_text(accusation->second.witnesses) +
+         " reports it as failed, and a failover needs two witnesses";
+}
+
+}  // namespace
+}  // namespace failover_findings
+
+AccusedBrokers accused_in(const Accusations& accusations) {
+  AccusedBrokers accused;
+  for (const auto& [id, accusation] : accusations) {
+    if (failover_findings::is_confirmed(accusation))
+      accused.suspects.emplace(id, accusation.suspect);
+    else
+      accused.unconfirmed.insert(id);
+    if (accusation.outcome == Accusation::Outcome::too_many_suspects) accused.are_too_many = true;
+  }
+  return accused;
+}
+
+std::string accusation_text(BrokerId id, const Accusation& accusation) {
+  if (!failover_findings::is_confirmed(accusation))
+    return fmt::format("Broker {} {}. No second broker confirms this, so its work stays in place",
+                       id.value, accusation.suspect.cause);
+  const std::string text = suspicion_text(id, accusation.suspect);
+  if (accusation.outcome == Accusation::Outcome::too_many_suspects)
+    return text +
+           " Too many brokers seem to have failed at once, so its work stays in place until some "
+           "recover or their ZooKeeper sessions expire";
+  if (accusation.evidence == Evidence::disk)
+    return text +
+           " The controller moves the leaderships of the replicas there and takes them out of "
+           "ISRs, as far as min.insync.replicas allows";
+  return text +
+         " It is still registered in ZooKeeper. The controller moves its leaderships and takes it "
+         "out of ISRs, as far as min.insync.replicas allows";
+}
+
+Problems explain_suspicions(const FailoverFacts& facts, const Question& question,
+                            const Problems& found) {
+  Problems problems;
+  std::set<std::string> silent;
+  for (const Problem& each : found)
+    if (each.kind == "broker-silent") silent.insert(each.subject);
+  for (const auto& [id, accusation] : facts.accusations) {
+    Problem problem = failover_findings::finding_of(id, accusation, facts);
+    // An unreachable suspect is not queried, so every explanation lacks its findings.
+    if (problem.kind != "broker-suspected" && !question.is_about_everything()) continue;
+    if (problem.kind == "contact-lost" && silent.contains(problem.subject)) continue;
+    problems.push_back(std::move(problem));
+  }
+  for (const BrokerView& broker : facts.view.brokers()) {
+    if (!silent.contains(brokers_text({broker.id}))) continue;
+    const std::string obstacle = failover_findings::obstacle_to_failover(broker, facts);
+    if (obstacle.empty()) continue;
+    problems.push_back({"no-fast-failover", Severity::notice, brokers_text({broker.id}),
+                        std::nullopt,
+                        fmt::format("Broker {} keeps its leaderships until its ZooKeeper session "
+                                    "expires, because {}.",
+                                    broker.id.value, obstacle),
+                        ""});
+  }
+  if (!question.is_about_everything()) return problems;
+  for (const auto& [id, term] : facts.probations)
+    if (facts.view.is_live(id))
+      problems.push_back(
+          {"broker-flapping", Severity::notice, brokers_text({id}), std::nullopt,
+           fmt::format("Broker {} has been suspected {} times, so it is on probation and gets no "
+                       "leaderships back for another {}.",
+                       id.value, term.suspicions, duration_text(term.until - facts.now)),
+           "Search the brokers' logs for the evidence. Once the cause is fixed, "
+           "kafka-leader-election.sh --election-type preferred --all-topic-partitions moves the "
+           "leaderships back at once."});
+  return problems;
+}
+
+}  // namespace quokka
