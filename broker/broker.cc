@@ -154,6 +154,7 @@ struct Broker::Parts final : public CallSource {
   SystemRandom random;
   PosixDisk disk;
   ThreadPool pool;
+  ThreadPool control_thread{1, SIZE_MAX, "control"};
   ThreadPool read_threads;
   ColdReadPool cold_reads{read_threads};
   const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
@@ -244,6 +245,7 @@ NodePorts Broker::Parts::node_ports() {
     control_plane_streams = std::make_unique<TcpStreams>(coordination.io_context(), coordination, NameLookups::shared(), -1, peers.tls);
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
+  made.control_pool = &control_thread;
   if (remote && *remote) made.remote.emplace((*remote)->ports());
   return made;
 }
@@ -442,6 +444,7 @@ void Broker::Parts::stop() {
   ended->get_future().get();
   loops.stop();
   coordination.stop();
+  control_thread.stop();
   pool.stop();
   read_threads.stop();
   if (*remote) (*remote)->stop();

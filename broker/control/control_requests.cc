@@ -53,4 +53,20 @@ void ControlRequests::begin(const ControlFence& fence, Function<void(ErrorCode e
   });
 }
 
+void ControlRequests::after_slow_disks(const std::vector<DirectoryHealthPtr>& directories, Task then) {
+  std::vector<SlowDisk> disks;
+  for (const DirectoryHealthPtr& each : directories)
+    if (each->activity().condition == DiskCondition::slow) disks.push_back({each, each->activity().compound.begin()});
+  if (disks.empty()) return then();
+  ports_.coordination.post([this, disks = std::move(disks), then = std::move(then)]() mutable { await_verdicts(std::move(disks), std::move(then)); });
+}
+
+void ControlRequests::await_verdicts(std::vector<SlowDisk> disks, Task then) {
+  std::erase_if(disks, [](const SlowDisk& each) { return each.health->activity().condition != DiskCondition::slow; });
+  if (disks.empty()) return ports_.pool.run(std::move(then));
+  ports_.coordination.call_after(Duration::millis(20), [this, disks = std::move(disks), then = std::move(then)]() mutable {
+    await_verdicts(std::move(disks), std::move(then));
+  });
+}
+
 }  // namespace quokka

@@ -5,7 +5,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <vector>
 
+#include "broker/log/directory_health.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/function.h"
@@ -40,13 +42,30 @@ class ControlRequests {
   void run(Task work) { ports_.queue.run(std::move(work)); }
   // Of the controller whose word was last accepted. Within `work` only.
   ControllerEpoch newest_epoch() const { return newest_epoch_; }
+  // The pool of the queue. Work that has left it for a while goes on there.
+  Pool& pool() const { return ports_.pool; }
+  // Within `work` that creates or deletes logs. Runs `then` on the pool once it is known of every slow directory whether it hangs. That takes a few
+  // seconds at most, whereas a call to a disk that hangs would block the queue for good.
+  void after_slow_disks(const std::vector<DirectoryHealthPtr>& directories, Task then);
+
+  // Within `work`. A coordinator was told to resign from a partition while a write to it was blocked.
+  void on_blocked_coordinator() { coordinator_blocked_us_ = ports_.coordination.now().us; }
+  // Any thread. The time of the last such call. Requests from before it may be stuck in that coordinator.
+  MonoTime coordinator_blocked_at() const { return {coordinator_blocked_us_}; }
 
  private:
+  struct SlowDisk {
+    DirectoryHealthPtr health;
+    PendingOperations::Operation wait;  // makes the monitor probe the disk
+  };
+
+  void await_verdicts(std::vector<SlowDisk> disks, Task then);
   ErrorCode check_fence(const ControlFence& fence) const;
   ErrorCode admit(ControllerEpoch asked, ZkOutcome outcome, const ZnodeData& data);
 
   const Ports ports_;
   ControllerEpoch newest_epoch_;
+  std::atomic<int64_t> coordinator_blocked_us_{INT64_MIN};
 };
 
 }  // namespace quokka

@@ -22,6 +22,13 @@ const Accusation* find_suspicion(const Accusations& accusations, BrokerId id) {
 FailoverSubsystem::FailoverSubsystem(NodeContext& context)
     : context_(context),
       heartbeats_(context, [this] { publish_reports(); }),
+      hung_disks_({context.loop(), context.pool(), context.ports().disk,
+                   context.services().get<LogDirectories>()},
+                  [this](bool has_recovered) {
+                    publish_reports();
+                    postponed_work_.retry(has_recovered);
+                  }),
+      postponed_work_(context),
       board_(context.services().get<ZookeeperSession>(), context.loop(), context.self(),
              [this] { apply_reports(); }),
       replaced_leaders_(context),
@@ -43,12 +50,14 @@ Incarnation FailoverSubsystem::self() const {
 
 void FailoverSubsystem::start() {
   is_running_ = true;
+  hung_disks_.start();
   tick();
 }
 
 void FailoverSubsystem::reconfigure(const BrokerConfig& config) {
   timing_ = {Duration::millis(std::max(0, config.quokka_failover_silence_ms))};
   context_.services().get<ReplicaTable>().ack_hold().set_silence(timing_.silence);
+  hung_disks_.set_timing(timing_);
   tick();
 }
 
@@ -63,6 +72,7 @@ void FailoverSubsystem::tick() {
 // The controlled shutdown is over by now, and the listeners close next.
 void FailoverSubsystem::drain(Task done) {
   responder_.announce_stop();
+  hung_disks_.stop();
   heartbeats_.update({});
   is_running_ = false;
   done();
@@ -75,6 +85,8 @@ void FailoverSubsystem::publish_reports() {
     for (const Detector::Loss& loss : heartbeats_.losses())
       reports.push_back(
           {loss.subject, witness, loss.evidence, Duration::millis(loss.age.to_millis())});
+  if (const auto& hung = hung_disks_.report(); hung && witness.epoch.value >= 0)
+    reports.push_back({witness, witness, Evidence::disk, hung->age, hung->disks});
   if (reports == own_reports_) return;
   log_.on_own_reports(own_reports_, reports);
   own_reports_ = std::move(reports);

@@ -5,7 +5,9 @@
 
 #include "broker/failover/failover_log.h"
 #include "broker/failover/heartbeats.h"
+#include "broker/failover/hung_disks.h"
 #include "broker/failover/leader_change_client.h"
+#include "broker/failover/postponed_work.h"
 #include "broker/failover/replaced_leaders.h"
 #include "broker/peers/heartbeat_responder.h"
 #include "broker/subsystem/node_context.h"
@@ -40,6 +42,8 @@ class FailoverSubsystem final : public Subsystem {
   bool is_running_ = false;
   HeartbeatResponder responder_;
   Heartbeats heartbeats_;
+  HungDiskMonitor hung_disks_;
+  PostponedWork postponed_work_;
   ReportBoard board_;
   std::vector<FailureReport> own_reports_;
   Accusations accusations_;

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/control/control_requests.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/security/quota_exemption.h"
 #include "protocol/base/loop.h"
@@ -23,6 +24,26 @@ std::optional<std::string> refusal(const HandledApi* api, Call& call) {
   return std::nullopt;
 }
 
+bool waits_for_coordinator(ApiKey key) {
+  switch (key) {
+    case ApiKey::OFFSET_COMMIT:
+    case ApiKey::OFFSET_FETCH:
+    case ApiKey::JOIN_GROUP:
+    case ApiKey::HEARTBEAT:
+    case ApiKey::LEAVE_GROUP:
+    case ApiKey::SYNC_GROUP:
+    case ApiKey::INIT_PRODUCER_ID:
+    case ApiKey::ADD_PARTITIONS_TO_TXN:
+    case ApiKey::ADD_OFFSETS_TO_TXN:
+    case ApiKey::END_TXN:
+    case ApiKey::WRITE_TXN_MARKERS:
+    case ApiKey::TXN_OFFSET_COMMIT:
+    case ApiKey::CONSUMER_GROUP_HEARTBEAT:
+    case ApiKey::SHARE_GROUP_HEARTBEAT: return true;
+    default: return false;
+  }
+}
+
 }  // namespace
 
 Dispatch::Dispatch(Services& services) : services_(services), quotas_(services.get<ClientQuotas>()) {}
@@ -32,6 +53,14 @@ void Dispatch::on_call(CallPtr call) {
   if (const auto why = refusal(api, *call)) return call->close(*why);
   if (quotas_.any()) return handle_with_quotas(*api, std::move(call));
   api->handle(services_, std::move(call));
+}
+
+// A shard whose write is blocked cannot respond, and it still uses its requests. Their clients find the new coordinator only if the connection
+// closes. A request that merely waits in another shard, such as a JoinGroup, is sent again.
+bool Dispatch::is_stranded(int16_t api_key, MonoTime arrived, MonoTime now) const {
+  if (!waits_for_coordinator(static_cast<ApiKey>(api_key))) return false;
+  const MonoTime blocked_at = services_.get<ControlRequests>().coordinator_blocked_at();
+  return arrived <= blocked_at && now - blocked_at >= Duration::millis(250);
 }
 
 void Dispatch::handle_with_quotas(const HandledApi& api, CallPtr call) {

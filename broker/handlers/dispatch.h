@@ -12,6 +12,7 @@ class Dispatch final : public CallHandler {
  public:
   explicit Dispatch(Services& services);
   void on_call(CallPtr call) override;
+  bool is_stranded(int16_t api_key, MonoTime arrived, MonoTime now) const override;
 
  private:
   void handle_with_quotas(const HandledApi& api, CallPtr call);

@@ -83,6 +83,15 @@ std::vector<ReplicaTable::RoleChange> changes_of(const LeaderAndIsrRequest& requ
   return changes;
 }
 
+// A coordinator must not serve a partition whose role is postponed, not even if this broker is to lead it.
+void notify_coordinators(const Parts& parts, const ReplicaTable::RoleChange& change) {
+  const TopicPartition& name = change.partition;
+  if (!parts.replicas.is_role_postponed(name)) return tell_coordinators(parts.groups, parts.transactions, parts.shares, parts.identity.id, change);
+  tell_coordinators_of_stop(parts.groups, parts.transactions, name.topic, name.partition, change.role.leader_epoch);
+  tell_coordinators_of_stop(parts.shares, name.topic, name.partition, change.role.leader_epoch);
+  if (is_internal_topic(name.topic)) parts.control.on_blocked_coordinator();
+}
+
 // Names that could not be a directory never reach the disk.
 std::vector<ErrorCode> apply(const Parts& parts, const std::vector<ReplicaTable::RoleChange>& changes) {
   std::vector<ReplicaTable::RoleChange> good;
@@ -96,7 +105,7 @@ std::vector<ErrorCode> apply(const Parts& parts, const std::vector<ReplicaTable:
   const std::vector<ErrorCode> outcome = parts.replicas.become(good);
   for (size_t i = 0; i < places.size(); ++i) {
     errors[places[i]] = outcome[i];
-    if (outcome[i] == ErrorCode::NONE) tell_coordinators(parts.groups, parts.transactions, parts.shares, parts.identity.id, good[i]);
+    if (outcome[i] == ErrorCode::NONE) notify_coordinators(parts, good[i]);
     if (outcome[i] != ErrorCode::NONE && outcome[i] != ErrorCode::STALE_CONTROLLER_EPOCH)
       log_error("Error while processing a LeaderAndIsr request: {} cannot take the role the controller gives it: {}{}", good[i].partition,
                 name(outcome[i]), lacks_room_for(parts, good[i].partition, outcome[i]) ? ". The disk is full; the log is created when there is room" : "");
@@ -179,9 +188,9 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
 }
 
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,
-            Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, Pool& pool, TransactionCoordinator& transactions,
+            Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, TransactionCoordinator& transactions,
             ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories, const StoreAccessTracker& store) {
-  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, pool, transactions, shares, control, directories, store};
+  const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, control.pool(), transactions, shares, control, directories, store};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     std::set<std::string> unknown;
@@ -192,7 +201,9 @@ void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIden
     };
     if (unknown.empty()) return then();
     parts.coordination.post([parts, unknown = std::move(unknown), then = std::move(then)]() mutable {
-      read_configs(parts, unknown, std::make_shared<Task>(std::move(then)));
+      read_configs(parts, unknown, std::make_shared<Task>([parts, then = std::move(then)]() mutable {
+                     parts.control.after_slow_disks(parts.directories.directories(), std::move(then));
+                   }));
     });
   });
 }

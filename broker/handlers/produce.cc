@@ -66,6 +66,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   void run();
   // The batch of an outcome was appended, or refused.
   void on_appended(size_t index, const Partition::Append& append, Duration took) override;
+  void on_leadership_ended(size_t index) override;
 
  private:
   struct Outcome {
@@ -82,6 +83,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
     std::optional<std::string> message;
     std::vector<RecordError> record_errors;
     bool is_waiting = false;
+    bool is_abandoned = false;  // rejected while its batch was still in the AppendQueue
     std::optional<ErrorCode> committed{};  // it may be reported before the append is
     std::optional<ErrorCode> twin_refused{};  // of other records for this partition, which the version does not allow
   };
@@ -102,6 +104,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   Result<Partition::AppendPermit> ask_permit(Partition& partition, const Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue);
   // Refuses the batch, or queues it for appending.
   void append(size_t index, const ClusterView& view);
+  void end_append();
   void on_all_appended();
   // Errors that say nothing about the log leave its start out of the answer, as Kafka does.
   void fail_at(Outcome& outcome, ErrorCode error, Offset log_start) {
@@ -119,12 +122,17 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   }
   void on_committed(size_t index, ErrorCode error);
   void answer();
+  void send(ProduceResponse& response);
+  // Takes the call out of call_. Returns nullptr if it has to live on in finished_call_.
+  CallPtr finish_call();
   void watch_departure();
   void drop();
   const ProduceRequest& request() const { return decoded_.request; }
 
   const Parts parts_;
   CallPtr call_;
+  CallPtr finished_call_;  // its frame holds abandoned batches, which a blocked write may still read
+  bool has_abandoned_ = false;
   Loop& loop_;
   const int16_t version_;
   Decoded<ProduceRequest> decoded_;
@@ -332,7 +340,12 @@ void Produce::drop() {
   if (timer_ != 0) loop_.cancel(timer_);
   timer_ = 0;
   is_dropped_ = true;
-  if (appending_ == 0) call_.reset();  // the batches lie in the call's frame
+  if (appending_ == 0 && call_) finish_call();  // the batches lie in the call's frame
+}
+
+CallPtr Produce::finish_call() {
+  if (has_abandoned_) finished_call_ = std::move(call_);
+  return std::move(call_);
 }
 
 void Produce::remember_early(const Outcome& outcome) {
@@ -420,8 +433,9 @@ void Produce::append(size_t index, const ClusterView& view) {
 }
 
 void Produce::on_appended(size_t index, const Partition::Append& append, Duration took) {
-  appending_time_ = appending_time_ + took;
   Outcome& outcome = outcomes_[index];
+  if (outcome.is_abandoned) return;
+  appending_time_ = appending_time_ + took;
   if (const Result<Partition::Appended>& appended = append.result; !appended) {
     // Clients of versions below 4 do not know KAFKA_STORAGE_ERROR, and would not retry.
     fail_at(outcome, append.lacks_space && version_ < 4 ? ErrorCode::NOT_LEADER_OR_FOLLOWER : appended.code(), outcome.permitted_at);
@@ -436,6 +450,18 @@ void Produce::on_appended(size_t index, const Partition::Append& append, Duratio
     if (outcome.is_waiting) ++waiting_;
     if (appended->waits) outcome.error = outcome.committed.value_or(ErrorCode::REQUEST_TIMED_OUT);  // unless it is committed in time
   }
+  end_append();
+}
+
+// The client gets the same error as for a batch that waits for replication when the leader changes. If the blocked write still adds the batch to
+// this log, that copy is truncated, or it makes the retry of an idempotent producer a duplicate.
+void Produce::on_leadership_ended(size_t index) {
+  outcomes_[index].is_abandoned = has_abandoned_ = true;
+  fail(outcomes_[index], ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  end_append();
+}
+
+void Produce::end_append() {
   if (--appending_ > 0) return;
   if (is_dropped_) return drop();
   call_->on_work_done(appending_time_);
@@ -456,7 +482,8 @@ void Produce::answer() {
   if (timer_ != 0) loop_.cancel(timer_);
   answer_twins();
   if (request().acks == 0) {
-    const CallPtr call = std::move(call_);
+    Call* const call = call_.get();
+    const CallPtr owner = finish_call();
     for (const Outcome& outcome : outcomes_) {
       if (outcome.error != ErrorCode::NONE)
         return call->close("a produce with acks=0 to " + std::string(outcome.topic) + "-" + std::to_string(outcome.partition.value) +
@@ -489,7 +516,16 @@ void Produce::answer() {
   }
   response.responses = {topics.data(), topics.size()};
   response.node_endpoints = leaders.endpoints();
-  reply(std::move(call_), response);
+  send(response);
+}
+
+// This is reply(), except that the call may have to outlive its response.
+void Produce::send(ProduceResponse& response) {
+  if (CallPtr call = finish_call()) return reply(std::move(call), response);
+  response.throttle_time_ms = static_cast<int32_t>(finished_call_->throttled().to_millis());
+  Result<Encoded> encoded = encode(response, version_);
+  if (!encoded) return finished_call_->close(encoded.error().message);
+  finished_call_->answer({*std::move(encoded), {}});
 }
 
 void handle(CallPtr call, Decoded<ProduceRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Traffic& traffic, ScratchPool& scratches,

@@ -2,6 +2,7 @@
 //
 // Fenced by controller epoch and broker epoch, and since version 3 by leader epoch (-2 while a topic is deleted: KIP-570). In order with the other
 // control requests. Version 1 grouped by topic, 3 said per partition whether to delete.
+#include <algorithm>
 #include <vector>
 
 #include "broker/control/control_requests.h"
@@ -59,8 +60,10 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
     const TopicPartition name{std::string(stop.topic), stop.partition};
     if (error == ErrorCode::NONE && !parts.replicas.has_other_log(name, stop.topic_id, stop.leader_epoch)) {
       error = parts.replicas.stop(name, stop.leader_epoch, stop.remove, !stop.topic_id.is_zero());
-      if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);
-      if (error == ErrorCode::NONE) tell_coordinators_of_stop(parts.shares, stop.topic, stop.partition, stop.leader_epoch);
+      // The replica has also stopped if only the removal of its log has failed.
+      const bool has_stopped = error != ErrorCode::FENCED_LEADER_EPOCH;
+      if (has_stopped) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);
+      if (has_stopped) tell_coordinators_of_stop(parts.shares, stop.topic, stop.partition, stop.leader_epoch);
     }
     errors.push_back({stop.topic, stop.partition, error});
   }
@@ -69,12 +72,17 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
 }
 
 void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& replicas, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            ShareCoordinator& shares, ControlRequests& control) {
+            ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories) {
   const Parts parts{replicas, groups, transactions, shares, control};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
-  parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
-    run(parts, std::move(call), decoded.request, error);
-    done();
+  parts.control.begin(fence, [parts, &directories, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
+    const bool removes_logs = error == ErrorCode::NONE && std::ranges::any_of(stops_of(decoded.request), &Stop::remove);
+    Task then = [parts, call = std::move(call), decoded = std::move(decoded), done = std::move(done), error]() mutable {
+      run(parts, std::move(call), decoded.request, error);
+      done();
+    };
+    if (!removes_logs) return then();
+    parts.control.after_slow_disks(directories.directories(), std::move(then));
   });
 }
 

@@ -3,6 +3,7 @@
 //
 // A marker in __consumer_offsets goes through the group's coordinator, which takes up or drops the offsets of the transaction where the marker lies in the
 // log. A marker of an older epoch of the producer is INVALID_PRODUCER_EPOCH, of an older coordinator TRANSACTION_COORDINATOR_FENCED.
+#include <atomic>
 #include <map>
 #include <memory>
 #include <utility>
@@ -46,13 +47,19 @@ struct Target {
 // Settles a marker that does not wait for replication, because it was refused or is committed already.
 class MarkerAppend final : public AppendQueue::Requester {
  public:
-  explicit MarkerAppend(std::shared_ptr<Function<void(ErrorCode)>> settle) : settle_(std::move(settle)) {}
+  explicit MarkerAppend(Function<void(ErrorCode)> done) : done_(std::move(done)) {}
   void on_appended(size_t, const Partition::Append& append, Duration) override {
-    if (!append.result || !append.result->waits) (*settle_)(append.result.code());
+    if (!append.result || !append.result->waits) settle(append.result.code());
+  }
+  void on_leadership_ended(size_t) override { settle(ErrorCode::NOT_LEADER_OR_FOLLOWER); }
+  // Any thread. The first result counts.
+  void settle(ErrorCode error) {
+    if (!is_settled_.exchange(true)) done_(error);
   }
 
  private:
-  const std::shared_ptr<Function<void(ErrorCode)>> settle_;
+  Function<void(ErrorCode)> done_;
+  std::atomic<bool> is_settled_{false};
 };
 
 // The markers of one request until all are settled, on any thread.
@@ -90,12 +97,12 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     if (!permit) return settle(permit.code());
     const int64_t now_ms = loop_.wall_now().ms;
     BatchToAppend batch(write_end_transaction_marker(marker.producer_id, marker.producer_epoch, end, now_ms), now_ms);
-    const auto once = std::make_shared<Function<void(ErrorCode)>>(std::move(settle));
+    const auto once = std::make_shared<MarkerAppend>(std::move(settle));
     const MonoTime give_up = loop_.now() + Duration::millis(parts_.settings->config.request_timeout_ms);
-    Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { (*once)(error); },
+    Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { once->settle(error); },
                              {give_up, Partition::AckWhen::committed}};
     append.marker_ticket = partition->queue_marker(marker.producer_id);
-    AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), std::make_shared<MarkerAppend>(once), 0);
+    AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), once, 0);
   }
 
   // A producer has one entry, with the partitions of all its markers: who asks keeps the last entry of each. One without partitions has none.

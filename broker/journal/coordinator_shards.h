@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -54,7 +55,15 @@ class CoordinatorShards {
   }
   void resign(PartitionIndex partition, std::optional<LeaderEpoch> epoch) {
     Lane& lane = lane_of(partition);
-    lane.loop->post([&lane, partition, epoch] {
+    {
+      MutexLock lock(resigning_mutex_);
+      resigning_.insert(partition);
+    }
+    lane.loop->post([this, &lane, partition, epoch] {
+      {
+        MutexLock lock(resigning_mutex_);
+        resigning_.erase(resigning_.find(partition));
+      }
       if (const auto found = lane.shards.find(partition); found != lane.shards.end()) found->second->journal().resign(epoch);
     });
   }
@@ -69,10 +78,12 @@ class CoordinatorShards {
   }
 
   Loop& loop_of(PartitionIndex partition) { return *lane_of(partition).loop; }
-  // On the shard's loop `f(shard, done)` if it is ready, else `refuse(error, done)`.
+  // On the shard's loop `f(shard, done)` if it is ready, else `refuse(error, done)`. While the shard's resignation is queued, perhaps behind a
+  // blocked write, `refuse` runs at once.
   template <class Done, class F, class Refuse>
   void with_shard(PartitionIndex partition, Done done, F f, Refuse refuse) {
     Lane& lane = lane_of(partition);
+    if (!lane.loop->in_loop() && is_resigning(partition)) return refuse(ErrorCode::NOT_COORDINATOR, std::move(done));
     auto run = [&lane, partition, done = std::move(done), f = std::move(f), refuse = std::move(refuse)]() mutable {
       const auto found = lane.shards.find(partition);
       const ErrorCode error = found == lane.shards.end() ? ErrorCode::NOT_COORDINATOR : found->second->readiness();
@@ -158,6 +169,10 @@ class CoordinatorShards {
   };
 
   Lane& lane_of(PartitionIndex partition) { return *lanes_[static_cast<size_t>(partition.value) % lanes_.size()]; }
+  bool is_resigning(PartitionIndex partition) EXCLUDES(resigning_mutex_) {
+    MutexLock lock(resigning_mutex_);
+    return resigning_.contains(partition);
+  }
   template <class F>
   void on_every_lane(F f, Task done) {
     struct Left {
@@ -187,6 +202,8 @@ class CoordinatorShards {
   CoordinatorTopic& topic_;
   const Make make_;
   std::vector<std::unique_ptr<Lane>> lanes_;  // constant after construction
+  Mutex resigning_mutex_;
+  std::multiset<PartitionIndex> resigning_ GUARDED_BY(resigning_mutex_);  // one entry for each queued resign()
 };
 
 }  // namespace quokka

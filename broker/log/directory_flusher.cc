@@ -53,7 +53,10 @@ std::optional<DirectoryFlusher::Begun> DirectoryFlusher::begin_flush(const Parti
   if (!flush) return std::nullopt;
   // The log may have moved to another log directory while it was waiting.
   if (log->log->files().health() != directory_.health()) flush->set_elsewhere();
-  return Begun{log, log->log, *std::move(flush)};
+  const bool is_durable = log->log->config()->durable();
+  DiskActivity& activity = log->log->files().health()->activity();
+  return Begun{log, log->log, *std::move(flush), is_durable,
+               (is_durable ? activity.compound : activity.background).begin()};
 }
 
 Offset DirectoryFlusher::end_flush(Begun begun, const Status& status) {
@@ -79,6 +82,7 @@ Result<Offset> DirectoryFlusher::flush_alone(const PartitionLogPtr& log, SharedS
     return log->log->local().recovery_point();
   }
   const MonoTime began = scheduler_.now();
+  if (begun->is_durable && !begun->flush.has_files_to_write()) begun->pending = log->begin_append();
   const Status status = begun->flush.run();
   const Duration took = scheduler_.now() - began;
   if (flush_times_ != nullptr) flush_times_->record(took);
@@ -180,8 +184,14 @@ void DirectoryFlusher::flush_overlapping(std::vector<PartitionLogPtr> logs, Task
 }
 
 void DirectoryFlusher::flush_soon(PartitionLogPtr log) {
+  bool is_durable = false;
+  {
+    const StateLock lock(*log->mutex);
+    is_durable = log->log->config()->durable();
+  }
   {
     MutexLock lock(mutex_);
+    if (is_durable && !queue_wait_) queue_wait_ = directory_.health()->activity().compound.begin();
     queue_.add(std::move(log), scheduler_.now());
   }
   start_workers();
@@ -211,6 +221,7 @@ void DirectoryFlusher::commit_waiting_logs() {
   {
     MutexLock lock(mutex_);
     logs = queue_.take(shares);
+    if (!queue_.has_waiting()) queue_wait_.reset();
   }
   const size_t count = logs.size();
   if (count == 0) return;

@@ -47,6 +47,8 @@ class DirectoryFlusher {
     PartitionLogPtr log;
     std::shared_ptr<Log> flushed;
     Flush flush;
+    bool is_durable = false;  // acknowledgements wait for it
+    PendingOperations::Operation pending;
   };
 
   // Returns nullopt if there is nothing to flush or the log may not be flushed now.
@@ -75,6 +77,8 @@ class DirectoryFlusher {
 
   Mutex mutex_;  // No other lock is taken under it.
   FlushQueue queue_ GUARDED_BY(mutex_);
+  // Acknowledgements also wait while blocked tasks occupy all threads of `pool_`.
+  PendingOperations::Operation queue_wait_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/log/directory_space.h"
+#include "broker/log/disk_activity.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -19,6 +20,8 @@ class DirectoryHealth {
 
   const std::string& path() const { return path_; }
   DirectorySpace& space() { return space_; }
+  DiskActivity& activity() { return activity_; }
+  bool hangs() const { return activity_.condition == DiskCondition::hanging; }
   bool offline() const { return offline_.load(std::memory_order_acquire); }
   // The first reason is kept. Logs of the directory refuse appends from now on; LogUpkeep reports it within a second.
   void fail(const std::string& reason) EXCLUDES(mutex_) {
@@ -47,6 +50,7 @@ class DirectoryHealth {
  private:
   const std::string path_;
   DirectorySpace space_{path_};
+  DiskActivity activity_;
   std::atomic<bool> offline_{false};
   std::atomic<bool> wants_descriptors_{false};
   std::atomic<bool> wants_truncations_synced_{false};

@@ -23,6 +23,7 @@ class FlushQueue {
   explicit FlushQueue(size_t workers_max) : workers_max_(workers_max) {}
 
   void add(PartitionLogPtr log, MonoTime now);
+  bool has_waiting() const { return !waiting_.empty(); }
   // True if many logs are waiting or being flushed, or were a short time ago.
   bool is_crowded(MonoTime now) const;
   // Returns true if the caller must start another worker. `shares` is true if the queue is crowded

@@ -201,7 +201,11 @@ std::vector<LogDirectories::DirectoryView> LogDirectories::describe() const {
     view.path = directory.path();
     view.offline = directory.offline();
     if (!view.offline) {
-      if (const auto space = disk_.space(view.path)) {
+      // On some file systems the call would block too, so the last measurement takes its place.
+      const DirectoryHealthPtr& health = directory.health();
+      if (const Result<DiskSpace> space = health->hangs()
+                                              ? Result<DiskSpace>(health->space().status().disk)
+                                              : disk_.space(view.path)) {
         view.free_bytes = space->free_bytes;
         view.total_bytes = space->total_bytes;
       }

@@ -55,18 +55,21 @@ bool run_flushes(Disk& disk, const LogDirectory& directory,
   return all_good;
 }
 
-// Assigns new logs to the online directories, preferably those that are not full, or to the
-// `wanted` one only.
+// Assigns new logs to the online directories that do not hang, preferably those that are not full,
+// or to the `wanted` one only.
 class Placement {
  public:
   Placement(Disk& disk, std::deque<LogDirectory>& directories,
             const std::optional<std::string>& wanted) {
-    const auto has_room = [](const LogDirectory& each) {
-      return !each.offline() && each.health()->space().level() == SpaceLevel::ample;
+    const auto is_usable = [](const LogDirectory& each) {
+      return !each.offline() && !each.health()->hangs();
+    };
+    const auto has_room = [&](const LogDirectory& each) {
+      return is_usable(each) && each.health()->space().level() == SpaceLevel::ample;
     };
     const bool needs_room = !wanted && std::ranges::any_of(directories, has_room);
     for (LogDirectory& directory : directories) {
-      if (directory.offline() || (wanted && directory.path() != *wanted)) continue;
+      if (!is_usable(directory) || (wanted && directory.path() != *wanted)) continue;
       if (needs_room && !has_room(directory)) continue;
       const Result<DiskSpace> space = disk.space(directory.path());
       if (!space) {
@@ -233,6 +236,7 @@ void LogTable::prepare(const std::vector<NewLog>& logs) {
   for (LogDirectory& directory : directories_) {
     const auto news = by_directory.find(&directory);
     if (news == by_directory.end()) continue;
+    const auto pending = directory.health()->activity().compound.begin();
     const auto made = make_durable_directories(directory.path(), news->second);
     MutexLock lock(mutex_);
     for (const NewLog* each : made) prepared_[each->partition] = &directory;
@@ -322,6 +326,9 @@ Result<LogDirectory*> LogTable::choose(const std::optional<std::string>& wanted)
   const auto is_wanted = [&](const LogDirectory& directory) { return directory.path() == *wanted; };
   if (wanted && std::none_of(directories_.begin(), directories_.end(), is_wanted))
     return Error{ErrorCode::LOG_DIR_NOT_FOUND, *wanted + " is not one of log.dirs"};
+  const auto hangs = [](const LogDirectory& directory) { return directory.health()->hangs(); };
+  if (std::ranges::any_of(directories_, hangs))
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the online log directories hang"};
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, "no log directory is online"};
 }
 
@@ -330,6 +337,7 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
                                                  LogConfigPtr config,
                                                  const std::optional<PartitionMetadata>& topic,
                                                  bool is_prepared) {
+  const auto pending = directory.health()->activity().compound.begin();
   const std::string path = directory.path() + "/" + name;
   // A directory that somebody else has made may be a link to another file system.
   const Result<bool> existed = is_prepared ? Result<bool>(false) : disk_.exists(path);
@@ -404,6 +412,7 @@ Result<std::string> LogTable::rename_away(const TopicPartition& partition,
 }
 
 Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
+  const auto pending = log->health()->activity().compound.begin();
   end_flushes(log);
   // The log is fenced now, so a future log can no longer replace it.
   const std::string path =

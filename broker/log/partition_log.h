@@ -51,6 +51,11 @@ class PartitionLog {
     MutexLock lock(health_mutex_);
     return health_;
   }
+  // Any thread. Counts an append, including its wait for the lock, so that a hang is detected.
+  [[nodiscard]] PendingOperations::Operation begin_append() const EXCLUDES(health_mutex_) {
+    MutexLock lock(health_mutex_);
+    return health_->activity().simple.begin();
+  }
   // Returns the previous log.
   std::shared_ptr<Log> replace_log(std::shared_ptr<Log> by) REQUIRES(*mutex) {
     MutexLock lock(health_mutex_);

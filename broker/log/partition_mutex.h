@@ -1,17 +1,22 @@
 // The partition lock, which readers can take while a write to the log is blocked.
 #pragma once
 
+#include <chrono>
+#include <condition_variable>
+
 #include "protocol/base/mutex.h"
+#include "protocol/base/time.h"
 
 namespace quokka {
 
 // Protects a log and the replica's state. Only one thread accesses that state at a time, but the
 // lock can be taken in two ways, which differ while its holder is blocked in a disk write:
 //
-// - A MutexLock waits until that holder has released the lock. Appends, truncation, rolls, flushes,
-//   closing and role changes need it. Tasks of an event loop must not take it.
+// - A MutexLock waits until that holder has released the lock. Appends, truncation, rolls, flushes
+//   and closing need it. Tasks of an event loop must not take it.
 // - A StateLock is granted during the write, and sees the log as it was before the write. Its
 //   holder must not change the log end offset or the active segment, or give the replica a role.
+//   That needs a RoleLock.
 //
 // PartitionLog and its Log share it. Any thread may use it.
 class CAPABILITY("mutex") PartitionMutex {
@@ -23,6 +28,7 @@ class CAPABILITY("mutex") PartitionMutex {
   }
   void unlock() RELEASE() NO_THREAD_SAFETY_ANALYSIS {
     has_writer_ = false;
+    if (write_ended_ != nullptr) write_ended_->notify_one();
     state_.unlock();
     writer_.unlock();
   }
@@ -41,10 +47,12 @@ class CAPABILITY("mutex") PartitionMutex {
 
  private:
   friend class StateLock;
+  friend class RoleLock;
 
   Mutex writer_;
   Mutex state_;
   bool has_writer_ = false;
+  std::condition_variable_any* write_ended_ = nullptr;  // set while a RoleLock waits
 };
 
 // The mode of PartitionMutex for tasks of an event loop and for walks over all partitions.
@@ -57,6 +65,30 @@ class SCOPED_CAPABILITY StateLock {
   ~StateLock() RELEASE() NO_THREAD_SAFETY_ANALYSIS { mutex_.state_.unlock(); }
   StateLock(const StateLock&) = delete;
   StateLock& operator=(const StateLock&) = delete;
+
+ private:
+  PartitionMutex& mutex_;
+};
+
+// A StateLock that first waits, for a limited time, until no write is in progress. If that has
+// succeeded, its holder may give the replica a role. Only one thread at a time may use this mode.
+class SCOPED_CAPABILITY RoleLock {
+ public:
+  RoleLock(PartitionMutex& mutex, Duration timeout) ACQUIRE(mutex) NO_THREAD_SAFETY_ANALYSIS
+      : mutex_(mutex) {
+    mutex_.state_.lock();
+    if (!mutex_.has_writer_) return;
+    std::condition_variable_any write_ended;
+    mutex_.write_ended_ = &write_ended;
+    write_ended.wait_for(mutex_.state_, std::chrono::microseconds(timeout.us),
+                         [this] { return !is_write_blocked(); });
+    mutex_.write_ended_ = nullptr;
+  }
+  ~RoleLock() RELEASE() NO_THREAD_SAFETY_ANALYSIS { mutex_.state_.unlock(); }
+  RoleLock(const RoleLock&) = delete;
+  RoleLock& operator=(const RoleLock&) = delete;
+
+  bool is_write_blocked() const { return mutex_.has_writer_; }
 
  private:
   PartitionMutex& mutex_;

@@ -115,6 +115,9 @@ void Connection::check_deadlines(MonoTime now) {
                    name(), (now - waits->times.arrived).to_millis() / 1000);
     return close("this broker does not know its cluster yet");
   }
+  if (const auto oldest = slots_.empty() || slots_.front().outcome ? nullptr : slots_.front().handed_over.lock();
+      oldest && lane_.server.handler.is_stranded(oldest->head.api_key, oldest->times.arrived, now))
+    return close("its request may be stuck behind a blocked write of a coordinator that has moved");
   if (peer_closed_at_ && order_.size() > 0 && now - *peer_closed_at_ > settings.half_closed_max)
     return close("the peer closed and its requests are not answered yet");
   bool waits_for_us = order_.size() > 0 && writer_.empty();

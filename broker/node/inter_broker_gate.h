@@ -17,6 +17,9 @@ class InterBrokerGate final : public CallHandler {
       : next_(next), recognition_(recognition), coordination_(coordination) {}
 
   void on_call(CallPtr call) override;
+  bool is_stranded(int16_t api_key, MonoTime arrived, MonoTime now) const override {
+    return next_.is_stranded(api_key, arrived, now);
+  }
 
  private:
   CallHandler& next_;

@@ -31,6 +31,11 @@ ReplicaFetchers::Settings fetcher_settings(const NodeContext& context) {
   return settings;
 }
 
+Pool& control_pool(const NodeContext& context) {
+  Pool* const own = context.ports().control_pool;
+  return own != nullptr ? *own : context.pool();
+}
+
 LinkSettings controller_link(const NodeContext& context) {
   return context.link_settings("controller", Duration::millis(context.config().request_timeout_ms));
 }
@@ -58,8 +63,8 @@ Result<std::vector<TopicPartition>> remaining_partitions(
 
 ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
     : context_(context),
-      control_queue_(context.pool()),
-      control_requests_({control_queue_, context.pool(), context.loop(),
+      control_queue_(control_pool(context)),
+      control_requests_({control_queue_, control_pool(context), context.loop(),
                          context.services().get<ZookeeperSession>(), context.broker_epoch()}),
       throttles_(context.configuration().get()->config, context.self(), context.topic_configs()),
       controller_channel_(context.loop(), context.streams(), context.view(),

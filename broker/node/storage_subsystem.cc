@@ -157,6 +157,8 @@ void StorageSubsystem::collect(MetricSink& sink) {
     offline += directory->offline() ? 1 : 0;
     sink.gauge("kafka_log_LogManager", "LogDirectoryOffline", {{"logDirectory", directory->path()}},
                directory->offline() ? 1 : 0);
+    sink.gauge("kafka_log_LogManager", "LogDirectoryHung", {{"logDirectory", directory->path()}},
+               directory->hangs() ? 1 : 0);
   }
   sink.gauge("kafka_log_LogManager", "OfflineLogDirectoryCount", {}, offline);
 }
@@ -168,14 +170,14 @@ void StorageSubsystem::start() {
 }
 
 // The space level of a replica changes with that of its directory, and when the replica moves to
-// another directory.
+// another directory. After a disk has hung, the controller has to repeat the requests that failed.
 void StorageSubsystem::tick() {
   if (context_.is_stopping()) return;
   const std::vector<DirectoryHealthPtr> directories = directories_.directories();
   uint64_t changes = 0;
   size_t logs = 0;
   for (const DirectoryHealthPtr& each : directories) {
-    changes += each->space().changes();
+    changes += each->space().changes() + each->activity().recoveries;
     if (directories.size() > 1 && each->space().level() != SpaceLevel::ample)
       logs += directories_.logs().all_in(directories_.logs().directory_of(each)).size();
   }

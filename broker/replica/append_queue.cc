@@ -44,11 +44,11 @@ void AppendQueue::submit() {
     if (each.items.empty()) continue;
     size_t bytes = 0;
     for (const Item& item : each.items) bytes += item.append.batch.bytes().size() + kBytesPerItem;
-    each.submitted.push_back({loop_.now(), bytes});
     each.submitted_bytes += bytes;
     std::vector<Item> items;
     items.reserve(std::min(each.items.size(), kItemsReservedMax));
     items.swap(each.items);
+    each.submitted.push_back({loop_.now(), bytes, items});
     loop_.run_disk_work(
         each.disk, [self = shared_from_this(), i, items = std::move(items)]() mutable {
           Loop& loop = self->loop_;
@@ -59,6 +59,33 @@ void AppendQueue::submit() {
             self->on_done(i, items, took);
           });
         });
+  }
+  check_later();
+}
+
+void AppendQueue::check_later() {
+  if (std::exchange(is_check_pending_, true)) return;
+  loop_.call_after(kCheckInterval, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->report_ended_leaderships();
+  });
+}
+
+void AppendQueue::report_ended_leaderships() {
+  is_check_pending_ = false;
+  const MonoTime now = loop_.now();
+  std::vector<Item*> ended;
+  for (const DiskItems& disk : disks_) {
+    if (disk.submitted.empty()) continue;
+    check_later();
+    if (now - disk.submitted.front().at < kCheckInterval) continue;
+    for (const Submitted& each : disk.submitted)
+      for (Item& item : each.items)
+        if (!item.has_leadership_ended && !item.partition->offsets(item.append.permitted, true))
+          ended.push_back(&item);
+  }
+  for (Item* const item : ended) {
+    item->has_leadership_ended = true;
+    item->requester->on_leadership_ended(item->index);
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "broker/producer/early_batches.h"
@@ -25,12 +26,19 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
     // value given to add(), and `took` is the time of the disk work divided by its batches.
     // Append::on_done may already have reported that the batch is committed.
     virtual void on_appended(size_t index, const Partition::Append& append, Duration took) = 0;
+    // Reports that a batch still waits for its disk, and that the leader epoch in which it was
+    // permitted has ended. Unless its write has begun, the batch will be rejected, so the client
+    // may be sent to the new leader at once. on_appended() follows when the disk responds.
+    virtual void on_leadership_ended(size_t /*index*/) {}
   };
 
   // A disk is backlogged if its oldest queued append is older than kBacklogAge, and its queued
   // appends take more than kBacklogBytes.
   static constexpr Duration kBacklogAge = Duration::seconds(1);
   static constexpr size_t kBacklogBytes = 8 << 20;
+
+  // Queued appends are checked for ended leaderships at this interval.
+  static constexpr Duration kCheckInterval = Duration::millis(250);
 
   explicit AppendQueue(Loop& loop) : loop_(loop) {}
   // Returns the queue in `slot`, and creates it on first use.
@@ -40,7 +48,7 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   // Clients that time out, reconnect and retry would
   // otherwise fill queued.max.request.bytes, and stop the producers of all other disks.
   bool is_backlogged(const Partition& partition) const;
-  // The requester must keep the bytes of the batch alive until it has been called.
+  // The requester must keep the bytes of the batch alive until on_appended() has been called.
   void add(PartitionPtr partition, Partition::Append append, std::shared_ptr<Requester> requester,
            size_t index);
 
@@ -52,10 +60,13 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
     Partition::Append append;
     std::shared_ptr<Requester> requester;
     size_t index;
+    bool has_leadership_ended = false;
   };
   struct Submitted {
     MonoTime at;
     size_t bytes;
+    // The disk work owns them. Of `append`, the loop may read only `permitted` until on_done().
+    std::span<Item> items;
   };
   struct DiskItems {
     const void* disk;
@@ -65,12 +76,15 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   };
 
   void submit();
+  void check_later();
+  void report_ended_leaderships();
   void on_done(size_t disk_index, const std::vector<Item>& items, Duration took);
   static void append_all(std::vector<Item>& items);
 
   Loop& loop_;
   std::deque<DiskItems> disks_;  // one for each log directory that was used
   bool is_submit_posted_ = false;
+  bool is_check_pending_ = false;
   EarlyBatches early_batches_;
 };
 

@@ -77,6 +77,61 @@ TEST_F(BlockedWriteTest, AFollowerThatIsStoppedMeanwhileKeepsItsHighWatermark) {
   EXPECT_EQ(partition->state().high_watermark, Offset(0));
 }
 
+TEST_F(BlockedWriteTest, ARoleIsPostponedAndClientsLearnTheNewLeaderAtOnce) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne, kTwo}, true), ErrorCode::NONE);
+  ASSERT_TRUE(broker_.produce());
+  during("write", [&] {
+    EXPECT_EQ(broker_.become(kThree, 1, {kTwo, kThree}), ErrorCode::NONE);
+    EXPECT_EQ(broker_.become(kTwo, 3, {kTwo}), ErrorCode::NONE);
+    EXPECT_EQ(broker_.become(kOne, 2, {kOne}), ErrorCode::STALE_CONTROLLER_EPOCH);
+    EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(2), false),
+              ErrorCode::FENCED_LEADER_EPOCH);
+    EXPECT_TRUE(broker_.table->apply_postponed_roles().empty());
+    EXPECT_EQ(broker_.partition()->state().leader, kTwo);
+    EXPECT_EQ(broker_.acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
+  });
+  EXPECT_EQ(broker_.produce().code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_TRUE(has_run_);
+  EXPECT_TRUE(broker_.fetchers.following.empty());
+  EXPECT_EQ(broker_.table->apply_postponed_roles().size(), 1U);
+  EXPECT_FALSE(broker_.table->has_postponed_roles());
+  EXPECT_EQ(broker_.fetchers.following.at(kPartition), kTwo);
+  EXPECT_EQ(broker_.partition()->leader_epoch(), LeaderEpoch(3));
+}
+
+TEST_F(BlockedWriteTest, AStopReplicaDiscardsThePostponedRole) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  during("write", [&] { EXPECT_EQ(broker_.become(kOne, 1, {kOne}), ErrorCode::NONE); });
+  EXPECT_FALSE(broker_.produce());
+  ASSERT_TRUE(broker_.table->has_postponed_roles());
+  EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(1), false), ErrorCode::NONE);
+  EXPECT_TRUE(broker_.table->apply_postponed_roles().empty());
+  EXPECT_FALSE(broker_.partition()->state().is_leader);
+}
+
+TEST_F(BlockedWriteTest, APostponedLeaderWhoseRegistrationWasLostAwaitsConfirmation) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  during("write", [&] { EXPECT_EQ(broker_.become(kOne, 1, {kOne}), ErrorCode::NONE); });
+  EXPECT_FALSE(broker_.produce());
+  broker_.table->on_registration_lost(broker_.registration);
+  EXPECT_EQ(broker_.table->apply_postponed_roles().size(), 1U);
+  EXPECT_EQ(broker_.produce().code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  broker_.registration = BrokerEpoch(2);
+  EXPECT_EQ(broker_.become(kOne, 1, {kOne}), ErrorCode::STALE_CONTROLLER_EPOCH);
+  EXPECT_TRUE(broker_.produce());
+}
+
+TEST_F(BlockedWriteTest, AnAppendCountsAsPendingUntilItsWriteEnds) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  PendingOperations& appends = broker_.partition()->log()->health()->activity().simple;
+  during("write", [&] {
+    for (int64_t age = 0; age < 3; ++age) EXPECT_EQ(appends.sample(), age);
+  });
+  ASSERT_TRUE(broker_.produce());
+  EXPECT_TRUE(has_run_);
+  EXPECT_EQ(appends.sample(), 0);
+}
+
 TEST_F(BlockedWriteTest, AnAppendThatIsLateForTheShutdownIsRefused) {
   ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
   broker_.directories->close();

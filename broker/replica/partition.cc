@@ -34,17 +34,8 @@ Partition::Partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log,
       surroundings_(surroundings),
       follower_(name_, log_, following_, parked_, surroundings.directories, surroundings.clock) {}
 
-Offset Partition::OffsetView::end(Isolation isolation) const {
-  switch (isolation) {
-    case Isolation::read_uncommitted: return high_watermark;
-    case Isolation::read_committed: return last_stable_offset;
-    case Isolation::log_end: return log_end;
-  }
-  return high_watermark;
-}
-
 void Partition::attach() {
-  MutexLock lock(*log_->mutex);
+  StateLock lock(*log_->mutex);
   log_->on_flushed = [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->on_flushed();
   };
@@ -64,7 +55,8 @@ Result<bool> Partition::make_leader(const PartitionRole& role) {
   Afterwards after;
   bool newly = false;
   {
-    MutexLock lock(*log_->mutex);
+    const RoleLock lock(*log_->mutex, role_lock_timeout());
+    if (lock.is_write_blocked()) return Error{kWriteIsBlocked, "a write to " + name_.str() + " is blocked"};
     Log& log = *log_->log;
     if (guard_on("H38 a") && log.files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     newly = !leading_;
@@ -164,7 +156,8 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
   Afterwards after;
   bool changed = false;
   {
-    MutexLock lock(*log_->mutex);
+    const RoleLock lock(*log_->mutex, role_lock_timeout());
+    if (lock.is_write_blocked()) return Error{kWriteIsBlocked, "a write to " + name_.str() + " is blocked"};
     if (guard_on("H38 b") && log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
     leading_.reset();
@@ -346,6 +339,7 @@ bool Partition::has_valid_ticket(const Append& marker) const {
 void Partition::append_together(std::span<Append* const> appends) {
   Afterwards after;
   {
+    const auto pending = log_->begin_append();
     MutexLock lock(*log_->mutex);
     Log& log = *log_->log;
     const WallTime now = surroundings_.clock.wall_now();
@@ -395,7 +389,9 @@ void Partition::await_ack(Append& append, Afterwards& after) {
   }
   if (!is_committed && guard_on("W4")) {
     const MonoTime now = surroundings_.clock.now();
-    const MonoTime held_until = std::max(holds_acks_until_, surroundings_.ack_hold.until(now));
+    MonoTime held_until = std::max(holds_acks_until_, surroundings_.ack_hold.until(now));
+    // The controller is replacing this leader, and the disk may block the request that says so. Holds of the same second share a timer.
+    if (log.files().health()->hangs()) held_until = MonoTime{now.us - now.us % 1'000'000} + Duration::seconds(30);
     if (now < held_until) return park_held(take_ack(held_until), after);
   }
   if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));

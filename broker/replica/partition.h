@@ -90,6 +90,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // --- Roles. One caller at a time: control requests run one after another.
   // Recorded only after the transition succeeded (KAFKA-9769). Returns whether this broker is a new leader, or follows anew.
+  // Fails with kWriteIsBlocked, and changes nothing, if a write keeps the lock for more than a moment.
+  static constexpr ErrorCode kWriteIsBlocked = ErrorCode::REQUEST_TIMED_OUT;
   Result<bool> take_role(const PartitionRole& role) EXCLUDES(*log_->mutex);
   // The controller gave or confirmed the role in this registration of the broker; -1 if it does not say in which.
   void confirm_role(BrokerEpoch registration) EXCLUDES(*log_->mutex);
@@ -202,7 +204,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
     // A new leader does not know yet what is committed: its high watermark is behind its epoch's start.
     bool high_watermark_lags = false;
     Offset local_start{};  // above log_start if records are only in remote storage
-    Offset end(Isolation isolation) const;
+    Offset end(Isolation isolation) const {
+      if (isolation == Isolation::log_end) return log_end;
+      return isolation == Isolation::read_committed ? last_stable_offset : high_watermark;
+    }
   };
   // Errors as in read().
   Result<OffsetView> offsets(LeaderEpoch current_leader_epoch, bool leader_only) const EXCLUDES(*log_->mutex);
@@ -277,6 +282,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // Makes the log report its flushes to this partition.
   void attach() EXCLUDES(*log_->mutex);
+  Duration role_lock_timeout() const { return log_->health()->hangs() ? Duration() : Duration::millis(250); }
   Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
   Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
   void defer_if_unsure(const PartitionRole& role) REQUIRES(*log_->mutex);

@@ -73,7 +73,8 @@ PartitionFollower::PartitionFollower(const TopicPartition& name, const Partition
 std::optional<FetchFrom> PartitionFollower::fetch_from() const {
   StateLock lock(*log_->mutex);
   const Log& log = *log_->log;
-  if (!following_ || log.files().fenced() || (guard_on("durable follower") && is_unsynced(log)))
+  if (!following_ || log.files().fenced() || log.files().health()->hangs() ||
+      (guard_on("durable follower") && is_unsynced(log)))
     return std::nullopt;
   const LeaderEpoch last = log.epochs().latest();
   const LeaderEpoch leader_epoch = following_->leader_epoch();
@@ -91,26 +92,64 @@ std::optional<FetchFrom> PartitionFollower::fetch_from() const {
 
 bool PartitionFollower::await_sync(AckCallback done) {
   StateLock lock(*log_->mutex);
-  if (!following_ || log_->log->files().fenced() || !is_unsynced(*log_->log)) return false;
+  const LogFiles& files = log_->log->files();
+  if (!following_ || files.fenced()) return false;
+  if (!is_unsynced(*log_->log) && !files.health()->hangs()) return false;
   parked_.park_until_flushed({log_->log->log_end(), ParkedRequests::kNever, std::move(done)});
   return true;
 }
 
 void PartitionFollower::on_in_sync() {
-  Disk* disk = nullptr;
-  std::shared_ptr<const LogPlace> place;
   {
     StateLock lock(*log_->mutex);
     Log& log = *log_->log;
     // A higher offset was learned from an earlier leader, whose records this log does not have.
     log.compaction().purged().limit_to(log.log_end());
-    disk = &log.files().disk();
-    place = log.files().place();
   }
-  if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
-  // If a power failure brought the mark back, an election could prefer a log that lacks records.
+  if (log_->integrity.exchange(LogIntegrity::intact) != LogIntegrity::intact) store_integrity();
+}
+
+void PartitionFollower::on_offline() {
+  if (log_->integrity == LogIntegrity::recreated) store_integrity();
+}
+
+void PartitionFollower::on_disk_recovered() {
+  ReleasedRequests released;
+  {
+    StateLock lock(*log_->mutex);
+    // A follower has parked nothing but its fetcher, which checks the flush again.
+    const Offset end = log_->log->log_end();
+    if (following_) parked_.release_flushed(end, end, released);
+  }
+  released.notify();
+  if (is_integrity_unstored_) store_integrity();
+}
+
+void PartitionFollower::store_integrity() {
+  const DirectoryHealthPtr health = log_->health();
+  is_integrity_unstored_ = health->hangs();
+  if (is_integrity_unstored_) return;
+  const auto pending = health->activity().compound.begin();
+  Disk* disk = nullptr;
+  std::shared_ptr<const LogPlace> place;
+  {
+    StateLock lock(*log_->mutex);
+    disk = &log_->log->files().disk();
+    place = log_->log->files().place();
+  }
   const std::string mark = place->directory() + "/" + kRecreatedMark;
-  if (const auto marked = disk->exists(mark); !marked || *marked) {
+  const Result<bool> marked = disk->exists(mark);
+  if (log_->integrity == LogIntegrity::recreated) {
+    if (marked && *marked) return;
+    const auto file = disk->open(mark, Disk::Open::create_empty);
+    if (const Status status = file ? disk->sync_directory(place->directory()) : file.error();
+        !status)
+      log_warn("Cannot record that the log of {} was created again: {}", name_,
+               status.error().message);
+    return;
+  }
+  // If a power failure brought the mark back, an election could prefer a log that lacks records.
+  if (!marked || *marked) {
     Status status = disk->remove(mark);
     if (status) status = disk->sync_directory(place->directory());
     if (!status)
@@ -120,21 +159,10 @@ void PartitionFollower::on_in_sync() {
   end_outdated_log();
 }
 
-void PartitionFollower::on_offline() {
-  if (log_->integrity != LogIntegrity::recreated) return;
-  Disk* disk = nullptr;
-  std::shared_ptr<const LogPlace> place;
-  {
-    StateLock lock(*log_->mutex);
-    disk = &log_->log->files().disk();
-    place = log_->log->files().place();
-  }
-  const std::string mark = place->directory() + "/" + kRecreatedMark;
-  if (const auto marked = disk->exists(mark); marked && *marked) return;
-  const auto file = disk->open(mark, Disk::Open::create_empty);
-  if (const Status status = file ? disk->sync_directory(place->directory()) : file.error(); !status)
-    log_warn("Cannot record that the log of {} was created again: {}", name_,
-             status.error().message);
+Status PartitionFollower::refuse_if_hanging() const {
+  const DirectoryHealthPtr health = log_->health();
+  if (!health->hangs()) return {};
+  return Error{ErrorCode::KAFKA_STORAGE_ERROR, "log directory " + health->path() + " hangs"};
 }
 
 void PartitionFollower::end_outdated_log() {
@@ -248,6 +276,7 @@ Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
   bool flush = false;
   ReleasedRequests released;
   {
+    const auto pending = log_->begin_append();
     MutexLock lock(*log_->mutex);
     if (status = check_epoch(sent_under); !status) return status;
     const Result<AppendResult> result = log_->log->append_as_follower(batches, clock_.wall_now());
@@ -302,6 +331,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
 
 template <class Truncation>
 Status PartitionFollower::keep_committed(Truncation decide) {
+  if (Status status = refuse_if_hanging(); !status) return status;
   std::optional<Offset> from, tail;
   {
     MutexLock lock(*log_->mutex);
@@ -337,6 +367,8 @@ Status PartitionFollower::truncate(LeaderEpoch sent_under, Truncation decide) {
 
 template <class Truncation>
 Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncation decide) {
+  if (Status status = refuse_if_hanging(); !status) return status;
+  const auto pending = log_->health()->activity().compound.begin();
   {
     MutexLock lock(*log_->mutex);
     if (!following_ || (guard_on("H7 b") && !following_->accepts(sent_under)))
@@ -435,6 +467,8 @@ Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset l
 }
 
 Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) {
+  if (Status status = refuse_if_hanging(); !status) return status;
+  const auto pending = log_->health()->activity().compound.begin();
   {
     MutexLock lock(*log_->mutex);
     while (log_->log->flusher().flushing()) log_->await_flush_event();

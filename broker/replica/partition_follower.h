@@ -42,8 +42,10 @@ class PartitionFollower {
 
   // nullopt unless this broker follows and the log is online. With flush.messages=1 it is also
   // nullopt until the log is flushed, because a fetch acknowledges all records before its offset.
+  // It is nullopt while the disk hangs, because a truncation would block all users of the lock.
   std::optional<FetchFrom> fetch_from() const EXCLUDES(*log_->mutex);
-  // True if fetch_from waits for a flush. `done` is then called when the wait ends, on any thread.
+  // True if fetch_from waits for the disk. `done` is then called on any thread, when the wait may
+  // have ended.
   bool await_sync(AckCallback done) EXCLUDES(*log_->mutex);
   Offset log_end() const EXCLUDES(*log_->mutex);
   // True if the log reached the high watermark in the last response of any leader.
@@ -62,6 +64,8 @@ class PartitionFollower {
   // Pool. The partition has no leader. A restart must not make a recreated log look like the
   // original, which an election would trust more.
   void on_offline() EXCLUDES(*log_->mutex);
+  // Pool. A log directory has ceased to hang. Resumes what has waited for the disk of this log.
+  void on_disk_recovered() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
   // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing
@@ -82,6 +86,9 @@ class PartitionFollower {
   Status restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) EXCLUDES(*log_->mutex);
 
  private:
+  // Creates or removes kRecreatedMark according to the log's integrity, once the disk responds.
+  void store_integrity() EXCLUDES(*log_->mutex);
+  Status refuse_if_hanging() const;
   Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
                         Offset leader_log_start) EXCLUDES(*log_->mutex);
   // Returns FENCED_LEADER_EPOCH unless this broker still follows in the leader epoch of the fetch.
@@ -114,6 +121,7 @@ class PartitionFollower {
   LogDirectories& directories_;
   Loop& clock_;
   std::atomic<bool> has_caught_up_{false};
+  std::atomic<bool> is_integrity_unstored_{false};
 
   std::optional<Follower>& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);

@@ -1,6 +1,8 @@
 #include "broker/replica/replica_table.h"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include "broker/replica/under_replication.h"
 #include "coord/controller/effects.h"
@@ -18,8 +20,15 @@ namespace {
 bool precedes_outage(const PartitionLogPtr& log, LeaderEpoch removed_in) {
   if (removed_in.value < 0) return false;
   if (!log) return true;
-  MutexLock lock(*log->mutex);
+  StateLock lock(*log->mutex);
   return log->log->log_end() > log->log->log_start() && removed_in.value - log->log->epochs().latest().value > kEpochsSkippedAfterOutage;
+}
+
+// Returns true if the partition has a log or a future log on a disk that hangs.
+bool is_on_hung_disk(const LogTable& logs, const TopicPartition& name) {
+  const PartitionLogPtr log = logs.find(name);
+  const FutureLogPtr future = logs.find_future(name);
+  return (log && log->health()->hangs()) || (future && future->health->hangs());
 }
 }
 
@@ -116,12 +125,14 @@ void ReplicaTable::collect(MetricSink& sink) const {
 }
 
 void ReplicaTable::put(const TopicPartition& name, PartitionPtr partition) {
+  discard_postponed_role(name);
   Shard& shard = shard_of(name.topic, name.partition);
   MutexLock lock(shard.mutex);
   shard.partitions[name] = std::move(partition);
 }
 
 void ReplicaTable::erase(const TopicPartition& name) {
+  discard_postponed_role(name);
   Shard& shard = shard_of(name.topic, name.partition);
   MutexLock lock(shard.mutex);
   shard.partitions.erase(name);
@@ -149,11 +160,11 @@ ErrorCode ReplicaTable::reconcile_topic_id(const RoleChange& change) {
   std::optional<PartitionMetadata> of_log;
   {
     const PartitionLogPtr log = known->log();
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     of_log = log->log->topic().metadata();
   }
   const bool is_same = is_same_topic(change, of_log);
-  if (is_same && change.role.leader_epoch < known->leader_epoch()) return ErrorCode::STALE_CONTROLLER_EPOCH;
+  if (is_same && change.role.leader_epoch < given_epoch(*known)) return ErrorCode::STALE_CONTROLLER_EPOCH;
   fetchers_.unfollow(change.partition);
   known->stop(is_same ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   erase(change.partition);
@@ -211,6 +222,8 @@ bool ReplicaTable::is_late(const RoleChange& change) const {
 
 Result<PartitionLogPtr> ReplicaTable::log_for(const RoleChange& change) {
   LogTable& logs = surroundings_.directories.logs();
+  if (is_on_hung_disk(logs, change.partition))
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log directory of " + change.partition.str() + " hangs"};
   PartitionLogPtr log = logs.find(change.partition);
   // A replica that is not new and not found may lie in a directory that is offline: an empty one elsewhere would pass for it.
   if (guard_on("H28 b") && !log && !change.role.is_new && surroundings_.directories.any_offline())
@@ -230,7 +243,7 @@ Result<PartitionLogPtr> ReplicaTable::create_log(const RoleChange& change) {
     directory = std::move(wished->second);
     wished_directories_.erase(wished);
     for (const DirectoryHealthPtr& each : surroundings_.directories.directories())
-      if (each->path() == directory && each->offline()) directory.reset();
+      if (each->path() == directory && (each->offline() || each->hangs())) directory.reset();
   }
   return surroundings_.directories.logs().create(change.partition, topic, config_of_(change.partition.topic), directory);
 }
@@ -250,15 +263,16 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   const PartitionRole& role = change.role;
   if (std::find(role.replicas.begin(), role.replicas.end(), surroundings_.self) == role.replicas.end())
     return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  postponed_removals_.erase(change.partition);
   // It stays offline until the controller removes it, or the broker starts without the directory.
   if (is_offline(change.partition) && surroundings_.directories.any_offline() && !surroundings_.directories.logs().is_offline(change.partition))
     return ErrorCode::KAFKA_STORAGE_ERROR;
   if (const ErrorCode error = reconcile_topic_id(change); error != ErrorCode::NONE) return error;
   if (const PartitionPtr known = find(change.partition.topic, change.partition.partition)) {
     // A controller that was just elected repeats roles.
-    if (role.leader_epoch == known->leader_epoch()) known->confirm_role(change.registration);
-    if (role.leader_epoch < known->leader_epoch() || (guard_on("H31 d") && role.leader_epoch == known->leader_epoch()))
-      return ErrorCode::STALE_CONTROLLER_EPOCH;
+    const LeaderEpoch given = given_epoch(*known);
+    if (role.leader_epoch == given) known->confirm_role(change.registration);
+    if (role.leader_epoch < given || (guard_on("H31 d") && role.leader_epoch == given)) return ErrorCode::STALE_CONTROLLER_EPOCH;
   }
   Result<PartitionPtr> partition = find_or_create(change);
   if (!partition) {
@@ -274,21 +288,66 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
         "takes its role, and records that the new leader {} does not have are lost",
         change.partition, role.leader_epoch, newest, role.leader);
   }
-  if (role.leader == surroundings_.self) {
-    fetchers_.unfollow(change.partition);
-    const ErrorCode error = (*partition)->take_role(role).code();
-    (*partition)->confirm_role(change.registration);
-    if (const LiveBrokers live = live_brokers()) (*partition)->on_live_brokers(*live);
-    return error;
+  const ErrorCode error = apply_role(*partition, change);
+  // A postponed role is confirmed now too, so that it does not count as confirmed if the registration is lost before it is applied.
+  if (role.leader == surroundings_.self) (*partition)->confirm_role(change.registration);
+  return error;
+}
+
+ErrorCode ReplicaTable::apply_role(const PartitionPtr& partition, const RoleChange& change) {
+  const PartitionRole& role = change.role;
+  if (role.leader == surroundings_.self) fetchers_.unfollow(change.partition);
+  const Result<bool> changed = partition->take_role(role);
+  if (changed.code() == Partition::kWriteIsBlocked) {
+    postpone_role(*partition, change);
+    return ErrorCode::NONE;
   }
-  const Result<bool> changed = (*partition)->take_role(role);
+  discard_postponed_role(change.partition);
   if (!changed) return changed.code();
-  if (role.leader.value < 0) {
+  if (role.leader == surroundings_.self) {
+    if (const LiveBrokers live = live_brokers()) partition->on_live_brokers(*live);
+  } else if (role.leader.value < 0) {
     fetchers_.unfollow(change.partition);
   } else if (*changed) {
-    fetchers_.follow(*partition, role.leader);
+    fetchers_.follow(partition, role.leader);
   }
   return ErrorCode::NONE;
+}
+
+// Without a role the replica neither acknowledges nor fetches. The blocked write may still extend the log, but only by records that no
+// acknowledgement depends on, so the controller may compare the log end offset that it is told now.
+void ReplicaTable::postpone_role(Partition& partition, const RoleChange& change) {
+  fetchers_.unfollow(change.partition);
+  if (partition.step_down(change.role.leader, change.role.leader_epoch))
+    log_warn_every(Duration::seconds(1), "Postponing the role of {} in leader epoch {} until a blocked write to {} has ended", change.partition,
+                   change.role.leader_epoch, partition.log()->health()->path());
+  postponed_roles_.insert_or_assign(change.partition, change);
+  has_postponed_roles_ = true;
+}
+
+void ReplicaTable::discard_postponed_role(const TopicPartition& name) {
+  if (postponed_roles_.erase(name) > 0) has_postponed_roles_ = !postponed_roles_.empty();
+}
+
+LeaderEpoch ReplicaTable::given_epoch(const Partition& partition) const {
+  const auto postponed = postponed_roles_.find(partition.name());
+  return postponed == postponed_roles_.end() ? partition.leader_epoch() : postponed->second.role.leader_epoch;
+}
+
+std::vector<ReplicaTable::RoleChange> ReplicaTable::apply_postponed_roles() {
+  std::vector<RoleChange> applied;
+  const std::map<TopicPartition, RoleChange> postponed = postponed_roles_;
+  for (const auto& [name, change] : postponed)
+    if (apply_role(find(name.topic, name.partition), change) == ErrorCode::NONE && !is_role_postponed(name)) applied.push_back(change);
+  return applied;
+}
+
+void ReplicaTable::on_disk_recovered() {
+  std::vector<PartitionPtr> partitions = all();
+  // A simulation must be able to repeat the order.
+  std::ranges::sort(partitions, {}, [](const PartitionPtr& each) { return std::tie(each->name().topic, each->name().partition); });
+  for (const PartitionPtr& partition : partitions) partition->follower().on_disk_recovered();
+  for (const auto& [name, removal] : std::exchange(postponed_removals_, {})) (void)stop(name, removal.leader_epoch, true, removal.was_away);
 }
 
 void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {
@@ -336,7 +395,8 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   }
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
     const bool unconditional = guard_on("H27 b") && (leader_epoch == kEpochDuringDelete || leader_epoch.value == -1);
-    if (guard_on("H27 a") && !unconditional && leader_epoch < partition->leader_epoch()) return ErrorCode::FENCED_LEADER_EPOCH;
+    if (guard_on("H27 a") && !unconditional && leader_epoch < given_epoch(*partition)) return ErrorCode::FENCED_LEADER_EPOCH;
+    discard_postponed_role(name);
     fetchers_.unfollow(name);
     // A replica that is removed without its topic: others have the partition, and clients find them. A topic whose znode somebody removed goes as
     // well, but its log stays: the znode may have been removed by mistake.
@@ -345,6 +405,12 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     if (remove_log || topic_goes) erase(name);
   }
   if (!remove_log) return ErrorCode::NONE;
+  if (is_on_hung_disk(surroundings_.directories.logs(), name)) {
+    log_warn_every(Duration::seconds(1), "Postponing the deletion of the log of {} until its log directory responds again", name);
+    postponed_removals_.insert_or_assign(name, Removal{leader_epoch, was_away});
+    return ErrorCode::KAFKA_STORAGE_ERROR;
+  }
+  postponed_removals_.erase(name);
   surroundings_.directories.logs().give_up_future(name);
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
   if (!was_away || !precedes_outage(surroundings_.directories.logs().find(name), leader_epoch)) return surroundings_.directories.logs().remove(name).code();
@@ -361,7 +427,7 @@ bool ReplicaTable::has_other_log(const TopicPartition& name, const TopicId& topi
   std::optional<PartitionMetadata> of_log = logs.offline_topic(name);
   bool is_newer = false;
   if (const PartitionLogPtr log = logs.find(name)) {
-    MutexLock lock(*log->mutex);
+    StateLock lock(*log->mutex);
     Log& found = *log->log;
     of_log = found.topic().metadata();
     // The epoch checkpoint may lag behind the records after a crash.
@@ -386,6 +452,8 @@ ErrorCode ReplicaTable::move(const TopicPartition& name, const std::string& dire
   const auto wanted = std::ranges::find(directories, directory, [](const DirectoryHealthPtr& each) { return each->path(); });
   if (wanted == directories.end()) return refuse({ErrorCode::LOG_DIR_NOT_FOUND, "it is not one of log.dirs"});
   if ((*wanted)->offline()) return refuse({ErrorCode::KAFKA_STORAGE_ERROR, "it is offline: " + (*wanted)->reason()});
+  if ((*wanted)->hangs() || is_on_hung_disk(surroundings_.directories.logs(), name))
+    return refuse({ErrorCode::KAFKA_STORAGE_ERROR, "one of the disks hangs. Try again when it responds"});
   if (is_offline(name))
     return refuse({ErrorCode::KAFKA_STORAGE_ERROR,
                    "the replica is offline. Reassign it to another broker and back, or start this broker without the directory that failed"});

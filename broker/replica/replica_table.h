@@ -63,12 +63,23 @@ class ReplicaTable {
   // LeaderAndIsr. One error for each change, in order: NONE, STALE_CONTROLLER_EPOCH (an epoch that is not newer than what the replica knows),
   // INCONSISTENT_TOPIC_ID (a late word about a topic that is no longer there), UNKNOWN_TOPIC_OR_PARTITION (not assigned here), KAFKA_STORAGE_ERROR. A
   // log with another topic id is kept if the topic is the same, and set aside as a stray if it was deleted and created again (H28; KAFKA-14616).
+  //
+  // If a write to the log is blocked, the replica ends its current role, the new one is postponed, and the result is NONE. A log that would have to be
+  // created or opened on a disk that hangs yields KAFKA_STORAGE_ERROR, and the controller repeats the role after the disk has recovered.
   std::vector<ErrorCode> become(const std::vector<RoleChange>& changes);
+  bool is_role_postponed(const TopicPartition& partition) const { return postponed_roles_.contains(partition); }
+  // Any thread.
+  bool has_postponed_roles() const { return has_postponed_roles_; }
+  // Applies the postponed roles whose logs are no longer blocked, and returns them. A newer role or a StopReplica discards a postponed one.
+  std::vector<RoleChange> apply_postponed_roles();
+  // A log directory has ceased to hang. Its followers resume, and its postponed removals are performed.
+  void on_disk_recovered();
   // UpdateMetadata, from which a follower learns that it has joined the ISR, and a leader which replicas are on full disks.
   void on_states(const std::vector<TopicView>& topics);
   // StopReplica. `leader_epoch` -1 is none given, -2 that of a topic which is deleted or gone. Errors: FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
   // `was_away`: the replica was removed while this broker was down. If the partition has been offline since the log's last record, an unclean election
   // may have left it as the only copy of some records, so it is set aside as a stray instead.
+  // On a disk that hangs, the replica stops, the removal of its log is postponed, and the result is KAFKA_STORAGE_ERROR.
   ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log, bool was_away = false);
   // Returns true if a StopReplica that names a topic id does not mean the log that this broker has: the log belongs to another topic, or has records
   // from after the removal in `leader_epoch`. A recorded removal can be that old, for example in a restored ZooKeeper.
@@ -134,6 +145,11 @@ class ReplicaTable {
   // Creates the directories of new logs together if a request brings many of them.
   void prepare_logs(const std::vector<RoleChange>& changes);
   ErrorCode become_one(const RoleChange& change);
+  ErrorCode apply_role(const PartitionPtr& partition, const RoleChange& change);
+  void postpone_role(Partition& partition, const RoleChange& change);
+  void discard_postponed_role(const TopicPartition& name);
+  // The leader epoch of the replica's latest role, which may be postponed.
+  LeaderEpoch given_epoch(const Partition& partition) const;
 
   Partition::Surroundings surroundings_;
   Fetchers& fetchers_;
@@ -145,6 +161,14 @@ class ReplicaTable {
   static constexpr size_t kPreparedTogether = 32;  // fewer new logs are synced one by one, so that nothing else waits for a whole file system
   static constexpr size_t kWishedDirectoriesMax = 100'000;
   std::map<TopicPartition, std::string> wished_directories_;  // of replicas that are not here yet; of control requests
+  struct Removal {
+    LeaderEpoch leader_epoch;
+    bool was_away = false;
+  };
+  // Control requests own these two maps. They have at most one entry for each log.
+  std::map<TopicPartition, RoleChange> postponed_roles_;
+  std::map<TopicPartition, Removal> postponed_removals_;
+  std::atomic<bool> has_postponed_roles_{false};
   mutable Mutex live_mutex_;
   LiveBrokers live_ GUARDED_BY(live_mutex_);  // null until told: then all count as live
 };

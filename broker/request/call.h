@@ -111,6 +111,9 @@ class CallHandler {
  public:
   virtual ~CallHandler() = default;
   virtual void on_call(CallPtr call) = 0;
+  // Any thread. Returns true if a request that a handler still has may never get its response, and its client should look for another broker. The
+  // connection then closes.
+  virtual bool is_stranded(int16_t /*api_key*/, MonoTime /*arrived*/, MonoTime /*now*/) const { return false; }
 };
 
 }  // namespace quokka

@@ -88,6 +88,8 @@ struct NodePorts {
   Streams* control_plane = nullptr;
   // Set exactly if remote.log.storage.system.enable is true.
   std::optional<RemotePorts> remote = std::nullopt;
+  // Runs the controller's requests, which must go on when a disk has blocked all threads of `pool`. nullptr: `pool` runs them.
+  Pool* control_pool = nullptr;
 };
 
 }  // namespace quokka

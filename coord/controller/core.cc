@@ -124,6 +124,9 @@ void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
 
 Effects ControllerCore::on(const LogDirsFailed& event) {
   announce_to_.insert(event.brokers.begin(), event.brokers.end());
+  // A disk that hung may have recovered, and can now delete its logs.
+  for (const TopicPartition& tp : picture_.partitions_on(event.brokers))
+    if (picture_.is_deleting(tp.topic)) mark(tp);
   return next();
 }
 

@@ -1,6 +1,7 @@
 // Writes to one of a broker's two log directories block, while clients use both.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -16,15 +17,18 @@ namespace {
 
 class HangingDiskTest : public testing::Test {
  protected:
+  explicit HangingDiskTest(ClusterOptions wanted = options())
+      : brokers_(wanted.brokers), cluster_(std::move(wanted)) {}
+
   void SetUp() override {
     cluster_.start_broker(
         1, {{"log.dirs", sound_ + "," + sick_}},
         {{"LD_PRELOAD", preload_path("hanging_writes")}, {"HANGING_WRITES", flag_}});
-    cluster_.start_broker(2);
-    for (const int id : {1, 2}) cluster_.wait_until_ready(id);
-    // Broker 1 leads one partition of each topic, and follows the other.
+    for (int id = 2; id <= brokers_; ++id) cluster_.start_broker(id);
+    for (int id = 1; id <= brokers_; ++id) cluster_.wait_until_ready(id);
+    // Broker 1 leads one partition of each topic, and follows the others.
     for (const char* topic : {"stuck", "free"})
-      KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait(topic, 2, 2);
+      KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait(topic, brokers_, brokers_);
     move("stuck", sick_);
     move("free", sound_);
   }
@@ -42,7 +46,8 @@ class HangingDiskTest : public testing::Test {
   }
   void move(const std::string& topic, const std::string& directory) {
     using Directory = AlterReplicaLogDirsRequest::AlterReplicaLogDir;
-    const std::vector<PartitionIndex> partitions{PartitionIndex(0), PartitionIndex(1)};
+    std::vector<PartitionIndex> partitions;
+    for (int32_t index = 0; index < brokers_; ++index) partitions.emplace_back(index);
     const std::vector<Directory::AlterReplicaLogDirTopic> topics{{topic, partitions}};
     const std::vector<Directory> directories{{directory, topics}};
     AlterReplicaLogDirsRequest request;
@@ -53,10 +58,14 @@ class HangingDiskTest : public testing::Test {
     ASSERT_TRUE(connection.ok());
     ASSERT_TRUE((*connection)->call<AlterReplicaLogDirsResponse>(request, Duration::seconds(60)));
     const std::string other = directory == sick_ ? sound_ : sick_;
-    ASSERT_TRUE(eventually(client_timeout_ms, [&] {
-      return !std::filesystem::exists(other + "/" + topic + "-0") &&
-             !std::filesystem::exists(other + "/" + topic + "-1");
-    }));
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return logs_in(other, topic) == 0; }));
+  }
+  int logs_in(const std::string& directory, const std::string& topic) const {
+    const std::string prefix = directory + "/" + topic + "-";
+    int logs = 0;
+    for (int index = 0; index < brokers_; ++index)
+      if (std::filesystem::exists(prefix + std::to_string(index))) ++logs;
+    return logs;
   }
   void hang_writes_to(const std::string& part) {
     std::filesystem::remove(flag_ + ".blocked");
@@ -76,7 +85,8 @@ class HangingDiskTest : public testing::Test {
     EXPECT_NE(cluster_.page(1, "/metrics").find("LogEndOffset"), std::string::npos);
   }
 
-  LocalCluster cluster_{options()};
+  const int brokers_;
+  LocalCluster cluster_;
   const std::string sound_ = cluster_.directory() + "/sound",
                     sick_ = cluster_.directory() + "/sick";
   const std::string flag_ = cluster_.directory() + "/hang";
@@ -92,7 +102,8 @@ TEST_F(HangingDiskTest, LeadersFollowersAndCoordinatorsDelayOnlyThoseWhoNeedTheD
     stuck.send("stuck", partition, "meanwhile");
     ASSERT_TRUE(eventually(client_timeout_ms, [&] { return has_blocked(); }));
     expect_the_other_disk_to_work();
-    EXPECT_EQ(records_of(cluster_.bootstrap(), "stuck", 2).size(), 2U + (partition == 0 ? 0 : 1));
+    // On a slow machine the partition has failed over by now, and has committed one more record.
+    EXPECT_GE(records_of(cluster_.bootstrap(), "stuck", 2).size(), 2U + (partition == 0 ? 0 : 1));
     std::filesystem::remove(flag_);
     stuck.flush_all_delivered();
   }
@@ -109,6 +120,125 @@ TEST_F(HangingDiskTest, LeadersFollowersAndCoordinatorsDelayOnlyThoseWhoNeedTheD
   EXPECT_TRUE(eventually(client_timeout_ms, [&] { return has_blocked(); }));
   expect_the_other_disk_to_work();
   std::filesystem::remove(flag_);
+}
+
+// Neither the session timeout nor replica.lag.time.max.ms can end an outage within these tests.
+class HangingDiskFailoverTest : public HangingDiskTest {
+ protected:
+  HangingDiskFailoverTest() : HangingDiskTest(failover_options()) {}
+
+  static ClusterOptions failover_options() {
+    ClusterOptions three = options();
+    three.brokers = 3;
+    three.tick_ms = 3000;
+    three.session_timeout_ms = 60'000;
+    three.keys["quokka.failover.silence.ms"] = "1500";
+    three.keys["min.insync.replicas"] = "2";
+    three.keys["offsets.topic.replication.factor"] = "3";
+    three.keys["offsets.topic.num.partitions"] = "3";
+    return three;
+  }
+
+  // The numbers of partitions that broker 1 leads, and in whose ISR it is.
+  using Share = std::pair<int, int>;
+  Share share_of(const std::string& topic) {
+    Share share;
+    const auto metadata = admin_->metadata();
+    for (const auto* each : *metadata->topics()) {
+      if (each->topic() != topic) continue;
+      for (const auto* partition : *each->partitions()) {
+        if (partition->leader() == 1) ++share.first;
+        if (std::ranges::count(*partition->isrs(), 1) > 0) ++share.second;
+      }
+    }
+    return share;
+  }
+  bool reaches(const std::string& topic, Share wanted) {
+    return eventually_slowly(client_timeout_ms, [&] { return share_of(topic) == wanted; });
+  }
+  bool is_hung(const std::string& directory) const {
+    const std::string series = R"(name="LogDirectoryHung",logDirectory=")" + directory + "\"} 1";
+    return cluster_.page(1, "/metrics").find(series) != std::string::npos;
+  }
+  static void send_to_all(KafkaProducer& producer, const std::string& topic,
+                          const std::string& value) {
+    for (const int32_t partition : {0, 1, 2}) producer.send(topic, partition, value);
+    producer.flush_all_delivered();
+  }
+  void SetUp() override {
+    HangingDiskTest::SetUp();
+    admin_.emplace(cluster_.bootstrap());
+  }
+
+  std::optional<KafkaAdmin> admin_;
+};
+
+TEST_F(HangingDiskFailoverTest, OnlyTheReplicasOfThatDiskFailOverAndTheyReturnWithIt) {
+  KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}, {"enable.idempotence", "true"}});
+  send_to_all(producer, "stuck", "before");
+  hang_writes_to("/sick/");
+  send_to_all(producer, "stuck", "blocked");
+  EXPECT_TRUE(reaches("stuck", {0, 0}));
+  EXPECT_EQ(share_of("free"), Share(1, 3));
+  EXPECT_TRUE(is_hung(sick_));
+  EXPECT_FALSE(is_hung(sound_));
+  send_to_all(producer, "stuck", "moved");
+  send_to_all(producer, "free", "record");
+
+  // Broker 1 still applies control requests, and keeps new logs away from that disk.
+  admin_->create_topic_and_wait("later", 3, 3);
+  send_to_all(producer, "later", "record");
+  EXPECT_EQ(logs_in(sound_, "later"), 3);
+
+  std::filesystem::remove(flag_);
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] { return share_of("stuck").second == 3; }));
+  EXPECT_FALSE(is_hung(sick_));
+  send_to_all(producer, "stuck", "after");
+  std::map<int32_t, std::vector<std::string>> values;
+  for (const KafkaRecord& record : records_of(cluster_.bootstrap(), "stuck", 3))
+    values[record.partition].push_back(record.value.value_or(""));
+  for (const int32_t partition : {0, 1, 2})
+    EXPECT_EQ(values[partition], (std::vector<std::string>{"before", "blocked", "moved", "after"}));
+}
+
+TEST_F(HangingDiskFailoverTest, ATopicDeletionEndsWhenTheDiskRespondsAgain) {
+  KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}});
+  hang_writes_to("/sick/");
+  send_to_all(producer, "stuck", "blocked");
+  // The request may time out, because the deletion cannot end yet.
+  const auto deletion = std::async(std::launch::async, [this] {
+    return KafkaAdmin(cluster_.bootstrap()).delete_topic("stuck");
+  });
+  EXPECT_TRUE(eventually(client_timeout_ms,
+                         [&] { return logs_in(cluster_.data_directory(2), "stuck") == 0; }));
+  admin_->create_topic_and_wait("later", 3, 3);
+  send_to_all(producer, "later", "record");
+  EXPECT_EQ(logs_in(sick_, "stuck"), 3);
+
+  std::filesystem::remove(flag_);
+  deletion.wait();
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    return admin_->create_topic("stuck", 1, 1) == RdKafka::ERR_NO_ERROR;
+  }));
+}
+
+// The three groups belong to different partitions of the offsets topic, so broker 1 coordinates
+// one.
+TEST_F(HangingDiskFailoverTest, GroupsFindTheirNewCoordinatorWhileTheWriteIsStillBlocked) {
+  KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}});
+  send_to_all(producer, "free", "record");
+  const auto consume_in_group = [this](const std::string& group) {
+    return kcat("-b " + cluster_.bootstrap() + " -G " + group + " -o beginning -e -q free");
+  };
+  (void)consume_in_group("first");
+  ASSERT_TRUE(reaches("__consumer_offsets", {1, 3}));
+  hang_writes_to("/__consumer_offsets-");
+  std::array groups{std::async(std::launch::async, consume_in_group, "a"),
+                    std::async(std::launch::async, consume_in_group, "b"),
+                    std::async(std::launch::async, consume_in_group, "c")};
+  for (auto& group : groups) EXPECT_NE(group.get().find("record"), std::string::npos);
+  EXPECT_TRUE(has_blocked());
+  EXPECT_TRUE(reaches("__consumer_offsets", {0, 0}));
 }
 
 }  // namespace

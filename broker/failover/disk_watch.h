@@ -1,0 +1,54 @@
+// Decides when the disk of a log directory hangs, and when it works again. PURE.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "broker/log/disk_condition.h"
+
+namespace quokka {
+
+// All times are numbers of samples, so a pause of the whole process counts as one interval.
+//
+// The disk hangs if a simple operation has been blocked for kSamplesPerHang. A compound one hangs
+// only if a probe, which is one small write and its fsync, has been blocked for as long.
+//
+// The disk is used again when the blocked operations have ended and a probe has been quick. The
+// report stands for several more probes, and for twice as many after each relapse. Followers copy
+// records during that time, so a disk that still fails real writes stays reported.
+//
+// HungDiskMonitor owns one for each log directory.
+class DiskWatch {
+ public:
+  static constexpr int64_t kSamplesPerHang = 20;
+  static constexpr int64_t kSamplesBetweenProbes = 4;
+  static constexpr int64_t kProbesToRecover = 5;
+
+  // The results of PendingOperations::sample for the operations of DiskActivity.
+  struct Ages {
+    int64_t simple = 0;
+    int64_t compound = 0;
+    int64_t background = 0;
+  };
+
+  // Returns true if the caller must start a probe, and call on_probe_ended() after it.
+  [[nodiscard]] bool on_sample(Ages ages);
+  void on_probe_ended();
+
+  DiskCondition condition() const { return condition_; }
+  bool is_reported() const { return is_reported_; }
+
+ private:
+  void update_report(bool hangs);
+
+  DiskCondition condition_ = DiskCondition::responsive;
+  bool is_reported_ = false;
+  std::optional<int64_t> probe_age_;  // set while a probe is in progress
+  bool is_probe_quick_ = false;       // nothing has taken long since that probe began
+  int64_t since_probe_ = kSamplesPerHang;
+  int64_t quick_probes_ = 0;  // in a row
+  int64_t probes_needed_ = 0;
+  int64_t since_report_ = 0;
+};
+
+}  // namespace quokka

@@ -1,0 +1,73 @@
+// Finds the log directories of this broker whose disks hang.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/failover/disk_watch.h"
+#include "broker/log/log_directories.h"
+#include "coord/failover/timing.h"
+#include "coord/znodes/failure_report.h"
+#include "protocol/base/scope.h"
+
+namespace quokka {
+
+// Samples the operations on each log directory a few times a second, and publishes what its
+// DiskWatch concludes in DiskActivity and as a report. It takes no lock that is held during disk
+// I/O. It does not wait for the pool either: a probe that gets no thread counts as blocked.
+//
+// FailoverSubsystem owns it and calls it on the coordination loop.
+class HungDiskMonitor {
+ public:
+  // They must outlive the monitor, and the disk must outlive the pool's work.
+  struct Ports {
+    Loop& loop;
+    Pool& pool;
+    Disk& disk;
+    LogDirectories& directories;
+  };
+  struct Report {
+    HungDisks disks;
+    // It stays the same while `disks` does, and grows when they change.
+    Duration age;
+  };
+  // `has_recovered` is true if a directory has ceased to hang with this sample.
+  using OnSampled = Function<void(bool has_recovered)>;
+
+  HungDiskMonitor(Ports ports, OnSampled on_sampled);
+
+  // While failover is off, disks are watched with the default times, but nothing is reported.
+  void set_timing(FailoverTiming timing) { timing_ = timing; }
+  void start();
+  // Afterwards no directory counts as slow, because nothing would end that condition.
+  void stop();
+
+  const std::optional<Report>& report() const { return report_; }
+
+ private:
+  struct Watched {
+    DirectoryHealthPtr health;
+    DiskWatch watch{};
+  };
+
+  Duration hang_time() const;
+  void sample();
+  // Returns true if the directory has ceased to hang.
+  bool sample_directory(Watched& watched);
+  void update_report();
+
+  const Ports ports_;
+  OnSampled on_sampled_;
+  FailoverTiming timing_;
+  std::vector<Watched> watched_;  // Its size is constant.
+  std::optional<Report> report_;
+  std::shared_ptr<const std::vector<PartitionLogPtr>> reported_logs_;  // all, as of report_
+  MonoTime hangs_since_;
+  int64_t hangs_ = 0;
+  Scope scope_;
+};
+
+}  // namespace quokka
