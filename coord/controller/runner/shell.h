@@ -63,6 +63,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   static constexpr Duration kElectionPause = Duration::seconds(1);
   // After all in-sync replicas of a partition failed, the controller waits twice this long for those that are not back.
   static constexpr Duration kLogsAwaitedHalf = Duration::millis(2500);
+  static constexpr Duration kHurriedPreparation = Duration::millis(200);
   static constexpr size_t kPartitionsLoggedMax = 20;  // of one kind, in one event
 
   // What waits for its turn: an event for the core, or a request that the runner serves itself. `refuse` answers the caller if the controller
@@ -145,6 +146,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // Hands the event to the core. perform() must follow.
   Effects decide(const ControllerEvent& event);
   void perform(Effects effects);
+  void hurry_preparation();
+  void end_preparation();
   void write(const Effects& effects);
   void send(const Send& what);
   void on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, Bytes body);
@@ -187,6 +190,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   FailoverHooks failover_;
   Suspicions suspicions_;
   MovedWorkBySuspect moved_;  // in the current event
+  std::optional<Effects> prepared_;  // writes that wait for PrepareLeaderChange responses
+  Scope preparation_{ports_.loop};
   bool running_ = false;
   bool registered_ = false;  // in this session: may stand for election
 

@@ -251,6 +251,8 @@ void ControllerRunner::Shell::resign(const char* why) {
   counts_.reset();
   brokers_since_.reset();
   moved_.clear();
+  prepared_.reset();
+  preparation_.restart();
   inquiries_logged_.clear();
   deletions_logged_.clear();
   watched_states_.clear();

@@ -251,7 +251,19 @@ void ControllerRunner::Shell::perform(Effects effects) {
   if (!effects.has_writes()) return event_over();
   const PartitionsByLeader planned = planned_leader_changes(core_->picture(), effects.state_writes);
   if (planned.empty() || !failover_.prepare_leader_changes) return write(effects);
-  failover_.prepare_leader_changes(planned, in_term([effects = std::move(effects)](Shell& self) { self.write(effects); }));
+  prepared_ = std::move(effects);
+  failover_.prepare_leader_changes(planned, preparation_.bind([this] { end_preparation(); }));
+  if (marks_.suspicions) hurry_preparation();
+}
+
+// A leader that waits for long has usually lost a follower, or has failed itself. The failover must not wait behind it.
+void ControllerRunner::Shell::hurry_preparation() {
+  if (prepared_ && !suspicions_.suspects.empty()) preparation_.call_after(kHurriedPreparation, [this] { end_preparation(); });
+}
+
+void ControllerRunner::Shell::end_preparation() {
+  preparation_.restart();
+  write(*std::exchange(prepared_, std::nullopt));
 }
 
 void ControllerRunner::Shell::write(const Effects& effects) {

@@ -171,7 +171,9 @@ void ControllerRunner::Shell::set_retired(std::set<BrokerId> brokers) {
 void ControllerRunner::Shell::set_suspicions(Suspicions suspicions) {
   if (suspicions == suspicions_) return;
   const bool was_unreachable = is_unreachable();
+  const bool has_news = suspicions.suspects != suspicions_.suspects;
   suspicions_ = std::move(suspicions);
+  if (has_news) hurry_preparation();
   if (was_unreachable && !is_unreachable()) look_at_controller();
   marks_.suspicions = true;
   pump();

@@ -115,6 +115,7 @@ class RunnerCluster {
     Node& node = *nodes.at(id);
     znodes::Broker broker;
     broker.endpoints = {Endpoint{"PLAINTEXT", "host" + std::to_string(id), 9092, 0}};
+    broker.has_heartbeats = true;
     std::vector<ZkOp> ops;
     ops.push_back(ZkOp::create(znodes::broker_path(BrokerId(id)), std::nullopt, CreateMode::ephemeral));
     ops.push_back(ZkOp::set(znodes::broker_path(BrokerId(id)), znodes::encode(broker), 0));
