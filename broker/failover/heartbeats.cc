@@ -46,7 +46,8 @@ void Heartbeats::send(BrokerId id, Link& link) {
   const PeerHeartbeatRequest request{
       id, static_cast<int32_t>(timing_.heartbeat_interval().to_millis())};
   link.client.send<PeerHeartbeatResponse>(
-      id, request, {.version = 0, .timeout = Duration{timing_.silence.us * 4}},
+      id, request,
+      {.version = 0, .timeout = Duration{timing_.silence.us * 4}, .outlasts_failover = true},
       [this, id, &link](const Result<Answer<PeerHeartbeatResponse>>& result) {
         on_result(id, link, result);
       });

@@ -78,7 +78,7 @@ struct FetchedPartition {
   // again until it changes.
   bool is_idle = false;
 
-  // The cluster has no such partition. This error alone does not end the wait for other partitions.
+  // The cluster has no such partition. This error alone does not end a consumer's wait.
   bool is_unknown() const {
     return lookup_error == ErrorCode::UNKNOWN_TOPIC_ID ||
            lookup_error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;

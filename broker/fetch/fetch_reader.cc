@@ -173,8 +173,10 @@ FetchOperation::Readiness FetchOperation::read_all(MonoTime now, ColdReadBatch* 
     read = {};
     if (!partition.replica) {
       read.error = partition.lookup_error;
-      // An idle partition that has become unknown was deleted while this fetch waited.
-      is_due = is_due || !partition.is_unknown() || i >= first_partitions_;
+      // An idle partition that has become unknown was deleted while this fetch waited. A
+      // follower may know a new topic before its leader does, and must try again soon.
+      is_due =
+          is_due || !partition.is_unknown() || i >= first_partitions_ || query_.is_from_replica();
       continue;
     }
     can_wait = true;

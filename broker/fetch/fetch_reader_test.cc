@@ -120,6 +120,22 @@ class FetchReaderTest : public ::testing::Test {
   std::weak_ptr<PendingFetch> pending_;
 };
 
+TEST_F(FetchReaderTest, AnUnknownPartitionEndsOnlyTheWaitOfAFollower) {
+  ClusterUpdate update;
+  update.brokers = view_.get()->brokers();
+  update.topics = {*view_.get()->topic(kPartition.topic)};
+  update.topics[0].partitions[1].leader = kLeaderDuringDelete;
+  view_.apply(update);
+  ASSERT_EQ(on_.become(kOne, 1, {kOne, testing::kTwo}, true, 0), ErrorCode::NONE);
+  query_.deadline = on_.loop.now() + Duration::seconds(10);
+  EXPECT_TRUE(fetch(3)->errors.empty());
+  query_.replica = testing::kTwo;
+  query_.isolation = Isolation::log_end;
+  EXPECT_EQ(fetch(3)->errors,
+            (std::vector{ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION}));
+  on_.loop.advance(Duration::seconds(10));
+}
+
 TEST_F(FetchReaderTest, AWarmFetchCompletesAtOnce) {
   EXPECT_EQ(fetch()->bytes, (Sizes{3 * batch_, 3 * batch_}));
   EXPECT_TRUE(pending_.expired());

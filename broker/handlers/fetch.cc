@@ -258,11 +258,11 @@ void FetchCall::run(std::optional<std::vector<FetchWish>> unread) {
   }
   std::weak_ptr<PendingFetch> pending = read(std::move(unread));
   if (!call_) return;
-  // A peer that has only closed its own side still gets the records that are there.
+  // A peer that has only closed its own side still gets the records that are there, and so does a follower that has sent its next request.
   call_->on_departure([pending = std::move(pending)](Departure departure) {
     const auto waiting = pending.lock();
     if (!waiting) return;
-    if (departure == Departure::half_closed) return waiting->expire();
+    if (departure != Departure::closed) return waiting->expire();
     waiting->cancel();
   });
 }

@@ -356,14 +356,14 @@ TEST_F(RecordHandlersTest, OfWhatWaitsInALogWhoseDirectoryFailsItIsNotSaidThatIt
 TEST_F(RecordHandlersTest, AFetchThatWaitsEndsWithItsPeer) {
   const std::vector<FetchPartition> wish{partition(0)};
   const std::vector<FetchTopic> topics{topic("orders", wish)};
-  for (const Departure departure : {Departure::half_closed, Departure::closed}) {
+  for (const Departure departure : {Departure::half_closed, Departure::closed, Departure::next_request}) {
     CallUnderTest call(cluster_.loop, fetch_request(topics, INT32_MAX), 12);
     handle_fetch(*broker_->services, call.take());
     cluster_.loop.run_ready();
     ASSERT_TRUE(call.outcome().departs);
     call.outcome().departs(departure);
     EXPECT_TRUE(call.is_released());
-    EXPECT_EQ(call.outcome().body.has_value(), departure == Departure::half_closed) << "who still reads gets what there is";
+    EXPECT_EQ(call.outcome().body.has_value(), departure != Departure::closed) << "who still reads gets what there is";
   }
 }
 

@@ -338,6 +338,7 @@ void Connection::on_arrived(std::shared_ptr<Exchange> exchange, bool overlaps) {
   request_bytes_ += exchange->frame.capacity();
   exchange->place = order_.on_arrived(overlaps);
   slots_.push_back({std::move(exchange), {}, std::nullopt});
+  if (std::exchange(has_parked_follower_, false)) tell_parked(Departure::next_request);
 }
 
 // Closes the connection when the requests before this one are answered. The log has one line for each address and `kind` of mistake.
@@ -453,7 +454,10 @@ void Exchange::tell(std::shared_ptr<Exchange> exchange, Departure departure) {
 
 void Connection::on_parked(const std::shared_ptr<Exchange>& exchange) {
   if (state_.is_closed()) return Exchange::tell(exchange, Departure::closed);
-  if (peer_closed_at_) Exchange::tell(exchange, Departure::half_closed);
+  if (peer_closed_at_) return Exchange::tell(exchange, Departure::half_closed);
+  if (!exchange->follower) return;
+  if (order_.waiting() > 0) return Exchange::tell(exchange, Departure::next_request);
+  has_parked_follower_ = true;
 }
 
 void Connection::tell_parked(Departure departure) {

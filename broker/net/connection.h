@@ -190,6 +190,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t request_bytes_ = 0;  // capacity of all frames that are held
   bool pumping_ = false;      // pump() is running
   bool pump_posted_ = false;
+  bool has_parked_follower_ = false;  // the latest request is a follower's fetch that had to wait
   bool has_closing_outcome_ = false;  // a request closes the connection once those before it are answered, so no later one may begin
 
   ResponseWriter writer_;

@@ -460,6 +460,39 @@ TEST(Connection, AParkedCallLearnsThatItsPeerLeaves) {
   EXPECT_TRUE(eventually([&] { return server.server.queued_request_bytes() == 0; }));
 }
 
+TEST(Connection, OnlyAFollowersFetchLearnsOfTheNextRequest) {
+  std::atomic<bool> is_follower{false};
+  std::atomic<int> told{0};
+  Mutex mutex;
+  std::vector<CallPtr> parked;
+  TestServer server({}, [&](CallPtr call) {
+    if (is_follower) call->measure_as_follower();
+    call->on_departure([&](Departure departure) { told += departure == Departure::next_request ? 1 : 0; });
+    MutexLock lock(mutex);
+    parked.push_back(std::move(call));
+  });
+  const auto has_parked = [&](size_t count) {
+    return eventually([&] {
+      MutexLock lock(mutex);
+      return parked.size() == count;
+    });
+  };
+  RawClient consumer(server.port), late(server.port), early(server.port);
+  consumer.send(request(1, 4, 1, "fetch") + request(1, 4, 2, "next"));
+  ASSERT_TRUE(has_parked(1));
+  is_follower = true;
+  late.send(request(1, 4, 1, "fetch"));
+  ASSERT_TRUE(has_parked(2));
+  EXPECT_EQ(told.load(), 0);
+  late.send(request(1, 4, 2, "next"));
+  EXPECT_TRUE(eventually([&] { return told == 1; }));
+  early.send(request(1, 4, 1, "fetch") + request(1, 4, 2, "next"));
+  EXPECT_TRUE(eventually([&] { return told == 2; }));
+  ASSERT_TRUE(has_parked(3));
+  MutexLock lock(mutex);
+  parked.clear();
+}
+
 TEST(Connection, APeerThatSendsNoMoreDoesNotKeepItsPlaceForEver) {
   ServerSettings settings;
   settings.half_closed_max = Duration::millis(100);

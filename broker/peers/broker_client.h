@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "broker/peers/broker_link.h"
 #include "broker/request/gathering.h"
@@ -24,32 +25,43 @@ class Recipient {
  public:
   Recipient(BrokerId broker) : broker_(broker) {}         // NOLINT: implicit. BROKER_NOT_AVAILABLE.
   static Recipient leader_of(TopicPartition partition) {  // LEADER_NOT_AVAILABLE
-    return {Role::leader, std::move(partition)};
+    return {Role::leader, {}, {std::move(partition)}};
   }
   // `partition` belongs to an internal topic, such as __transaction_state.
   static Recipient coordinator_of(TopicPartition partition) {  // COORDINATOR_NOT_AVAILABLE
-    return {Role::coordinator, std::move(partition)};
+    return {Role::coordinator, {}, {std::move(partition)}};
   }
-  static Recipient controller() { return {Role::controller, {}}; }  // NOT_CONTROLLER
+  static Recipient controller() { return {Role::controller, {}, {}}; }  // NOT_CONTROLLER
+  // A broker that the caller has chosen because it leads `partitions`. BROKER_NOT_AVAILABLE.
+  static Recipient leading(BrokerId broker, std::vector<TopicPartition> partitions) {
+    return {Role::broker, broker, std::move(partitions)};
+  }
 
   bool is_controller() const { return role_ == Role::controller; }
   BrokerId find(const ClusterView& view) const;
   Error missing() const;
+  // Whether the request is for the controller or a leader, rather than for one particular broker.
+  bool has_role() const { return is_controller() || !partitions_.empty(); }
+  // Whether `broker` has lost that role, for at least one of the partitions.
+  bool has_moved_from(BrokerId broker, const ClusterView& view) const;
 
  private:
   enum class Role { broker, leader, coordinator, controller };
 
-  Recipient(Role role, TopicPartition partition) : role_(role), partition_(std::move(partition)) {}
+  Recipient(Role role, BrokerId broker, std::vector<TopicPartition> partitions)
+      : role_(role), broker_(broker), partitions_(std::move(partitions)) {}
 
   Role role_ = Role::broker;
   BrokerId broker_;
-  TopicPartition partition_;
+  std::vector<TopicPartition> partitions_;
 };
 
 struct SendOptions {
   int16_t version = 0;
   // The limit for this request. The default is the client's request timeout.
   std::optional<Duration> timeout{};
+  // The request waits for its timeout even if the broker seems to have failed.
+  bool outlasts_failover = false;
 };
 
 // Keeps one connection to each broker that it has used, and one that follows the controller. A
@@ -57,10 +69,21 @@ struct SendOptions {
 // a client of their own. It never repeats a request, because only the caller knows whether that is
 // safe and which error codes are retriable.
 //
+// A frozen broker stays registered for a while, and would hold up the caller until the timeout. So
+// the client closes a connection early, which fails all its requests with NETWORK_EXCEPTION, if
+//   - the broker is no longer registered,
+//   - a request's role has moved away, and the broker is suspected or takes kOverdue to respond, or
+//   - a suspect takes kOverdue to respond to a request without a role.
+// A request to a suspect that keeps its role, such as the only in-sync replica, is not affected.
+//
 // It is called only on its loop. Callbacks run there once, never within the call, and not at all
 // after the client is destroyed.
 class BrokerClient {
  public:
+  static constexpr Duration kOverdue = Duration::seconds(1);
+  // Pending requests are compared with the cluster view this often.
+  static constexpr Duration kCheckInterval = Duration::millis(100);
+
   // The references must outlive the client.
   BrokerClient(Loop& loop, Streams& streams, const ViewHolder& view, LinkSettings settings);
 
@@ -102,7 +125,20 @@ class BrokerClient {
   bool is_connected(const Recipient& recipient);
 
  private:
+  struct PendingRequest {
+    Recipient recipient;
+    BrokerId broker;
+    BrokerLink* link = nullptr;
+    MonoTime sent_at;
+
+    // Returns nullptr if the request should go on waiting.
+    const char* reason_to_abandon(const ClusterView& cluster, MonoTime now) const;
+  };
+
+  BrokerLink& link_for(const Recipient& recipient, BrokerId broker);
   ClientConnection* route(const Recipient& recipient);
+  void plan_check();
+  void abandon_hopeless_requests();
   void send_encoded(const Recipient& recipient, Result<ClientRequest> request,
                     const SendOptions& options, ClientConnection::OnAnswer done);
 
@@ -111,6 +147,9 @@ class BrokerClient {
   const LinkSettings settings_;
   std::map<BrokerId, BrokerLink> links_;
   BrokerLink controller_link_;
+  std::map<uint64_t, PendingRequest> pending_;  // by number. The connections limit their count.
+  uint64_t last_number_ = 0;
+  bool is_check_planned_ = false;
   Scope scope_;
 };
 

@@ -28,6 +28,13 @@ class BrokerClientTest : public ::testing::Test {
     update.topics[0].partitions[0].leader = broker;
     view_.apply(update);
   }
+  void suspect_second() {
+    ClusterUpdate update;
+    update.controller = view_.get()->controller();
+    update.brokers = view_.get()->brokers();
+    update.brokers[0].is_suspected = true;
+    view_.apply(update);
+  }
   void ask(const Recipient& recipient, const SendOptions& options = {}) {
     const size_t before = results_.size();
     client_->send<ListGroupsResponse>(recipient, ListGroupsRequest(), options,
@@ -77,6 +84,57 @@ TEST_F(BrokerClientTest, ARequestToANewControllerFailsThoseToTheOldOne) {
   ask(Recipient::controller());
   elect(kThird);
   ask(Recipient::controller());
+  EXPECT_EQ(results_, std::vector{ErrorCode::NETWORK_EXCEPTION});
+}
+
+TEST_F(BrokerClientTest, RequestsToASuspectFailOnlyWhenItsRolesMove) {
+  elect(kSecond);
+  suspect_second();
+  ask(Recipient::controller());
+  ask(Recipient::leader_of(orders_));
+  EXPECT_EQ(peers_.unanswered(), 2u);
+  loop_.advance(Duration::seconds(10));
+  EXPECT_TRUE(results_.empty());
+  elect(kThird);
+  suspect_second();
+  loop_.advance(BrokerClient::kCheckInterval);
+  EXPECT_EQ(results_, std::vector(2, ErrorCode::NETWORK_EXCEPTION));
+}
+
+TEST_F(BrokerClientTest, AFormerLeaderGetsTimeToRespondUnlessItIsSuspected) {
+  elect(kSecond);
+  ask(Recipient::leading(kSecond, {orders_}));
+  elect(kThird);
+  loop_.advance(BrokerClient::kOverdue - BrokerClient::kCheckInterval);
+  EXPECT_TRUE(results_.empty());
+  loop_.advance(BrokerClient::kCheckInterval);
+  EXPECT_EQ(results_.size(), 1u);
+  ask(Recipient::leading(kSecond, {orders_}));
+  suspect_second();
+  loop_.advance(BrokerClient::kCheckInterval);
+  EXPECT_EQ(results_.size(), 2u);
+}
+
+TEST_F(BrokerClientTest, ASuspectIsAskedButNotAwaitedForLong) {
+  elect(kThird);
+  suspect_second();
+  ask(kSecond);
+  loop_.advance(BrokerClient::kCheckInterval);
+  peers_.answer(ListGroupsResponse());
+  ask(kSecond);
+  ask(kThird);
+  loop_.advance(BrokerClient::kOverdue + BrokerClient::kCheckInterval);
+  EXPECT_EQ(results_, (std::vector{ErrorCode::NONE, ErrorCode::NETWORK_EXCEPTION}));
+  ask(kSecond, {.outlasts_failover = true});
+  loop_.advance(Duration::seconds(10));
+  EXPECT_EQ(results_.size(), 2u);
+}
+
+TEST_F(BrokerClientTest, ARequestFailsWhenItsBrokerLosesItsRegistration) {
+  elect(kSecond);
+  ask(kSecond);
+  view_.apply(ClusterUpdate());
+  loop_.advance(BrokerClient::kCheckInterval);
   EXPECT_EQ(results_, std::vector{ErrorCode::NETWORK_EXCEPTION});
 }
 

@@ -35,9 +35,9 @@ ClientConnection* BrokerLink::to(BrokerId id) {
   return connection_.get();
 }
 
-void BrokerLink::drop() {
+void BrokerLink::drop(const std::string& why) {
   if (!connection_) return;
-  if (guard_on("H13 b")) connection_->disconnect("the broker is not where it was any more");
+  if (guard_on("H13 b")) connection_->disconnect(why);
   connection_.reset();
 }
 

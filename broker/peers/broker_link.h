@@ -30,7 +30,7 @@ class BrokerLink {
   // nullptr while the broker is not known to live or has no such listener. Another id or address drops the connection before.
   ClientConnection* to(BrokerId id);
   // What is unanswered fails with NETWORK_EXCEPTION: who waits for an answer must not wait for ever.
-  void drop();
+  void drop(const std::string& why = "the broker is not where it was any more");
 
  private:
   Loop& loop_;

@@ -64,6 +64,8 @@ class ReplicaFetchers::Fetcher {
     followed.answered = false;
     settled_for_ = 0;
     changed_.insert(name);
+    // The leader may just have returned, so the connection's backoff and a hanging connection attempt must not delay it.
+    if (std::exchange(has_link_failed_, false)) link_.drop("connecting again for a new partition");
     wake();
   }
   void remove(const TopicPartition& name) {
@@ -115,13 +117,12 @@ class ReplicaFetchers::Fetcher {
   using AppendsByDisk = std::vector<std::pair<const void*, std::vector<Append>>>;
 
   void wake() {
-    if (!in_flight_ && !waking_) {
-      waking_ = true;
-      scope_.post([this] {
-        waking_ = false;
-        fetch();
-      });
-    }
+    if (waking_ || (in_flight_ && !may_interrupt_)) return;
+    waking_ = true;
+    scope_.post([this] {
+      waking_ = false;
+      in_flight_ ? interrupt_fetch() : fetch();
+    });
   }
   // The earliest time of several counts.
   void wake_at(MonoTime when) {
@@ -139,6 +140,7 @@ class ReplicaFetchers::Fetcher {
   }
 
   void fetch();
+  void interrupt_fetch();
   void pass_on_partitions();
   void take_over(const TopicPartition& name, Followed followed);
   bool collect_wishes(FetchRequest& request);
@@ -193,6 +195,8 @@ class ReplicaFetchers::Fetcher {
   // The disks that are appending a response, each with the partitions (and their turns) that were left out of later ones.
   std::map<const void*, std::vector<std::pair<TopicPartition, uint64_t>>> blocked_disks_;
   bool in_flight_ = false;
+  bool may_interrupt_ = false;    // the fetch in flight may wait for long, and has not been interrupted yet
+  bool has_link_failed_ = false;  // the last fetch got no response
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
   bool reports_progress_ = false;  // the last request has a higher fetch offset for some partition than the one before
@@ -250,6 +254,8 @@ void ReplicaFetchers::Fetcher::change_all_when_due(MonoTime now) {
 
 // nullopt: the partition is not fetched now.
 std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartition& name, Followed& followed, MonoTime now) {
+  // The timer may have been set for a partition with a shorter rest.
+  if (followed.resting_until > now) wake_at(followed.resting_until);
   if (followed.truncating || followed.appending || followed.resting_until > now) return std::nullopt;
   std::optional<FetchFrom> from = followed.partition->follower().fetch_from();
   // If the partition was synced between these two calls, nothing else would wake this fetcher.
@@ -271,8 +277,9 @@ Duration ReplicaFetchers::Fetcher::wait_max() const {
   Duration wait = settings_.wait_max;
   if (reports_progress_ || disk_wait_.has_unfinished()) wait = std::min(wait, kWaitAfterRecordsMax);
   if (!ports_.throttle.has_balancer_limit()) return wait;
-  // A partition that changes its leader joins only the next fetch, and acks=all waits for that. The balancer changes many leaders, so
-  // fetches are short meanwhile. The time grows with the cluster, so that all idle fetchers together send at most 500 requests a second.
+  // The balancer changes many leaders, and a fetch from Kafka or an earlier release cannot be interrupted for them. Nor does a fetch end
+  // when the throttle lets a partition go on. So fetches are short meanwhile. The time grows with the cluster, so that all idle fetchers
+  // together send at most 500 requests a second.
   const auto fetchers = std::ssize(ports_.view.get()->brokers()) * std::max(1, settings_.fetchers_per_source);
   return std::min(wait, Duration::millis(std::max<int64_t>(10, 2 * fetchers)));
 }
@@ -362,12 +369,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   link_retry_.on_served();
   FetchRequest request;
   if (!collect_wishes(request)) {
-    // The timer that ran out may have been set for a partition that rests less than those that are left.
-    const MonoTime now = loop_.now();
-    if (holds_back_) wake_at(now + std::min(settings_.backoff, ports_.throttle.retry_interval_max()));
-    for (const auto& [name, followed] : partitions_) {
-      if (followed.resting_until > now) wake_at(followed.resting_until);
-    }
+    if (holds_back_) wake_at(loop_.now() + std::min(settings_.backoff, ports_.throttle.retry_interval_max()));
     return;  // the timer or an added partition wakes it
   }
   const int16_t version = by_id_ ? settings_.versions.fetch : kFetchVersionOfNames;
@@ -383,8 +385,23 @@ void ReplicaFetchers::Fetcher::fetch() {
   request.session_id = session_id_;
   request.session_epoch = session_epoch_;
   in_flight_ = true;
+  may_interrupt_ = request.max_wait_ms > kWaitAfterRecordsMax.to_millis();
   send<FetchResponse>(*connection, request, version, scope_.bind([this](Result<Answer<FetchResponse>> answer) { on_fetched(std::move(answer)); }));
   forgotten_.clear();  // told now; a failed request ends the session anyway
+}
+
+// The request is a follower's fetch because client quotas apply to most other requests, and would mute the connection. It has no session and no
+// partitions. Leaders without heartbeats are Kafka brokers or earlier releases, which would read it only after their wait.
+void ReplicaFetchers::Fetcher::interrupt_fetch() {
+  if (!std::exchange(may_interrupt_, false)) return;
+  ClientConnection* connection = link_.to(source_);
+  const ClusterViewPtr view = ports_.view.get();
+  const BrokerView* leader = view->broker(source_);
+  if (connection == nullptr || leader == nullptr || !leader->has_heartbeats) return;
+  FetchRequest request;
+  request.replica_id = settings_.self;
+  request.session_epoch = -1;
+  send<FetchResponse>(*connection, request, kFetchVersionOfNames, [](const Result<Answer<FetchResponse>>&) {});
 }
 
 const TopicPartition* ReplicaFetchers::Fetcher::name_of(const FetchResponse::FetchableTopicResponse& topic, PartitionIndex partition) {
@@ -401,6 +418,7 @@ const TopicPartition* ReplicaFetchers::Fetcher::name_of(const FetchResponse::Fet
 
 void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) {
   in_flight_ = false;
+  const bool had_link_failed = std::exchange(has_link_failed_, !answer);
   const ErrorCode error = answer ? answer->message.error_code : answer.code();
   if (error != ErrorCode::NONE) {
     const bool session_lost = error == ErrorCode::FETCH_SESSION_ID_NOT_FOUND || error == ErrorCode::INVALID_FETCH_SESSION_EPOCH ||
@@ -409,7 +427,9 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
     if (session_lost) return wake();
     log_warn_every(Duration::seconds(10), "Error in response for fetch request: fetching from broker {} failed. Retrying. Cause: {}", source_,
                    answer ? std::string(name(error)) : answer.error().message);
-    return wake_at(loop_.now() + settings_.backoff);
+    // A single lost connection does not show that the leader is in trouble, and acks=all waits meanwhile.
+    const bool is_first_loss = !answer && !had_link_failed;
+    return wake_at(loop_.now() + (is_first_loss ? std::min(FetchRetry::kFirstRest, settings_.backoff) : settings_.backoff));
   }
   {
     const MonoTime now = loop_.now();

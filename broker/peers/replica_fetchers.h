@@ -2,6 +2,9 @@
 // one fetch in flight on each. Partitions without a topic id, of a controller older than KIP-516, have their own: a request that names topics cannot
 // carry the broker epoch (KIP-903), which the others must not lose for it. A partition in trouble is left out for a while and does not hold up the
 // others; so is one that is throttled and not in sync, while the rate is above the limit (KIP-73).
+//
+// A partition must not wait for the end of an idle fetch that was sent without it. The fetcher then sends an empty fetch behind that one, and a Quokka
+// leader responds to both at once.
 #pragma once
 
 #include <atomic>

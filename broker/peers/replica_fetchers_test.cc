@@ -54,10 +54,11 @@ class ReplicaFetchersTest : public ::testing::Test {
                                                                                    broker_.metrics});
   }
 
-  void know_leader(bool known) {
+  void know_leader(bool known, bool has_heartbeats = false) {
     ClusterUpdate update;
     update.brokers = {{kOne, {}, {}}};
     if (known) update.brokers.push_back({kTwo, {{"PLAINTEXT", "leader", 9092, 0}}, {}});
+    update.brokers.back().has_heartbeats = has_heartbeats;
     view_.apply(update);
   }
   void follow(int32_t epoch, std::vector<int32_t> indexes = {0}) {
@@ -205,6 +206,62 @@ TEST_F(ReplicaFetchersTest, ASessionNamesPartitionsOnceAndThenWhatChanged) {
   EXPECT_EQ(expect().session_epoch, 2);
   EXPECT_TRUE(wished(expect()).empty());
   EXPECT_EQ(leader_.unanswered(), 1u) << "one fetch in flight";
+}
+
+TEST_F(ReplicaFetchersTest, NewPartitionsInterruptAnIdleFetchOnceAndKeepTheSession) {
+  know_leader(true, true);
+  follow(3, {0});
+  answer({{.index = 0}});
+  follow(3, {1});
+  follow(3, {2});
+  ASSERT_EQ(leader_.unanswered(), 2u);
+  answer({});
+  const FetchRequest interruption = expect();
+  EXPECT_EQ(interruption.replica_id, kOne);
+  EXPECT_EQ(interruption.max_wait_ms, 0);
+  EXPECT_EQ(interruption.session_id, 0);
+  EXPECT_EQ(interruption.session_epoch, -1);
+  answer({}, 0);
+  EXPECT_EQ(expect().session_id, 77);
+  EXPECT_EQ(wished(expect()), (std::vector<int32_t>{1, 2}));
+  EXPECT_EQ(leader_.unanswered(), 1u);
+  EXPECT_EQ(leader_.connections(), 1u);
+}
+
+TEST_F(ReplicaFetchersTest, NeitherAShortFetchNorOneFromKafkaIsInterrupted) {
+  follow(3, {0});
+  follow(3, {1});
+  EXPECT_EQ(leader_.unanswered(), 1u);
+  know_leader(true, true);
+  answer({{.index = 0, .records = leader_batches(0, 1, 3)}});
+  follow(3, {2});
+  EXPECT_EQ(leader_.unanswered(), 1u);
+}
+
+TEST_F(ReplicaFetchersTest, TheEndOfEachRestInterruptsAnIdleFetch) {
+  know_leader(true, true);
+  follow(3, {0, 1, 2});
+  answer({{.index = 0, .error = ErrorCode::UNKNOWN_LEADER_EPOCH}, {.index = 1, .error = ErrorCode::KAFKA_STORAGE_ERROR}, {.index = 2}});
+  for (const int32_t index : {0, 1}) {
+    advance(index == 0 ? Duration::millis(20) : kBackoff);
+    ASSERT_EQ(leader_.unanswered(), 2u);
+    answer({});
+    answer({}, 0);
+    EXPECT_EQ(wished(expect()), std::vector<int32_t>{index});
+  }
+}
+
+TEST_F(ReplicaFetchersTest, NoBackoffDelaysTheFirstReconnectOrALeaderThatHasReturned) {
+  follow(3);
+  leader_.hang_up();
+  advance(Duration::millis(20));
+  ASSERT_EQ(leader_.unanswered(), 1u);
+  leader_.refuse = true;
+  leader_.hang_up();
+  advance(Duration::seconds(10));
+  leader_.refuse = false;
+  follow(4);
+  EXPECT_EQ(leader_.unanswered(), 1u);
 }
 
 TEST_F(ReplicaFetchersTest, FetchesAreShortWhileTheBalancerChangesLeaders) {

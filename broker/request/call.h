@@ -38,7 +38,8 @@ struct Response {
 };
 
 // How a peer goes while its request waits: it has closed its side and may still read, or the connection is gone and with it who could be answered.
-enum class Departure { half_closed, closed };
+// `next_request` is reported only for a follower's fetch: the follower has sent another request, which waits behind it.
+enum class Departure { half_closed, closed, next_request };
 
 class AppendQueue;
 class FetchMemory;

@@ -29,6 +29,13 @@ Result<znodes::ReplicaLists> ReplicaPlacer::place(const ClusterView& view,
     else
       candidates.push_back({broker.id, broker.rack, load.replicas, load.leaders});
   }
+  // A suspect is probably dead, so it gets replicas only if the others are too few.
+  const auto is_suspected = [&](const PlacementCandidate& each) {
+    return view.broker(each.id)->is_suspected;
+  };
+  if (replication_factor <=
+      std::ssize(candidates) - std::ranges::count_if(candidates, is_suspected))
+    std::erase_if(candidates, is_suspected);
   // Brokers in maintenance may be switched off, so they should not get all replicas of a partition.
   const std::set<BrokerId> in_maintenance = in_maintenance_();
   const auto may_stop = [&](const PlacementCandidate& each) {

@@ -79,6 +79,16 @@ TEST_F(ReplicaPlacerTest, ABrokerInMaintenanceGetsNoPartitionAlone) {
   EXPECT_TRUE(placer_.place(*view_.get(), {}, 1, 3).ok());
 }
 
+TEST_F(ReplicaPlacerTest, ASuspectGetsReplicasOnlyIfTheOthersAreTooFew) {
+  publish({{"a", 1}, {"b", 2}});
+  ClusterUpdate update;
+  update.brokers = view_.get()->brokers();
+  update.brokers[2].is_suspected = true;
+  view_.apply(update);
+  EXPECT_NE(next_broker(), 3);
+  EXPECT_TRUE(placer_.place(*view_.get(), {}, 1, 3).ok());
+}
+
 TEST_F(ReplicaPlacerTest, AvoidsDecommissionedBrokers) {
   decommissioned_ = {BrokerId(1), BrokerId(3), BrokerId(9)};
   publish({{"a", 2}});

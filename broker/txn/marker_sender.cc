@@ -43,22 +43,35 @@ void MarkerSender::advance(BrokerId broker) {
   Queue& queue = queues_[broker];
   if (queue.busy || queue.waiting.empty()) return;
   const bool has_route = client_.has_route(broker);
-  std::vector<Entry> sent;
+  const ClusterViewPtr view = client_.view();
+  std::vector<Entry> sent, moved;
   while (!queue.waiting.empty() && sent.size() < settings_.request_markers_max) {
     Entry entry = std::move(queue.waiting.front());
     queue.waiting.pop_front();
     if (!entry.job->coordinating.is_valid()) continue;
-    if (!has_route) try_later(std::move(entry));
-    else sent.push_back(std::move(entry));
+    const PartitionView* partition = view->partition(entry.partition);
+    if (partition == nullptr || partition->leader != broker) {
+      moved.push_back(std::move(entry));
+    } else if (!has_route) {
+      try_later(std::move(entry));
+    } else {
+      sent.push_back(std::move(entry));
+    }
   }
-  if (sent.empty()) return;
+  // Their leader has changed while they waited for the previous request.
+  for (Entry& entry : moved) route(std::move(entry));
+  if (!sent.empty()) send_request(broker, std::move(sent));
+}
 
+void MarkerSender::send_request(BrokerId broker, std::vector<Entry> sent) {
   // Entries of a job come side by side, and its partitions sorted by topic; if not, the same marker is named twice, which does no harm.
   std::deque<std::deque<std::vector<PartitionIndex>>> indexes;
   std::deque<std::vector<Marker::WritableTxnMarkerTopic>> topics;
   std::vector<Marker> markers;
+  std::vector<TopicPartition> partitions;
   const Job* last = nullptr;
   for (const Entry& entry : sent) {
+    partitions.push_back(entry.partition);
     if (entry.job.get() != last) {
       last = entry.job.get();
       Marker& marker = markers.emplace_back();
@@ -81,8 +94,9 @@ void MarkerSender::advance(BrokerId broker) {
   }
   WriteTxnMarkersRequest request;
   request.markers = markers;
-  queue.busy = true;
-  client_.send<WriteTxnMarkersResponse>(broker, request, {kMarkerVersion}, [this, broker, sent = std::move(sent)](auto answer) mutable {
+  queues_[broker].busy = true;
+  const Recipient leader = Recipient::leading(broker, std::move(partitions));
+  client_.send<WriteTxnMarkersResponse>(leader, request, {kMarkerVersion}, [this, broker, sent = std::move(sent)](auto answer) mutable {
     queues_[broker].busy = false;
     if (answer) {
       settle(std::move(sent), answer->message.markers);

@@ -59,6 +59,7 @@ class MarkerSender {
 
   void route(Entry entry);
   void advance(BrokerId broker);
+  void send_request(BrokerId broker, std::vector<Entry> sent);
   void settle(std::vector<Entry> sent, const Array<WriteTxnMarkersResponse::WritableTxnMarkerResult>& results);
   void settle(Entry entry, ErrorCode error);
   void try_later(Entry entry);

@@ -131,6 +131,22 @@ TEST_F(MarkerSenderTest, ABrokenConnectionLosesNoMarker) {
   EXPECT_EQ(expect_partitions(), (std::vector<int32_t>{0, 1}));
 }
 
+TEST_F(MarkerSenderTest, ASilentBrokerHoldsUpNoMarkersOnceItHasLostTheirPartitions) {
+  send({0});
+  send({1});
+  loop_.advance(Duration::seconds(5));
+  ASSERT_EQ(leader_.unanswered(), 1u);
+  know({3, 3, 3});
+  loop_.advance(Duration::millis(500));
+  leader_.hang_up();  // removes the request to broker 2
+  EXPECT_EQ(expect_partitions(), std::vector<int32_t>{1});
+  answer({{1, ErrorCode::NONE}});
+  EXPECT_EQ(expect_partitions(), std::vector<int32_t>{0});
+  answer({{0, ErrorCode::NONE}});
+  EXPECT_EQ(written_, (std::vector<int32_t>{1, 0}));
+  EXPECT_EQ(leader_.connections(), 2u) << "broker 2 gets no further request";
+}
+
 TEST_F(MarkerSenderTest, APartitionWithoutLeaderWaitsForOne) {
   know({-1});
   send({0});

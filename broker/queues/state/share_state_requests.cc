@@ -29,8 +29,8 @@ Result<ShareState> result_in(const Response& response) {
 }
 
 template <class Request, class Response>
-void send_as(BrokerClient& client, BrokerId coordinator, const ShareStateOperation& operation,
-             int16_t version, Done done) {
+void send_as(BrokerClient& client, const Recipient& coordinator,
+             const ShareStateOperation& operation, int16_t version, Done done) {
   Request request;
   ElementOf<decltype(request.topics)> topic;
   ElementOf<decltype(topic.partitions)> partition;
@@ -52,7 +52,7 @@ void send_as(BrokerClient& client, BrokerId coordinator, const ShareStateOperati
 }  // namespace
 }  // namespace share_state_requests
 
-void send_share_state_request(BrokerClient& client, BrokerId coordinator,
+void send_share_state_request(BrokerClient& client, const Recipient& coordinator,
                               const ShareStateOperation& operation,
                               Function<void(Result<ShareState>)> done) {
   using share_state_requests::send_as;

@@ -8,7 +8,7 @@ namespace quokka {
 
 // Sends a valid operation as one request. It must be called on the client's loop, where `done`
 // runs later.
-void send_share_state_request(BrokerClient& client, BrokerId coordinator,
+void send_share_state_request(BrokerClient& client, const Recipient& coordinator,
                               const ShareStateOperation& operation,
                               Function<void(Result<ShareState>)> done);
 

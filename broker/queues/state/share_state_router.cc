@@ -133,14 +133,15 @@ void ShareStateRouter::attempt(Pending pending) {
 
 void ShareStateRouter::send_to(BrokerId coordinator, PartitionIndex partition, Pending pending) {
   BrokerClient& lane = lanes_[static_cast<size_t>(partition.value) % lanes_.size()];
-  Task send_now = [this, &lane, coordinator, pending = std::move(pending)]() mutable {
+  Task send_now = [this, &lane, coordinator, partition, pending = std::move(pending)]() mutable {
     if (!lane.has_route(coordinator))
       return retry(std::move(pending), share_state_router::unavailable(
                                            "The share coordinator, broker " +
                                            std::to_string(coordinator.value) + ", is not alive."));
     const ShareCoordinator::Operation operation = pending.operation;
+    const TopicPartition state_partition{std::string(kShareGroupStateTopic), partition};
     send_share_state_request(
-        lane, coordinator, *operation,
+        lane, Recipient::leading(coordinator, {state_partition}), *operation,
         [this, pending = std::move(pending)](Result<ShareState> result) mutable {
           on_result(std::move(pending), std::move(result));
         });

@@ -127,6 +127,16 @@ TEST_F(ShareStateRouterTest, RetriesOnlyTransientErrors) {
   EXPECT_EQ(results_, std::vector{ErrorCode::FENCED_LEADER_EPOCH});
 }
 
+TEST_F(ShareStateRouterTest, LeavesASilentCoordinatorOnceItIsReplaced) {
+  give_leadership_to(testing::kTwo);
+  router_.initialize(key(0), 1, Offset(0), note());
+  wait(2000);
+  ASSERT_EQ(remote_.unanswered(), 1u);
+  give_leadership_to(testing::kOne);
+  wait(500);
+  EXPECT_EQ(results_, std::vector{ErrorCode::NONE});
+}
+
 TEST_F(ShareStateRouterTest, ARemoteReadReturnsTheWholeState) {
   give_leadership_to(testing::kTwo);
   ShareState state;

@@ -27,6 +27,13 @@ void PropagationWaits::on_response(BrokerId from) {
   if (!waits_.empty()) end_finished_waits();
 }
 
+void PropagationWaits::set_suspicions(const Suspicions& suspicions) {
+  unreachable_.clear();
+  for (const auto& [id, suspect] : suspicions.suspects)
+    if (suspect.is_unreachable) unreachable_.insert(id);
+  end_finished_waits();
+}
+
 void PropagationWaits::wait(MonoTime deadline, Task done) {
   end_finished_waits();
   const Duration timeout = std::min(Duration::micros((deadline - loop_.now()).us / 2), kWaitMax);
@@ -39,7 +46,7 @@ void PropagationWaits::end_finished_waits() {
   const MonoTime now = loop_.now();
   Request first{next_number_, now};
   for (const auto& [id, queue] : queues_) {
-    if (queue.requests.empty()) continue;
+    if (queue.requests.empty() || unreachable_.contains(id)) continue;
     const Request& oldest = queue.requests.front();
     if (now - oldest.queued_at < kWaitMax && oldest.number < first.number) first = oldest;
   }

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "coord/controller/peers.h"
 #include "coord/controller/runner/topic_waits.h"
+#include "coord/view/suspicions.h"
 #include "protocol/base/function.h"
 #include "protocol/base/scope.h"
 
@@ -29,6 +31,8 @@ class PropagationWaits {
   void set_brokers(const std::vector<PeerAddress>& brokers);
   void on_request(BrokerId to);
   void on_response(BrokerId from);
+  // Unreachable suspects are not awaited.
+  void set_suspicions(const Suspicions& suspicions);
 
   // Calls `done` once the brokers have responded to all requests so far, at the latest after
   // kWaitMax. A broker whose oldest pending request is kWaitMax old is not awaited, so it does not
@@ -52,6 +56,7 @@ class PropagationWaits {
 
   Loop& loop_;
   std::map<BrokerId, Queue> queues_;
+  std::set<BrokerId> unreachable_;
   uint64_t next_number_ = 0;
   uint64_t first_awaited_ = 0;  // no request with a lower number is awaited
   Scope overdue_{loop_};        // its timer fires when the oldest awaited request is kWaitMax old

@@ -171,5 +171,21 @@ TEST(PropagationWaits, ForgetsTheRequestsToABrokerThatRegistersAgain) {
   EXPECT_TRUE(is_done);
 }
 
+TEST(PropagationWaits, AwaitsNoUnreachableSuspect) {
+  ManualLoop loop;
+  PropagationWaits waits(loop);
+  waits.set_brokers({{BrokerId(1), BrokerEpoch(10), "host", 9092}});
+  waits.on_request(BrokerId(1));
+  bool is_done = false;
+  waits.wait(loop.now() + kTimeout, [&] { is_done = true; });
+  Suspicions suspicions;
+  suspicions.suspects[BrokerId(1)].is_unreachable = false;
+  waits.set_suspicions(suspicions);
+  EXPECT_FALSE(is_done) << "a broker with one hung disk still responds";
+  suspicions.suspects[BrokerId(1)].is_unreachable = true;
+  waits.set_suspicions(suspicions);
+  EXPECT_TRUE(is_done);
+}
+
 }  // namespace
 }  // namespace quokka::propagation_waits_test

@@ -174,6 +174,7 @@ void ControllerRunner::Shell::set_suspicions(Suspicions suspicions) {
   const bool has_news = suspicions.suspects != suspicions_.suspects;
   suspicions_ = std::move(suspicions);
   if (has_news) hurry_preparation();
+  propagation_.set_suspicions(suspicions_);
   if (was_unreachable && !is_unreachable()) look_at_controller();
   marks_.suspicions = true;
   pump();
