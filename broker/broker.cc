@@ -280,7 +280,7 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
   if (const Status resolved = connection_limits.resolve_hosts(node.config()); !resolved) return resolved.error();
   server = std::make_unique<Server>(server_settings(node.config(), connection_limits.limits(node.config())), handled_keys(),
-                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals()});
+                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals(), &node.redirection()});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
   // Logins to other brokers were made before the settings in ZooKeeper were read, and may need a first token of the identity provider.

@@ -21,6 +21,7 @@ class Dispatch;
 class Insight;
 class ListenerSubsystem;
 class NodeContext;
+class ClientRedirection;
 class Refusals;
 class ReplicaTable;
 class ProtocolVersionSubsystem;
@@ -72,6 +73,7 @@ class Node {
   // The parts that the subsystems provide are there once the listeners open.
   NodeContext& context() { return *context_; }
   Refusals& refusals();
+  ClientRedirection& redirection();
   Traffic* traffic();
 
  private:

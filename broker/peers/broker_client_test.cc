@@ -105,7 +105,7 @@ TEST_F(BrokerClientTest, AFormerLeaderGetsTimeToRespondUnlessItIsSuspected) {
   elect(kSecond);
   ask(Recipient::leading(kSecond, {orders_}));
   elect(kThird);
-  loop_.advance(BrokerClient::kOverdue - BrokerClient::kCheckInterval);
+  loop_.advance({BrokerClient::kOverdue.us - BrokerClient::kCheckInterval.us});
   EXPECT_TRUE(results_.empty());
   loop_.advance(BrokerClient::kCheckInterval);
   EXPECT_EQ(results_.size(), 1u);

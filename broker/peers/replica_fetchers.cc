@@ -400,7 +400,6 @@ void ReplicaFetchers::Fetcher::interrupt_fetch() {
   if (connection == nullptr || leader == nullptr || !leader->has_heartbeats) return;
   FetchRequest request;
   request.replica_id = settings_.self;
-  request.session_epoch = -1;
   send<FetchResponse>(*connection, request, kFetchVersionOfNames, [](const Result<Answer<FetchResponse>>&) {});
 }
 

@@ -15,6 +15,7 @@ class AccusedHolder;
 class Authorizer;
 class Balancer;
 class ClientQuotas;
+class ClientRedirection;
 class ConfigStore;
 class Configuration;
 class ControlRequests;
@@ -126,7 +127,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // tiered storage
                                      const TieringStatus, const TieringGate, const StoreAccessTracker,
                                      // requests
-                                     FetchReader, TopicCreator, Traffic, ScratchPool,
+                                     FetchReader, TopicCreator, Traffic, ScratchPool, ClientRedirection,
                                      // share groups
                                      ShareCoordinator, ShareStateStore, ShareDelivery, QueueInspector,
                                      // balancing

@@ -138,7 +138,7 @@ MetadataAnswer::Partition MetadataAnswer::partition_of(const PartitionView& view
 void MetadataAnswer::add_brokers() {
   for (const BrokerView& broker : view_->brokers()) {
     const Endpoint* endpoint = broker.endpoint(listener_);
-    if (endpoint == nullptr) continue;
+    if (endpoint == nullptr || (broker.is_suspected && unlisted_.contains(broker.id))) continue;
     auto& entry = brokers_.emplace_back();
     entry.node_id = broker.id;
     entry.host = endpoint->host;
