@@ -119,6 +119,7 @@ TEST_F(ClientsFollowFailover, TheDocumentedConfigsLeaveAFrozenLeaderAndCoordinat
   const int victim = leader_of("t", 0);
   ClientKeys keys{{"socket.timeout.ms", "3000"}, {"enable.sparse.connections", "false"}};
   ClientKeys consumer_keys = keys;
+  consumer_keys["coordinator.query.interval.ms"] = "1000";
   consumer_keys["session.timeout.ms"] = "45000";
   const GroupMember member(bootstrap(), group_with(victim, true), "t", consumer_keys);
   keys["request.timeout.ms"] = "2500";
