@@ -62,7 +62,11 @@ class Agenda {
   uint64_t fingerprint() const { return fingerprint_; }
   uint64_t events() const { return events_; }
 
+  // Decides whether a delay is one of the rare ones that last long enough to make a healthy broker a suspect.
+  bool is_long_delay(int64_t one_in) { return has_long_delays && draw.one_in(one_in); }
+
   Draw draw;
+  bool has_long_delays = true;
   const Loop* running = nullptr;  // whose task runs
   int touched = 0;                // id of the machine whose task ran last; 0 none
 

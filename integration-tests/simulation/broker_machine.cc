@@ -82,6 +82,7 @@ BrokerMachine::BrokerMachine(Surroundings surroundings, int id, Properties prope
     if (!around_.may_fail_disk(machine_.id, disk_fault_drops_)) return false;
     disk_fault_.clear();
     has_dropped_data_ = disk_fault_drops_;
+    is_leaving_ = true;
     around_.trace(host() + ": " + operation.name + " of " + operation.path + " fails");
     return true;
   });
@@ -111,7 +112,9 @@ void BrokerMachine::start() {
       [this, later](Status status) {
         if (status) {
           around_.trace(host() + " is up");
-          if (state_ == State::starting) state_ = State::up;
+          if (state_ != State::starting) return;
+          state_ = State::up;
+          is_leaving_ = false;
           return;
         }
         later([this, why = status.error().message] {
@@ -171,6 +174,7 @@ void BrokerMachine::stop() {
   if (state_ == State::down || state_ == State::stopping) return;
   around_.trace(host() + " stops");
   state_ = State::stopping;
+  is_leaving_ = true;
   alive_->node->stop([this, life = life_] {
     around_.agenda.after({}, [this, life] {
       if (life != life_ || !alive_) return;
@@ -189,6 +193,10 @@ void BrokerMachine::pause(Duration span) {
   around_.agenda.after(timeout + around_.agenda.draw.span({}, Duration::seconds(1)), [this, life = life_] {
     if (life == life_ && machine_.is_paused()) expire_session();
   });
+}
+
+void BrokerMachine::hold_heartbeats(bool are_held) {
+  if (alive_) alive_->server->hold_heartbeats(are_held);
 }
 
 void BrokerMachine::expire_session() {

@@ -47,6 +47,8 @@ class BrokerMachine {
   void stop();
   // Stands still, with all its threads; its session expires if that takes longer than the time-out.
   void pause(Duration span);
+  // See BrokerServer::hold_heartbeats. No effect while down.
+  void hold_heartbeats(bool are_held);
   void step_clock(int64_t by_ms) { machine_.clock_offset_ms += by_ms; }
 
   // ZooKeeper. No effect while down.
@@ -59,7 +61,10 @@ class BrokerMachine {
   // what it should have written.
   void fail_disk(const std::string& operation, int64_t operations, bool drops);
   // See MemoryDisk::set_room. It lasts through restarts.
-  void set_room(const std::string& directory, int64_t bytes, int64_t files) { disk_.set_room(directory, bytes, files); }
+  void set_room(const std::string& directory, int64_t bytes, int64_t files) {
+    has_had_full_disk_ = has_had_full_disk_ || bytes >= 0;
+    disk_.set_room(directory, bytes, files);
+  }
   void heal_disk() { disk_fault_.clear(); }
   // For so long the page cache is empty and cold reads hang. The first few time out, and the pool
   // rejects the others. No effect while down.
@@ -79,6 +84,8 @@ class BrokerMachine {
   const Node* node() const;
   bool is_registered() const;
   bool has_zookeeper() const;
+  // True if a stop or its disk may have made the controller take its replicas for offline while it is registered.
+  bool may_have_offline_replicas() const { return is_leaving_ || has_had_full_disk_; }
   // For reading files past the faults.
   void set_observed(bool observed) { observed_ = observed; }
   void forget_operations() { disk_.forget_operations(); }
@@ -100,6 +107,8 @@ class BrokerMachine {
   int64_t disk_fault_after_ = 0;
   bool disk_fault_drops_ = false;
   bool has_dropped_data_ = false;
+  bool is_leaving_ = false;  // from a stop or a disk error until a later start has succeeded
+  bool has_had_full_disk_ = false;
   std::unique_ptr<Life> alive_;
 };
 

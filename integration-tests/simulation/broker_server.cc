@@ -8,6 +8,7 @@
 #include "broker/net/request_head.h"
 #include "broker/net/request_order.h"
 #include "protocol/base/log.h"
+#include "protocol/messages/api_table.h"
 
 namespace quokka::simulation {
 
@@ -293,6 +294,15 @@ void BrokerServer::start() {
 void BrokerServer::admit_clients() {
   admitted_ = served_;
   for (const auto& [id, connection] : connections_) connection->pump_later();
+}
+
+void BrokerServer::hold_heartbeats(bool are_held) {
+  if (!std::exchange(holds_heartbeats_, are_held) || are_held) return;
+  for (const auto& [id, connection] : connections_) connection->pump_later();
+}
+
+bool BrokerServer::admits(int16_t api_key) const {
+  return admitted_.contains(api_key) && !(holds_heartbeats_ && api_key == static_cast<int16_t>(ApiKey::PEER_HEARTBEAT));
 }
 
 void BrokerServer::accept(Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer) {

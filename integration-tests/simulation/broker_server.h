@@ -28,6 +28,8 @@ class BrokerServer final : public CallSource {
   void start() override;
   void admit_clients() override;
   void stop(Task done) override;
+  // While they are held, PeerHeartbeat requests wait on their connections, and all other requests are served.
+  void hold_heartbeats(bool are_held);
 
  private:
   class Connection;
@@ -35,7 +37,7 @@ class BrokerServer final : public CallSource {
   class ServedCall;
   using ConnectionPtr = std::shared_ptr<Connection>;
 
-  bool admits(int16_t api_key) const { return admitted_.contains(api_key); }
+  bool admits(int16_t api_key) const;
   void accept(Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer);
   void forget(uint64_t id);
 
@@ -45,6 +47,7 @@ class BrokerServer final : public CallSource {
   const OnResponse on_response_;
   const ServedKeys served_;
   ServedKeys admitted_;
+  bool holds_heartbeats_ = false;
   std::string inter_broker_;
   CallHandler* handler_ = nullptr;
   size_t next_loop_ = 0;

@@ -7,19 +7,22 @@ namespace quokka::simulation {
 namespace {
 
 // Mostly microseconds; now and then a thread is late by much.
-Duration turn_delay(Draw& draw) {
-  if (draw.one_in(2000)) return draw.span(Duration::millis(1), Duration::millis(80));
+Duration turn_delay(Agenda& agenda) {
+  Draw& draw = agenda.draw;
+  if (agenda.is_long_delay(2000)) return draw.span(Duration::millis(1), Duration::millis(80));
   if (draw.one_in(40)) return draw.span(Duration::micros(50), Duration::millis(2));
   return draw.span(Duration::micros(1), Duration::micros(30));
 }
 
-Duration pool_delay(Draw& draw) {
-  if (draw.one_in(200)) return draw.span(Duration::millis(10), Duration::millis(400));
+Duration pool_delay(Agenda& agenda) {
+  Draw& draw = agenda.draw;
+  if (agenda.is_long_delay(200)) return draw.span(Duration::millis(10), Duration::millis(400));
   return draw.span(Duration::micros(10), Duration::millis(3));
 }
 
-Duration message_delay(Draw& draw) {
-  if (draw.one_in(300)) return draw.span(Duration::millis(20), Duration::millis(700));
+Duration message_delay(Agenda& agenda) {
+  Draw& draw = agenda.draw;
+  if (agenda.is_long_delay(300)) return draw.span(Duration::millis(20), Duration::millis(700));
   return draw.span(Duration::micros(100), Duration::millis(4));
 }
 
@@ -39,7 +42,7 @@ void SimulatedLoop::post(Task task) { push({std::move(task), 0}); }
 void SimulatedLoop::push(Ready ready) {
   if (state_->stopped) return;
   state_->ready.push_back(std::move(ready));
-  if (!state_->scheduled) schedule(now() + turn_delay(state_->machine.agenda.draw));
+  if (!state_->scheduled) schedule(now() + turn_delay(state_->machine.agenda));
 }
 
 void SimulatedLoop::schedule(MonoTime when) {
@@ -71,7 +74,7 @@ void SimulatedLoop::run_one() {
     first.task = Task();
     agenda.running = nullptr;
   }
-  if (!state->stopped && !state->ready.empty() && !state->scheduled) schedule(agenda.now() + turn_delay(agenda.draw));
+  if (!state->stopped && !state->ready.empty() && !state->scheduled) schedule(agenda.now() + turn_delay(agenda));
 }
 
 Loop::TimerId SimulatedLoop::call_at(MonoTime when, Task task) {
@@ -97,7 +100,7 @@ void SimulatedPool::run(Task work) {
   if (state_->stopped) return;
   const uint64_t id = state_->next++;
   state_->waiting.emplace(id, std::move(work));
-  run_later(state_, id, state_->machine.agenda.now() + pool_delay(state_->machine.agenda.draw));
+  run_later(state_, id, state_->machine.agenda.now() + pool_delay(state_->machine.agenda));
 }
 
 void SimulatedPool::run_later(const std::shared_ptr<State>& state, uint64_t id, MonoTime when) {
@@ -118,7 +121,7 @@ void SimulatedPool::run_later(const std::shared_ptr<State>& state, uint64_t id, 
 
 void DistantLoop::post(Task task) {
   if (!*alive_) return;
-  last_ = std::max(last_, agenda_.now() + message_delay(agenda_.draw));
+  last_ = std::max(last_, agenda_.now() + message_delay(agenda_));
   under_way_.push_back(std::move(task));
   agenda_.at(last_, [this, alive = alive_] {
     if (!*alive) return;

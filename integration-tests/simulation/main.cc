@@ -25,7 +25,8 @@ constexpr int kProcesses = 2;
 // What one process tells about one seed, as it goes through the pipe.
 struct Told {
   uint64_t seed, events, fingerprint, simulated_us, acknowledged, acknowledged_unpromised, lost_unpromised, resent, ids_given_up, leader_epochs,
-      transactions_committed, transactions_aborted, transactions_unknown, group_generations, group_commits, balancer_moves;
+      transactions_committed, transactions_aborted, transactions_unknown, group_generations, group_commits, balancer_moves,
+      failure_reports, deposed_controllers;
   std::array<uint64_t, kFaults> faults;
   QueueChecker::Counts queue;
   std::array<char, 600> violation;
@@ -35,7 +36,7 @@ Told told_of(const RunReport& report) {
   Told told{report.seed,    report.events,       report.fingerprint, static_cast<uint64_t>(report.simulated.us), report.acknowledged,
             report.acknowledged_unpromised, report.lost_unpromised, report.resent, report.ids_given_up, static_cast<uint64_t>(report.leader_epochs),
             report.transactions_committed, report.transactions_aborted, report.transactions_unknown, report.group_generations, report.group_commits, report.balancer_moves,
-            report.faults, report.queue, {}};
+            report.failure_reports, report.deposed_controllers, report.faults, report.queue, {}};
   const std::string violation = report.violation.value_or("");
   std::strncpy(told.violation.data(), violation.c_str(), told.violation.size() - 1);
   return told;
@@ -119,6 +120,8 @@ int sum_up(const Options& options, int from) {
     sum.group_generations += told.group_generations;
     sum.group_commits += told.group_commits;
     sum.balancer_moves += told.balancer_moves;
+    sum.failure_reports += told.failure_reports;
+    sum.deposed_controllers += told.deposed_controllers;
     sum.queue += told.queue;
     for (size_t i = 0; i < kFaults; ++i) sum.faults[i] += told.faults[i];
   }
@@ -128,6 +131,7 @@ int sum_up(const Options& options, int from) {
               ", producer ids given up %" PRIu64 ", leader epochs %" PRIu64 "\n",
               sum.acknowledged, sum.acknowledged_unpromised, sum.lost_unpromised, sum.resent, sum.ids_given_up, sum.leader_epochs);
   std::printf("balancer: %" PRIu64 " moves\n", sum.balancer_moves);
+  std::printf("failover: %" PRIu64 " failure reports, %" PRIu64 " controllers deposed\n", sum.failure_reports, sum.deposed_controllers);
   std::printf("transactions: %" PRIu64 " committed, %" PRIu64 " aborted, %" PRIu64 " whose end was not told\n", sum.transactions_committed,
               sum.transactions_aborted, sum.transactions_unknown);
   std::printf("groups: %" PRIu64 " generations, %" PRIu64 " offsets committed\n", sum.group_generations, sum.group_commits);

@@ -89,7 +89,7 @@ Network::~Network() = default;
 std::unique_ptr<Streams> Network::streams(const std::string& host, Loop& loop) { return std::make_unique<HostStreams>(*this, host, loop); }
 
 Duration Network::latency() {
-  if (agenda_.draw.one_in(500)) return agenda_.draw.span(Duration::millis(10), Duration::millis(900));
+  if (agenda_.is_long_delay(500)) return agenda_.draw.span(Duration::millis(10), Duration::millis(900));
   if (agenda_.draw.one_in(20)) return agenda_.draw.span(Duration::millis(1), Duration::millis(30));
   return agenda_.draw.span(Duration::micros(80), Duration::micros(900));
 }
@@ -103,12 +103,14 @@ void Network::knock(std::shared_ptr<Connected> done, std::string from, Loop& loo
         if (*alive) (*done)(std::move(r));
       });
     };
-    if (is_cut(from, to) || is_cut(to, from) || gone_.contains(to)) {
+    const auto blocked = blocks_.find({from, to});
+    const bool is_blocked = blocked != blocks_.end();
+    if (is_cut(from, to) || is_cut(to, from) || gone_.contains(to) || (is_blocked && blocked->second == Block::drop)) {
       if (agenda_.now() >= deadline) return answer(Error{ErrorCode::NETWORK_EXCEPTION, to + ": timed out"});
       return agenda_.after(Duration::millis(300), [this, done, from, &loop, to, deadline, alive] { knock(done, from, loop, to, deadline, alive); });
     }
     const auto door = doors_.find(to);
-    if (door == doors_.end()) return answer(Error{ErrorCode::NETWORK_EXCEPTION, to + ": " + std::string(kConnectionRefused)});
+    if (door == doors_.end() || is_blocked) return answer(Error{ErrorCode::NETWORK_EXCEPTION, to + ": " + std::string(kConnectionRefused)});
     auto link = std::make_shared<Link>();
     link->id = next_link_++;
     link->ends[0].host = from;
@@ -138,6 +140,7 @@ void Network::arrive(const LinkPtr& link, int from) {
   End& sender = link->ends[from];
   End& receiver = link->ends[1 - from];
   if (is_cut(sender.host, receiver.host) || agenda_.now() < link->held_until[from]) return;
+  if (!blocks_.empty() && blocks_.contains({link->ends[0].host, link->ends[1].host})) return;
   Link::Packet packet = std::move(link->under_way[from].front());
   link->under_way[from].pop_front();
   if (receiver.vanished) {
@@ -198,20 +201,42 @@ void Network::mend(const std::string& from, const std::string& to) {
   if (cuts_.erase({from, to}) == 0) return;
   for (const auto& [id, link] : links_) {
     for (int end : {0, 1}) {
-      if (link->ends[end].host != from || link->ends[1 - end].host != to) continue;
-      // One event for each packet that was stopped; too many do no harm.
-      for (size_t i = link->under_way[end].size(); i > 0; --i) {
-        MonoTime& last = link->last_arrival[end];
-        last = std::max(last, agenda_.now() + latency());
-        agenda_.at(last, [this, link = link, end] { arrive(link, end); });
-      }
+      if (link->ends[end].host == from && link->ends[1 - end].host == to) resume(link, end);
     }
+  }
+}
+
+// One event for each packet that was stopped; too many do no harm.
+void Network::resume(const LinkPtr& link, int from) {
+  for (size_t i = link->under_way[from].size(); i > 0; --i) {
+    MonoTime& last = link->last_arrival[from];
+    last = std::max(last, agenda_.now() + latency());
+    agenda_.at(last, [this, link, from] { arrive(link, from); });
+  }
+}
+
+void Network::block(const std::string& from, const std::string& to, Block how) {
+  blocks_[{from, to}] = how;
+  if (how == Block::drop) return;
+  for (const auto& [id, link] : links_) {
+    if (link->ends[0].host != from || link->ends[1].host != to) continue;
+    for (int end : {0, 1}) break_end(link, end, "connection reset");
+  }
+}
+
+void Network::unblock(const std::string& from, const std::string& to) {
+  if (blocks_.erase({from, to}) == 0) return;
+  for (const auto& [id, link] : links_) {
+    if (link->ends[0].host != from || link->ends[1].host != to) continue;
+    for (int end : {0, 1}) resume(link, end);
   }
 }
 
 void Network::mend_all() {
   const auto cuts = cuts_;
   for (const auto& [from, to] : cuts) mend(from, to);
+  const auto blocks = blocks_;
+  for (const auto& [hosts, how] : blocks) unblock(hosts.first, hosts.second);
 }
 
 bool Network::reset_one(const std::string& a, const std::string& b, bool late) {

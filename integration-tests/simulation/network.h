@@ -36,6 +36,12 @@ class Network {
   void cut(const std::string& from, const std::string& to) { cuts_.emplace(from, to); }
   bool is_cut(const std::string& from, const std::string& to) const { return cuts_.contains({from, to}); }
   void mend(const std::string& from, const std::string& to);
+  // As a firewall does, this affects only the connections that `from` has opened or opens to `to`. Their packets wait in both directions, or they are
+  // reset and refused.
+  enum class Block { drop, reject };
+  void block(const std::string& from, const std::string& to, Block how);
+  void unblock(const std::string& from, const std::string& to);
+  // Ends all cuts and blocks.
   void mend_all();
   bool has_cuts() const { return !cuts_.empty(); }
   // One of the connections between the two, if there is one. With `late` only the side that connected sees it end; what that side had sent still arrives,
@@ -59,6 +65,7 @@ class Network {
   void knock(std::shared_ptr<Connected> done, std::string from, Loop& loop, std::string to, MonoTime deadline, std::shared_ptr<bool> alive);
   void send(const LinkPtr& link, int from, std::vector<uint8_t> bytes, bool fin);
   void arrive(const LinkPtr& link, int from);
+  void resume(const LinkPtr& link, int from);
   void break_end(const LinkPtr& link, int end, const std::string& why);
   void serve_reader(const LinkPtr& link, int end);
   void on_end_closed(const LinkPtr& link, int end);
@@ -67,6 +74,7 @@ class Network {
   Agenda& agenda_;
   std::map<std::string, Door> doors_;
   std::set<std::pair<std::string, std::string>> cuts_;
+  std::map<std::pair<std::string, std::string>, Block> blocks_;
   std::set<std::string> gone_;
   std::map<uint64_t, LinkPtr> links_;  // by number, so that nothing depends on addresses
   uint64_t next_link_ = 1;

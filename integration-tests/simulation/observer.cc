@@ -41,6 +41,7 @@ void Observer::look() {
 
 void Observer::read_writes() {
   for (const FakeZookeeper::Write& write : zookeeper_.writes()) {
+    failover_.on_write(write);
     const auto name = partition_of_path(write.op.path);
     if (name && write.op.kind == ZkOp::Kind::remove) all_states_.erase(*name);
     if (write.op.kind != ZkOp::Kind::create && write.op.kind != ZkOp::Kind::set) continue;
@@ -77,6 +78,7 @@ void Observer::on_state_written(const TopicPartition& name, const std::string& j
     if (back || unnumbered)
       history_.violated(fmt::format("LeaderInIsr: {} goes from leader {} in epoch {} to leader {} in epoch {}", name.str(), before->second.leader.value,
                                     before->second.leader_epoch.value, state->leader.value, state->leader_epoch.value));
+    failover_.on_state_change(name, topic_, before->second, *state);
   }
   if (trace_)
     trace_(fmt::format("  {}: leader {} in epoch {}, in-sync set {}, ELR {}, controller epoch {}", name.str(), state->leader.value, state->leader_epoch.value,

@@ -7,6 +7,8 @@
 //                       that high watermark
 //   Committed           what any high watermark has passed is the same bytes on all replicas that have it, and no replica drops it or has a hole in it
 //
+// failover_observer.h has the invariants of fast failover.
+//
 // The log of a replica that has lost its tail or its disk cannot be checked until the controller has taken it from the ISR or it has all records again. No
 // record may be lost because of it. A durable topic loses no tail: what is committed is on the disk of every member of the ISR.
 #pragma once
@@ -25,6 +27,7 @@
 #include "integration-tests/simulation/balancer_observer.h"
 #include "integration-tests/simulation/broker_machine.h"
 #include "integration-tests/simulation/client.h"
+#include "integration-tests/simulation/failover_observer.h"
 #include "integration-tests/simulation/history.h"
 
 namespace quokka::simulation {
@@ -50,6 +53,8 @@ class Observer {
   // The broker named by /controller; 0 none.
   int controller() const;
   const BalancerObserver& balancer() const { return balancer_; }
+  const FailoverObserver& failover() const { return failover_; }
+  FailoverObserver& failover() { return failover_; }
 
  private:
   // What was seen of one replica.
@@ -85,6 +90,7 @@ class Observer {
   const std::function<void(const std::string&)> trace_;
   znodes::Topic topic_;
   BalancerObserver balancer_;
+  FailoverObserver failover_{agenda_, zookeeper_, brokers_, history_};
   std::map<TopicPartition, znodes::PartitionState> states_, all_states_;
   std::map<TopicPartition, std::map<int, Replica>> replicas_;
   std::map<std::pair<TopicPartition, LeaderEpoch>, int> leaders_;

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "broker/replica/replica_table.h"
+#include "coord/failover/probation.h"
 
 namespace quokka::simulation {
 
@@ -15,6 +16,10 @@ namespace {
 constexpr Duration kSettle = Duration::seconds(180);  // healed, everything is well within this
 // It is short enough that faults often make the balancer rebuild a broker's replicas.
 constexpr Duration kFailureTimeout = Duration::seconds(4);
+
+constexpr int kDefaultSilenceMs = 1500;
+// The values of quokka.failover.silence.ms by seed. Short ones are rare, because their heartbeats take most of the time of a run.
+constexpr std::array kSilencesMs{0, 0, 1000, 0, 600, -1, 300, 0, 0, 1000, -1};
 
 const std::vector<std::string> kDirectories{"/data", "/data-2"};
 
@@ -76,6 +81,8 @@ const char* name(Fault fault) {
     case Fault::reads_hang: return "reads_hang";
     case Fault::command_balancer: return "command_balancer";
     case Fault::disk_full: return "disk_full";
+    case Fault::false_suspicion: return "false_suspicion";
+    case Fault::connection_cut: return "connection_cut";
   }
   return "";
 }
@@ -92,15 +99,21 @@ World::World(RunSettings settings)
                 settings_.trace ? [this](const std::string& what) { trace(what); } : std::function<void(const std::string&)>()),
       has_two_disks_(settings_.seed % 8 == 7) {
   if (settings_.trace) log_ = std::make_unique<LogCapture>(LogLevel::info);
-  shape_.brokers = agenda_.draw.one_in(3) || settings_.decommissions ? 4 : 3;
+  shape_.brokers = agenda_.draw.one_in(3) || settings_.decommissions || is_planned() ? 4 : 3;
+  // It takes six brokers for two suspects at a time.
+  if (settings_.seed % 13 == 12) shape_.brokers = settings_.seed % 2 == 0 ? 6 : 5;
   shape_.partitions = static_cast<int>(agenda_.draw.between(1, 3));
   shape_.durable = agenda_.draw.one_in(3);
   // Each run has its own mix: what happens rarely beside everything else happens often without it.
+  // The faults of fast failover have their own random numbers, so that they do not change the workloads of the seeds that tests name.
+  Draw failover_draw(~settings_.seed);
   for (size_t i = 0; i < kFaults; ++i) {
+    Draw& draw = static_cast<Fault>(i) >= Fault::false_suspicion ? failover_draw : agenda_.draw;
     const bool is_by_seed = static_cast<Fault>(i) == Fault::reads_hang;
-    if (is_by_seed ? settings_.seed % 4 == 1 : agenda_.draw.one_in(2)) chosen_.push_back(static_cast<Fault>(i));
+    if (is_by_seed ? settings_.seed % 4 == 1 : draw.one_in(2)) chosen_.push_back(static_cast<Fault>(i));
   }
   if (settings_.only) chosen_ = {*settings_.only};
+  if (is_planned()) chosen_ = {Fault::graceful_stop, Fault::elect_preferred, Fault::reassign, Fault::command_balancer};
   choose_workloads();
   if (has_two_disks_) {
     // With the other disk a broker lives on, and its replicas stay offline until somebody restarts it.
@@ -108,7 +121,7 @@ World::World(RunSettings settings)
                   [](Fault fault) { return fault == Fault::disk_write_fails || fault == Fault::disk_sync_fails || fault == Fault::disk_sync_drops; });
   }
   if (chosen_.empty()) chosen_ = {Fault::kill};
-  pace_ = agenda_.draw.span(Duration::seconds(1), Duration::seconds(8));
+  pace_ = is_planned() ? Duration::seconds(1) : agenda_.draw.span(Duration::seconds(1), Duration::seconds(8));
   if (settings_.seed % 3 == 0)
     store_.emplace(agenda_, [this](Duration span) { broker(any_broker()).delay_store_requests(span); }, [this](const std::string& what) { trace(what); });
   for (int id = 1; id <= shape_.brokers; ++id) add_broker(id);
@@ -129,8 +142,12 @@ void World::choose_workloads() {
   if (settings_.seed % 4 == 2) table_ = std::make_unique<CompactedTable>(agenda_, network_, shape_.brokers, history_);
 }
 
+// With a short silence, the long delays of the network alone cause suspicions, and so leader changes that are not planned.
+int World::silence_ms() const { return is_planned() ? 0 : kSilencesMs[settings_.seed % kSilencesMs.size()]; }
+
 void World::add_broker(int id) {
   Properties properties = properties_of(id, has_two_disks_, settings_.seed % 5 != 0);
+  if (silence_ms() != 0) properties["quokka.failover.silence.ms"] = std::to_string(silence_ms());
   if (store_) properties.merge(SimulatedStore::broker_configs());
   if (table_) properties["log.cleaner.backoff.ms"] = "300";
   if (queue_) {
@@ -190,6 +207,10 @@ void World::begin() {
       settings.idempotent = i == 0 || !agenda_.draw.one_in(4);
       settings.in_flight_max = static_cast<size_t>(agenda_.draw.between(1, 5));
       settings.pause_max = agenda_.draw.span(Duration::millis(40), Duration::millis(600));
+      if (is_planned() && i > 0) {
+        settings.idempotent = false;
+        settings.pause_max = Duration::millis(50);
+      }
       settings.leads = [this](const TopicPartition& name, int broker_id) { return observer_.leads(name, broker_id); };
       producers_.push_back(std::make_unique<Producer>(agenda_, network_, shape_, id, settings, history_));
       producers_.back()->start();
@@ -332,6 +353,8 @@ bool World::cause(Fault fault) {
     case Fault::graceful_stop: return end_broker(fault);
     case Fault::last_in_sync_fails: return fail_last_in_sync();
     case Fault::disk_full: return fill_disks(), true;
+    case Fault::false_suspicion: return failover_faults_.accuse(any_broker()), true;
+    case Fault::connection_cut: return failover_faults_.cut_connections(any_broker()), true;
     case Fault::reassign:
     case Fault::elect_preferred:
     case Fault::command_balancer:
@@ -389,6 +412,12 @@ void World::operate(Fault fault) {
   operator_->change_topics();
 }
 
+// Records with acks=1 may be lost if the last in-sync replica stops.
+bool World::is_safe_to_stop() const {
+  return std::ranges::all_of(brokers_, [](const auto& each) { return each->state() == BrokerMachine::State::up; }) &&
+         std::ranges::all_of(observer_.states(), [](const auto& each) { return each.second.isr.size() >= 3; });
+}
+
 bool World::end_broker(Fault fault) {
   Draw& draw = agenda_.draw;
   const int id = any_broker();
@@ -414,8 +443,9 @@ bool World::end_broker(Fault fault) {
       if (!lose_data(id, fault == Fault::disk_loss)) return false;
       break;
     default:
-      if (!is_up) return false;
+      if (!is_up || (is_planned() && !is_safe_to_stop())) return false;
       target.stop();
+      if (is_planned()) restart_later(id, Duration::seconds(3), Duration::seconds(6));
       restart_later(id, Duration::seconds(10), Duration::seconds(40));
       return true;
   }
@@ -488,7 +518,9 @@ bool World::disturb_broker(Fault fault) {
 void World::heal() {
   disturbing_ = false;
   trace("all faults are healed");
+  agenda_.has_long_delays = false;
   network_.mend_all();
+  failover_faults_.heal();
   if (store_) store_->heal();
   for (auto& each : brokers_) {
     each->heal_disk();
@@ -506,7 +538,7 @@ void World::check_end() {
     }
     return std::all_of(brokers_.begin(), brokers_.end(), [](const auto& each) { return each->state() == BrokerMachine::State::up; });
   };
-  const MonoTime deadline = agenda_.now() + kSettle;
+  MonoTime deadline = agenda_.now() + kSettle;
   if (!run_until(deadline, all_up)) return history_.violated("liveness: not every broker is up after all faults were healed");
   const uint64_t before = history_.acknowledged();
   if (!run_until(deadline, [&] { return history_.acknowledged() > before; }))
@@ -515,10 +547,14 @@ void World::check_end() {
   const auto done = [&] { return all_up() && std::all_of(producers_.begin(), producers_.end(), [](const auto& each) { return each->is_done(); }); };
   if (!run_until(deadline, done)) return history_.violated("liveness: records wait for an acknowledgement long after all faults were healed");
   check_balancer_rests();
+  if (!history_.violation()) check_failover_settles();
   if (history_.violation()) return;
+  deadline = std::max(deadline, agenda_.now() + Duration::seconds(60));  // the balancer may have waited long
   const auto at_rest = [&] { return all_up() && observer_.unrest(static_cast<size_t>(shape_.partitions)).empty(); };
   if (!run_until(deadline, at_rest)) return history_.violated("liveness: " + observer_.unrest(static_cast<size_t>(shape_.partitions)));
   history_.check_promises();
+  if (is_planned() && history_.lost_unpromised() > 0)
+    history_.violated(fmt::format("planned leader changes have lost {} records with acks=1", history_.lost_unpromised()));
   if (transactions_ && !history_.violation()) check_transactions(deadline);
   if (queue_ && !history_.violation()) check_queue();
   if (table_ && !history_.violation()) check_table();
@@ -531,7 +567,9 @@ void World::check_end() {
 // The quiet time exceeds every delay after which the mode `auto` acts.
 void World::check_balancer_rests() {
   const Duration quiet = kFailureTimeout + kFailureTimeout;
-  const MonoTime deadline = agenda_.now() + Duration::seconds(100);
+  // The balancer may wait for the end of a broker's probation.
+  const Duration probation_max = Duration::millis(Probation::kWaitMax * (silence_ms() == 0 ? kDefaultSilenceMs : std::max(silence_ms(), 0)));
+  const MonoTime deadline = agenda_.now() + Duration::seconds(100) + probation_max;
   MonoTime busy_at = agenda_.now();
   uint64_t moves = observer_.balancer().moves();
   const auto rests = [&] {
@@ -543,6 +581,20 @@ void World::check_balancer_rests() {
     return agenda_.now() - busy_at >= quiet;
   };
   if (!run_until(deadline, rests)) history_.violated("liveness: the balancer does not come to rest: " + observer_.balancer().describe());
+}
+
+// This usually takes no time, because the cluster has been quiet while the balancer rested.
+void World::check_failover_settles() {
+  const auto has_settled = [this] {
+    for (auto& each : brokers_) {
+      if (each->state() == BrokerMachine::State::down) each->start();
+      if (each->state() != BrokerMachine::State::up || each->is_paused() || !each->is_registered()) return false;
+    }
+    return observer_.failover().is_quiet_for(Duration::millis(4 * kDefaultSilenceMs)) && observer_.controller() != 0;
+  };
+  if (!run_until(agenda_.now() + Duration::seconds(60), has_settled))
+    return history_.violated("liveness: leadership does not settle: " + observer_.failover().describe_unrest());
+  observer_.failover().expect_no_change();
 }
 
 void World::check_transactions(MonoTime deadline) {
@@ -649,6 +701,8 @@ RunReport World::run() {
   report.faults = faults_;
   if (store_) report.remote_downloads = store_->downloads();
   report.balancer_moves = observer_.balancer().moves();
+  report.failure_reports = observer_.failover().reports();
+  report.deposed_controllers = observer_.failover().deposed_controllers();
   if (report.violation) trace("VIOLATED " + *report.violation);
   return report;
 }

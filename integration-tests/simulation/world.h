@@ -12,6 +12,7 @@
 #include "integration-tests/simulation/broker_machine.h"
 #include "integration-tests/simulation/client.h"
 #include "integration-tests/simulation/compacted_table.h"
+#include "integration-tests/simulation/failover_faults.h"
 #include "integration-tests/simulation/groups.h"
 #include "integration-tests/simulation/loss_budget.h"
 #include "integration-tests/simulation/observer.h"
@@ -49,9 +50,15 @@ enum class Fault {
   reads_hang,          // cold reads of one broker time out or are rejected
   command_balancer,    // balance, decommission, maintenance, pause, and their opposites
   disk_full,           // of one broker or of all: another program leaves few or no bytes and inodes for a while
+  false_suspicion,     // of one broker or several: forged failure reports, or only its heartbeats fail
+  connection_cut,      // the other brokers cannot connect to one broker while it reaches them and ZooKeeper, or the reverse
 };
-inline constexpr size_t kFaults = 25;
+inline constexpr size_t kFaults = 27;
 const char* name(Fault fault);
+
+// True if the seed has no faults but graceful stops, preferred elections, reassignments and balancer commands. Most of its producers use acks=1, and no
+// record of theirs may be lost either.
+constexpr bool has_only_planned_changes(uint64_t seed) { return seed % 48 == 20; }
 
 struct RunSettings {
   uint64_t seed = 1;
@@ -74,6 +81,7 @@ struct RunReport {
   uint64_t resent = 0;
   uint64_t ids_given_up = 0;              // producers that could not know what became of a batch
   uint64_t balancer_moves = 0;
+  uint64_t failure_reports = 0, deposed_controllers = 0;
   uint64_t remote_downloads = 0;
   int64_t leader_epochs = 0;              // elections
   uint64_t transactions_committed = 0, transactions_aborted = 0, transactions_unknown = 0;
@@ -100,6 +108,9 @@ class World {
 
  private:
   void choose_workloads();
+  bool is_planned() const { return has_only_planned_changes(settings_.seed) && !settings_.only; }
+  // Returns 0 for the default, and -1 if fast failover is off.
+  int silence_ms() const;
   void add_broker(int id);
   void begin();
   // Runs events until `when`, or until something is violated. With a condition it ends when that holds; false if it never did.
@@ -114,6 +125,7 @@ class World {
   bool disturb_network(Fault fault);
   void operate(Fault fault);
   bool end_broker(Fault fault);
+  bool is_safe_to_stop() const;
   bool disturb_broker(Fault fault);
   void cut_for(const std::vector<std::pair<std::string, std::string>>& ways, Duration span);
   bool lose_data(int broker, bool is_whole_disk);
@@ -125,6 +137,7 @@ class World {
   void heal();
   void check_end();
   void check_balancer_rests();
+  void check_failover_settles();
   void check_transactions(MonoTime deadline);
   void check_queue();
   void check_table();
@@ -154,6 +167,7 @@ class World {
   std::vector<std::unique_ptr<BrokerMachine>> brokers_;
   Observer observer_;
   LossBudget losses_{observer_};
+  FailoverFaults failover_faults_{{agenda_, network_, zookeeper_, [this](const std::string& what) { trace(what); }}, brokers_, shape_};
   std::unique_ptr<TopicMaker> topic_maker_;
   std::unique_ptr<Operator> operator_;
   std::vector<std::unique_ptr<Producer>> producers_;

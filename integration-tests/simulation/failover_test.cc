@@ -1,0 +1,164 @@
+// Fast failover in simulated time, which does not depend on the load of the machine.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "integration-tests/simulation/quiet_cluster.h"
+#include "integration-tests/simulation/world.h"
+#include "protocol/base/log.h"
+
+namespace quokka::simulation::failover_test {
+namespace {
+
+struct SimulatedFailoverTest : testing::Test {
+  SimulatedFailoverTest() { set_log_level(LogLevel::off); }
+  ~SimulatedFailoverTest() override { set_log_level(LogLevel::warn); }
+};
+
+enum class Role { leader, follower, controller };
+enum class Failure { killed, frozen, unreachable };
+
+// This is longer than every target, and much shorter than the ZooKeeper session timeout.
+constexpr Duration kFailureTime = Duration::seconds(5);
+
+void fail(QuietCluster& cluster, int victim, Failure failure) {
+  BrokerMachine& machine = cluster.broker(victim);
+  if (failure == Failure::killed) return machine.kill();
+  if (failure == Failure::frozen) return machine.pause(kFailureTime);
+  for (int id = 1; id <= 3; ++id)
+    if (id != victim)
+      cluster.network().block(cluster.broker(id).host(), machine.host(), Network::Block::drop);
+}
+
+// Returns for how long a partition rejects writes. The controller also leads that partition if it
+// is the broker that fails.
+int64_t outage_ms(uint64_t seed, Role role, Failure failure) {
+  QuietCluster cluster(seed, 3);
+  const int controller = cluster.observer().controller();
+  const int healthy = controller % 3 + 1;
+  const int victim = role == Role::controller ? controller : healthy % 3 + 1;
+  const int partition = cluster.partition_led_by(role == Role::follower ? healthy : victim);
+  EXPECT_GE(partition, 0) << "seed " << seed;
+  cluster.probe().start(partition, healthy);
+  // The seeds fail at different moments between two heartbeats.
+  cluster.run_for(Duration::millis(1000 + 50 * static_cast<int64_t>(seed)));
+
+  const MonoTime failed_at = cluster.now();
+  fail(cluster, victim, failure);
+  cluster.run_for(kFailureTime);
+  const Duration outage = cluster.probe().longest_pause_since(failed_at);
+  EXPECT_EQ(cluster.observer().controller() != controller, role == Role::controller) << seed;
+
+  cluster.network().mend_all();
+  cluster.broker(victim).start();
+  cluster.finish();
+  EXPECT_FALSE(cluster.violation()) << "seed " << seed << ": " << cluster.violation().value_or("");
+  return outage.to_millis();
+}
+
+void expect_median_outage_below(int64_t target_ms, Role role, Failure failure) {
+  std::vector<int64_t> outages;
+  for (uint64_t seed = 1; seed <= 5; ++seed) outages.push_back(outage_ms(seed, role, failure));
+  const std::string by_seed = testing::PrintToString(outages);
+  std::ranges::sort(outages);
+  EXPECT_LE(outages[2], target_ms) << by_seed;
+  EXPECT_LT(outages.back(), kFailureTime.to_millis() - 500) << by_seed;
+}
+
+TEST_F(SimulatedFailoverTest, AKilledLeaderCostsHalfASecond) {
+  expect_median_outage_below(500, Role::leader, Failure::killed);
+}
+
+TEST_F(SimulatedFailoverTest, AKilledFollowerCostsHalfASecond) {
+  expect_median_outage_below(500, Role::follower, Failure::killed);
+}
+
+TEST_F(SimulatedFailoverTest, AKilledControllerCostsOneSecond) {
+  expect_median_outage_below(1000, Role::controller, Failure::killed);
+}
+
+TEST_F(SimulatedFailoverTest, AFrozenLeaderCostsTwoSeconds) {
+  expect_median_outage_below(2000, Role::leader, Failure::frozen);
+}
+
+TEST_F(SimulatedFailoverTest, AFrozenFollowerCostsTwoSeconds) {
+  expect_median_outage_below(2000, Role::follower, Failure::frozen);
+}
+
+TEST_F(SimulatedFailoverTest, AFrozenControllerCostsThreeSeconds) {
+  expect_median_outage_below(3000, Role::controller, Failure::frozen);
+}
+
+TEST_F(SimulatedFailoverTest, AnUnreachableLeaderCostsThreeSeconds) {
+  expect_median_outage_below(3000, Role::leader, Failure::unreachable);
+}
+
+// The broker blames the others if their ports seem closed. If its packets are lost, it doubts
+// itself.
+void expect_nobody_deposed_by_isolated_broker(int brokers, Network::Block how) {
+  QuietCluster cluster(1, brokers);
+  cluster.run_for(Duration::seconds(1));
+  const int controller = cluster.observer().controller();
+  // The controller is its successor on the ring.
+  const int isolated = (controller + brokers - 2) % brokers + 1;
+  const auto before = cluster.observer().states();
+  for (int id = 1; id <= brokers; ++id)
+    if (id != isolated)
+      cluster.network().block(cluster.broker(isolated).host(), cluster.broker(id).host(), how);
+  cluster.run_for(kFailureTime);
+
+  EXPECT_EQ(cluster.observer().failover().reports() > 0, how == Network::Block::reject);
+  EXPECT_EQ(cluster.observer().failover().deposed_controllers(), 0u);
+  EXPECT_EQ(cluster.observer().controller(), controller);
+  EXPECT_TRUE(cluster.observer().states() == before);
+  EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+}
+
+TEST_F(SimulatedFailoverTest, ABrokerThatReachesNoOtherDeposesNobody) {
+  for (const int brokers : {3, 6})
+    for (const Network::Block how : {Network::Block::drop, Network::Block::reject})
+      expect_nobody_deposed_by_isolated_broker(brokers, how);
+}
+
+TEST_F(SimulatedFailoverTest, HeartbeatsPerBrokerDoNotGrowWithTheCluster) {
+  for (const int brokers : {4, 12}) {
+    QuietCluster cluster(1, brokers);
+    cluster.take_heartbeat_counts();
+    cluster.run_for(Duration::seconds(3));
+    const std::map<int, int> counts = cluster.take_heartbeat_counts();
+    EXPECT_EQ(std::ssize(counts), brokers);
+    // Three witnesses send four heartbeats per second each.
+    for (const auto& [id, count] : counts) EXPECT_NEAR(count, 36, 6) << id << " of " << brokers;
+  }
+}
+
+TEST_F(SimulatedFailoverTest, FalseSuspicionsAreHarmlessAndEnd) {
+  uint64_t reports = 0;
+  for (const Fault fault : {Fault::false_suspicion, Fault::connection_cut}) {
+    for (const uint64_t seed : {1u, 4u}) {
+      const RunReport report = run_seed({seed, Duration::seconds(20), false, fault});
+      EXPECT_FALSE(report.violation) << "SEEDS=" << seed << "-" << seed << " ONLY=" << name(fault)
+                                     << " DISTURBED=20: " << report.violation.value_or("");
+      reports += report.failure_reports;
+    }
+  }
+  EXPECT_GT(reports, 10u);
+}
+
+// These seeds have only graceful stops, preferred elections, reassignments and balancer commands.
+TEST_F(SimulatedFailoverTest, W4PlannedLeaderChangesLoseNoAcksOneRecord) {
+  int64_t leader_epochs = 0;
+  for (const uint64_t seed : {20u, 68u, 116u, 164u}) {
+    ASSERT_TRUE(has_only_planned_changes(seed));
+    const RunReport report = run_seed({seed, Duration::seconds(20), false, std::nullopt});
+    EXPECT_FALSE(report.violation) << seed << ": " << report.violation.value_or("");
+    EXPECT_GT(report.acknowledged_unpromised, 500u) << seed;
+    EXPECT_EQ(report.lost_unpromised, 0u) << seed;
+    leader_epochs += report.leader_epochs;
+  }
+  EXPECT_GT(leader_epochs, 20);
+}
+
+}  // namespace
+}  // namespace quokka::simulation::failover_test

@@ -1,0 +1,41 @@
+// A client that finds out for how long a partition rejects writes with acks=all.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "integration-tests/simulation/client.h"
+
+namespace quokka::simulation {
+
+// It writes one record at a time, gives up on a request quickly, and then asks a healthy broker
+// for the leader. So the timeouts of a client are no part of the result.
+class WriteProbe final : public Client {
+ public:
+  // The references must outlive this object.
+  WriteProbe(Agenda& agenda, Network& network, const ClusterShape& shape, History& history)
+      : Client(agenda, network, shape, 1), history_(history) {}
+  ~WriteProbe() override { loop_.stop(); }
+
+  void start(int partition, int healthy_broker);
+  void finish() { is_finished_ = true; }
+  // Returns the longest time without an acknowledgement between `begin` and now.
+  Duration longest_pause_since(MonoTime begin) const;
+
+ private:
+  void find_leader();
+  void write(int leader);
+  void on_written(int leader, ErrorCode error, Offset offset);
+  // Each record has a producer of its own, because a request that was given up may be overtaken.
+  RecordId record_id() const { return {writes_, 0}; }
+
+  History& history_;
+  int partition_ = 0;
+  int healthy_broker_ = 0;
+  uint32_t writes_ = 0;
+  std::vector<uint8_t> batch_;  // of the request in flight
+  std::vector<MonoTime> acknowledgements_;
+  bool is_finished_ = false;
+};
+
+}  // namespace quokka::simulation
