@@ -353,10 +353,12 @@ compare-simulations:
 	@scripts/dev/compare-simulations.sh $(SEEDS) $(or $(DISTURBED),10)
 
 # `make faults RUNS=10 ROWS=F1,F4` runs rows of the fault table and writes a report to build/.
+# STEADY_SECONDS is the duration of row F50, which checks that there is no false failover.
 RUNS ?= 1
 ROWS ?=
+STEADY_SECONDS ?= 60
 faults: all $(FAULT_MATRIX) $(PRELOAD_LIBRARIES)
-	$(FAULT_MATRIX) build/faults.md $(RUNS) "$(ROWS)" $(SEED)
+	QUOKKA_STEADY_SECONDS=$(STEADY_SECONDS) $(FAULT_MATRIX) build/faults.md $(RUNS) "$(ROWS)" $(SEED)
 
 # `make broken-guards GUARDS=H14` disables a guard of integration-tests/hazards.md and expects its
 # tests to fail. With GUARDS="--simulation H4", the simulation must detect the fault.

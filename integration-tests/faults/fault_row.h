@@ -37,6 +37,8 @@ std::span<const FaultRow> fault_rows();
 
 // A fault that is one function.
 std::function<std::unique_ptr<Fault>()> fault(void (*run)(Scene&));
+// The same, on brokers with these further configs.
+std::function<std::unique_ptr<Fault>()> fault_with(BrokerKeys keys, void (*run)(Scene&));
 // A fault that is a class.
 template <class F, class... Arguments>
 std::function<std::unique_ptr<Fault>()> fault_of(Arguments... arguments) {
@@ -46,6 +48,8 @@ std::function<std::unique_ptr<Fault>()> fault_of(Arguments... arguments) {
 // What is lost with a leader that acknowledged alone: the record, and with it the order of those who heard of it.
 inline const std::set<Anomaly> acks_one_losses = {Anomaly::lost,      Anomaly::duplicate, Anomaly::inconsistent_offset,
                                                   Anomaly::reordered, Anomaly::poll_skip, Anomaly::nonmonotonic_poll};
+// A producer without idempotence sends a record again if a leader change leaves its result open.
+inline const std::set<Anomaly> acks_one_retries = {Anomaly::duplicate, Anomaly::reordered};
 // What was acknowledged is in memory on every replica; flush.messages=1 is for those who want more.
 inline const std::set<Anomaly> unsynced_losses = acks_one_losses;
 

@@ -63,10 +63,14 @@ void judge(const FaultRow& row, Scene& scene, FaultOutcome& outcome) {
 
 class FunctionFault final : public Fault {
  public:
-  explicit FunctionFault(void (*function)(Scene&)) : function_(function) {}
+  FunctionFault(BrokerKeys keys, void (*function)(Scene&)) : keys_(std::move(keys)), function_(function) {}
+  void prepare(SceneOptions& options) override {
+    for (const auto& [key, value] : keys_) options.cluster.keys[key] = value;
+  }
   void run(Scene& scene) override { function_(scene); }
 
  private:
+  const BrokerKeys keys_;
   void (*function_)(Scene&);
 };
 
@@ -86,8 +90,10 @@ const char* name(FaultVerdict verdict) {
   return "?";
 }
 
-std::function<std::unique_ptr<Fault>()> fault(void (*run)(Scene&)) {
-  return [run] { return std::make_unique<FunctionFault>(run); };
+std::function<std::unique_ptr<Fault>()> fault(void (*run)(Scene&)) { return fault_with({}, run); }
+
+std::function<std::unique_ptr<Fault>()> fault_with(BrokerKeys keys, void (*run)(Scene&)) {
+  return [keys = std::move(keys), run] { return std::make_unique<FunctionFault>(keys, run); };
 }
 
 FaultOutcome run_fault(const FaultRow& row, uint32_t seed) {

@@ -12,6 +12,8 @@
 #include "integration-tests/faults/proxy_rows.h"
 #include "integration-tests/faults/queue_rows.h"
 #include "integration-tests/faults/start_rows.h"
+#include "integration-tests/faults/steadiness_row.h"
+#include "integration-tests/faults/suspicion_rows.h"
 #include "integration-tests/faults/topic_rows.h"
 #include "integration-tests/faults/transaction_rows.h"
 
@@ -19,10 +21,17 @@ namespace quokka {
 namespace {
 
 using What = NetworkFault::What;
+using Role = SuspectedBroker::Role;
+using Failure = SuspectedBroker::Failure;
+
+auto suspected(Role role, Failure failure) { return fault_of<SuspectedBroker>(role, failure); }
 
 }  // namespace
 
 std::span<const FaultRow> fault_rows() {
+  static const BrokerKeys session_only = {{"quokka.failover.silence.ms", "-1"}};
+  // A stall of a busy machine must not cause a leader change that is not planned.
+  static const BrokerKeys tolerant = {{"quokka.failover.silence.ms", "10000"}, {"replica.lag.time.max.ms", "30000"}};
   static const std::vector<FaultRow> rows = {
       {"F0", "none", Load::W1, fault(no_fault), {}, 1000},
       {"F0", "none", Load::W2, fault(no_fault), {}, 1000},
@@ -30,6 +39,7 @@ std::span<const FaultRow> fault_rows() {
       {"F0", "none", Load::W5, fault(no_fault), {}, 1000},
       {"F1", "kill -9 of the leader until another leads", Load::W1, fault(kill_leader_for_long), {}, Scene::failover_ms},
       {"F1", "kill -9 of the leader until another leads", Load::W2, fault(kill_leader_for_long), acks_one_losses, Scene::failover_ms},
+      {"F1", "kill -9 of the leader until another leads, without fast failover", Load::W1, fault_with(session_only, kill_leader_for_long), {}, Scene::failover_ms},
       {"F1", "kill -9 of the leader, started again soon, three times", Load::W1, fault(kill_leader_and_chase), {}, Scene::failover_ms},
       {"F1", "kill -9 of the leader until another leads", Load::W3, fault(kill_leader_for_long), {}, Scene::failover_ms},
       {"F1", "kill -9 of the leader, started again soon, three times", Load::W3, fault(kill_leader_and_chase), {}, Scene::failover_ms},
@@ -41,10 +51,12 @@ std::span<const FaultRow> fault_rows() {
       {"F4", "SIGTERM and start of each in turn", Load::W1, fault(restart_each_in_turn), {}, 3000},
       {"F4", "SIGTERM and start of each in turn", Load::W3, fault(restart_each_in_turn), {}, 3000},
       {"F4", "SIGTERM and start of each in turn", Load::W4, fault(restart_each_in_turn), {}, 3000},
-      {"F5", "SIGSTOP of the leader, shorter than its session", Load::W1, fault(pause_leader_briefly)},
+      {"F5", "SIGSTOP of the leader, shorter than its session, without fast failover", Load::W1, fault_with(session_only, pause_leader_briefly)},
       {"F6", "SIGSTOP of the leader, longer than its session", Load::W1, fault(pause_leader_past_session)},
       {"F6", "SIGSTOP of the leader, longer than its session", Load::W2, fault(pause_leader_past_session), acks_one_losses},
+      {"F6", "SIGSTOP of the leader, longer than its session, without fast failover", Load::W1, fault_with(session_only, pause_leader_past_session)},
       {"F7", "SIGSTOP of the controller, longer than its session", Load::W1, fault(pause_controller_past_session)},
+      {"F7", "SIGSTOP of the controller, longer than its session, without fast failover", Load::W1, fault_with(session_only, pause_controller_past_session)},
       {"F8", "leader cut from ZooKeeper", Load::W1, fault_of<NetworkFault>(What::leader_from_zookeeper)},
       {"F8", "leader cut from ZooKeeper", Load::W2, fault_of<NetworkFault>(What::leader_from_zookeeper), acks_one_losses},
       {"F9", "leader cut from its followers", Load::W1, fault_of<NetworkFault>(What::leader_from_followers)},
@@ -113,6 +125,17 @@ std::span<const FaultRow> fault_rows() {
       {"F42", "kill -9 of the share coordinator", Load::W6, fault(kill_share_coordinator), {}, Scene::failover_ms},
       {"F43", "kill -9 of a share group's coordinator", Load::W6, fault(kill_share_group_coordinator), {}, Scene::failover_ms},
       {"F44", "SIGTERM and start of each in turn, under a share group", Load::W6, fault(restart_each_under_queue), {}, 3000},
+      {"F45", "fast failover: kill -9 of a leader", Load::W1, suspected(Role::leader, Failure::killed), {}, SuspectedBroker::kOutageMsMax},
+      {"F45", "fast failover: kill -9 of a follower", Load::W1, suspected(Role::follower, Failure::killed), {}, SuspectedBroker::kOutageMsMax},
+      {"F45", "fast failover: kill -9 of a leader that is the controller", Load::W1, suspected(Role::controller, Failure::killed), {}, SuspectedBroker::kOutageMsMax},
+      {"F46", "fast failover: SIGSTOP of a leader", Load::W1, suspected(Role::leader, Failure::frozen), {}, SuspectedBroker::kOutageMsMax},
+      {"F46", "fast failover: SIGSTOP of a follower", Load::W1, suspected(Role::follower, Failure::frozen), {}, SuspectedBroker::kOutageMsMax},
+      {"F46", "fast failover: SIGSTOP of the controller", Load::W1, suspected(Role::controller, Failure::frozen), {}, SuspectedBroker::kOutageMsMax},
+      {"F47", "fast failover: only clients and ZooKeeper reach a leader", Load::W1, suspected(Role::leader, Failure::unreachable), {}, SuspectedBroker::kOutageMsMax},
+      {"F48", "fast failover: a leader's disk hangs", Load::W1, suspected(Role::leader, Failure::disk_hangs), {}, SuspectedBroker::kOutageMsMax},
+      {"F48", "fast failover: a follower's disk hangs", Load::W1, suspected(Role::follower, Failure::disk_hangs), {}, SuspectedBroker::kOutageMsMax},
+      {"F49", "controlled shutdowns and preferred elections lose nothing", Load::W2, fault_with(tolerant, change_leaders_as_planned), acks_one_retries},
+      {"F50", "no false failover under overload, pauses, slow fsyncs, delays and restarts of ZooKeeper", Load::W1, fault_of<NoFalseFailover>()},
   };
   return rows;
 }

@@ -25,6 +25,7 @@ void expect_passes(const std::string& name, Load load = Load::W1) {
 TEST(FaultsTest, AllIsWellWithoutAFault) { expect_passes("F0"); }
 TEST(FaultsTest, ALeaderIsKilledAndAnotherLeads) { expect_passes("F1"); }
 TEST(FaultsTest, AllBrokersAreKilledAtOnce) { expect_passes("F3"); }
+TEST(FaultsTest, PlannedLeaderChangesLoseNoAcksOneRecord) { expect_passes("F49", Load::W2); }
 
 TEST(FaultsTest, TransactionsSurviveTheDeathOfALeader) { expect_passes("F1", Load::W3); }
 

@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "integration-tests/faults/reassignment.h"
+
 namespace quokka {
 namespace {
 
@@ -88,6 +92,18 @@ void restart_each_in_turn(Scene& scene) {
     wait_until_in_sync(scene, fmt::format("after the restart of broker {}", id));
     scene.took_effect(fmt::format("restarted broker {}", id));
   }
+}
+
+void change_leaders_as_planned(Scene& scene) {
+  restart_each_in_turn(scene);
+  ReplicaPlan plan = replicas_of(scene.znodes(), scene.topic());
+  for (int round = 0; round < 3; ++round) {
+    for (auto& [partition, replicas] : plan) std::rotate(replicas.begin(), replicas.begin() + 1, replicas.end());
+    // A leader change can lose only the records that are being written.
+    scene.require(scene.workload().wait_for_every_partition(Scene::heal_timeout_ms), "no acknowledgements after a leader change");
+    scene.elect_first_replicas(plan);
+  }
+  scene.took_effect("each replica was elected as the preferred leader");
 }
 
 }  // namespace quokka

@@ -15,6 +15,11 @@ std::map<int, int64_t> registrations(Scene& scene) {
   return epochs;
 }
 
+// Fast failover replaces a broker before its session ends.
+void await_end_of_session(Scene& scene, int broker) {
+  scene.require(eventually(Scene::failover_ms, [&] { return !scene.znodes().registration(broker); }), "the session of the paused broker does not end");
+}
+
 // Leader epochs of all partitions: they rise when leaders are elected.
 std::vector<int32_t> leader_epochs(Scene& scene) {
   std::vector<int32_t> epochs;
@@ -59,6 +64,7 @@ void pause_leader_past_session(Scene& scene) {
     return now >= 0 && now != paused;
   });
   scene.require(moved, "nobody took the leadership over");
+  await_end_of_session(scene, paused);
   scene.run_on(2000);
   scene.cluster().broker(paused).resume();
   if (moved) scene.took_effect(fmt::format("paused leader {} until another led", paused));
@@ -73,6 +79,7 @@ void pause_controller_past_session(Scene& scene) {
     return now > 0 && now != paused;
   });
   scene.require(moved, "no other broker became the controller");
+  await_end_of_session(scene, paused);
   const int controller = scene.znodes().controller();
   const std::string epoch = scene.znodes().text("/controller_epoch").value_or("");
   scene.cluster().broker(paused).resume();

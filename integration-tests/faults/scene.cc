@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "integration-tests/faults/queue_workers.h"
+#include "integration-tests/faults/reassignment.h"
 #include "integration-tests/faults/replica_files.h"
 
 namespace quokka {
@@ -164,6 +165,19 @@ void Scene::start_again(int broker) {
     throw std::runtime_error(fmt::format("the old session of broker {} does not end", broker));
   cluster_.start_broker(broker);
   cluster_.wait_until_ready(broker);
+}
+
+void Scene::restart_with(int broker, const Child::Variables& variables) {
+  cluster_.stop_broker(broker);
+  cluster_.start_broker(broker, {}, variables);
+  cluster_.wait_until_ready(broker);
+  if (!eventually(heal_timeout_ms, [&] { return all_in_sync(); })) throw std::runtime_error(fmt::format("broker {} does not return to the ISRs", broker));
+}
+
+void Scene::elect_first_replicas(const std::map<int32_t, std::vector<int>>& plan) {
+  for (const auto& [partition, replicas] : plan)
+    if (leader(partition) != replicas.front() && !move_leader(znodes_, cluster_.bootstrap(), {topic_, PartitionIndex(partition)}, replicas, heal_timeout_ms))
+      throw std::runtime_error(fmt::format("broker {} does not become the leader of partition {}", replicas.front(), partition));
 }
 
 void Scene::run_on(int ms) {

@@ -73,6 +73,10 @@ class Scene {
   void move_controller(int broker);
   // Starts a broker that was ended, and waits until it serves. Apache Kafka gives up where its old session is still there: that is waited for.
   void start_again(int broker);
+  // Stops a broker, starts it with these environment variables, and waits until all replicas are in sync.
+  void restart_with(int broker, const Child::Variables& variables);
+  // Gives each partition of the topic this order of its replicas, and has the first one elected in a preferred election.
+  void elect_first_replicas(const std::map<int32_t, std::vector<int>>& plan);
 
   // Lets the load run on so long: a fault needs traffic under it.
   void run_on(int ms);
