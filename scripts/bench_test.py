@@ -1,7 +1,10 @@
 """Tests the parts of bench.py that need no broker."""
 
 import os
+import socketserver
+import struct
 import tempfile
+import threading
 import unittest
 from pathlib import Path
 
@@ -12,6 +15,7 @@ from benchmark.rules import WarmUpStep, is_sustained, is_warm
 from benchmark.servers import BenchError
 from benchmark.systems import kafka_systems
 from benchmark.workloads import CPU, MEGABYTES, all_workloads
+from benchmark.write_probe import PartitionState, WriteProbe, crc32c
 
 WORKLOADS = {workload.name: workload for workload in all_workloads(10000)}
 
@@ -111,6 +115,45 @@ class FilesTest(unittest.TestCase):
         self.assertEqual(found, [("Kafka 3.8.0", False), ("Kafka 4.4.0", True)])
         self.assertEqual(kafka_systems(trees[:1])[0].name, "Kafka")
         self.assertRaises(BenchError, kafka_systems, [self.folder])
+
+
+class ScriptedBroker(socketserver.StreamRequestHandler):
+    """Broker 1 leads partition 0, and takes over partition 1 from broker 2 after a while."""
+
+    def handle(self) -> None:
+        request = self.rfile.read(struct.unpack(">i", self.rfile.read(4))[0])
+        body = self.metadata() if request[1] == 3 else self.produce(request)
+        self.wfile.write(struct.pack(">ii", len(body) + 4, 0) + body)
+
+    def metadata(self) -> bytes:
+        leader = self.server.leaders.pop(0)
+        brokers = struct.pack(">iiih1sihhi", 0, 1, 1, 1, b"h", 9092, -1, -1, 1)
+        topic = struct.pack(">ihh1s?i", 1, 0, 1, b"t", False, 2)
+        states = [struct.pack(">h7i", 0, *each, 2, 1, 2, 1, 1) for each in ((0, 1), (1, leader))]
+        return brokers + topic + b"".join(states)
+
+    def produce(self, request: bytes) -> bytes:
+        acks, count, index, size = struct.unpack_from(">23xh11xiii", request)
+        batch = request[-size:]
+        is_valid = struct.unpack_from(">8xi5xI", batch) == (size - 12, crc32c(batch[21:]))
+        self.server.writes.append((acks, count, index, is_valid))
+        error = self.server.errors.pop(0)
+        return struct.pack(">ih1siih28x", 1, 1, b"t", 1, index, error)
+
+
+class WriteProbeTest(unittest.TestCase):
+    def test_the_checksum_is_crc32c(self) -> None:
+        self.assertEqual(crc32c(b"123456789"), 0xE3069283)
+
+    def test_it_waits_for_an_acknowledgement_of_a_healthy_leader_of_each_partition(self) -> None:
+        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), ScriptedBroker))
+        server.leaders, server.errors, server.writes = [2, 2, -1, 1, 1], [0, 6, 0], []
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.shutdown)
+        probe = WriteProbe("t", {1: server.server_address[1]})
+        self.assertEqual(probe.states()[1], PartitionState(2, (1, 2), (1,)))
+        probe.write_to_all({0, 1})
+        self.assertEqual(server.writes, [(-1, 1, index, True) for index in (0, 1, 1)])
 
 
 if __name__ == "__main__":

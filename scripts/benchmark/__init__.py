@@ -8,6 +8,7 @@ workloads     the table of all workloads
 tiering       measurements of tiered storage
 stores        SeaweedFS and a directory as object stores
 scenarios     measurements that restart or kill brokers
+write_probe   finds out when partitions accept writes
 loads         measurements on a cluster that stays up
 cluster       the brokers of one system
 systems       how to start Quokka and each release of Apache Kafka

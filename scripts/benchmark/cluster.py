@@ -52,6 +52,7 @@ class Layout:
     brokers: int
     configs: str = ""  # lines of server.properties
     is_pausable: bool = False
+    has_default_timeouts: bool = False  # otherwise sessions are short, or long if it is pausable
 
 
 class Cluster:
@@ -76,7 +77,6 @@ class Cluster:
         self.tls_port = 0
         self.has_run = False  # whether a workload has warmed it up
         self.start_seconds = 0.0  # from the start of the brokers until they served clients
-        self._session_ms = PAUSE_MS_MAX if layout.is_pausable else SESSION_TIMEOUT_MS
         self._paused_at = time.monotonic()
 
     def start(self) -> None:
@@ -100,13 +100,17 @@ class Cluster:
         command = self.system.start_command(properties)
         return Server(command, port, properties.with_name("out.log"), environment)
 
+    def _session_config(self, key: str) -> str:
+        if self.layout.has_default_timeouts:
+            return ""
+        return f"{key}={PAUSE_MS_MAX if self.layout.is_pausable else SESSION_TIMEOUT_MS}\n"
+
     def _kraft_configs(self, role: str, number: int, controller_port: int) -> str:
         return (
             f"process.roles={role}\nnode.id={number}\ncontroller.listener.names=CONTROLLER\n"
             "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL\n"
             f"controller.quorum.voters={KRAFT_CONTROLLER_ID}@127.0.0.1:{controller_port}\n"
-            f"broker.session.timeout.ms={self._session_ms}\n"
-        )
+        ) + self._session_config("broker.session.timeout.ms")
 
     def _start_controller(self) -> Server:
         port = free_port()
@@ -145,9 +149,9 @@ class Cluster:
             text += self._kraft_configs("broker", number, self.controller.port)
         else:
             text += (
-                f"broker.id={number}\nzookeeper.session.timeout.ms={self._session_ms}\n"
+                f"broker.id={number}\n"
                 f"zookeeper.connect=127.0.0.1:{self.zookeeper.port}{self.chroot}\n"
-            )
+            ) + self._session_config("zookeeper.session.timeout.ms")
         properties = self._write_properties(number, text + self.layout.configs)
         if self.controller:
             # This is all that the storage tool would write for a broker, and it saves a JVM start.
@@ -240,9 +244,6 @@ class Cluster:
         """Returns the time.time() at which all partitions had responsive leaders."""
         wanted = partitions or topic.partitions
         return self.measure("leaders", topic=topic.name, partitions=wanted)["finished_at"]
-
-    def is_in_sync(self, topic: Topic) -> bool:
-        return not self._topics_tool(topic, "--describe", "--under-replicated-partitions").strip()
 
     def _wait_for_removal(self, prefix: str) -> None:
         # A slow removal disturbs the next measurement, but that is no reason to end the run.

@@ -95,10 +95,13 @@ class Runner:
 
     def _run_scenario(self, row: Row) -> None:
         assert row.workload.scenario
+        layout = Layout(
+            row.workload.brokers, has_default_timeouts=row.workload.has_default_timeouts
+        )
         for number, system in self._turns(row, self.options.rounds):
             if system.is_kafka and number > 1:  # one round takes it up to several minutes
                 continue
-            cluster = Cluster(system, Layout(row.workload.brokers), self.zookeeper, self.directory)
+            cluster = Cluster(system, layout, self.zookeeper, self.directory)
             with self._recording_failure(row, system), contextlib.closing(cluster):
                 os.sync()
                 cluster.start()

@@ -48,6 +48,7 @@ class Workload:
     quokka_configs: str = ""  # lines of server.properties, for the measured build only
     uses_share_groups: bool = False  # Kafka has them since release 4
     single_round_seconds: int = 0  # if set, there is only one round, of at least this length
+    has_default_timeouts: bool = False  # for a scenario; otherwise its sessions are short
     store: str = ""  # s3 or file, if it needs an object store; then only Quokka is measured
 
 
@@ -95,6 +96,16 @@ def _queue(consumers: int) -> Workload:
     topic = Topic(1, megabytes=FILL_MEGABYTES)
     workload = Workload(name, title, QUEUES, figures, generated(name), topic=topic)
     return replace(workload, uses_share_groups=True)
+
+
+def _fail_over(name: str, topic: str, scenario: scenarios.Scenario) -> Workload:
+    figures = (
+        Figure("fail-over", "s from kill -9 of a leader until all accept acks=all writes", 2),
+        Figure("frozen", "s from SIGSTOP of a leader until all accept acks=all writes", 2),
+    )
+    title = f"one of three brokers fails, {topic}, default timeouts"
+    workload = Workload(name, title, RESTARTS, figures, scenario=scenario, brokers=3)
+    return replace(workload, has_default_timeouts=True)
 
 
 def _tiering(scheme: str, store: str) -> list[Workload]:
@@ -244,14 +255,12 @@ def all_workloads(partitions: int) -> list[Workload]:
             ),
             scenario=scenarios.many_partitions,
         ),
-        Workload(
-            "fail-over",
-            "kill -9 of one of two brokers, {partitions:,} partitions with 2 replicas",
-            RESTARTS,
-            (Figure("fail-over", "s from session expiry until all have leaders", 2),),
-            scenario=scenarios.fail_over,
-            brokers=2,
+        _fail_over(
+            "fail-over-small",
+            f"{scenarios.FEW_PARTITIONS} partitions with 3 replicas",
+            scenarios.small_fail_over,
         ),
+        _fail_over("fail-over", "{partitions:,} partitions with 2 replicas", scenarios.fail_over),
         *_tiering("s3", "SeaweedFS"),
         *_tiering("file", "a directory"),
     ]
