@@ -25,7 +25,7 @@ Error Recipient::missing() const {
 
 bool Recipient::has_moved_from(BrokerId broker, const ClusterView& view) const {
   if (is_controller()) return view.controller() != broker;
-  return std::ranges::any_of(partitions_, [&](const TopicPartition& name) {
+  return std::ranges::all_of(partitions_, [&](const TopicPartition& name) {
     const PartitionView* partition = view.partition(name);
     return partition == nullptr || partition->leader != broker;
   });
