@@ -11,6 +11,11 @@
 #include "protocol/base/log.h"
 
 namespace quokka {
+namespace {
+
+bool has_verdict(const DirectoryHealthPtr& directory) { return directory->activity().condition != DiskCondition::slow; }
+
+}  // namespace
 
 ErrorCode ControlRequests::check_fence(const ControlFence& fence) const {
   if (fence.kraft) return ErrorCode::STALE_CONTROLLER_EPOCH;  // no migration is under way here
@@ -53,19 +58,17 @@ void ControlRequests::begin(const ControlFence& fence, Function<void(ErrorCode e
   });
 }
 
-void ControlRequests::after_slow_disks(const std::vector<DirectoryHealthPtr>& directories, Task then) {
-  std::vector<SlowDisk> disks;
-  for (const DirectoryHealthPtr& each : directories)
-    if (each->activity().condition == DiskCondition::slow) disks.push_back({each, each->activity().compound.begin()});
-  if (disks.empty()) return then();
-  ports_.coordination.post([this, disks = std::move(disks), then = std::move(then)]() mutable { await_verdicts(std::move(disks), std::move(then)); });
+void ControlRequests::after_slow_disks(std::vector<DirectoryHealthPtr> directories, Task then) {
+  std::erase_if(directories, has_verdict);
+  if (directories.empty()) return then();
+  ports_.coordination.post([this, slow = std::move(directories), then = std::move(then)]() mutable { await_verdicts(std::move(slow), std::move(then)); });
 }
 
-void ControlRequests::await_verdicts(std::vector<SlowDisk> disks, Task then) {
-  std::erase_if(disks, [](const SlowDisk& each) { return each.health->activity().condition != DiskCondition::slow; });
-  if (disks.empty()) return ports_.pool.run(std::move(then));
-  ports_.coordination.call_after(Duration::millis(20), [this, disks = std::move(disks), then = std::move(then)]() mutable {
-    await_verdicts(std::move(disks), std::move(then));
+void ControlRequests::await_verdicts(std::vector<DirectoryHealthPtr> slow, Task then) {
+  std::erase_if(slow, has_verdict);
+  if (slow.empty()) return ports_.pool.run(std::move(then));
+  ports_.coordination.call_after(Duration::millis(20), [this, slow = std::move(slow), then = std::move(then)]() mutable {
+    await_verdicts(std::move(slow), std::move(then));
   });
 }
 

@@ -44,9 +44,9 @@ class ControlRequests {
   ControllerEpoch newest_epoch() const { return newest_epoch_; }
   // The pool of the queue. Work that has left it for a while goes on there.
   Pool& pool() const { return ports_.pool; }
-  // Within `work` that creates or deletes logs. Runs `then` on the pool once it is known of every slow directory whether it hangs. That takes a few
-  // seconds at most, whereas a call to a disk that hangs would block the queue for good.
-  void after_slow_disks(const std::vector<DirectoryHealthPtr>& directories, Task then);
+  // Within `work` that creates or deletes logs in these directories. Runs `then` on the pool once it is known of each slow one whether it hangs. That
+  // takes a few seconds, whereas a call to a disk that hangs would block the queue for good.
+  void after_slow_disks(std::vector<DirectoryHealthPtr> directories, Task then);
 
   // Within `work`. A coordinator was told to resign from a partition while a write to it was blocked.
   void on_blocked_coordinator() { coordinator_blocked_us_ = ports_.coordination.now().us; }
@@ -54,12 +54,7 @@ class ControlRequests {
   MonoTime coordinator_blocked_at() const { return {coordinator_blocked_us_}; }
 
  private:
-  struct SlowDisk {
-    DirectoryHealthPtr health;
-    PendingOperations::Operation wait;  // makes the monitor probe the disk
-  };
-
-  void await_verdicts(std::vector<SlowDisk> disks, Task then);
+  void await_verdicts(std::vector<DirectoryHealthPtr> slow, Task then);
   ErrorCode check_fence(const ControlFence& fence) const;
   ErrorCode admit(ControllerEpoch asked, ZkOutcome outcome, const ZnodeData& data);
 

@@ -16,27 +16,22 @@ constexpr int64_t kRelapseWithin = DiskWatch::kSamplesPerHang * 120;
 
 bool DiskWatch::on_sample(Ages ages) {
   ++since_probe_;
-  const int64_t probe = probe_age_ ? ++*probe_age_ : 0;
   const bool was_hanging = condition_ == DiskCondition::hanging;
-  const bool hangs = ages.simple >= kSamplesPerHang || (ages.compound >= kSamplesPerHang &&
-                                                        (probe >= kSamplesPerHang || was_hanging));
-  const int64_t longest_call = std::max(ages.simple, probe);
-  if (hangs || longest_call >= kQuickBelow) {
+  const int64_t blocked = std::max(ages.simple, std::min(ages.compound, ages.probe));
+  const bool hangs = blocked >= kSamplesPerHang;
+  if (std::max(ages.simple, ages.probe) >= kQuickBelow) {
     quick_probes_ = 0;
     is_probe_quick_ = false;
   }
-  // A probe that has ended shows that a long background flush merely has much to write.
-  const bool is_slow =
-      longest_call >= kSlowFrom || std::min(ages.background, since_probe_) >= kSamplesPerHang;
   if (hangs || (was_hanging && quick_probes_ == 0))
     condition_ = DiskCondition::hanging;
   else
-    condition_ = is_slow ? DiskCondition::slow : DiskCondition::responsive;
+    condition_ = blocked >= kSlowFrom ? DiskCondition::slow : DiskCondition::responsive;
   update_report(hangs);
 
   const bool wants_probe = !hangs && (is_reported_ || ages.compound >= kProbeFrom);
-  if (!wants_probe || probe_age_ || since_probe_ < kSamplesBetweenProbes) return false;
-  probe_age_ = 0;
+  if (!wants_probe || is_probing_ || since_probe_ < kSamplesBetweenProbes) return false;
+  is_probing_ = true;
   is_probe_quick_ = true;
   return true;
 }
@@ -55,7 +50,7 @@ void DiskWatch::update_report(bool hangs) {
 
 void DiskWatch::on_probe_ended() {
   if (is_probe_quick_) ++quick_probes_;
-  probe_age_.reset();
+  is_probing_ = false;
   since_probe_ = 0;
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 #include "broker/log/disk_condition.h"
 
@@ -11,9 +10,10 @@ namespace quokka {
 // All times are numbers of samples, so a pause of the whole process counts as one interval.
 //
 // The disk hangs if a simple operation has been blocked for kSamplesPerHang. A compound one hangs
-// only if a probe, which is one small write and its fsync, has been blocked for as long.
+// only if one system call of a probe, which is a small write and its fsync, has been blocked for as
+// long. A probe that waits for a thread proves nothing, because other work can fill the pool.
 //
-// The disk is used again when the blocked operations have ended and a probe has been quick. The
+// The disk is used again when no simple operation is blocked and a probe has been quick. The
 // report stands for several more probes, and for twice as many after each relapse. Followers copy
 // records during that time, so a disk that still fails real writes stays reported.
 //
@@ -24,11 +24,11 @@ class DiskWatch {
   static constexpr int64_t kSamplesBetweenProbes = 4;
   static constexpr int64_t kProbesToRecover = 5;
 
-  // The results of PendingOperations::sample for the operations of DiskActivity.
+  // The results of PendingOperations::sample for DiskActivity and for the calls of the probe.
   struct Ages {
     int64_t simple = 0;
     int64_t compound = 0;
-    int64_t background = 0;
+    int64_t probe = 0;
   };
 
   // Returns true if the caller must start a probe, and call on_probe_ended() after it.
@@ -43,8 +43,8 @@ class DiskWatch {
 
   DiskCondition condition_ = DiskCondition::responsive;
   bool is_reported_ = false;
-  std::optional<int64_t> probe_age_;  // set while a probe is in progress
-  bool is_probe_quick_ = false;       // nothing has taken long since that probe began
+  bool is_probing_ = false;
+  bool is_probe_quick_ = false;  // nothing has taken long since that probe began
   int64_t since_probe_ = kSamplesPerHang;
   int64_t quick_probes_ = 0;  // in a row
   int64_t probes_needed_ = 0;

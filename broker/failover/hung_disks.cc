@@ -11,11 +11,16 @@ namespace {
 constexpr Duration kHangTimeWithoutFailover = Duration::seconds(5);
 
 // Errors do not matter here, because a call that fails does not hang.
-void write_probe(Disk& disk, const std::string& directory) {
+void write_probe(Disk& disk, const std::string& directory, PendingOperations& calls) {
   const std::string path = directory + "/" + std::string(DirectorySpace::kProbeFile);
+  PendingOperations::Operation call = calls.begin();
   const auto file = disk.open(path, Disk::Open::create_empty);
   if (!file) return;
-  if ((*file)->write_at(bytes_of(path), 0)) (void)(*file)->sync();
+  call = calls.begin();
+  const Status written = (*file)->write_at(bytes_of(path), 0);
+  call = calls.begin();
+  if (written) (void)(*file)->sync();
+  call = calls.begin();
   (void)disk.remove(path);
 }
 
@@ -59,11 +64,11 @@ bool HungDiskMonitor::sample_directory(Watched& watched) {
     return false;
   }
   if (watched.watch.on_sample(
-          {activity.simple.sample(), activity.compound.sample(), activity.background.sample()})) {
+          {activity.simple.sample(), activity.compound.sample(), watched.probe_calls->sample()})) {
     scope_.on_pool(
         ports_.pool,
-        [&disk = ports_.disk, path] {
-          write_probe(disk, path);
+        [&disk = ports_.disk, path, calls = watched.probe_calls] {
+          write_probe(disk, path, *calls);
           return true;
         },
         [&watched](bool) { watched.watch.on_probe_ended(); });

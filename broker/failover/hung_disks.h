@@ -17,7 +17,7 @@ namespace quokka {
 
 // Samples the operations on each log directory a few times a second, and publishes what its
 // DiskWatch concludes in DiskActivity and as a report. It takes no lock that is held during disk
-// I/O. It does not wait for the pool either: a probe that gets no thread counts as blocked.
+// I/O. Only probes need the pool, so a blocked append is found even if the pool is full.
 //
 // FailoverSubsystem owns it and calls it on the coordination loop.
 class HungDiskMonitor {
@@ -51,6 +51,8 @@ class HungDiskMonitor {
   struct Watched {
     DirectoryHealthPtr health;
     DiskWatch watch{};
+    // The probe shares it, because it may outlive the monitor.
+    std::shared_ptr<PendingOperations> probe_calls = std::make_shared<PendingOperations>();
   };
 
   Duration hang_time() const;

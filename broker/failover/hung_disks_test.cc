@@ -18,15 +18,20 @@ class HungDiskMonitorTest : public ::testing::Test {
   }
   DirectoryHealth& health(int32_t index = 0) { return *broker_.partition(index)->log()->health(); }
   DiskActivity& activity() { return health().activity(); }
-  // Lets time pass on a disk on which a probe takes `probe_ms`.
-  void pass(int64_t ms, int64_t probe_ms = 0) {
+  void pass(int64_t ms, bool is_pool_full = false) {
     for (; ms > 0; ms -= 250) {
       broker_.loop.advance(Duration::millis(250));
-      probing_ms_ = probes_.waiting() > 0 ? probing_ms_ + 250 : 0;
-      if (probing_ms_ <= probe_ms) continue;
-      run_all(probes_, broker_.loop);
-      probing_ms_ = 0;
+      if (!is_pool_full) run_all(probes_, broker_.loop);
     }
+  }
+  // Each call of the probes that begin in the next two seconds takes `ms`.
+  void probe_slowly(int64_t ms) {
+    broker_.disk.set_fault([this, ms](const MemoryDisk::Operation&) {
+      pass(ms, true);
+      return false;
+    });
+    pass(2000);
+    broker_.disk.set_fault([](const MemoryDisk::Operation&) { return false; });
   }
   // Returns for how long the report of a hang of six seconds outlasts it.
   int64_t hang_and_recover() {
@@ -38,10 +43,8 @@ class HungDiskMonitorTest : public ::testing::Test {
     return ms;
   }
 
-  static constexpr int64_t kForever = INT64_MAX;
   ReplicasOnMemory broker_{{}, {"/a", "/b"}};
   ManualPool probes_;
-  int64_t probing_ms_ = 0;
   int recoveries_ = 0;
   HungDiskMonitor monitor_{{broker_.loop, probes_, broker_.disk, *broker_.directories},
                            [this](bool has_recovered) { recoveries_ += has_recovered ? 1 : 0; }};
@@ -73,39 +76,56 @@ TEST_F(HungDiskMonitorTest, AReportKeepsItsAgeUntilItChanges) {
   EXPECT_EQ(monitor_.report()->disks, (HungDisks{{"/a", "/b"}, std::nullopt}));
 }
 
-TEST_F(HungDiskMonitorTest, FsyncsOfTwoSecondsAreNoHangEvenIfAnOperationNeedsMany) {
-  const auto creation = activity().compound.begin();
-  PendingOperations::Operation overlapping;
-  for (int i = 0; i < 30; ++i) {
-    auto fsync = activity().simple.begin();
-    pass(2000, 2000);
-    overlapping = std::move(fsync);
+TEST_F(HungDiskMonitorTest, CallsOfThreeSecondsAreNoHangEvenIfAnOperationNeedsMany) {
+  const auto truncation = activity().compound.begin();
+  probe_slowly(3000);
+  PendingOperations::Operation fsync;
+  for (int i = 0; i < 10; ++i) {
     ASSERT_FALSE(monitor_.report());
+    fsync = activity().simple.begin();
+    pass(3000);
   }
+  EXPECT_EQ(recoveries_, 0);
 }
 
-TEST_F(HungDiskMonitorTest, ABlockedBackgroundFlushIsAHangOnlyOnceAClientWaits) {
-  const auto flush = activity().background.begin();
-  pass(60'000, kForever);
+TEST_F(HungDiskMonitorTest, AProbeThatGetsNoThreadProvesNothing) {
+  const auto truncation = activity().compound.begin();
+  pass(60'000, true);
+  EXPECT_EQ(probes_.waiting(), 1U);
   EXPECT_FALSE(monitor_.report());
-  EXPECT_EQ(activity().condition.load(), DiskCondition::slow);
-  const auto creation = activity().compound.begin();
-  pass(6000, kForever);
-  EXPECT_TRUE(monitor_.report());
+  EXPECT_EQ(activity().condition.load(), DiskCondition::responsive);
 }
 
-TEST_F(HungDiskMonitorTest, ADiskOnWhichEveryWriteTakesTenSecondsStaysReported) {
-  auto append = activity().simple.begin();
-  pass(10'000, 10'000);
-  append.reset();
-  for (int i = 0; i < 120; ++i) {
-    pass(1000, 10'000);
-    ASSERT_TRUE(monitor_.report() && health().hangs());
-  }
+TEST_F(HungDiskMonitorTest, QuickProbesEndAHangEvenIfACompoundOperationGoesOn) {
+  const auto truncation = activity().compound.begin();
+  probe_slowly(6000);
+  EXPECT_TRUE(monitor_.report() && health().hangs());
   pass(2000);
   EXPECT_EQ(recoveries_, 1);
   EXPECT_TRUE(monitor_.report()) << "followers resume before the report ends";
   pass(6000);
+  EXPECT_FALSE(monitor_.report());
+}
+
+TEST_F(HungDiskMonitorTest, ADiskOnWhichEveryWriteTakesTenSecondsStaysReported) {
+  auto append = activity().simple.begin();
+  pass(10'000);
+  append.reset();
+  for (int i = 0; i < 3; ++i) probe_slowly(10'000);
+  EXPECT_TRUE(monitor_.report() && health().hangs());
+  EXPECT_EQ(recoveries_, 0);
+}
+
+TEST_F(HungDiskMonitorTest, ACreationWhoseFsyncsAreDelayedCausesNoProbe) {
+  int fsyncs = 0;
+  broker_.disk.set_fault([&](const MemoryDisk::Operation& each) {
+    if (each.name.starts_with("sync") && ++fsyncs == 1) pass(6000, true);
+    return false;
+  });
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true, 2), ErrorCode::NONE);
+  EXPECT_GT(fsyncs, 0);
+  broker_.disk.set_fault([](const MemoryDisk::Operation&) { return false; });
+  EXPECT_EQ(probes_.waiting(), 0U);
   EXPECT_FALSE(monitor_.report());
 }
 

@@ -23,7 +23,7 @@ class ControlRequestsTest : public testing::Test {
     ErrorCode whole;
     ErrorCode partition;
   };
-  // Broker 1 is to lead t-0.
+  // leader_ is to lead partition 0 of topic_.
   Errors lead(int32_t controller_epoch, int64_t broker_epoch, int32_t leader_epoch) {
     using State = LeaderAndIsrRequest::LeaderAndIsrPartitionState;
     LeaderAndIsrRequest request;
@@ -32,13 +32,13 @@ class ControlRequestsTest : public testing::Test {
     const std::vector<BrokerId> self = {BrokerId(1)};
     State state;
     state.partition_index = PartitionIndex(0);
-    state.leader = BrokerId(1);
+    state.leader = leader_;
     state.leader_epoch = LeaderEpoch(leader_epoch);
     state.isr = self;
     state.replicas = self;
     std::vector<State> states = {state};
     std::vector<LeaderAndIsrRequest::LeaderAndIsrTopicState> topics(1);
-    topics[0].topic_name = "t";
+    topics[0].topic_name = topic_;
     topics[0].topic_id = TopicId{1, 1};
     topics[0].partition_states = states;
     request.topic_states = topics;
@@ -69,6 +69,8 @@ class ControlRequestsTest : public testing::Test {
   }
   bool has_replica() const { return broker_->replicas->find("t", PartitionIndex(0)) != nullptr; }
 
+  std::string topic_ = "t";
+  BrokerId leader_{1};
   RunnerCluster cluster_;
   std::unique_ptr<BrokerForTest> broker_;
 };
@@ -128,6 +130,45 @@ TEST_F(ControlRequestsTest, H32RequestsForAnEarlierLifeOfTheBrokerAreRefused) {
   EXPECT_EQ(stop(5, 49, 3).whole, ErrorCode::STALE_BROKER_EPOCH);
   EXPECT_TRUE(has_replica());
   EXPECT_EQ(update(5, -1), ErrorCode::NONE) << "old controllers give none";
+}
+
+TEST_F(ControlRequestsTest, ARemovalDoesNotWaitForADirectoryWithoutItsLog) {
+  broker_->directories->directories().front()->activity().condition = DiskCondition::slow;
+  EXPECT_EQ(stop(5, 50, 3).partition, ErrorCode::NONE);
+}
+
+TEST_F(ControlRequestsTest, TheWaitForASlowDirectoryIsNoEvidenceOfAHang) {
+  DiskActivity& activity = broker_->directories->directories().front()->activity();
+  activity.condition = DiskCondition::slow;
+  bool has_run = false;
+  broker_->control_requests->after_slow_disks(broker_->directories->directories(), [&] { has_run = true; });
+  for (int i = 0; i < 3; ++i) {
+    cluster_.loop.advance(Duration::millis(100));
+    EXPECT_EQ(activity.compound.sample(), 0);
+  }
+  EXPECT_FALSE(has_run);
+  activity.condition = DiskCondition::responsive;
+  cluster_.loop.advance(Duration::millis(100));
+  EXPECT_TRUE(has_run);
+}
+
+TEST_F(ControlRequestsTest, OnlyACoordinatorThatStepsDownDuringAWriteCountsAsBlocked) {
+  topic_ = kGroupMetadataTopic;
+  const MonoTime never = broker_->control_requests->coordinator_blocked_at();
+  const auto counts_as_blocked = [&](int32_t leader_epoch) {
+    const PartitionLogPtr log = broker_->replicas->find(topic_, PartitionIndex(0))->log();
+    const MutexLock lock(*log->mutex);
+    EXPECT_EQ(log->mutex->while_blocking([&] { return lead(5, 50, leader_epoch).partition; }), ErrorCode::NONE);
+    return broker_->control_requests->coordinator_blocked_at() != never;
+  };
+  leader_ = BrokerId(2);
+  ASSERT_EQ(lead(5, 50, 1).partition, ErrorCode::NONE);
+  EXPECT_FALSE(counts_as_blocked(2)) << "it was a follower";
+  leader_ = BrokerId(1);
+  ASSERT_EQ(lead(5, 50, 3).partition, ErrorCode::NONE);
+  EXPECT_FALSE(counts_as_blocked(4)) << "it stays the leader";
+  leader_ = BrokerId(2);
+  EXPECT_TRUE(counts_as_blocked(5));
 }
 
 TEST_F(ControlRequestsTest, H38AnEpochWhoseTransitionFailedIsNotRemembered) {

@@ -83,13 +83,20 @@ std::vector<ReplicaTable::RoleChange> changes_of(const LeaderAndIsrRequest& requ
   return changes;
 }
 
-// A coordinator must not serve a partition whose role is postponed, not even if this broker is to lead it.
-void notify_coordinators(const Parts& parts, const ReplicaTable::RoleChange& change) {
+bool is_coordinator_of(const Parts& parts, const TopicPartition& name) {
+  if (!is_internal_topic(name.topic)) return false;
+  const PartitionPtr partition = parts.replicas.find(name.topic, name.partition);
+  return partition && partition->state().is_leader;
+}
+
+// A coordinator learns of a postponed role when that is applied. Until then it goes on only if its replica still leads.
+void notify_coordinators(const Parts& parts, const ReplicaTable::RoleChange& change, bool was_coordinator) {
   const TopicPartition& name = change.partition;
   if (!parts.replicas.is_role_postponed(name)) return tell_coordinators(parts.groups, parts.transactions, parts.shares, parts.identity.id, change);
+  if (is_coordinator_of(parts, name)) return;
   tell_coordinators_of_stop(parts.groups, parts.transactions, name.topic, name.partition, change.role.leader_epoch);
   tell_coordinators_of_stop(parts.shares, name.topic, name.partition, change.role.leader_epoch);
-  if (is_internal_topic(name.topic)) parts.control.on_blocked_coordinator();
+  if (was_coordinator) parts.control.on_blocked_coordinator();
 }
 
 // Names that could not be a directory never reach the disk.
@@ -97,15 +104,17 @@ std::vector<ErrorCode> apply(const Parts& parts, const std::vector<ReplicaTable:
   std::vector<ReplicaTable::RoleChange> good;
   std::vector<ErrorCode> errors(changes.size(), ErrorCode::INVALID_TOPIC_EXCEPTION);
   std::vector<size_t> places;
+  std::vector<bool> was_coordinator;
   for (size_t i = 0; i < changes.size(); ++i) {
     if (!is_valid_topic_name(changes[i].partition.topic) || changes[i].partition.partition.value < 0) continue;
     places.push_back(i);
     good.push_back(changes[i]);
+    was_coordinator.push_back(is_coordinator_of(parts, changes[i].partition));
   }
   const std::vector<ErrorCode> outcome = parts.replicas.become(good);
   for (size_t i = 0; i < places.size(); ++i) {
     errors[places[i]] = outcome[i];
-    if (outcome[i] == ErrorCode::NONE) notify_coordinators(parts, good[i]);
+    if (outcome[i] == ErrorCode::NONE) notify_coordinators(parts, good[i], was_coordinator[i]);
     if (outcome[i] != ErrorCode::NONE && outcome[i] != ErrorCode::STALE_CONTROLLER_EPOCH)
       log_error("Error while processing a LeaderAndIsr request: {} cannot take the role the controller gives it: {}{}", good[i].partition,
                 name(outcome[i]), lacks_room_for(parts, good[i].partition, outcome[i]) ? ". The disk is full; the log is created when there is room" : "");
@@ -144,6 +153,16 @@ void read_configs(const Parts& parts, const std::set<std::string>& topics, std::
                        }));
   }
   gathering->all_are_asked();
+}
+
+// New logs avoid slow directories if another one has room, so the request need not wait then.
+void after_a_directory_responds(const Parts& parts, Task then) {
+  std::vector<DirectoryHealthPtr> directories = parts.directories.directories();
+  const auto is_ready = [](const DirectoryHealthPtr& each) {
+    return !each->offline() && each->activity().condition == DiskCondition::responsive && each->space().level() == SpaceLevel::ample;
+  };
+  if (std::ranges::any_of(directories, is_ready)) return then();
+  parts.control.after_slow_disks(std::move(directories), std::move(then));
 }
 
 void describe_log(const Parts& parts, const TopicPartition& name, PartitionError& answer) {
@@ -202,7 +221,7 @@ void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIden
     if (unknown.empty()) return then();
     parts.coordination.post([parts, unknown = std::move(unknown), then = std::move(then)]() mutable {
       read_configs(parts, unknown, std::make_shared<Task>([parts, then = std::move(then)]() mutable {
-                     parts.control.after_slow_disks(parts.directories.directories(), std::move(then));
+                     after_a_directory_responds(parts, std::move(then));
                    }));
     });
   });

@@ -3,6 +3,7 @@
 // Fenced by controller epoch and broker epoch, and since version 3 by leader epoch (-2 while a topic is deleted: KIP-570). In order with the other
 // control requests. Version 1 grouped by topic, 3 said per partition whether to delete.
 #include <algorithm>
+#include <string>
 #include <vector>
 
 #include "broker/control/control_requests.h"
@@ -49,6 +50,20 @@ std::vector<Stop> stops_of(const StopReplicaRequest& request) {
   return stops;
 }
 
+std::vector<DirectoryHealthPtr> directories_of_removals(const LogTable& logs, const StopReplicaRequest& request) {
+  std::vector<DirectoryHealthPtr> found;
+  const auto add = [&found](const DirectoryHealthPtr& directory) {
+    if (std::ranges::count(found, directory) == 0) found.push_back(directory);
+  };
+  for (const Stop& stop : stops_of(request)) {
+    if (!stop.remove) continue;
+    const TopicPartition name{std::string(stop.topic), stop.partition};
+    if (const PartitionLogPtr log = logs.find(name)) add(log->health());
+    if (const FutureLogPtr future = logs.find_future(name)) add(future->health);
+  }
+  return found;
+}
+
 void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, ErrorCode fence) {
   const std::vector<Stop> stops = stops_of(request);
   StopReplicaResponse response;
@@ -76,13 +91,13 @@ void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& rep
   const Parts parts{replicas, groups, transactions, shares, control};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
   parts.control.begin(fence, [parts, &directories, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
-    const bool removes_logs = error == ErrorCode::NONE && std::ranges::any_of(stops_of(decoded.request), &Stop::remove);
+    std::vector<DirectoryHealthPtr> affected;
+    if (error == ErrorCode::NONE) affected = directories_of_removals(directories.logs(), decoded.request);
     Task then = [parts, call = std::move(call), decoded = std::move(decoded), done = std::move(done), error]() mutable {
       run(parts, std::move(call), decoded.request, error);
       done();
     };
-    if (!removes_logs) return then();
-    parts.control.after_slow_disks(directories.directories(), std::move(then));
+    parts.control.after_slow_disks(std::move(affected), std::move(then));
   });
 }
 

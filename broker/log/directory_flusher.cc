@@ -56,7 +56,7 @@ std::optional<DirectoryFlusher::Begun> DirectoryFlusher::begin_flush(const Parti
   const bool is_durable = log->log->config()->durable();
   DiskActivity& activity = log->log->files().health()->activity();
   return Begun{log, log->log, *std::move(flush), is_durable,
-               (is_durable ? activity.compound : activity.background).begin()};
+               is_durable ? activity.compound.begin() : nullptr};
 }
 
 Offset DirectoryFlusher::end_flush(Begun begun, const Status& status) {
@@ -221,7 +221,10 @@ void DirectoryFlusher::commit_waiting_logs() {
   {
     MutexLock lock(mutex_);
     logs = queue_.take(shares);
-    if (!queue_.has_waiting()) queue_wait_.reset();
+    if (!queue_.has_waiting())
+      queue_wait_.reset();
+    else if (queue_wait_ && !logs.empty())
+      queue_wait_ = directory_.health()->activity().compound.begin();
   }
   const size_t count = logs.size();
   if (count == 0) return;

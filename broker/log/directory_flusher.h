@@ -77,7 +77,8 @@ class DirectoryFlusher {
 
   Mutex mutex_;  // No other lock is taken under it.
   FlushQueue queue_ GUARDED_BY(mutex_);
-  // Acknowledgements also wait while blocked tasks occupy all threads of `pool_`.
+  // Acknowledgements also wait while blocked tasks occupy all threads of `pool_`. It begins
+  // again whenever the queue advances, because a busy queue may never be empty.
   PendingOperations::Operation queue_wait_ GUARDED_BY(mutex_);
 };
 

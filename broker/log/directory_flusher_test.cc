@@ -100,6 +100,22 @@ void expect_log_ends_after_power_loss(MemoryDisk& disk, Offset expected) {
     EXPECT_EQ(FlushingBroker::log_end(log), expected) << log->partition.str();
 }
 
+TEST(GroupCommitQueueTest, ItsWaitBeginsAgainWheneverItAdvances) {
+  MemoryDisk disk;
+  disk.disable_file_system_sync();
+  LogConfig durable;
+  durable.flush_messages = 1;
+  FlushingBroker broker(disk, durable);
+  broker.run();
+  for (const PartitionLogPtr& log : broker.logs) {
+    broker.append(log);
+    broker.directories.upkeep().flush_soon(log);
+  }
+  PendingOperations& waits = broker.logs.front()->health()->activity().compound;
+  for (int64_t age = 0; age < 2; ++age) EXPECT_EQ(waits.sample(), age);
+  while (broker.pool.run_one()) EXPECT_LE(waits.sample(), 3);
+}
+
 // The parameter is true for group commit, and false for the background flush.
 class SharedFlushTest : public ::testing::TestWithParam<bool> {
  protected:

@@ -47,14 +47,13 @@ class PendingOperations {
 };
 
 // DirectoryHealth owns it, and any thread may use it. HungDiskMonitor samples the operations and
-// sets the condition.
+// sets the condition. Background flushes and the creation and deletion of logs are not counted: a
+// large flush can delay every fsync for a long time, and that alone must not cause a failover.
 struct DiskActivity {
   // Clients wait for these, and each is about one system call: an append, or the fsync of one.
   PendingOperations simple;
   // Clients wait for these too, but they take many fsyncs, so their age alone proves no hang.
   PendingOperations compound;
-  // No client waits for these.
-  PendingOperations background;
 
   std::atomic<DiskCondition> condition{DiskCondition::responsive};
   // The number of times that the condition has ceased to be `hanging`.

@@ -55,8 +55,8 @@ bool run_flushes(Disk& disk, const LogDirectory& directory,
   return all_good;
 }
 
-// Assigns new logs to the online directories that do not hang, preferably those that are not full,
-// or to the `wanted` one only.
+// Assigns new logs to the online directories that do not hang, preferably those that are not full
+// and then those that are not slow, or to the `wanted` one only.
 class Placement {
  public:
   Placement(Disk& disk, std::deque<LogDirectory>& directories,
@@ -68,9 +68,20 @@ class Placement {
       return is_usable(each) && each.health()->space().level() == SpaceLevel::ample;
     };
     const bool needs_room = !wanted && std::ranges::any_of(directories, has_room);
-    for (LogDirectory& directory : directories) {
-      if (!is_usable(directory) || (wanted && directory.path() != *wanted)) continue;
-      if (needs_room && !has_room(directory)) continue;
+    const auto fits = [&](const LogDirectory& each) {
+      return needs_room ? has_room(each) : is_usable(each);
+    };
+    const auto is_quick = [&](const LogDirectory& each) {
+      return fits(each) && each.health()->activity().condition == DiskCondition::responsive;
+    };
+    std::vector<LogDirectory*> allowed;
+    for (LogDirectory& directory : directories)
+      if (wanted ? directory.path() == *wanted : is_quick(directory)) allowed.push_back(&directory);
+    if (allowed.empty() && !wanted)
+      for (LogDirectory& directory : directories) allowed.push_back(&directory);
+    for (LogDirectory* const candidate : allowed) {
+      LogDirectory& directory = *candidate;
+      if (!fits(directory)) continue;
       const Result<DiskSpace> space = disk.space(directory.path());
       if (!space) {
         directory.health()->fail(space.error().message);
@@ -236,7 +247,6 @@ void LogTable::prepare(const std::vector<NewLog>& logs) {
   for (LogDirectory& directory : directories_) {
     const auto news = by_directory.find(&directory);
     if (news == by_directory.end()) continue;
-    const auto pending = directory.health()->activity().compound.begin();
     const auto made = make_durable_directories(directory.path(), news->second);
     MutexLock lock(mutex_);
     for (const NewLog* each : made) prepared_[each->partition] = &directory;
@@ -337,7 +347,6 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
                                                  LogConfigPtr config,
                                                  const std::optional<PartitionMetadata>& topic,
                                                  bool is_prepared) {
-  const auto pending = directory.health()->activity().compound.begin();
   const std::string path = directory.path() + "/" + name;
   // A directory that somebody else has made may be a link to another file system.
   const Result<bool> existed = is_prepared ? Result<bool>(false) : disk_.exists(path);
@@ -412,7 +421,6 @@ Result<std::string> LogTable::rename_away(const TopicPartition& partition,
 }
 
 Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
-  const auto pending = log->health()->activity().compound.begin();
   end_flushes(log);
   // The log is fenced now, so a future log can no longer replace it.
   const std::string path =

@@ -24,6 +24,8 @@ class CAPABILITY("mutex") PartitionMutex {
   void lock() ACQUIRE() NO_THREAD_SAFETY_ANALYSIS {
     writer_.lock();
     state_.lock();
+    // A waiting RoleLock goes first, or a series of short writes would look like a blocked one.
+    while (write_ended_ != nullptr) write_ended_->wait(state_);
     has_writer_ = true;
   }
   void unlock() RELEASE() NO_THREAD_SAFETY_ANALYSIS {
@@ -70,8 +72,8 @@ class SCOPED_CAPABILITY StateLock {
   PartitionMutex& mutex_;
 };
 
-// A StateLock that first waits, for a limited time, until no write is in progress. If that has
-// succeeded, its holder may give the replica a role. Only one thread at a time may use this mode.
+// A StateLock that first waits, for a limited time, until the write in progress has ended. If it
+// has, its holder may give the replica a role. Only one thread at a time may use this mode.
 class SCOPED_CAPABILITY RoleLock {
  public:
   RoleLock(PartitionMutex& mutex, Duration timeout) ACQUIRE(mutex) NO_THREAD_SAFETY_ANALYSIS
@@ -83,6 +85,8 @@ class SCOPED_CAPABILITY RoleLock {
     write_ended.wait_for(mutex_.state_, std::chrono::microseconds(timeout.us),
                          [this] { return !is_write_blocked(); });
     mutex_.write_ended_ = nullptr;
+    // The next writer may be waiting. A condition variable may be destroyed once it is notified.
+    write_ended.notify_all();
   }
   ~RoleLock() RELEASE() NO_THREAD_SAFETY_ANALYSIS { mutex_.state_.unlock(); }
   RoleLock(const RoleLock&) = delete;

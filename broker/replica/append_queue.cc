@@ -1,6 +1,7 @@
 #include "broker/replica/append_queue.h"
 
 #include <algorithm>
+#include <atomic>
 #include <boost/container/small_vector.hpp>
 #include <tuple>
 #include <utility>
@@ -66,26 +67,32 @@ void AppendQueue::submit() {
 void AppendQueue::check_later() {
   if (std::exchange(is_check_pending_, true)) return;
   loop_.call_after(kCheckInterval, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->report_ended_leaderships();
+    if (const auto self = weak.lock()) self->report_delayed_items();
   });
 }
 
-void AppendQueue::report_ended_leaderships() {
+void AppendQueue::report_delayed_items() {
   is_check_pending_ = false;
   const MonoTime now = loop_.now();
-  std::vector<Item*> ended;
+  std::vector<Item*> delayed;
   for (const DiskItems& disk : disks_) {
     if (disk.submitted.empty()) continue;
     check_later();
     if (now - disk.submitted.front().at < kCheckInterval) continue;
     for (const Submitted& each : disk.submitted)
       for (Item& item : each.items)
-        if (!item.has_leadership_ended && !item.partition->offsets(item.append.permitted, true))
-          ended.push_back(&item);
+        if (!item.is_reported && !item.has_leadership_ended) delayed.push_back(&item);
   }
-  for (Item* const item : ended) {
-    item->has_leadership_ended = true;
-    item->requester->on_leadership_ended(item->index);
+  for (Item* const item : delayed) {
+    // This is read first, so that a batch that was appended before the change keeps its result.
+    const bool is_led = item->partition->offsets(LeaderEpoch(), true).ok();
+    if (std::atomic_ref<bool>(item->is_appended).load(std::memory_order_acquire)) {
+      item->is_reported = true;
+      item->requester->on_appended(item->index, item->append, Duration());
+    } else if (!is_led) {
+      item->has_leadership_ended = true;
+      item->requester->on_leadership_ended(item->index);
+    }
   }
 }
 
@@ -93,7 +100,8 @@ void AppendQueue::on_done(size_t disk_index, const std::vector<Item>& items, Dur
   DiskItems& disk = disks_[disk_index];
   disk.submitted_bytes -= disk.submitted.front().bytes;
   disk.submitted.pop_front();
-  for (const Item& item : items) item.requester->on_appended(item.index, item.append, took);
+  for (const Item& item : items)
+    if (!item.is_reported) item.requester->on_appended(item.index, item.append, took);
 }
 
 void AppendQueue::append_all(std::vector<Item>& items) {
@@ -109,9 +117,12 @@ void AppendQueue::append_all(std::vector<Item>& items) {
   for (size_t i = 0; i < sorted.size();) {
     Partition& partition = *sorted[i]->partition;
     together.clear();
+    const size_t begin = i;
     for (; i < sorted.size() && sorted[i]->partition.get() == &partition; ++i)
       together.push_back(&sorted[i]->append);
     partition.append_together({together.data(), together.size()});
+    for (size_t done = begin; done < i; ++done)
+      std::atomic_ref<bool>(sorted[done]->is_appended).store(true, std::memory_order_release);
     partition.log()->end_queued_appends(together.size());
   }
 }

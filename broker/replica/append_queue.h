@@ -26,8 +26,8 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
     // value given to add(), and `took` is the time of the disk work divided by its batches.
     // Append::on_done may already have reported that the batch is committed.
     virtual void on_appended(size_t index, const Partition::Append& append, Duration took) = 0;
-    // Reports that a batch still waits for its disk, and that the leader epoch in which it was
-    // permitted has ended. Unless its write has begun, the batch will be rejected, so the client
+    // Reports that a batch still waits for its disk, and that this broker no longer leads
+    // its partition. Unless its write has begun, the batch will be rejected, so the client
     // may be sent to the new leader at once. on_appended() follows when the disk responds.
     virtual void on_leadership_ended(size_t /*index*/) {}
   };
@@ -37,7 +37,7 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   static constexpr Duration kBacklogAge = Duration::seconds(1);
   static constexpr size_t kBacklogBytes = 8 << 20;
 
-  // Queued appends are checked for ended leaderships at this interval.
+  // Disk work that takes longer is checked at this interval for batches that need not wait for it.
   static constexpr Duration kCheckInterval = Duration::millis(250);
 
   explicit AppendQueue(Loop& loop) : loop_(loop) {}
@@ -60,12 +60,14 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
     Partition::Append append;
     std::shared_ptr<Requester> requester;
     size_t index;
+    bool is_appended = false;  // The disk work sets it last, through std::atomic_ref.
+    bool is_reported = false;  // on_appended() was called before the disk work had ended
     bool has_leadership_ended = false;
   };
   struct Submitted {
     MonoTime at;
     size_t bytes;
-    // The disk work owns them. Of `append`, the loop may read only `permitted` until on_done().
+    // The disk work owns them. The loop may read `append` only once `is_appended` is set.
     std::span<Item> items;
   };
   struct DiskItems {
@@ -77,7 +79,7 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
 
   void submit();
   void check_later();
-  void report_ended_leaderships();
+  void report_delayed_items();
   void on_done(size_t disk_index, const std::vector<Item>& items, Duration took);
   static void append_all(std::vector<Item>& items);
 

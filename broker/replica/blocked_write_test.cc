@@ -1,9 +1,11 @@
 // What a partition does while a write to its log is blocked.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <future>
+#include <thread>
 
 #include "broker/disk/testing/holding_loop.h"
 #include "broker/replica/append_queue.h"
@@ -99,25 +101,71 @@ TEST_F(BlockedWriteTest, ARoleIsPostponedAndClientsLearnTheNewLeaderAtOnce) {
   EXPECT_EQ(broker_.partition()->leader_epoch(), LeaderEpoch(3));
 }
 
+TEST_F(BlockedWriteTest, ALeaderThatStaysKeepsItsAcksAndItsOldIsrUntilTheRoleIsApplied) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne, kTwo, kThree}, true), ErrorCode::NONE);
+  ASSERT_TRUE(broker_.produce());
+  during("write", [&] {
+    EXPECT_EQ(broker_.become(kOne, 1, {kOne, kTwo}), ErrorCode::NONE);
+    EXPECT_EQ(broker_.become(kOne, 2, {kOne}), ErrorCode::NONE);
+    EXPECT_TRUE(broker_.table->apply_postponed_roles().empty());
+    EXPECT_TRUE(broker_.partition()->state().is_leader);
+  });
+  EXPECT_TRUE(broker_.produce());
+  EXPECT_TRUE(has_run_);
+  ASSERT_TRUE(broker_.fetch_as(kTwo, 2));
+  EXPECT_TRUE(broker_.acks.empty()) << "broker 3 may be eligible, and lacks the records";
+  EXPECT_EQ(broker_.table->apply_postponed_roles().size(), 1U);
+  EXPECT_EQ(broker_.acks, std::vector(2, ErrorCode::NONE));
+}
+
+TEST(RoleLockTest, ItIsGrantedBeforeTheNextWrite) {
+  PartitionMutex mutex;
+  std::atomic<int> begun{0};
+  std::atomic<bool> is_done{false};
+  std::thread writer([&] {
+    while (!is_done) {
+      const MutexLock lock(mutex);
+      mutex.while_blocking([&] {
+        ++begun;
+        // The write takes a while, and the next one follows at once.
+        const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(2);
+        while (std::chrono::steady_clock::now() < end) std::this_thread::yield();
+        return true;
+      });
+    }
+  });
+  int overtaken = 0;
+  for (int i = 0; i < 20; ++i) {
+    for (const int last = begun; begun == last;) std::this_thread::yield();
+    const int before = begun;
+    const RoleLock lock(mutex, Duration::seconds(1));
+    if (begun != before) ++overtaken;
+  }
+  is_done = true;
+  writer.join();
+  // A write can also begin while this thread is preempted just before it asks for the lock.
+  EXPECT_LE(overtaken, 5);
+}
+
 TEST_F(BlockedWriteTest, AStopReplicaDiscardsThePostponedRole) {
   ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
-  during("write", [&] { EXPECT_EQ(broker_.become(kOne, 1, {kOne}), ErrorCode::NONE); });
+  during("write", [&] { EXPECT_EQ(broker_.become(kOne, 2, {kOne}), ErrorCode::NONE); });
   EXPECT_FALSE(broker_.produce());
   ASSERT_TRUE(broker_.table->has_postponed_roles());
-  EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(1), false), ErrorCode::NONE);
+  EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(2), false), ErrorCode::NONE);
   EXPECT_TRUE(broker_.table->apply_postponed_roles().empty());
   EXPECT_FALSE(broker_.partition()->state().is_leader);
 }
 
 TEST_F(BlockedWriteTest, APostponedLeaderWhoseRegistrationWasLostAwaitsConfirmation) {
   ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
-  during("write", [&] { EXPECT_EQ(broker_.become(kOne, 1, {kOne}), ErrorCode::NONE); });
+  during("write", [&] { EXPECT_EQ(broker_.become(kOne, 2, {kOne}), ErrorCode::NONE); });
   EXPECT_FALSE(broker_.produce());
   broker_.table->on_registration_lost(broker_.registration);
   EXPECT_EQ(broker_.table->apply_postponed_roles().size(), 1U);
   EXPECT_EQ(broker_.produce().code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   broker_.registration = BrokerEpoch(2);
-  EXPECT_EQ(broker_.become(kOne, 1, {kOne}), ErrorCode::STALE_CONTROLLER_EPOCH);
+  EXPECT_EQ(broker_.become(kOne, 2, {kOne}), ErrorCode::STALE_CONTROLLER_EPOCH);
   EXPECT_TRUE(broker_.produce());
 }
 
@@ -169,6 +217,50 @@ struct RecordedOffsets final : AppendQueue::Requester {
   }
   std::map<size_t, int64_t> of_index;
 };
+
+struct RecordedReports final : AppendQueue::Requester {
+  void on_appended(size_t index, const Partition::Append& append, Duration /*took*/) override {
+    all.push_back(std::to_string(index) + (append.result ? " appended" : " rejected"));
+  }
+  void on_leadership_ended(size_t index) override {
+    all.push_back(std::to_string(index) + " ended");
+  }
+  std::vector<std::string> all;
+};
+
+// Leaves the disk work to the test, so that the loop can run in the middle of it.
+struct LoopWithoutDiskWork final : ForwardingLoop {
+  using ForwardingLoop::ForwardingLoop;
+  void post(Task task) override { loop_.post(std::move(task)); }
+  void run_disk_work(const void* /*disk*/, Task work) override { disk_work = std::move(work); }
+  Task disk_work;
+};
+
+TEST_F(BlockedWriteTest, OnlyUnwrittenBatchesOfPartitionsThatHaveMovedAreAbandoned) {
+  LoopWithoutDiskWork loop(broker_.loop);
+  const auto queue = std::make_shared<AppendQueue>(loop);
+  const auto reports = std::make_shared<RecordedReports>();
+  for (const int32_t index : {0, 1, 2, 3}) {
+    ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true, index), ErrorCode::NONE);
+    queue->add(broker_.partition(index), {to_append(batch_of({})), LeaderEpoch(0)}, reports,
+               static_cast<size_t>(index));
+  }
+  broker_.run();
+  broker_.disk.set_fault([&](const MemoryDisk::Operation& each) {
+    const bool is_second = each.path.find(kPartition.topic + "-1/") != std::string::npos;
+    if (each.name != "write" || !is_second || std::exchange(has_run_, true)) return false;
+    for (const int32_t index : {0, 3}) broker_.partition(index)->step_down(kTwo, LeaderEpoch(1));
+    EXPECT_EQ(broker_.become(kOne, 1, {kOne}, false, 2), ErrorCode::NONE);
+    broker_.loop.advance(AppendQueue::kCheckInterval);
+    EXPECT_EQ(reports->all, (std::vector<std::string>{"0 appended", "3 ended"}));
+    return false;
+  });
+  loop.disk_work();
+  broker_.disk.set_fault([](const MemoryDisk::Operation&) { return false; });
+  broker_.run();
+  EXPECT_EQ(reports->all, (std::vector<std::string>{"0 appended", "3 ended", "1 appended",
+                                                    "2 rejected", "3 rejected"}));
+}
 
 class AppendQueueTest : public ::testing::Test {
  protected:

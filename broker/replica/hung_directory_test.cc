@@ -66,12 +66,33 @@ TEST_F(HungDirectoryTest, ARemovalStopsTheReplicaAtOnceAndDeletesTheLogLater) {
   EXPECT_FALSE(has_log());
 }
 
-TEST_F(HungDirectoryTest, ALaterRoleCancelsThePostponedRemoval) {
+TEST_F(HungDirectoryTest, ARoleThatFailsDoesNotCancelThePostponedRemoval) {
   EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(1), true), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(broker_.become(kTwo, 2, {kTwo}), ErrorCode::KAFKA_STORAGE_ERROR);
   recover();
-  EXPECT_TRUE(has_log());
+  EXPECT_FALSE(has_log());
   EXPECT_EQ(broker_.become(kTwo, 2, {kTwo}), ErrorCode::NONE);
+}
+
+TEST_F(HungDirectoryTest, ThePostponedRemovalPrecedesTheRoleOfARecreatedTopic) {
+  EXPECT_EQ(broker_.table->stop(kPartition, LeaderEpoch(-2), true), ErrorCode::KAFKA_STORAGE_ERROR);
+  health_->activity().condition = DiskCondition::responsive;
+  broker_.topic_id = TopicId{3, 4};
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
+  recover();
+  EXPECT_TRUE(has_log());
+  const auto entries = broker_.disk.list(health_->path());
+  for (const auto& entry : *entries) EXPECT_FALSE(entry.name.ends_with("-stray")) << entry.name;
+}
+
+TEST_F(HungDirectoryTest, NewLogsGoToASlowDirectoryOnlyIfAllAreSlow) {
+  health_->activity().condition = DiskCondition::slow;
+  for (const int32_t index : {1, 2, 3}) {
+    ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true, index), ErrorCode::NONE);
+    EXPECT_NE(broker_.partition(index)->log()->health(), health_);
+  }
+  broker_.partition(1)->log()->health()->activity().condition = DiskCondition::slow;
+  EXPECT_EQ(broker_.become(kOne, 0, {kOne}, true, 4), ErrorCode::NONE);
 }
 
 TEST_F(HungDirectoryTest, AcksOneWaitsForReplication) {

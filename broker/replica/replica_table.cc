@@ -263,7 +263,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   const PartitionRole& role = change.role;
   if (std::find(role.replicas.begin(), role.replicas.end(), surroundings_.self) == role.replicas.end())
     return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-  postponed_removals_.erase(change.partition);
+  if (!finish_postponed_removal(change.partition)) return ErrorCode::KAFKA_STORAGE_ERROR;
   // It stays offline until the controller removes it, or the broker starts without the directory.
   if (is_offline(change.partition) && surroundings_.directories.any_offline() && !surroundings_.directories.logs().is_offline(change.partition))
     return ErrorCode::KAFKA_STORAGE_ERROR;
@@ -316,11 +316,18 @@ ErrorCode ReplicaTable::apply_role(const PartitionPtr& partition, const RoleChan
 
 // Without a role the replica neither acknowledges nor fetches. The blocked write may still extend the log, but only by records that no
 // acknowledgement depends on, so the controller may compare the log end offset that it is told now.
+//
+// A leader that stays the leader goes on in its old epoch, as if the request were still in flight. The controller only takes replicas out of such a
+// leader's ISR, so whatever it commits meanwhile is on all replicas of the new ISR and on all eligible ones.
 void ReplicaTable::postpone_role(Partition& partition, const RoleChange& change) {
+  const PartitionRole& role = change.role;
+  const LeaderEpoch given = given_epoch(partition);
+  const bool stays_leader = role.leader == surroundings_.self && role.leader_epoch <= given.next() && partition.state().is_leader;
   fetchers_.unfollow(change.partition);
-  if (partition.step_down(change.role.leader, change.role.leader_epoch))
+  if (!stays_leader) partition.step_down(role.leader, role.leader_epoch);
+  if (role.leader_epoch > given)
     log_warn_every(Duration::seconds(1), "Postponing the role of {} in leader epoch {} until a blocked write to {} has ended", change.partition,
-                   change.role.leader_epoch, partition.log()->health()->path());
+                   role.leader_epoch, partition.log()->health()->path());
   postponed_roles_.insert_or_assign(change.partition, change);
   has_postponed_roles_ = true;
 }
@@ -348,6 +355,12 @@ void ReplicaTable::on_disk_recovered() {
   std::ranges::sort(partitions, {}, [](const PartitionPtr& each) { return std::tie(each->name().topic, each->name().partition); });
   for (const PartitionPtr& partition : partitions) partition->follower().on_disk_recovered();
   for (const auto& [name, removal] : std::exchange(postponed_removals_, {})) (void)stop(name, removal.leader_epoch, true, removal.was_away);
+}
+
+// A removal precedes any later role, as it would have without the hang. It can therefore never hit a log that is in use again.
+bool ReplicaTable::finish_postponed_removal(const TopicPartition& name) {
+  if (const auto node = postponed_removals_.extract(name)) (void)stop(name, node.mapped().leader_epoch, true, node.mapped().was_away);
+  return !postponed_removals_.contains(name);
 }
 
 void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {

@@ -64,8 +64,9 @@ class ReplicaTable {
   // INCONSISTENT_TOPIC_ID (a late word about a topic that is no longer there), UNKNOWN_TOPIC_OR_PARTITION (not assigned here), KAFKA_STORAGE_ERROR. A
   // log with another topic id is kept if the topic is the same, and set aside as a stray if it was deleted and created again (H28; KAFKA-14616).
   //
-  // If a write to the log is blocked, the replica ends its current role, the new one is postponed, and the result is NONE. A log that would have to be
-  // created or opened on a disk that hangs yields KAFKA_STORAGE_ERROR, and the controller repeats the role after the disk has recovered.
+  // If a write to the log is blocked, the new role is postponed, and the result is NONE. The replica ends its current role at once, unless it stays
+  // the leader in the next epoch. A log that would have to be created, opened or first removed on a disk that hangs yields KAFKA_STORAGE_ERROR, and
+  // the controller repeats the role after the disk has recovered.
   std::vector<ErrorCode> become(const std::vector<RoleChange>& changes);
   bool is_role_postponed(const TopicPartition& partition) const { return postponed_roles_.contains(partition); }
   // Any thread.
@@ -147,6 +148,8 @@ class ReplicaTable {
   ErrorCode become_one(const RoleChange& change);
   ErrorCode apply_role(const PartitionPtr& partition, const RoleChange& change);
   void postpone_role(Partition& partition, const RoleChange& change);
+  // Returns false if the partition has a postponed removal and its disk still hangs.
+  bool finish_postponed_removal(const TopicPartition& name);
   void discard_postponed_role(const TopicPartition& name);
   // The leader epoch of the replica's latest role, which may be postponed.
   LeaderEpoch given_epoch(const Partition& partition) const;

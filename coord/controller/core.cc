@@ -125,6 +125,7 @@ void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
 Effects ControllerCore::on(const LogDirsFailed& event) {
   announce_to_.insert(event.brokers.begin(), event.brokers.end());
   // A disk that hung may have recovered, and can now delete its logs.
+  deletions_.on_log_dirs_changed(event.brokers);
   for (const TopicPartition& tp : picture_.partitions_on(event.brokers))
     if (picture_.is_deleting(tp.topic)) mark(tp);
   return next();
@@ -228,7 +229,7 @@ Effects ControllerCore::on(const StopReplicaAnswered& event) {
   if (known == nullptr || known->epoch != event.broker_epoch) return next();
   for (const auto& [tp, answer] : event.partitions) {
     removed_replicas_.on_stop_replica_answered(event.broker, tp, answer.error);
-    deletions_.on_stop_replica_answered(event.broker, tp, answer.error);
+    if (deletions_.on_stop_replica_answered(event.broker, tp, answer.error)) mark(tp);
   }
   return next();
 }

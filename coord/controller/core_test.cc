@@ -847,6 +847,19 @@ TEST(ControllerCore, LostDirectoryMovesLeadershipAndComesBackWithTheBroker) {
   EXPECT_EQ(cluster.core->picture().offline_dirs(BrokerId(1)), nullptr);
 }
 
+TEST(ControllerCore, ADeletionThatFailsAfterTheDiskHasRecoveredIsRepeatedOnce) {
+  Cluster cluster;
+  cluster.handle(TopicDeletionsRequested{{"t"}});
+  cluster.handle(LogDirsFailed{{BrokerId(1)}});
+  const auto is_repeated_after_error = [&] {
+    cluster.clear();
+    cluster.handle(StopReplicaAnswered{BrokerId(1), BrokerEpoch(101), {{{"t", PartitionIndex(0)}, ErrorCode::KAFKA_STORAGE_ERROR}}});
+    return cluster.line_of("stop-replica to 1@101: t-0 epoch -2 remove") < cluster.lines.size();
+  };
+  EXPECT_TRUE(is_repeated_after_error());
+  EXPECT_FALSE(is_repeated_after_error());
+}
+
 TEST(ControllerCore, AReplicaThatLeavesWithABrokerThatShutsDownIsRemovedAtItsReturn) {
   Cluster cluster;
   cluster.handle(ControlledShutdownRequested{BrokerId(1), BrokerEpoch(101)});

@@ -27,16 +27,26 @@ void TopicDeletions::remove_replicas(const TopicPartition& tp) {
   }
 }
 
-void TopicDeletions::on_stop_replica_answered(BrokerId broker, const TopicPartition& tp,
+bool TopicDeletions::on_stop_replica_answered(BrokerId broker, const TopicPartition& tp,
                                               ErrorCode error) {
   const auto deletion = deletions_.find(tp.topic);
-  if (deletion == deletions_.end()) return;
+  if (deletion == deletions_.end()) return false;
   const auto replicas = deletion->second.find(tp);
-  if (replicas == deletion->second.end()) return;
+  if (replicas == deletion->second.end()) return false;
   const auto replica = replicas->second.find(broker);
   // Ignore the response to a StopReplica from before the deletion, which did not delete the log.
-  if (replica == replicas->second.end() || replica->second != Removal::requested) return;
+  if (replica == replicas->second.end() || !is_in_flight(replica->second)) return false;
+  const bool may_repeat = replica->second == Removal::requested_before_change;
   replica->second = error == ErrorCode::NONE ? Removal::done : Removal::waiting;
+  return may_repeat && error != ErrorCode::NONE;
+}
+
+void TopicDeletions::on_log_dirs_changed(const std::set<BrokerId>& brokers) {
+  for (auto& [topic, deletion] : deletions_)
+    for (auto& [tp, replicas] : deletion)
+      for (auto& [id, removal] : replicas)
+        if (brokers.contains(id) && is_in_flight(removal))
+          removal = Removal::requested_before_change;
 }
 
 void TopicDeletions::on_replica_offline(BrokerId broker, const TopicPartition& tp) {
@@ -48,7 +58,7 @@ void TopicDeletions::on_brokers_failed(const std::set<BrokerId>& brokers) {
   for (auto& [topic, deletion] : deletions_)
     for (auto& [tp, replicas] : deletion)
       for (auto& [id, removal] : replicas)
-        if (brokers.contains(id) && removal == Removal::requested) removal = Removal::waiting;
+        if (brokers.contains(id) && is_in_flight(removal)) removal = Removal::waiting;
 }
 
 void TopicDeletions::skip_retired() {

@@ -34,7 +34,12 @@ class TopicDeletions {
   // Called once the partition has no leader. Requests the deletion of each replica, unless it is
   // offline or its deletion has already been requested.
   void remove_replicas(const TopicPartition& tp);
-  void on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
+  // Returns true if remove_replicas must be called again for the partition.
+  [[nodiscard]] bool on_stop_replica_answered(BrokerId broker, const TopicPartition& tp,
+                                              ErrorCode error);
+  // Called when a disk of these brokers may have recovered. A request in flight may have failed
+  // before that, so it is repeated once if it has.
+  void on_log_dirs_changed(const std::set<BrokerId>& brokers);
   // Called when the replica's log directory has failed.
   void on_replica_offline(BrokerId broker, const TopicPartition& tp);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
@@ -48,8 +53,12 @@ class TopicDeletions {
   std::set<BrokerId> waits_for(const std::string& topic) const;
 
  private:
-  enum class Removal { waiting, requested, done };
+  enum class Removal { waiting, requested, requested_before_change, done };
   using Deletion = std::map<TopicPartition, std::map<BrokerId, Removal>>;
+
+  static bool is_in_flight(Removal removal) {
+    return removal == Removal::requested || removal == Removal::requested_before_change;
+  }
 
   Picture& picture_;
   Outbox& outbox_;
