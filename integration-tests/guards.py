@@ -334,5 +334,5 @@ UNIT = [
 # Those that the simulation finds. Several guards of one entry are off at once.
 SIMULATION = [
     "H1", "H3", "H4 a,H4 b", "H8 a", "H9", "H10", "H11 a", "H32 a", "H43 a", "H57 a", "H58 a", "H66 a", "A7 a", "A7 c", "A9",
-    "aborted after a start", "H55 b", "durable leader", "E1", "E4", "E5",
+    "aborted after a start", "H55 b", "durable leader", "E1", "E4", "E5", "W1", "W3", "W4",
 ]

@@ -16,14 +16,14 @@ constexpr int64_t kRelapseWithin = DiskWatch::kSamplesPerHang * 120;
 
 bool DiskWatch::on_sample(Ages ages) {
   ++since_probe_;
-  const bool was_hanging = condition_ == DiskCondition::hanging;
   const int64_t blocked = std::max(ages.simple, std::min(ages.compound, ages.probe));
   const bool hangs = blocked >= kSamplesPerHang;
   if (std::max(ages.simple, ages.probe) >= kQuickBelow) {
     quick_probes_ = 0;
     is_probe_quick_ = false;
   }
-  if (hangs || (was_hanging && quick_probes_ == 0))
+  if (hangs) awaits_probe_ = has_hung_since_probe_began_ = true;
+  if (awaits_probe_)
     condition_ = DiskCondition::hanging;
   else
     condition_ = blocked >= kSlowFrom ? DiskCondition::slow : DiskCondition::responsive;
@@ -33,6 +33,7 @@ bool DiskWatch::on_sample(Ages ages) {
   if (!wants_probe || is_probing_ || since_probe_ < kSamplesBetweenProbes) return false;
   is_probing_ = true;
   is_probe_quick_ = true;
+  has_hung_since_probe_began_ = false;
   return true;
 }
 
@@ -50,6 +51,7 @@ void DiskWatch::update_report(bool hangs) {
 
 void DiskWatch::on_probe_ended() {
   if (is_probe_quick_) ++quick_probes_;
+  if (!has_hung_since_probe_began_) awaits_probe_ = false;
   is_probing_ = false;
   since_probe_ = 0;
 }

@@ -13,9 +13,10 @@ namespace quokka {
 // only if one system call of a probe, which is a small write and its fsync, has been blocked for as
 // long. A probe that waits for a thread proves nothing, because other work can fill the pool.
 //
-// The disk is used again when no simple operation is blocked and a probe has been quick. The
-// report stands for several more probes, and for twice as many after each relapse. Followers copy
-// records during that time, so a disk that still fails real writes stays reported.
+// The disk is used again when nothing is blocked and a probe has ended, however slowly, because
+// min.insync.replicas may need its followers. The report stands until several probes have been
+// quick, and twice as many after each relapse. Followers copy records during that time, so a disk
+// that still fails real writes stays reported.
 //
 // HungDiskMonitor owns one for each log directory.
 class DiskWatch {
@@ -45,6 +46,8 @@ class DiskWatch {
   bool is_reported_ = false;
   bool is_probing_ = false;
   bool is_probe_quick_ = false;  // nothing has taken long since that probe began
+  bool has_hung_since_probe_began_ = false;
+  bool awaits_probe_ = false;  // no whole probe has run since the disk last hung
   int64_t since_probe_ = kSamplesPerHang;
   int64_t quick_probes_ = 0;  // in a row
   int64_t probes_needed_ = 0;

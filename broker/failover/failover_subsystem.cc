@@ -6,6 +6,7 @@
 #include "broker/replica/replica_table.h"
 #include "coord/controller/runner.h"
 #include "coord/failover/depose_controller.h"
+#include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -56,7 +57,8 @@ void FailoverSubsystem::start() {
 
 void FailoverSubsystem::reconfigure(const BrokerConfig& config) {
   timing_ = {Duration::millis(std::max(0, config.quokka_failover_silence_ms))};
-  context_.services().get<ReplicaTable>().ack_hold().set_silence(timing_.silence);
+  context_.services().get<ReplicaTable>().ack_hold().set_times(
+      timing_.silence, Duration::millis(config.zookeeper_session_timeout_ms));
   hung_disks_.set_timing(timing_);
   tick();
 }
@@ -67,11 +69,25 @@ void FailoverSubsystem::tick() {
   publish_reports();
   board_.tick();
   apply_reports();
+  probe_zookeeper();
+}
+
+// A broker without witnesses can still learn of a failover as long as ZooKeeper responds.
+void FailoverSubsystem::probe_zookeeper() {
+  AckHold& hold = context_.services().get<ReplicaTable>().ack_hold();
+  auto& session = context_.services().get<ZookeeperSession>();
+  if (!hold.is_cut_off(context_.loop().now()) || !session.is_connected()) return;
+  session.exists(std::string(znodes::kController), Watch::no,
+                 scope_.bind([this, &hold](ZkOutcome outcome, const ZnodeStat&) {
+                   if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node)
+                     hold.on_contact(context_.loop().now());
+                 }));
 }
 
 // The controlled shutdown is over by now, and the listeners close next.
 void FailoverSubsystem::drain(Task done) {
-  responder_.announce_stop();
+  // Without it, the witnesses are what moves the leaderships.
+  if (context_.config().controlled_shutdown_enable) responder_.announce_stop();
   hung_disks_.stop();
   heartbeats_.update({});
   is_running_ = false;

@@ -36,6 +36,7 @@ class FailoverSubsystem final : public Subsystem {
   void publish_reports();
   void apply_reports();
   void depose_suspected_controller();
+  void probe_zookeeper();
 
   NodeContext& context_;
   FailoverTiming timing_;

@@ -68,7 +68,7 @@ void Heartbeats::on_result(BrokerId id, Link& link,
     link.retries.cap = timing_.heartbeat_interval();
     send_after(link.retries.next_delay());
   } else if (result->message.is_stopping) {
-    detector_.on_stopping(id);
+    detector_.on_stopping(id, now);
   } else {
     // A broker that denies the request is alive too.
     detector_.on_response(id, now);

@@ -107,13 +107,14 @@ TEST_F(HungDiskMonitorTest, QuickProbesEndAHangEvenIfACompoundOperationGoesOn) {
   EXPECT_FALSE(monitor_.report());
 }
 
-TEST_F(HungDiskMonitorTest, ADiskOnWhichEveryWriteTakesTenSecondsStaysReported) {
+TEST_F(HungDiskMonitorTest, ADiskOnWhichEveryWriteTakesTenSecondsStaysReportedButInUse) {
   auto append = activity().simple.begin();
   pass(10'000);
   append.reset();
   for (int i = 0; i < 3; ++i) probe_slowly(10'000);
-  EXPECT_TRUE(monitor_.report() && health().hangs());
-  EXPECT_EQ(recoveries_, 0);
+  EXPECT_TRUE(monitor_.report());
+  EXPECT_FALSE(health().hangs());
+  EXPECT_EQ(recoveries_, 1);
 }
 
 TEST_F(HungDiskMonitorTest, ACreationWhoseFsyncsAreDelayedCausesNoProbe) {

@@ -1,9 +1,12 @@
 #include "broker/failover/replaced_leaders.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "broker/control/control_requests.h"
 #include "broker/control/coordinator_events.h"
+#include "coord/znodes/failure_report.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
 #include "protocol/base/log.h"
@@ -34,35 +37,63 @@ PartitionView stored_view(PartitionIndex index, const znodes::PartitionState& st
   return view;
 }
 
+// What ZooKeeper has about the partitions of one topic that have other leaders.
+struct StoredTopic {
+  std::string name;
+  std::map<PartitionIndex, PartitionView> states;
+  std::optional<znodes::Topic> znode{};  // nullopt if it could not be read
+  int64_t created = -1;
+};
+
+// Returns nullopt if it is not certain that the replica belongs to this topic and stays in it.
+std::optional<ReplicaTable::RoleChange> follower_role(const Partition& replica,
+                                                      const StoredTopic& topic,
+                                                      const PartitionView& state,
+                                                      Incarnation self) {
+  if (!topic.znode || topic.znode->id.is_zero() || topic.znode->id != replica.topic_id())
+    return std::nullopt;
+  const auto replicas = topic.znode->partitions.find(state.index);
+  if (replicas == topic.znode->partitions.end() || topic.znode->removing.contains(state.index) ||
+      std::ranges::count(replicas->second, self.id) == 0)
+    return std::nullopt;
+  const PartitionRole role{state.controller_epoch, state.leader, state.leader_epoch,
+                           state.partition_epoch,  state.isr,    replicas->second};
+  return ReplicaTable::RoleChange{replica.name(), replica.topic_id(), self.epoch, role,
+                                  topic.created};
+}
+
 // This runs in the queue of control requests.
-void end_leaderships(Services& services, const std::map<TopicPartition, PartitionView>& states) {
-  ViewHolder& holder = services.get<ViewHolder>();
+void end_leaderships(Services& services, const StoredTopic& topic, Incarnation self) {
+  auto& replicas = services.get<ReplicaTable>();
+  auto& holder = services.get<ViewHolder>();
   const ClusterViewPtr view = holder.get();
-  ClusterUpdate update{view->controller(), view->controller_epoch(), view->brokers(), {}};
+  TopicView changed{topic.name, {}, {}};
   size_t ended = 0;
-  for (const auto& [tp, state] : states) {
-    const PartitionPtr replica = services.get<ReplicaTable>().find(tp.topic, tp.partition);
-    if (!replica || !replica->state().is_leader ||
-        !replica->step_down(state.leader, state.leader_epoch))
-      continue;
-    ++ended;
+  for (const auto& [index, state] : topic.states) {
+    const PartitionPtr replica = replicas.find(topic.name, index);
+    if (!replica) continue;
+    const bool has_led = replica->state().is_leader;
+    const auto role = follower_role(*replica, topic, state, self);
+    if (!(has_led || role) || !replica->step_down(state.leader, state.leader_epoch)) continue;
+    if (has_led) ++ended;
     tell_coordinators_of_stop(services.get<GroupCoordinator>(),
-                              services.get<TransactionCoordinator>(), tp.topic, tp.partition,
+                              services.get<TransactionCoordinator>(), topic.name, index,
                               state.leader_epoch);
-    tell_coordinators_of_stop(services.get<ShareCoordinator>(), tp.topic, tp.partition,
+    tell_coordinators_of_stop(services.get<ShareCoordinator>(), topic.name, index,
                               state.leader_epoch);
-    const PartitionView* known = view->partition(tp);
-    if (known == nullptr || known->leader_epoch >= state.leader_epoch) continue;
-    if (update.topics.empty() || update.topics.back().name != tp.topic)
-      update.topics.push_back({tp.topic, view->topic(tp.topic)->id, {}});
-    update.topics.back().partitions.emplace_back(state).replicas = known->replicas;
+    if (role) replicas.become({*role});
+    const PartitionView* known = view->partition(topic.name, index);
+    if (known != nullptr && known->leader_epoch < state.leader_epoch)
+      changed.partitions.emplace_back(state).replicas = known->replicas;
   }
-  if (!update.topics.empty()) holder.apply(update);
+  if (!changed.partitions.empty())
+    holder.apply({view->controller(), view->controller_epoch(), view->brokers(), {changed}});
   if (ended > 0)
-    log_warn_every(Duration::seconds(1),
-                   "Stopped leading {} partitions: their states in ZooKeeper name other leaders, "
-                   "and the controller has not reached this broker",
-                   ended);
+    log_warn_every(
+        Duration::seconds(1),
+        "Stopped leading {} partitions of topic {}: their states in ZooKeeper name other "
+        "leaders, and the controller has not reached this broker",
+        ended, topic.name);
 }
 
 }  // namespace
@@ -111,21 +142,33 @@ void ReplacedLeaders::read(const std::string& path, const TopicPartition& tp) {
                                    const ZnodeStat& stat) {
     const Result<znodes::PartitionState> state =
         znodes::parse_partition_state(tp, outcome == ZkOutcome::ok ? data.value_or("") : "");
-    if (state && state->leader == context_.self()) return;
     // The partition is read again if this broker still leads it later.
-    watched_.erase(path);
-    if (!state) return;
+    if (!state) watched_.erase(path);
+    if (!state || state->leader == context_.self()) return;
     // The controller writes states in batches, and so they arrive.
-    if (found_.empty()) scope_.call_after(Duration::millis(10), [this] { step_down(); });
-    found_.insert_or_assign(tp, stored_view(tp.partition, *state, stat.version));
+    if (found_.empty()) scope_.call_after(Duration::millis(10), [this] { read_topics(); });
+    found_[tp.topic].insert_or_assign(tp.partition,
+                                      stored_view(tp.partition, *state, stat.version));
   };
   session_.get(path, Watch::yes, scope_.bind(std::move(on_state)));
 }
 
-void ReplacedLeaders::step_down() {
-  Services& services = context_.services();
-  services.get<ControlRequests>().run(
-      [&services, states = std::exchange(found_, {})] { end_leaderships(services, states); });
+void ReplacedLeaders::read_topics() {
+  for (auto& [name, states] : std::exchange(found_, {})) {
+    auto on_topic = [this, topic = StoredTopic{name, std::move(states)}](
+                        ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) mutable {
+      if (outcome == ZkOutcome::ok)
+        if (Result<znodes::Topic> parsed = znodes::parse_topic(topic.name, data.value_or("")))
+          topic.znode = *std::move(parsed);
+      topic.created = stat.czxid;
+      const Incarnation self{context_.self(), BrokerEpoch(context_.broker_epoch().load())};
+      Services& services = context_.services();
+      services.get<ControlRequests>().run([&services, stored = std::move(topic), self] {
+        end_leaderships(services, stored, self);
+      });
+    };
+    session_.get(znodes::topic_path(name), Watch::no, scope_.bind(std::move(on_topic)));
+  }
 }
 
 }  // namespace quokka

@@ -12,8 +12,8 @@ namespace quokka {
 
 // While this broker is suspected, it watches the state znodes of the partitions that it leads. A
 // replica whose znode names another leader stops serving, and the broker's metadata names that
-// leader. The replica begins to follow only when LeaderAndIsr arrives, because the znode does not
-// say which topic of that name it belongs to.
+// leader. The replica also follows it, because min.insync.replicas may have kept it in the ISR. A
+// state znode does not say which topic it belongs to, so the topic's znode is read after it.
 //
 // FailoverSubsystem owns it and calls it on the coordination loop.
 class ReplacedLeaders final : public ZookeeperListener {
@@ -30,17 +30,17 @@ class ReplacedLeaders final : public ZookeeperListener {
   void on_watch(WatchEvent event, const std::string& path) override;
 
  private:
-  using States = std::map<TopicPartition, PartitionView>;
+  using States = std::map<PartitionIndex, PartitionView>;
 
   void forget_all();
   void read(const std::string& path, const TopicPartition& tp);
-  void step_down();
+  void read_topics();
 
   NodeContext& context_;
   ZookeeperSession& session_;
   bool is_listing_ = false;
   std::map<std::string, TopicPartition> watched_;  // by the path of the state znode
-  States found_;                                   // that name another leader, until step_down()
+  std::map<std::string, States> found_;            // by topic; they name another leader
   Scope scope_;                                    // restarts when the suspicion ends
 };
 

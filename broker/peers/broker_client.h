@@ -43,7 +43,8 @@ class Recipient {
   // Whether the request is for the controller or a leader, rather than for one particular broker.
   bool has_role() const { return is_controller() || !partitions_.empty(); }
   // Whether `broker` has lost that role for all of the partitions. While it leads one, it may still
-  // execute the request, and a transaction marker that was sent twice could end a later transaction.
+  // execute the request, and a transaction marker that was sent twice could end a later
+  // transaction.
   bool has_moved_from(BrokerId broker, const ClusterView& view) const;
 
  private:

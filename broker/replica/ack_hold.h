@@ -10,37 +10,57 @@ namespace quokka {
 
 // A broker that was frozen or cut off may have been replaced without knowing it. What it then
 // acknowledged with acks=1 would be truncated, such as the requests that piled up in its sockets.
-// So when the heartbeats of its witnesses stop, acks=1 waits for the followers for a limited time.
-// If the broker still leads, that adds only the latency of replication.
+// So when the heartbeats of its witnesses stop, acks=1 waits for the followers. If the broker still
+// leads, that adds only the latency of replication.
+//
+// The hold is renewed while the broker reaches neither a witness nor ZooKeeper, for at most a
+// session timeout. After a contact, it lasts long enough for the news of a failover to arrive.
 //
 // ReplicaTable owns it. Any thread may call it.
 class AckHold {
  public:
   // `silence` is quokka.failover.silence.ms. Zero turns the hold off.
-  void set_silence(Duration silence) { silence_us_ = silence.us; }
+  void set_times(Duration silence, Duration session_timeout) {
+    silence_us_ = silence.us;
+    session_timeout_us_ = session_timeout.us;
+  }
   void on_heartbeat(MonoTime now) {
     (void)until(now);
     last_heartbeat_us_ = now.us;
+    on_contact(now);
+  }
+  // While this is true, the caller checks whether ZooKeeper responds, and then calls on_contact().
+  bool is_cut_off(MonoTime now) {
+    (void)until(now);
+    return now.us < cut_off_until_us_;
+  }
+  void on_contact(MonoTime now) {
+    if (now.us < cut_off_until_us_.exchange(kNone) && until_us_ < now.us + silence_us_)
+      until_us_ = now.us + silence_us_;
   }
   void begin(MonoTime now) { until_us_ = now.us + 2 * silence_us_; }
 
-  // Returns the end of the latest hold. The first caller after a pause of the process begins the
-  // hold, because no timer has run yet.
+  // Returns the end of the latest hold, at which the caller must ask again. The first caller after
+  // a pause of the process begins the hold, because no timer has run yet.
   MonoTime until(MonoTime now) {
     int64_t last = last_heartbeat_us_;
-    if (last != kNoHeartbeat && now.us - last > silence_us_ / 2) {
+    if (last != kNone && silence_us_ > 0 && now.us - last > silence_us_ / 2) {
       begin(now);
-      last_heartbeat_us_.compare_exchange_strong(last, kNoHeartbeat);
+      cut_off_until_us_ = now.us + session_timeout_us_;
+      last_heartbeat_us_.compare_exchange_strong(last, kNone);
     }
+    if (now.us < cut_off_until_us_ && now.us >= until_us_) begin(now);
     return {until_us_};
   }
 
  private:
-  static constexpr int64_t kNoHeartbeat = INT64_MIN;
+  static constexpr int64_t kNone = INT64_MIN;
 
   std::atomic<int64_t> silence_us_{0};
-  std::atomic<int64_t> last_heartbeat_us_{kNoHeartbeat};
-  std::atomic<int64_t> until_us_{INT64_MIN};
+  std::atomic<int64_t> session_timeout_us_{0};
+  std::atomic<int64_t> last_heartbeat_us_{kNone};
+  std::atomic<int64_t> cut_off_until_us_{kNone};
+  std::atomic<int64_t> until_us_{kNone};
 };
 
 }  // namespace quokka

@@ -17,7 +17,7 @@ class LeaderChangeTest : public ::testing::Test, public testing::ReplicasOnMemor
   LeaderChangeTest() {
     topic_created = 5;
     EXPECT_EQ(become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
-    table->ack_hold().set_silence(Duration::millis(1500));
+    table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18));
   }
 
   // Appends one record with acks=1. Returns true if its response waits.
@@ -94,10 +94,23 @@ TEST_F(LeaderChangeTest, W4ALeaderThatWasPausedWaitsForItsFollowersForAWhile) {
   EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
 }
 
-TEST_F(LeaderChangeTest, ALeaderWhoseWitnessesAreGoneHoldsOnlyOnce) {
+TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
   table->ack_hold().on_heartbeat(loop.now());
   loop.advance(Duration::seconds(1));
   EXPECT_TRUE(waits());
+  loop.advance(Duration::seconds(17));
+  EXPECT_TRUE(acks.empty());
+  EXPECT_TRUE(table->ack_hold().is_cut_off(loop.now()));
+  loop.advance(Duration::seconds(1));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  EXPECT_FALSE(waits());
+}
+
+TEST_F(LeaderChangeTest, ALeaderWithoutWitnessesHoldsOnlyOnceIfZookeeperResponds) {
+  table->ack_hold().on_heartbeat(loop.now());
+  loop.advance(Duration::seconds(1));
+  EXPECT_TRUE(waits());
+  table->ack_hold().on_contact(loop.now());
   loop.advance(Duration::seconds(3));
   EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
   EXPECT_FALSE(waits());

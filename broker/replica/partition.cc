@@ -421,7 +421,11 @@ void Partition::end_holds() {
   {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
-    parked_.end_holds(surroundings_.clock.now(), is_unsynced(log) ? log.local().recovery_point() : log.log_end(), after.released);
+    const MonoTime now = surroundings_.clock.now();
+    if (const MonoTime renewed = surroundings_.ack_hold.until(now); now < renewed)
+      after.end_holds_at = renewed;
+    else
+      parked_.end_holds(now, is_unsynced(log) ? log.local().recovery_point() : log.log_end(), after.released);
   }
   perform(std::move(after));
 }

@@ -190,7 +190,7 @@ Effects ControllerCore::on(const UncleanElectionsAllowed& event) {
 void ControllerCore::propose(Effects& effects, Proposal proposal) {
   const PartitionPicture& before = *picture_.partition(proposal.tp);
   if (proposal.cause != Cause::alter_partition)
-    maintenance_.replace_leader(proposal.tp, proposal.state);
+    maintenance_.replace_leader(proposal.tp, proposal.state, proposal.cause == Cause::election);
   if (proposal.cause == Cause::marked && !inquiries_.contains(proposal.tp))
     suspected_.shrink(proposal.tp, proposal.state);
   if (proposal.cause == Cause::reassignment)
@@ -361,7 +361,11 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
-  if (can_improve(proposal.tp, proposal.state)) mark(proposal.tp);
+  // A suspect that its leader has just added would leave and join again without end.
+  if (proposal.cause == Cause::alter_partition
+          ? maintenance_.substitute_leader(proposal.tp, proposal.state).has_value()
+          : can_improve(proposal.tp, proposal.state))
+    mark(proposal.tp);
   if (proposal.state.leader.value < 0 && inquiries_.can_compare(proposal.tp)) mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));
   if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))

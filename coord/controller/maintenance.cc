@@ -26,18 +26,24 @@ Replicas Maintenance::without_store(const TopicPartition& tp, BrokerId leader,
 }
 
 std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
-                                                       const LeaderAndIsr& state) const {
+                                                       const LeaderAndIsr& state,
+                                                       bool is_requested) const {
   const FullReplicas& full = full_disks_.of(tp);
+  const auto is_on_probation = [&](BrokerId id) {
+    if (is_requested || !picture_.suspicions.on_probation.contains(id)) return false;
+    const std::optional<LeaderAndIsr>& current = picture_.partition(tp)->state;
+    return !current || current->leader != id;
+  };
   const bool may_yield = !full.empty() || brokers_.contains(state.leader) ||
-                         store_reports_.has_any(tp) || picture_.is_suspected(state.leader, tp);
+                         store_reports_.has_any(tp) || picture_.is_suspected(state.leader, tp) ||
+                         is_on_probation(state.leader);
   if (!may_yield || state.recovering) return std::nullopt;
   Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
   std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
   const Replicas avoided = without_store(tp, state.leader, candidates);
   const auto handicap = [&](BrokerId id) {
     return std::tuple(picture_.is_suspected(id, tp), level_of(full, id), contains(avoided, id),
-                      brokers_.contains(id),
-                      id != state.leader && picture_.suspicions.on_probation.contains(id));
+                      brokers_.contains(id), is_on_probation(id));
   };
   std::optional<BrokerId> best;
   for (BrokerId id : candidates)
@@ -57,8 +63,9 @@ std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, Br
   return std::nullopt;
 }
 
-void Maintenance::replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed) const {
-  const std::optional<BrokerId> leader = substitute_leader(tp, proposed);
+void Maintenance::replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed,
+                                 bool is_requested) const {
+  const std::optional<BrokerId> leader = substitute_leader(tp, proposed, is_requested);
   if (!leader) return;
   proposed.leader = *leader;
   if (const std::optional<LeaderAndIsr>& before = picture_.partition(tp)->state)

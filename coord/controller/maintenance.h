@@ -31,12 +31,13 @@ class Maintenance {
                                          BrokerId other) const;
   // Returns the best replica that is online and in the ISR of `state`, if it is better than the
   // leader. A suspicion counts most, and then free space, because a leader without it rejects
-  // records. Then follow the access to the store and maintenance. Probation only decides between
-  // equal substitutes. The partition must exist.
-  std::optional<BrokerId> substitute_leader(const TopicPartition& tp,
-                                            const LeaderAndIsr& state) const;
+  // records. Then follow the access to the store and maintenance. Probation counts least, and
+  // neither for the current leader nor in an election that `is_requested`. The partition must
+  // exist.
+  std::optional<BrokerId> substitute_leader(const TopicPartition& tp, const LeaderAndIsr& state,
+                                            bool is_requested = false) const;
   // Gives a proposed state its substitute leader, if there is one, in a new leader epoch.
-  void replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed) const;
+  void replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed, bool is_requested) const;
 
  private:
   // Returns the candidates that must not lead because of their access to the store.

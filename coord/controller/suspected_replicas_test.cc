@@ -115,6 +115,22 @@ TEST_F(SuspectedReplicasTest, ASuspectJoinsOnlyAnIsrThatNeedsIt) {
   EXPECT_EQ(propose_isr({2, 4}), ErrorCode::NONE);
 }
 
+TEST_F(SuspectedReplicasTest, ASuspectThatAKafkaLeaderAddsIsNotRemovedAtOnce) {
+  report_minimum(2);
+  suspect({4});
+  min_isr_ = 0;
+  EXPECT_EQ(propose_isr({2, 3, 4}), ErrorCode::NONE);
+  EXPECT_EQ(now(), "leader 2 epoch 1 isr 2,3,4");
+}
+
+TEST_F(SuspectedReplicasTest, ABrokerOnProbationIsTheLastChoiceAfterAFailure) {
+  suspect({}, {BrokerId(3)});
+  fail(2);
+  EXPECT_EQ(states.at(tp_).leader, BrokerId(4));
+  fail(4);
+  EXPECT_EQ(states.at(tp_).leader, BrokerId(3));
+}
+
 TEST_F(SuspectedReplicasTest, ASuspicionOfAnEarlierRegistrationOrAnotherDiskChangesNothing) {
   report_minimum(1);
   const std::set<TopicPartition> others{{"t", PartitionIndex(1)}};

@@ -36,8 +36,10 @@ void Detector::on_response(BrokerId id, MonoTime now) {
   if (contact.responses >= kResponsesNeeded) contact.loss.reset();
 }
 
-void Detector::on_stopping(BrokerId id) {
+void Detector::on_stopping(BrokerId id, MonoTime now) {
   Contact& contact = contacts_.at(id);
+  contact.due = now + Duration{timing_.silence.us * (kStopSilences - 1)};
+  contact.last_response = now;
   contact.is_stopping = true;
   contact.loss.reset();
 }
@@ -61,7 +63,7 @@ void Detector::on_check(MonoTime planned, MonoTime now) {
     if (contact.due < now) contact.due = std::min(contact.due + pause, now);
   if (doubts_itself(now)) return;
   for (auto& [id, contact] : contacts_) {
-    if (contact.loss || contact.is_stopping || now - contact.due < timing_.silence) continue;
+    if (contact.loss || now - contact.due < timing_.silence) continue;
     const Duration age = now - contact.last_response.value_or(contact.due - timing_.silence);
     contact.loss = Loss{{id, contact.epoch}, Evidence::silence, age};
     contact.responses = 0;

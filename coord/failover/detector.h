@@ -30,6 +30,7 @@ class Detector {
   static constexpr int kRefusalsNeeded = 2;
   // A single response over a failing link does not end a loss.
   static constexpr int kResponsesNeeded = 2;
+  static constexpr int64_t kStopSilences = 5;
 
   // Subjects that stay keep their state. `late_max` is the number of subjects that may fail at the
   // same time without casting doubt on this witness.
@@ -37,8 +38,9 @@ class Detector {
              MonoTime now);
 
   void on_response(BrokerId id, MonoTime now);
-  // The subject stops on purpose, so its silence means nothing from now on.
-  void on_stopping(BrokerId id);
+  // The subject stops on purpose, and gets no more heartbeats. It is lost only if it is still
+  // registered after kStopSilences, as when a disk blocks its stop. It may still be the controller.
+  void on_stopping(BrokerId id, MonoTime now);
   // A heartbeat ended without a response.
   void on_failure(BrokerId id, bool is_refused, MonoTime now);
   // `planned` is the time for which the caller had set its timer.

@@ -122,13 +122,15 @@ TEST_F(DetectorTest, AWitnessThatIsCutOffKeepsItsEarlierReportAndAddsNone) {
   EXPECT_EQ(lost(), std::set{2});
 }
 
-TEST_F(DetectorTest, ABrokerThatStopsOnPurposeIsNotLost) {
-  detector_.on_stopping(BrokerId(2));
+TEST_F(DetectorTest, ABrokerThatStopsOnPurposeIsLostOnlyIfThatTakesLong) {
+  detector_.on_stopping(BrokerId(2), now_);
   silent_ = {2, 3};
   refuse(2);
   refuse(2);
-  run_for(5000);
+  run_for(7499);
   EXPECT_EQ(lost(), std::set{3});
+  run_for(1);
+  EXPECT_EQ(lost(), (std::set{2, 3}));
 }
 
 TEST_F(DetectorTest, ALowerSilenceWaitsForTheHeartbeatsInFlight) {

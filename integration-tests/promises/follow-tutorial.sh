@@ -3,10 +3,10 @@
 #
 # Follows docs/guides/tutorial.md in a temporary directory. It saves each `cpp` block under the
 # name in its first line and runs each `sh` block. A `text` block is the exact standard output of
-# the block before it.
+# the block before it, except for times in milliseconds.
 #
 # Only the first `sh` block, which installs packages, is replaced: this script starts the cluster
-# itself, on free ports, with one ZooKeeper server and a shorter session timeout.
+# itself, on free ports, with one ZooKeeper server.
 set -euo pipefail
 tree=$(realpath "$(dirname "$0")/../..")
 work=$(mktemp -d)
@@ -36,11 +36,12 @@ start_cluster() {
   local port=$((10000 + $$ % 100 * 4))
   until ports_are_free $port; do port=$((port + 4)); done
   cp -a "$tree/scripts" "$tree/config" .
-  echo zookeeper.session.timeout.ms=6000 >> config/server.properties
   scripts/cluster-start.sh --zookeepers 1 --broker-port $port --zookeeper-port $((port + 3))
   mkdir -p build/tutorial
   export BROKERS=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 }
+
+without_times() { sed -E 's/[0-9]+ ms/N ms/'; }
 
 compared=0
 follow_block() { # language, text
@@ -61,7 +62,9 @@ follow_block() { # language, text
         tee output || fail "the commands failed or timed out"
       ;;
     text)
-      printf '%s' "$2" | diff - output || fail "the output (>) differs from the page (<)"
+      printf '%s' "$2" | without_times | diff - <(without_times < output) ||
+        fail "the output (>) differs from the page (<)"
+      if grep -E '[0-9]{5,} ms after the kill' output; then fail "the failover took 10 s or more"; fi
       compared=$((compared + 1))
       ;;
     *) fail "a block has the unknown language '$1'" ;;

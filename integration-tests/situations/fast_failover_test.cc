@@ -140,6 +140,20 @@ TEST_F(FastFailoverTest, AnUnreachableControllerLearnsFromZookeeperThatItLeadsNo
       kPatienceMs, [&] { return records_of(cluster_.bootstrap(), "t", 3).size() == 4; }));
 }
 
+TEST_F(FastFailoverTest, AnUnreachableLeaderThatTheIsrNeedsFollowsItsSuccessor) {
+  KafkaAdmin(cluster_.bootstrap())
+      .create_topic_and_wait("all", 3, 3, {{"min.insync.replicas", "3"}});
+  const int victim = other_than(znodes_.controller());
+  relays_.at(victim).relay.reset();
+  ASSERT_TRUE(eventually(kPatienceMs, [&] { return is_left_out(victim); }));
+  KafkaProducer producer(cluster_.address(other_than(victim)), {{"acks", "all"}});
+  for (const int32_t partition : {0, 1, 2}) {
+    EXPECT_NE(znodes_.partition_state("all", partition)->leader.value, victim);
+    producer.send("all", partition, "x");
+  }
+  producer.flush_all_delivered();
+}
+
 TEST_F(FastFailoverTest, ADynamicConfigTurnsItOffAndOn) {
   const int controller = znodes_.controller(), victim = other_than(controller);
   cluster_.broker(victim).pause();
