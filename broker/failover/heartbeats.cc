@@ -84,6 +84,7 @@ void Heartbeats::plan_check() {
   const std::optional<MonoTime> planned = detector_.next_check(context_.loop().now());
   if (!planned) return;
   check_.call_at(*planned, [this, planned = *planned] {
+    detector_.set_own_lag(busy_notices_.check(timing_));
     detector_.on_check(planned, context_.loop().now());
     update(timing_);
     if (!check_.is_pending()) plan_check();

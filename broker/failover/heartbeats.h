@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "broker/failover/busy_notices.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/failover/detector.h"
 #include "protocol/base/backoff.h"
@@ -21,6 +22,7 @@ class Heartbeats {
 
   // Follows the brokers of the view and the timing. It stops all heartbeats if failover is off.
   void update(FailoverTiming timing);
+  void on_busy(BrokerId id) { detector_.on_busy(id, context_.loop().now()); }
   const std::vector<Detector::Loss>& losses() const { return losses_; }
 
  private:
@@ -42,6 +44,7 @@ class Heartbeats {
   FailoverTiming timing_;
   uint64_t view_revision_ = 0;
   Detector detector_;
+  BusyNotices busy_notices_{context_};
   std::map<Incarnation, std::unique_ptr<Link>> links_;
   std::vector<Detector::Loss> losses_;
   Scope scope_;

@@ -31,7 +31,8 @@ class PrivateApisTest : public ::testing::Test {
   const PeerHeartbeatRequest heartbeat_{BrokerId(1), 250};
   LogCapture log_;
   RunnerCluster cluster_;
-  HeartbeatResponder responder_;
+  std::vector<BrokerId> busy_;
+  HeartbeatResponder responder_{[this](BrokerId id) { busy_.push_back(id); }};
   std::unique_ptr<BrokerForTest> broker_;
 };
 
@@ -46,6 +47,13 @@ TEST_F(PrivateApisTest, AHeartbeatWaitsUntilItsTimeOrTheStop) {
   responder_.announce_stop();
   EXPECT_TRUE(second.answer<PeerHeartbeatResponse>()->response.is_stopping);
   EXPECT_TRUE(send(heartbeat_).answer<PeerHeartbeatResponse>()->response.is_stopping);
+}
+
+TEST_F(PrivateApisTest, ABusyNoticeIsPassedOn) {
+  start();
+  (void)send(heartbeat_);
+  EXPECT_TRUE(send(PeerHeartbeatRequest{BrokerId(1), 0, BrokerId(3)}).outcome().is_done());
+  EXPECT_EQ(busy_, std::vector{BrokerId(3)});
 }
 
 TEST_F(PrivateApisTest, AnotherBrokerAtTheAddressDoesNotPassForTheSubject) {

@@ -2,9 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "broker/request/call.h"
+#include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -17,6 +20,11 @@ class HeartbeatResponder {
  public:
   static constexpr Duration kWaitMax = Duration::seconds(60);
 
+  // `on_busy` runs on the loop of a request in which a broker says that it is busy.
+  explicit HeartbeatResponder(std::function<void(BrokerId)> on_busy)
+      : on_busy_(std::move(on_busy)) {}
+
+  void on_busy_notice(BrokerId sender) const { on_busy_(sender); }
   // On the call's loop.
   void respond_after(Duration wait, CallPtr call) EXCLUDES(mutex_);
   // Any thread. Tells the witnesses at once that the coming silence is no failure.
@@ -25,6 +33,7 @@ class HeartbeatResponder {
  private:
   void respond(uint64_t number) EXCLUDES(mutex_);
 
+  const std::function<void(BrokerId)> on_busy_;
   Mutex mutex_;
   std::map<uint64_t, CallPtr> waiting_ GUARDED_BY(mutex_);
   uint64_t last_number_ GUARDED_BY(mutex_) = 0;

@@ -13,7 +13,7 @@ void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
   for (const Incarnation& subject : subjects) {
     const auto known = contacts_.find(subject.id);
     if (known == contacts_.end() || known->second.epoch != subject.epoch) {
-      contacts.emplace(subject.id, Contact{subject.epoch, first_due});
+      contacts.emplace(subject.id, Contact{subject.epoch, now, first_due});
       continue;
     }
     // The heartbeat in flight still has the former interval.
@@ -44,6 +44,15 @@ void Detector::on_stopping(BrokerId id, MonoTime now) {
   contact.loss.reset();
 }
 
+void Detector::on_busy(BrokerId id, MonoTime now) {
+  const auto found = contacts_.find(id);
+  if (found == contacts_.end()) return;
+  Contact& contact = found->second;
+  if (now - contact.last_response.value_or(contact.watched_since) <
+      Duration{timing_.silence.us * kBusySilences})
+    contact.due = std::max(contact.due, now + timing_.heartbeat_interval());
+}
+
 void Detector::on_failure(BrokerId id, bool is_refused, MonoTime now) {
   Contact& contact = contacts_.at(id);
   const MonoTime since = contact.failing_since.value_or(now);
@@ -63,8 +72,8 @@ void Detector::on_check(MonoTime planned, MonoTime now) {
     if (contact.due < now) contact.due = std::min(contact.due + pause, now);
   if (doubts_itself(now)) return;
   for (auto& [id, contact] : contacts_) {
-    if (contact.loss || now - contact.due < timing_.silence) continue;
-    const Duration age = now - contact.last_response.value_or(contact.due - timing_.silence);
+    if (contact.loss || now - contact.due < timing_.silence + own_lag_) continue;
+    const Duration age = now - contact.last_response.value_or(contact.watched_since);
     contact.loss = Loss{{id, contact.epoch}, Evidence::silence, age};
     contact.responses = 0;
   }
@@ -85,7 +94,7 @@ std::optional<MonoTime> Detector::next_check(MonoTime now) const {
   // Regular checks reveal the pauses of this broker.
   MonoTime next = now + timing_.heartbeat_interval();
   for (const auto& [id, contact] : contacts_)
-    if (const MonoTime lost_at = contact.due + timing_.silence; lost_at > now)
+    if (const MonoTime lost_at = contact.due + timing_.silence + own_lag_; lost_at > now)
       next = std::min(next, lost_at);
   return next;
 }

@@ -31,6 +31,7 @@ class Detector {
   // A single response over a failing link does not end a loss.
   static constexpr int kResponsesNeeded = 2;
   static constexpr int64_t kStopSilences = 5;
+  static constexpr int64_t kBusySilences = 10;
 
   // Subjects that stay keep their state. `late_max` is the number of subjects that may fail at the
   // same time without casting doubt on this witness.
@@ -41,6 +42,11 @@ class Detector {
   // The subject stops on purpose, and gets no more heartbeats. It is lost only if it is still
   // registered after kStopSilences, as when a disk blocks its stop. It may still be the controller.
   void on_stopping(BrokerId id, MonoTime now);
+  // A broker says that its responses are late because it is saturated. Its work would saturate the
+  // next broker, so that counts as a sign of life, for kBusySilences after its last response.
+  void on_busy(BrokerId id, MonoTime now);
+  // Such notices wait in the event loops of this broker, which are behind by `lag`.
+  void set_own_lag(Duration lag) { own_lag_ = lag; }
   // A heartbeat ended without a response.
   void on_failure(BrokerId id, bool is_refused, MonoTime now);
   // `planned` is the time for which the caller had set its timer.
@@ -53,6 +59,7 @@ class Detector {
  private:
   struct Contact {
     BrokerEpoch epoch;
+    MonoTime watched_since;
     MonoTime due;  // the next response is late from this time on
     std::optional<MonoTime> last_response{};
     std::optional<MonoTime> failing_since{};
@@ -65,6 +72,7 @@ class Detector {
   bool doubts_itself(MonoTime now) const;
 
   FailoverTiming timing_;
+  Duration own_lag_;
   size_t late_max_ = 1;
   std::map<BrokerId, Contact> contacts_;
 };

@@ -133,6 +133,29 @@ TEST_F(DetectorTest, ABrokerThatStopsOnPurposeIsLostOnlyIfThatTakesLong) {
   EXPECT_EQ(lost(), (std::set{2, 3}));
 }
 
+TEST_F(DetectorTest, ABusyBrokerIsLostOnlyAfterTenTimesTheSilence) {
+  silent_ = {2};
+  const auto stay_busy = [this](int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      detector_.on_busy(BrokerId(2), now_);
+      run_for(1000);
+    }
+  };
+  stay_busy(15);
+  EXPECT_TRUE(lost().empty());
+  stay_busy(2);
+  EXPECT_EQ(lost(), std::set{2});
+}
+
+TEST_F(DetectorTest, ABusyWitnessWaitsLongerByItsOwnLag) {
+  silent_ = {2};
+  detector_.set_own_lag(Duration::seconds(2));
+  run_for(3749);
+  EXPECT_TRUE(lost().empty());
+  run_for(1);
+  EXPECT_EQ(lost(), std::set{2});
+}
+
 TEST_F(DetectorTest, ALowerSilenceWaitsForTheHeartbeatsInFlight) {
   silent_ = {2};
   detector_.watch(subjects_, 1, {Duration::millis(60'000)}, now_);
@@ -159,6 +182,8 @@ TEST(WitnessRingTest, EveryBrokerHasThreeWitnessesAndTwoOfThemInOtherRacks) {
       EXPECT_EQ(watched.size(), kWitnesses);
       for (const Incarnation& subject : watched) {
         ++witnesses[subject.id];
+        EXPECT_EQ(
+            std::ranges::count(witnesses_of(subject.id, brokers), witness.id, &Incarnation::id), 1);
         if (brokers[static_cast<size_t>(subject.id.value)].rack != witness.rack)
           ++in_other_racks[subject.id];
       }

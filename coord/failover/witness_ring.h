@@ -19,6 +19,9 @@ inline constexpr size_t kWitnessesNeeded = 2;
 // result is empty if the cluster is too small for enough witnesses.
 std::vector<Incarnation> watched_by(BrokerId self, const BrokerViews& brokers);
 
+// Returns the brokers that watch `self`.
+std::vector<Incarnation> witnesses_of(BrokerId self, const BrokerViews& brokers);
+
 // Returns how many brokers may be suspected at a time. More failures at once are likelier to be a
 // network partition or an overload, in which moving work does harm.
 size_t suspects_max(const BrokerViews& brokers);

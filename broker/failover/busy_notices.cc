@@ -1,0 +1,43 @@
+#include "broker/failover/busy_notices.h"
+
+#include <algorithm>
+
+#include "coord/failover/witness_ring.h"
+#include "protocol/messages/peer_heartbeat.h"
+
+namespace quokka {
+
+BusyNotices::BusyNotices(NodeContext& context)
+    : context_(context),
+      client_(context.broker_client("busy-notice", Duration::seconds(10))),
+      pings_(context.ports().loops.size()) {}
+
+Duration BusyNotices::measure_lag() {
+  const MonoTime now = context_.loop().now();
+  Duration lag;
+  for (size_t i = 0; i < pings_.size(); ++i) {
+    Ping& ping = pings_[i];
+    if (ping.posted_at && !ping.has_run->exchange(false)) {
+      lag = std::max(lag, now - *ping.posted_at);
+      continue;
+    }
+    ping.posted_at = now;
+    context_.ports().loops[i].loop.post([has_run = ping.has_run] { *has_run = true; });
+  }
+  return lag;
+}
+
+Duration BusyNotices::check(FailoverTiming timing) {
+  const Duration lag = measure_lag();
+  // A heartbeat takes about three turns of a loop, so a smaller lag cannot make it too late.
+  if (lag.us * 2 < timing.heartbeat_interval().us) return {};
+  for (const Incarnation& witness : witnesses_of(context_.self(), client_.view()->brokers())) {
+    if (!notified_.insert(witness.id).second) continue;
+    client_.send<PeerHeartbeatResponse>(
+        witness.id, PeerHeartbeatRequest{witness.id, 0, context_.self()}, {.version = 0},
+        [this, id = witness.id](const auto&) { notified_.erase(id); });
+  }
+  return lag;
+}
+
+}  // namespace quokka

@@ -1,0 +1,42 @@
+// Keeps a saturated broker from being taken for a frozen one.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "broker/subsystem/node_context.h"
+#include "coord/failover/timing.h"
+
+namespace quokka {
+
+// Heartbeats wait in the event loops like other requests. While those loops are behind, this class
+// tells the broker's witnesses so from the coordination loop, which clients do not load.
+//
+// Heartbeats owns it and calls it on the coordination loop.
+class BusyNotices {
+ public:
+  explicit BusyNotices(NodeContext& context);
+
+  // Call it at least once per heartbeat interval. Returns how far the slowest loop is behind, or
+  // zero if that is negligible.
+  Duration check(FailoverTiming timing);
+
+ private:
+  // A task that has been posted to a loop.
+  struct Ping {
+    std::optional<MonoTime> posted_at{};
+    std::shared_ptr<std::atomic<bool>> has_run = std::make_shared<std::atomic<bool>>(false);
+  };
+
+  Duration measure_lag();
+
+  NodeContext& context_;
+  BrokerClient client_;
+  std::vector<Ping> pings_;      // one for each loop
+  std::set<BrokerId> notified_;  // the witnesses that have yet to respond to a notice
+};
+
+}  // namespace quokka
