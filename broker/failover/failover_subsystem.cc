@@ -42,7 +42,10 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
       {[this](const PartitionsByLeader& planned, Task done) {
          leader_changes_.prepare(planned, std::move(done));
        },
-       [this](const MovedWorkBySuspect& moved) { log_.on_moved(moved, accusations_); }});
+       [this](const MovedWorkBySuspect& moved) { log_.on_moved(moved, accusations_); },
+       [this] {
+         if (is_running_) heartbeats_.update(timing_);
+       }});
   reconfigure(context.configuration().get()->config);
 }
 

@@ -99,6 +99,8 @@ class ControllerRunner {
     Function<void(const PartitionsByLeader&, Task done)> prepare_leader_changes;
     // Runs after an event in which work was taken from suspects.
     Function<void(const MovedWorkBySuspect&)> on_moved;
+    // Runs on every broker after view_changed().
+    Task on_view_changed{};
   };
   void set_failover_hooks(FailoverHooks hooks);
   // Like set_maintenance. This broker does not stand for election while the others cannot reach it.

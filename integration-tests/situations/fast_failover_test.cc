@@ -127,8 +127,9 @@ TEST_F(FastFailoverTest, AnUnreachableControllerLearnsFromZookeeperThatItLeadsNo
   expect_writes_through(victim);
   relays_.at(victim).relay.reset();
   ASSERT_TRUE(logs(victim, "Stopped leading 1 partitions"));
+  // It may have moved its own leaderships before it was deposed.
+  ASSERT_TRUE(eventually(kPatienceMs, [&] { return znodes_.text("/controller_epoch") != "1"; }));
   EXPECT_NE(znodes_.controller(), victim);
-  EXPECT_EQ(znodes_.text("/controller_epoch"), "2") << "it has won the election again";
 
   // A client that knows only this broker finds the new leader.
   KafkaProducer producer(cluster_.address(victim), {{"acks", "1"}});
@@ -136,6 +137,7 @@ TEST_F(FastFailoverTest, AnUnreachableControllerLearnsFromZookeeperThatItLeadsNo
   producer.flush_all_delivered();
   open_relay(victim);
   expect_recovery();
+  EXPECT_EQ(znodes_.text("/controller_epoch"), "2") << "it has won the election again";
   EXPECT_TRUE(eventually_slowly(
       kPatienceMs, [&] { return records_of(cluster_.bootstrap(), "t", 3).size() == 4; }));
 }

@@ -51,7 +51,10 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void when_topic_led(std::string topic, size_t partitions, Duration timeout, Function<void(ErrorCode)> done);
   void when_topic_deleted(std::string topic, Duration timeout, Function<void(ErrorCode)> done);
   void unclean_election_enabled(std::optional<std::string> topic);
-  void look_at_view() { waits_.look(); }
+  void look_at_view() {
+    waits_.look();
+    if (failover_.on_view_changed) failover_.on_view_changed();
+  }
   ControllerCounts counts();
   std::set<BrokerId> deletion_waits_for(const std::string& topic) const { return core_ ? core_->deletion_waits_for(topic) : std::set<BrokerId>(); }
 
