@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coord/failover/detector.h"
 #include "coord/failover/witness_ring.h"
 #include "protocol/messages/peer_heartbeat.h"
 
@@ -37,7 +38,8 @@ Duration BusyNotices::check(FailoverTiming timing) {
         witness.id, PeerHeartbeatRequest{witness.id, 0, context_.self()}, {.version = 0},
         [this, id = witness.id](const auto&) { notified_.erase(id); });
   }
-  return lag;
+  // A loop that is stuck for good must not keep this broker from reporting others.
+  return std::min(lag, Duration{timing.silence.us * Detector::kBusySilences});
 }
 
 }  // namespace quokka

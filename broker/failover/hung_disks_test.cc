@@ -117,16 +117,15 @@ TEST_F(HungDiskMonitorTest, ADiskOnWhichEveryWriteTakesTenSecondsStaysReportedBu
   EXPECT_EQ(recoveries_, 1);
 }
 
-TEST_F(HungDiskMonitorTest, ACreationWhoseFsyncsAreDelayedCausesNoProbe) {
+TEST_F(HungDiskMonitorTest, ALongCreationIsProbedButNoHangByItself) {
   int fsyncs = 0;
   broker_.disk.set_fault([&](const MemoryDisk::Operation& each) {
     if (each.name.starts_with("sync") && ++fsyncs == 1) pass(6000, true);
     return false;
   });
   ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true, 2), ErrorCode::NONE);
-  EXPECT_GT(fsyncs, 0);
   broker_.disk.set_fault([](const MemoryDisk::Operation&) { return false; });
-  EXPECT_EQ(probes_.waiting(), 0U);
+  EXPECT_EQ(probes_.waiting(), 1U);
   EXPECT_FALSE(monitor_.report());
 }
 

@@ -53,7 +53,9 @@ std::optional<ReplicaTable::RoleChange> follower_role(const Partition& replica,
   if (!topic.znode || topic.znode->id.is_zero() || topic.znode->id != replica.topic_id())
     return std::nullopt;
   const auto replicas = topic.znode->partitions.find(state.index);
-  if (replicas == topic.znode->partitions.end() || topic.znode->removing.contains(state.index) ||
+  const bool may_be_removed =
+      topic.znode->removing.contains(state.index) && std::ranges::count(state.isr, self.id) == 0;
+  if (replicas == topic.znode->partitions.end() || may_be_removed ||
       std::ranges::count(replicas->second, self.id) == 0)
     return std::nullopt;
   const PartitionRole role{state.controller_epoch, state.leader, state.leader_epoch,

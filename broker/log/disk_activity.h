@@ -47,8 +47,8 @@ class PendingOperations {
 };
 
 // DirectoryHealth owns it, and any thread may use it. HungDiskMonitor samples the operations and
-// sets the condition. Background flushes and the creation and deletion of logs are not counted: a
-// large flush can delay every fsync for a long time, and that alone must not cause a failover.
+// sets the condition. Background flushes are not counted, because no client waits for them. The
+// creation and deletion of a log count, because the broker takes no new role while they block.
 struct DiskActivity {
   // Clients wait for these, and each is about one system call: an append, or the fsync of one.
   PendingOperations simple;

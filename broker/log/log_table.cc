@@ -247,6 +247,7 @@ void LogTable::prepare(const std::vector<NewLog>& logs) {
   for (LogDirectory& directory : directories_) {
     const auto news = by_directory.find(&directory);
     if (news == by_directory.end()) continue;
+    const auto pending = directory.health()->activity().compound.begin();
     const auto made = make_durable_directories(directory.path(), news->second);
     MutexLock lock(mutex_);
     for (const NewLog* each : made) prepared_[each->partition] = &directory;
@@ -347,6 +348,7 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
                                                  LogConfigPtr config,
                                                  const std::optional<PartitionMetadata>& topic,
                                                  bool is_prepared) {
+  const auto pending = directory.health()->activity().compound.begin();
   const std::string path = directory.path() + "/" + name;
   // A directory that somebody else has made may be a link to another file system.
   const Result<bool> existed = is_prepared ? Result<bool>(false) : disk_.exists(path);
@@ -421,6 +423,7 @@ Result<std::string> LogTable::rename_away(const TopicPartition& partition,
 }
 
 Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
+  const auto pending = log->health()->activity().compound.begin();
   end_flushes(log);
   // The log is fenced now, so a future log can no longer replace it.
   const std::string path =

@@ -118,6 +118,17 @@ TEST_F(BlockedWriteTest, ALeaderThatStaysKeepsItsAcksAndItsOldIsrUntilTheRoleIsA
   EXPECT_EQ(broker_.acks, std::vector(2, ErrorCode::NONE));
 }
 
+TEST_F(BlockedWriteTest, APostponedRoleIsDiscardedWhenALaterLeaderIsKnown) {
+  ASSERT_EQ(broker_.become(kOne, 0, {kOne, kTwo, kThree}, true), ErrorCode::NONE);
+  during("write", [&] {
+    EXPECT_EQ(broker_.become(kOne, 1, {kOne, kTwo}), ErrorCode::NONE);
+    EXPECT_TRUE(broker_.partition()->step_down(kTwo, LeaderEpoch(2)));
+  });
+  EXPECT_FALSE(broker_.produce());
+  EXPECT_TRUE(broker_.table->apply_postponed_roles().empty());
+  EXPECT_FALSE(broker_.partition()->state().is_leader);
+}
+
 TEST(RoleLockTest, ItIsGrantedBeforeTheNextWrite) {
   PartitionMutex mutex;
   std::atomic<int> begun{0};

@@ -106,6 +106,14 @@ TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
   EXPECT_FALSE(waits());
 }
 
+TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheRegistrationIsLostMeanwhile) {
+  table->ack_hold().begin(loop.now());
+  ASSERT_TRUE(waits());
+  table->on_registration_lost(registration);
+  loop.advance(Duration::seconds(3));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
+}
+
 TEST_F(LeaderChangeTest, ALeaderWithoutWitnessesHoldsOnlyOnceIfZookeeperResponds) {
   table->ack_hold().on_heartbeat(loop.now());
   loop.advance(Duration::seconds(1));

@@ -422,7 +422,10 @@ void Partition::end_holds() {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
     const MonoTime now = surroundings_.clock.now();
-    if (const MonoTime renewed = surroundings_.ack_hold.until(now); now < renewed)
+    // A broker that has lost its registration has probably been replaced.
+    if (leading_ && !is_confirmed_)
+      parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
+    else if (const MonoTime renewed = surroundings_.ack_hold.until(now); now < renewed)
       after.end_holds_at = renewed;
     else
       parked_.end_holds(now, is_unsynced(log) ? log.local().recovery_point() : log.log_end(), after.released);

@@ -343,6 +343,11 @@ LeaderEpoch ReplicaTable::given_epoch(const Partition& partition) const {
 
 std::vector<ReplicaTable::RoleChange> ReplicaTable::apply_postponed_roles() {
   std::vector<RoleChange> applied;
+  // The replica may have learned of a later leader from ZooKeeper.
+  std::erase_if(postponed_roles_, [this](const auto& each) {
+    return each.second.role.leader_epoch < find(each.first.topic, each.first.partition)->state().leader_epoch;
+  });
+  has_postponed_roles_ = !postponed_roles_.empty();
   const std::map<TopicPartition, RoleChange> postponed = postponed_roles_;
   for (const auto& [name, change] : postponed)
     if (apply_role(find(name.topic, name.partition), change) == ErrorCode::NONE && !is_role_postponed(name)) applied.push_back(change);

@@ -345,6 +345,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   state.partition_epoch = state.partition_epoch.next();  // -1 for a new znode: its version is 0
   const PartitionPicture* partition = picture_.partition(proposal.tp);
   const BrokerId leader_before = partition->state ? partition->state->leader : kNoLeader;
+  const Replicas isr_before = partition->state ? partition->state->isr : Replicas();
   if (proposal.cause == Cause::alter_partition)
     alter_answer_->partitions[*proposal.answer].state = state;
   const bool is_election = state.leader.value >= 0 && state.leader != leader_before;
@@ -362,9 +363,9 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
   // A suspect that its leader has just added would leave and join again without end.
-  if (proposal.cause == Cause::alter_partition
-          ? maintenance_.substitute_leader(proposal.tp, proposal.state).has_value()
-          : can_improve(proposal.tp, proposal.state))
+  Replicas leaving = suspected_.leaving(proposal.tp, proposal.state);
+  if (proposal.cause == Cause::alter_partition) leaving = intersection(leaving, isr_before);
+  if (!leaving.empty() || maintenance_.substitute_leader(proposal.tp, proposal.state))
     mark(proposal.tp);
   if (proposal.state.leader.value < 0 && inquiries_.can_compare(proposal.tp)) mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));

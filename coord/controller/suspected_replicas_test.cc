@@ -115,6 +115,14 @@ TEST_F(SuspectedReplicasTest, ASuspectJoinsOnlyAnIsrThatNeedsIt) {
   EXPECT_EQ(propose_isr({2, 4}), ErrorCode::NONE);
 }
 
+TEST_F(SuspectedReplicasTest, ASuspectLeavesAsSoonAsAnotherReplicaHasJoined) {
+  report_minimum(2);
+  ASSERT_EQ(propose_isr({2, 3}), ErrorCode::NONE);
+  suspect({3});
+  ASSERT_EQ(propose_isr({2, 3, 4}), ErrorCode::NONE);
+  EXPECT_EQ(now(), "leader 2 epoch 1 isr 2,4");
+}
+
 TEST_F(SuspectedReplicasTest, ASuspectThatAKafkaLeaderAddsIsNotRemovedAtOnce) {
   report_minimum(2);
   suspect({4});

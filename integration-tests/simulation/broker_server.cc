@@ -32,6 +32,7 @@ struct BrokerServer::Exchange {
   RequestOrder::Place place = 0;
   MonoTime arrived{};
   std::shared_ptr<HandlerState> state;
+  bool is_follower = false;
 };
 
 class BrokerServer::Connection : public std::enable_shared_from_this<Connection> {
@@ -84,6 +85,11 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
   void on_hold(const Exchange& exchange) {
     if (stream_ && exchange.place >= order_.first()) order_.on_hold(exchange.place);
   }
+  // As in the real server, a follower's fetch ends when another request arrives behind it.
+  void on_follower_parked(Function<void(Departure)> told) {
+    parked_follower_ = std::move(told);
+    if (order_.first_waiting()) interrupt_follower();
+  }
   void on_allow(const Exchange& exchange) {
     if (!stream_) return;
     order_.on_allow(exchange.place);
@@ -96,6 +102,10 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
     std::optional<Outcome> outcome;
   };
 
+  void interrupt_follower() {
+    if (!parked_follower_) return;
+    loop_.post([told = std::exchange(parked_follower_, nullptr)]() mutable { told(Departure::next_request); });
+  }
   void cut_frames();
   void pump();
   void deliver();
@@ -114,6 +124,7 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
   std::deque<Slot> slots_;
   const std::shared_ptr<HandlerState> state_ = std::make_shared<HandlerState>();
   std::vector<uint8_t> to_write_, being_written_;
+  Function<void(Departure)> parked_follower_;
   bool writing_ = false;
   bool pumping_ = false;
   bool closing_ = false;
@@ -144,6 +155,10 @@ class BrokerServer::ServedCall final : public Call {
   std::shared_ptr<AppendQueue>& append_queue() override { return exchange_->state->append_queue; }
   std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->state->fetch_memory; }
   std::weak_ptr<const void> connection() override { return exchange_->state; }
+  void measure_as_follower() override { exchange_->is_follower = true; }
+  void on_departure(Function<void(Departure)> told) override {
+    if (const auto connection = exchange_->connection.lock(); connection && exchange_->is_follower) connection->on_follower_parked(std::move(told));
+  }
   void hold_next() override {
     if (const auto connection = exchange_->connection.lock()) connection->on_hold(*exchange_);
   }
@@ -189,6 +204,7 @@ void BrokerServer::Connection::cut_frames() {
     exchange->peer.may_be_broker = true;
     exchange->place = order_.on_arrived(is_pipelined(head->api_key));
     slots_.push_back({std::move(exchange), std::nullopt});
+    interrupt_follower();
   }
   frame_.erase(frame_.begin(), frame_.begin() + static_cast<std::ptrdiff_t>(at));
   pump();
