@@ -43,8 +43,9 @@ void Heartbeats::update(FailoverTiming timing) {
 // The connection is replaced only long after the subject counts as lost. Until then, a late
 // response still proves that it is alive.
 void Heartbeats::send(BrokerId id, Link& link) {
-  const PeerHeartbeatRequest request{
-      id, static_cast<int32_t>(timing_.heartbeat_interval().to_millis())};
+  // The detector is lenient with a subject until its first response, so that one is not held.
+  const Duration wait = link.has_responded ? timing_.heartbeat_interval() : Duration();
+  const PeerHeartbeatRequest request{id, static_cast<int32_t>(wait.to_millis())};
   link.client.send<PeerHeartbeatResponse>(
       id, request,
       {.version = 0, .timeout = Duration{timing_.silence.us * 4}, .outlasts_failover = true},
@@ -72,6 +73,7 @@ void Heartbeats::on_result(BrokerId id, Link& link,
   } else {
     // A broker that denies the request is alive too.
     detector_.on_response(id, now);
+    link.has_responded = true;
     link.retries.reset();
     report_refusal(error, id, ApiKey::PEER_HEARTBEAT, link.client.settings().user);
     error == ErrorCode::NONE ? send(id, link) : send_after(timing_.heartbeat_interval());

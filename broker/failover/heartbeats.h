@@ -31,6 +31,7 @@ class Heartbeats {
         : client(context.broker_client("heartbeat", timeout)), scope(context.loop()) {}
     BrokerClient client;
     Backoff retries{};
+    bool has_responded = false;
     Scope scope;
   };
 
