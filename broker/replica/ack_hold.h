@@ -32,7 +32,7 @@ class AckHold {
   // While this is true, the caller checks whether ZooKeeper responds, and then calls on_contact().
   bool is_cut_off(MonoTime now) {
     (void)until(now);
-    return now.us < cut_off_until_us_;
+    return cut_off_until_us_ != kNone;
   }
   void on_contact(MonoTime now) {
     if (now.us < cut_off_until_us_.exchange(kNone) && until_us_ < now.us + silence_us_)

@@ -102,8 +102,15 @@ TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
   EXPECT_TRUE(acks.empty());
   EXPECT_TRUE(table->ack_hold().is_cut_off(loop.now()));
   loop.advance(Duration::seconds(1));
-  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
   EXPECT_FALSE(waits());
+}
+
+TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheDiskStillHangs) {
+  partition()->log()->health()->activity().condition = DiskCondition::hanging;
+  ASSERT_TRUE(waits());
+  loop.advance(Duration::seconds(30));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
 }
 
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheRegistrationIsLostMeanwhile) {
