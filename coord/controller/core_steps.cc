@@ -362,10 +362,13 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
-  // A suspect that its leader has just added would leave and join again without end.
-  Replicas leaving = suspected_.leaving(proposal.tp, proposal.state);
-  if (proposal.cause == Cause::alter_partition) leaving = intersection(leaving, isr_before);
-  if (!leaving.empty() || maintenance_.substitute_leader(proposal.tp, proposal.state))
+  // Suspects that a Kafka leader adds would otherwise leave and join again without end.
+  const bool can_shrink =
+      proposal.cause != Cause::alter_partition ||
+      std::ranges::any_of(difference(proposal.state.isr, isr_before),
+                          [&](BrokerId id) { return !picture_.is_suspected(id, proposal.tp); });
+  if ((can_shrink && !suspected_.leaving(proposal.tp, proposal.state).empty()) ||
+      maintenance_.substitute_leader(proposal.tp, proposal.state))
     mark(proposal.tp);
   if (proposal.state.leader.value < 0 && inquiries_.can_compare(proposal.tp)) mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));

@@ -131,6 +131,15 @@ TEST_F(SuspectedReplicasTest, ASuspectThatAKafkaLeaderAddsIsNotRemovedAtOnce) {
   EXPECT_EQ(now(), "leader 2 epoch 1 isr 2,3,4");
 }
 
+TEST_F(SuspectedReplicasTest, ASuspectThatAKafkaLeaderAddsDoesNotDisplaceAnother) {
+  report_minimum(2);
+  ASSERT_EQ(propose_isr({2, 3}), ErrorCode::NONE);
+  suspect({3, 4});
+  min_isr_ = 0;
+  EXPECT_EQ(propose_isr({2, 3, 4}), ErrorCode::NONE);
+  EXPECT_EQ(now(), "leader 2 epoch 0 isr 2,3,4");
+}
+
 TEST_F(SuspectedReplicasTest, ABrokerOnProbationIsTheLastChoiceAfterAFailure) {
   suspect({}, {BrokerId(3)});
   fail(2);
