@@ -22,7 +22,11 @@ Heartbeats::Heartbeats(NodeContext& context, Task changed)
 void Heartbeats::update(FailoverTiming timing) {
   const ClusterViewPtr view = context_.view().get();
   if (timing == timing_ && view->revision() == view_revision_) return;
-  timing_ = timing;
+  if (timing != std::exchange(timing_, timing)) {
+    // The heartbeats in flight and the next check have the former interval, which may be long.
+    links_.clear();
+    check_.cancel();
+  }
   view_revision_ = view->revision();
   const std::vector<Incarnation> subjects =
       timing.is_on() ? watched_by(context_.self(), view->brokers()) : std::vector<Incarnation>();

@@ -36,8 +36,12 @@ Duration HungDiskMonitor::hang_time() const {
   return timing_.is_on() ? timing_.hung_disk() : kHangTimeWithoutFailover;
 }
 
+void HungDiskMonitor::set_timing(FailoverTiming timing) {
+  if (timing != std::exchange(timing_, timing) && next_sample_.is_pending()) start();
+}
+
 void HungDiskMonitor::start() {
-  scope_.call_after({hang_time().us / DiskWatch::kSamplesPerHang}, [this] { sample(); });
+  next_sample_.call_after({hang_time().us / DiskWatch::kSamplesPerHang}, [this] { sample(); });
 }
 
 void HungDiskMonitor::stop() {

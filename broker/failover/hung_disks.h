@@ -40,7 +40,7 @@ class HungDiskMonitor {
   HungDiskMonitor(Ports ports, OnSampled on_sampled);
 
   // While failover is off, disks are watched with the default times, but nothing is reported.
-  void set_timing(FailoverTiming timing) { timing_ = timing; }
+  void set_timing(FailoverTiming timing);
   void start();
   // Afterwards no directory counts as slow, because nothing would end that condition.
   void stop();
@@ -70,6 +70,7 @@ class HungDiskMonitor {
   MonoTime hangs_since_;
   int64_t hangs_ = 0;
   Scope scope_;
+  Scope::Timer next_sample_{scope_};
 };
 
 }  // namespace quokka

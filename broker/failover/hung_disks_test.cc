@@ -62,6 +62,15 @@ TEST_F(HungDiskMonitorTest, ABlockedAppendIsReportedForItsDirectoryOnly) {
   EXPECT_FALSE(health(1).hangs());
 }
 
+TEST_F(HungDiskMonitorTest, ALowerSilenceAppliesAtOnce) {
+  monitor_.set_timing({Duration::seconds(3600)});
+  pass(1000);
+  monitor_.set_timing({Duration::millis(1500)});
+  const auto append = activity().simple.begin();
+  pass(6000);
+  EXPECT_TRUE(monitor_.report());
+}
+
 TEST_F(HungDiskMonitorTest, AReportKeepsItsAgeUntilItChanges) {
   const auto append = activity().simple.begin();
   pass(6000);

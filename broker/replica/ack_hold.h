@@ -21,7 +21,9 @@ class AckHold {
  public:
   // `silence` is quokka.failover.silence.ms. Zero turns the hold off.
   void set_times(Duration silence, Duration session_timeout) {
-    silence_us_ = silence.us;
+    // A hold that has begun gets the new length too.
+    const int64_t former_us = silence_us_.exchange(silence.us);
+    if (until_us_ != kNone && silence.us < former_us) until_us_ -= 2 * (former_us - silence.us);
     session_timeout_us_ = session_timeout.us;
   }
   void on_heartbeat(MonoTime now) {

@@ -106,6 +106,13 @@ TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
   EXPECT_FALSE(waits());
 }
 
+TEST_F(LeaderChangeTest, ALowerSilenceShortensAHold) {
+  table->ack_hold().set_times(Duration::seconds(3600), Duration::seconds(18));
+  table->ack_hold().begin(loop.now());
+  table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18));
+  EXPECT_EQ(table->ack_hold().until(loop.now()), loop.now() + Duration::seconds(3));
+}
+
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheDiskStillHangs) {
   partition()->log()->health()->activity().condition = DiskCondition::hanging;
   ASSERT_TRUE(waits());

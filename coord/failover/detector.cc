@@ -16,8 +16,8 @@ void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
       contacts.emplace(subject.id, Contact{subject.epoch, now, first_due});
       continue;
     }
-    // The heartbeat in flight still has the former interval.
-    if (timing != timing_) known->second.due = first_due + timing_.heartbeat_interval();
+    // A change of the timing replaces the connections.
+    if (timing != timing_) known->second.due = first_due;
     contacts.insert(contacts_.extract(known));
   }
   contacts_ = std::move(contacts);

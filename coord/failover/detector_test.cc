@@ -156,13 +156,15 @@ TEST_F(DetectorTest, ABusyWitnessWaitsLongerByItsOwnLag) {
   EXPECT_EQ(lost(), std::set{2});
 }
 
-TEST_F(DetectorTest, ALowerSilenceWaitsForTheHeartbeatsInFlight) {
+TEST_F(DetectorTest, ALowerSilenceCountsFromTheChange) {
   silent_ = {2};
   detector_.watch(subjects_, 1, {Duration::millis(60'000)}, now_);
   run_for(9000);
   watch(1);
-  run_for(5000);
+  run_for(2999);
   EXPECT_TRUE(lost().empty());
+  run_for(1);
+  EXPECT_EQ(lost(), std::set{2});
 }
 
 BrokerViews brokers_in_racks(int32_t count, int32_t racks) {

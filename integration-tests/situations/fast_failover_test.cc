@@ -162,8 +162,30 @@ TEST_F(FastFailoverTest, ADynamicConfigTurnsItOffAndOn) {
   ASSERT_TRUE(eventually(kPatienceMs, [&] { return znodes_.children(kReports).size() == 2; }));
   znodes_.change_config("brokers/<default>", {{"quokka.failover.silence.ms", "-1"}});
   EXPECT_TRUE(eventually(kPatienceMs, [&] { return znodes_.children(kReports).empty(); }));
+  // No timer of a long silence may delay the next change.
+  znodes_.change_config("brokers/<default>", {{"quokka.failover.silence.ms", "3600000"}});
+  const auto watches = [&](int id) {
+    return cluster_.metric(id, R"(kafka_server_Failover_Value{name="WatchedBrokerCount"})") == 2;
+  };
+  ASSERT_TRUE(
+      eventually(kPatienceMs, [&] { return watches(controller) && watches(other_than(victim)); }));
   znodes_.change_config("brokers/<default>", {});
   EXPECT_TRUE(eventually(kPatienceMs, [&] { return znodes_.children(kReports).size() == 2; }));
+}
+
+TEST_F(FastFailoverTest, ATopicThatIsCreatedDuringASuspicionIsNoPartOfTheFailover) {
+  const int controller = znodes_.controller(), victim = other_than(controller);
+  cluster_.kill_broker(victim);
+  ASSERT_TRUE(logs(controller, "ISRs that it left: 3."));
+  ASSERT_EQ(KafkaAdmin(cluster_.address(controller)).create_topic("new", 1, 3),
+            RdKafka::ERR_NO_ERROR);
+  ASSERT_TRUE(eventually(kPatienceMs, [&] {
+    const auto created = znodes_.partition_state("new", 0);
+    return created && created->isr.size() == 2;
+  }));
+  expect_writes_through(controller);
+  EXPECT_THAT(cluster_.broker(controller).output(),
+              ::testing::Not(HasSubstr("ISRs that it left: 4.")));
 }
 
 TEST_F(FastFailoverTest, AControlledShutdownRaisesNoSuspicion) {
