@@ -16,15 +16,20 @@ PartitionsByLeader planned_leader_changes(const Picture& picture,
   return planned;
 }
 
-void count_moved_work(const Picture& picture, const std::vector<StateChange>& changes,
-                      MovedWorkBySuspect& moved) {
-  if (picture.suspicions.suspects.empty()) return;
-  for (const StateChange& change : changes) {
+void MovedWorkCounter::count(const Picture& picture, const Effects& effects) {
+  if (picture.suspicions.suspects.empty()) return created_with_suspect_.clear();
+  for (const StateWrite& write : effects.state_writes)
+    if (!picture.partition(write.tp)->state)
+      for (const BrokerId id : write.state.isr)
+        if (picture.is_suspected(id, write.tp)) created_with_suspect_.emplace(id, write.tp);
+  for (const StateChange& change : effects.state_changes) {
     if (change.kind != StateChange::Kind::ordinary) continue;
     for (const BrokerId id : demoted_brokers(change)) {
-      if (!picture.is_suspected(id, change.partition)) continue;
-      if (change.leader_before == id) ++moved[id].leaderships;
-      if (!contains(change.isr, id)) ++moved[id].isrs;
+      if (!picture.is_suspected(id, change.partition) ||
+          created_with_suspect_.contains({id, change.partition}))
+        continue;
+      if (change.leader_before == id) ++moved_[id].leaderships;
+      if (!contains(change.isr, id)) ++moved_[id].isrs;
     }
   }
 }

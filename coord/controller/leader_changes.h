@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "coord/controller/effects.h"
@@ -23,7 +25,18 @@ struct MovedWork {
 };
 using MovedWorkBySuspect = std::map<BrokerId, MovedWork>;
 
-void count_moved_work(const Picture& picture, const std::vector<StateChange>& changes,
-                      MovedWorkBySuspect& moved);
+// Counts the work that state changes take from suspects. A partition that was created during the
+// suspicion does not count, because the failure did not interrupt it. The controller's runner owns
+// it and calls it on the coordination loop.
+class MovedWorkCounter {
+ public:
+  void count(const Picture& picture, const Effects& effects);
+  // Returns what was counted since the last call.
+  MovedWorkBySuspect take() { return std::exchange(moved_, {}); }
+
+ private:
+  MovedWorkBySuspect moved_;
+  std::set<std::pair<BrokerId, TopicPartition>> created_with_suspect_;
+};
 
 }  // namespace quokka

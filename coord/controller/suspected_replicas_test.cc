@@ -57,8 +57,11 @@ TEST_F(SuspectedReplicasTest, ALeaderIsReplacedAndLeavesTheIsrInOneWrite) {
   EXPECT_EQ(now(), "leader 3 epoch 1 isr 3,4");
   EXPECT_EQ(state_changes.back().cause, "broker 2 is silent");
   EXPECT_TRUE(std::get<MetadataSend>(sent.back()).update->brokers.at(1).is_suspected);
-  MovedWorkBySuspect moved;
-  count_moved_work(core->picture(), state_changes, moved);
+  MovedWorkCounter counter;
+  Effects effects;
+  effects.state_changes = state_changes;
+  counter.count(core->picture(), effects);
+  const MovedWorkBySuspect moved = counter.take();
   EXPECT_EQ(moved.at(BrokerId(2)).leaderships, 1u);
   EXPECT_EQ(moved.at(BrokerId(2)).isrs, 1u);
 }

@@ -192,7 +192,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::set<BrokerId> retired_;
   FailoverHooks failover_;
   Suspicions suspicions_;
-  MovedWorkBySuspect moved_;  // in the current event
+  MovedWorkCounter moved_;  // in the current event
   std::optional<Effects> prepared_;  // writes that wait for PrepareLeaderChange responses
   Scope preparation_{ports_.loop};
   bool running_ = false;

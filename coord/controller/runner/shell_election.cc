@@ -250,7 +250,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   core_.reset();
   counts_.reset();
   brokers_since_.reset();
-  moved_.clear();
+  moved_ = {};
   prepared_.reset();
   preparation_.restart();
   inquiries_logged_.clear();

@@ -88,8 +88,7 @@ void ControllerRunner::Shell::event_over() {
   busy_ = false;
   counts_.reset();
   if (const auto since = std::exchange(brokers_since_, std::nullopt); since && brokers_dealt_with_) brokers_dealt_with_(ports_.loop.now() - *since);
-  if (!moved_.empty() && failover_.on_moved) failover_.on_moved(moved_);
-  moved_.clear();
+  if (const MovedWorkBySuspect moved = moved_.take(); !moved.empty() && failover_.on_moved) failover_.on_moved(moved);
   log_waiting_deletions();
   log_inquiries();
   end_inquiries_later();
@@ -237,7 +236,7 @@ Effects ControllerRunner::Shell::decide(const ControllerEvent& event) {
 }
 
 void ControllerRunner::Shell::perform(Effects effects) {
-  count_moved_work(core_->picture(), effects.state_changes, moved_);
+  moved_.count(core_->picture(), effects);
   state_changes_.add(std::move(effects.state_changes));
   if (effects.wake_at) set_timer(*effects.wake_at);
   for (const Send& each : effects.sends) send(each);
