@@ -10,7 +10,7 @@ class MetricsTest : public ClusterFixture<MetricsTest> {
     ClusterOptions wanted;
     // Leaders find out before the controller does: a set that the controller shrinks is no shrink in Kafka's metric either.
     wanted.session_timeout_ms = 12'000;
-    wanted.keys = {{"replica.lag.time.max.ms", "2000"}};
+    wanted.keys = {{"replica.lag.time.max.ms", "2000"}, {"quokka.failover.silence.ms", "-1"}};
     return wanted;
   }
 
