@@ -62,7 +62,8 @@ void FailoverSubsystem::start() {
 void FailoverSubsystem::reconfigure(const BrokerConfig& config) {
   timing_ = {Duration::millis(std::max(0, config.quokka_failover_silence_ms))};
   context_.services().get<ReplicaTable>().ack_hold().set_times(
-      timing_.silence, Duration::millis(config.zookeeper_session_timeout_ms));
+      timing_.silence, Duration::millis(config.zookeeper_session_timeout_ms),
+      context_.loop().now());
   hung_disks_.set_timing(timing_);
   tick();
 }

@@ -20,10 +20,10 @@ namespace quokka {
 class AckHold {
  public:
   // `silence` is quokka.failover.silence.ms. Zero turns the hold off.
-  void set_times(Duration silence, Duration session_timeout) {
-    // A hold that has begun gets the new length too.
-    const int64_t former_us = silence_us_.exchange(silence.us);
-    if (until_us_ != kNone && silence.us < former_us) until_us_ -= 2 * (former_us - silence.us);
+  void set_times(Duration silence, Duration session_timeout, MonoTime now) {
+    silence_us_ = silence.us;
+    // A hold that began with a longer silence is shortened.
+    if (until_us_ > now.us + 2 * silence.us) begin(now);
     session_timeout_us_ = session_timeout.us;
   }
   void on_heartbeat(MonoTime now) {

@@ -17,7 +17,7 @@ class LeaderChangeTest : public ::testing::Test, public testing::ReplicasOnMemor
   LeaderChangeTest() {
     topic_created = 5;
     EXPECT_EQ(become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
-    table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18));
+    table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18), loop.now());
   }
 
   // Appends one record with acks=1. Returns true if its response waits.
@@ -107,17 +107,21 @@ TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
 }
 
 TEST_F(LeaderChangeTest, ALowerSilenceShortensAHold) {
-  table->ack_hold().set_times(Duration::seconds(3600), Duration::seconds(18));
+  table->ack_hold().set_times(Duration::seconds(3600), Duration::seconds(18), loop.now());
   table->ack_hold().begin(loop.now());
-  table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18));
+  table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18), loop.now());
   EXPECT_EQ(table->ack_hold().until(loop.now()), loop.now() + Duration::seconds(3));
 }
 
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheDiskStillHangs) {
   partition()->log()->health()->activity().condition = DiskCondition::hanging;
   ASSERT_TRUE(waits());
-  loop.advance(Duration::seconds(30));
+  loop.advance(Duration::seconds(20));
+  ASSERT_TRUE(waits());
+  loop.advance(Duration::seconds(10));
   EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
+  replicate(2);
+  EXPECT_EQ(acks, (std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER, ErrorCode::NONE}));
 }
 
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheRegistrationIsLostMeanwhile) {

@@ -64,6 +64,15 @@ void ParkedRequests::end_holds(MonoTime now, Offset durable_end, ReleasedRequest
   }
 }
 
+void ParkedRequests::fail_holds(MonoTime now, ReleasedRequests& released) {
+  for (Ack& parked : std::exchange(held_, {})) {
+    if (parked.give_up > now)
+      held_.push_back(std::move(parked));
+    else
+      released.acks.emplace_back(std::move(parked.done), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  }
+}
+
 void ParkedRequests::release_flushed(Offset recovery_point, Offset log_end,
                                      ReleasedRequests& released) {
   // A truncation may have removed the records that an ack waits for.

@@ -57,6 +57,8 @@ class ParkedRequests {
   void release_replicated(Offset high_watermark, ReleasedRequests& released);
   // Ends the holds whose time is over. Acks above `durable_end` go on to wait for the flush.
   void end_holds(MonoTime now, Offset durable_end, ReleasedRequests& released);
+  // Like end_holds(), but the requests get NOT_LEADER_OR_FOLLOWER.
+  void fail_holds(MonoTime now, ReleasedRequests& released);
   void release_flushed(Offset recovery_point, Offset log_end, ReleasedRequests& released);
   void release_consumers(ReleasedRequests& released) { wake_all(consumers_, released); }
   void release_followers(ReleasedRequests& released) { wake_all(followers_, released); }

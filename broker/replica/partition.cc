@@ -422,14 +422,13 @@ void Partition::end_holds() {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
     const MonoTime now = surroundings_.clock.now();
-    const MonoTime renewed = surroundings_.ack_hold.until(now);
-    // A leader that is cut off, or whose disk hangs, may have been replaced without hearing of it.
-    const bool may_be_replaced = leading_ && leading_->committed().isr.size() > 1 &&
-                                 (surroundings_.ack_hold.is_cut_off(now) || log.files().health()->hangs());
-    if ((leading_ && !is_confirmed_) || (may_be_replaced && now >= renewed))
+    // A leader without a registration or any contact, or whose disk hangs, may have been replaced without hearing of it.
+    if (leading_ && !is_confirmed_)
       parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
-    else if (now < renewed)
+    else if (const MonoTime renewed = surroundings_.ack_hold.until(now); now < renewed)
       after.end_holds_at = renewed;
+    else if (surroundings_.ack_hold.is_cut_off(now) || log.files().health()->hangs())
+      parked_.fail_holds(now, after.released);
     else
       parked_.end_holds(now, is_unsynced(log) ? log.local().recovery_point() : log.log_end(), after.released);
   }

@@ -17,16 +17,18 @@ PartitionsByLeader planned_leader_changes(const Picture& picture,
 }
 
 void MovedWorkCounter::count(const Picture& picture, const Effects& effects) {
-  if (picture.suspicions.suspects.empty()) return created_with_suspect_.clear();
+  std::erase_if(created_with_suspect_,
+                [&](const auto& each) { return picture.suspect(each.first) == nullptr; });
+  if (picture.suspicions.suspects.empty()) return;
   for (const StateWrite& write : effects.state_writes)
     if (!picture.partition(write.tp)->state)
       for (const BrokerId id : write.state.isr)
-        if (picture.is_suspected(id, write.tp)) created_with_suspect_.emplace(id, write.tp);
+        if (picture.is_suspected(id, write.tp)) created_with_suspect_[id].insert(write.tp);
   for (const StateChange& change : effects.state_changes) {
     if (change.kind != StateChange::Kind::ordinary) continue;
     for (const BrokerId id : demoted_brokers(change)) {
       if (!picture.is_suspected(id, change.partition) ||
-          created_with_suspect_.contains({id, change.partition}))
+          created_with_suspect_[id].contains(change.partition))
         continue;
       if (change.leader_before == id) ++moved_[id].leaderships;
       if (!contains(change.isr, id)) ++moved_[id].isrs;

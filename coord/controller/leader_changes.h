@@ -36,7 +36,7 @@ class MovedWorkCounter {
 
  private:
   MovedWorkBySuspect moved_;
-  std::set<std::pair<BrokerId, TopicPartition>> created_with_suspect_;
+  std::map<BrokerId, std::set<TopicPartition>> created_with_suspect_;
 };
 
 }  // namespace quokka

@@ -17,7 +17,8 @@ void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
       continue;
     }
     // A change of the timing replaces the connections.
-    if (timing != timing_) known->second.due = first_due;
+    const int64_t silences = known->second.is_stopping ? kStopSilences - 1 : 1;
+    if (timing != timing_) known->second.due = now + Duration{timing.silence.us * silences};
     contacts.insert(contacts_.extract(known));
   }
   contacts_ = std::move(contacts);
