@@ -64,7 +64,9 @@ follow_block() { # language, text
     text)
       printf '%s' "$2" | without_times | diff - <(without_times < output) ||
         fail "the output (>) differs from the page (<)"
-      if grep -E '[0-9]{5,} ms after the kill' output; then fail "the failover took 10 s or more"; fi
+      if grep -E '[0-9]{5,} ms after the kill' output; then
+        fail "the failover took 10 s or more"
+      fi
       compared=$((compared + 1))
       ;;
     *) fail "a block has the unknown language '$1'" ;;
