@@ -25,7 +25,7 @@ class BusyNotices {
   Duration check(FailoverTiming timing);
 
  private:
-  // A task that has been posted to a loop.
+  // An empty task on an event loop. The time for which it has not run is the lag of that loop.
   struct Ping {
     std::optional<MonoTime> posted_at{};
     std::shared_ptr<std::atomic<bool>> has_run = std::make_shared<std::atomic<bool>>(false);

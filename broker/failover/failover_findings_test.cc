@@ -18,7 +18,7 @@ class FailoverFindings : public ::testing::Test {
       brokers_.push_back({BrokerId(id), {}, {}, BrokerEpoch(id), true});
   }
   static Incarnation broker(int32_t id) { return {BrokerId(id), BrokerEpoch(id)}; }
-  // The failure began 2 s ago.
+  // Adds a report of `witness` that `subject` failed 2 s ago.
   void report(int32_t subject, int32_t witness, Evidence evidence = Evidence::silence) {
     FailureReport made{broker(subject), broker(witness), evidence};
     if (evidence == Evidence::disk) made.disks.directories = {"/data/b"};

@@ -75,7 +75,7 @@ void Heartbeats::on_result(BrokerId id, Link& link,
   } else if (result->message.is_stopping) {
     detector_.on_stopping(id, now);
   } else {
-    // A broker that denies the request is alive too.
+    // An error response, such as an authorization failure, also proves that the broker is alive.
     detector_.on_response(id, now);
     link.has_responded = true;
     link.retries.reset();

@@ -1,4 +1,4 @@
-// Gives the diagnosis the failure reports that this broker has read.
+// Shares the brokers that are reported as failed with the code that explains cluster problems.
 #pragma once
 
 #include <memory>

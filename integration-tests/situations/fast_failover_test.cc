@@ -162,7 +162,7 @@ TEST_F(FastFailoverTest, ADynamicConfigTurnsItOffAndOn) {
   ASSERT_TRUE(eventually(kPatienceMs, [&] { return znodes_.children(kReports).size() == 2; }));
   znodes_.change_config("brokers/<default>", {{"quokka.failover.silence.ms", "-1"}});
   EXPECT_TRUE(eventually(kPatienceMs, [&] { return znodes_.children(kReports).empty(); }));
-  // No timer of a long silence may delay the next change.
+  // Timers that were set for a silence of an hour must not delay the return to the short one.
   znodes_.change_config("brokers/<default>", {{"quokka.failover.silence.ms", "3600000"}});
   const auto watches = [&](int id) {
     return cluster_.metric(id, R"(kafka_server_Failover_Value{name="WatchedBrokerCount"})") == 2;
