@@ -14,7 +14,7 @@ Error no_response_from(BrokerId broker, const Error& cause) {
           "Broker " + std::to_string(broker.value) + " did not respond (" + cause.message + ")."};
 }
 
-// A page does not wait for a suspect.
+// Returns an error if the broker is suspected, so that a page does not wait for a request to it.
 Status check_not_suspected(const ViewHolder& holder, BrokerId broker) {
   const ClusterViewPtr view = holder.get();
   const BrokerView* found = view->broker(broker);

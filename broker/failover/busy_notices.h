@@ -12,8 +12,9 @@
 
 namespace quokka {
 
-// Heartbeats wait in the event loops like other requests. While those loops are behind, this class
-// tells the broker's witnesses so from the coordination loop, which clients do not load.
+// Heartbeat requests queue in the event loops like other requests. While those loops lag, this
+// class sends busy notices to the broker's witnesses from the coordination loop, which serves no
+// clients. A busy notice is a PeerHeartbeat request with busy_broker_id.
 //
 // Heartbeats owns it and calls it on the coordination loop.
 class BusyNotices {

@@ -18,7 +18,7 @@ namespace quokka {
 // quick, and twice as many after each relapse. Followers copy records during that time, so a disk
 // that still fails real writes stays reported.
 //
-// HungDiskMonitor owns one for each log directory.
+// HungDiskMonitor owns one for each log directory, and calls it on the coordination loop.
 class DiskWatch {
  public:
   static constexpr int64_t kSamplesPerHang = 20;
@@ -45,7 +45,7 @@ class DiskWatch {
   DiskCondition condition_ = DiskCondition::responsive;
   bool is_reported_ = false;
   bool is_probing_ = false;
-  bool is_probe_quick_ = false;  // nothing has taken long since that probe began
+  bool is_probe_quick_ = false;  // no simple operation or probe call was slow during the probe
   bool has_hung_since_probe_began_ = false;
   bool awaits_probe_ = false;  // no whole probe has run since the disk last hung
   int64_t since_probe_ = kSamplesPerHang;

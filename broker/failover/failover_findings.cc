@@ -38,7 +38,8 @@ Problem finding_of(BrokerId id, const Accusation& accusation, const FailoverFact
   return problem;
 }
 
-// Returns why the work of a silent broker has not moved, or "" if its witnesses have not reported.
+// Returns why the work of a silent broker cannot fail over. Returns "" if fast failover is
+// available, and either no witness or enough witnesses have reported the broker.
 std::string obstacle_to_failover(const BrokerView& broker, const FailoverFacts& facts) {
   const BrokerViews& brokers = facts.view.brokers();
   const auto members = std::ranges::count(brokers, true, &BrokerView::has_heartbeats);

@@ -1,4 +1,4 @@
-// Words the accusations and probations for the log and for `quokka explain`. PURE.
+// Describes accusations and probations for the log and for `quokka explain`. PURE.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 namespace quokka {
 
 AccusedBrokers accused_in(const Accusations& accusations);
-// Returns who accuses the broker, on what evidence, and what follows from it, without a last
+// Returns a text that names the witnesses, their evidence and the consequence. It has no final
 // period.
 std::string accusation_text(BrokerId id, const Accusation& accusation);
 
@@ -25,8 +25,9 @@ struct FailoverFacts {
   WallTime wall_now;
 };
 
-// `found` has the findings of all brokers. A cluster without fast failover is not a problem as
-// such, so the reason is given only for a broker that `found` shows to be silent.
+// Returns the findings about accusations and probations. `found` has the findings of all brokers so
+// far. A cluster without fast failover is not a problem in itself, so the result says why fast
+// failover is unavailable only for a broker that `found` shows to be silent.
 Problems explain_suspicions(const FailoverFacts& facts, const Question& question,
                             const Problems& found);
 

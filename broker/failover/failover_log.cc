@@ -70,7 +70,7 @@ void FailoverLog::on_own_reports(const std::vector<FailureReport>& before,
   }
 }
 
-// The witness alone logs a report that no other broker confirms.
+// An unconfirmed report is not logged here. Only its witness logs it, in on_own_reports().
 void FailoverLog::on_accusations(const Accusations& before, const Accusations& now) {
   AccusedBrokers accused = accused_in(now);
   int64_t suspects = 0;
@@ -110,8 +110,8 @@ void FailoverLog::on_probations(std::map<BrokerId, Probation::Term> terms) {
   context_.metrics().gauge(kFailoverFamily, "BrokersOnProbationCount").set(std::ssize(probations_));
 }
 
-// One failover may take several events. It has lasted until the last one that soon follows the
-// first.
+// One failover may take several controller events. An event counts as part of it if it comes within
+// kFollowsWithin of the previous one, and the failover lasts until the last such event.
 void FailoverLog::on_moved(const MovedWorkBySuspect& moved, const Accusations& accusations) {
   constexpr Duration kFollowsWithin = Duration::seconds(5);
   for (const auto& [id, work] : moved) {

@@ -14,8 +14,9 @@
 
 namespace quokka {
 
-// It also offers the current accusations to Insight, as an AccusedHolder. FailoverSubsystem owns it
-// and calls it on the coordination loop.
+// Logs each change of the reports, suspicions and probations, updates their metrics, and remembers
+// recent failovers. It also provides the AccusedHolder from which Insight reads the current
+// accusations. FailoverSubsystem owns it and calls it on the coordination loop.
 class FailoverLog {
  public:
   explicit FailoverLog(NodeContext& context);
@@ -24,7 +25,7 @@ class FailoverLog {
                       const std::vector<FailureReport>& now);
   void on_accusations(const Accusations& before, const Accusations& now);
   void on_probations(std::map<BrokerId, Probation::Term> terms);
-  // On the controller.
+  // Only the controller calls it, after it has moved work away from suspects.
   void on_moved(const MovedWorkBySuspect& moved, const Accusations& accusations);
 
   // The failovers that this broker has performed as the controller in the last hour.

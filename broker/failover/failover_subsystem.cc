@@ -77,7 +77,8 @@ void FailoverSubsystem::tick() {
   probe_zookeeper();
 }
 
-// A broker without witnesses can still learn of a failover as long as ZooKeeper responds.
+// A broker that gets no heartbeats can still learn of a failover from ZooKeeper. So a response from
+// ZooKeeper lets AckHold stop renewing the hold of acks=1.
 void FailoverSubsystem::probe_zookeeper() {
   AckHold& hold = context_.services().get<ReplicaTable>().ack_hold();
   auto& session = context_.services().get<ZookeeperSession>();
@@ -91,7 +92,8 @@ void FailoverSubsystem::probe_zookeeper() {
 
 // The controlled shutdown is over by now, and the listeners close next.
 void FailoverSubsystem::drain(Task done) {
-  // Without it, the witnesses are what moves the leaderships.
+  // Without a controlled shutdown, this broker still leads its partitions. It does not announce its
+  // stop then, so that its witnesses report it and the leaderships move.
   if (context_.config().controlled_shutdown_enable) responder_.announce_stop();
   hung_disks_.stop();
   heartbeats_.update({});

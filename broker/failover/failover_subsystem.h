@@ -16,9 +16,10 @@
 
 namespace quokka {
 
-// As a witness, the broker publishes what its heartbeats find. It judges the reports of all
-// brokers, and hands the suspects to the controller's runner, which acts on them if this broker is
-// or becomes the controller. The node owns it and calls it on the coordination loop.
+// Publishes this broker's failure reports: the brokers that do not respond to its heartbeats, and
+// its own hung disks. It derives the suspects from the reports of all brokers, and passes them to
+// ControllerRunner, which acts on them if this broker is or becomes the controller. The node owns
+// it and calls it on the coordination loop.
 class FailoverSubsystem final : public Subsystem {
  public:
   explicit FailoverSubsystem(NodeContext& context);

@@ -44,10 +44,11 @@ void Heartbeats::update(FailoverTiming timing) {
   scope_.post([this] { report_changes(); });
 }
 
-// The connection is replaced only long after the subject counts as lost. Until then, a late
-// response still proves that it is alive.
+// The request times out, which closes its connection, only long after the subject counts as lost.
+// Until then, a late response still proves that the subject is alive.
 void Heartbeats::send(BrokerId id, Link& link) {
-  // The detector is lenient with a subject until its first response, so that one is not held.
+  // The first request asks for an immediate response, because the detector is slower to report a
+  // subject that has never responded.
   const Duration wait = link.has_responded ? timing_.heartbeat_interval() : Duration();
   const PeerHeartbeatRequest request{id, static_cast<int32_t>(wait.to_millis())};
   link.client.send<PeerHeartbeatResponse>(
@@ -82,7 +83,7 @@ void Heartbeats::on_result(BrokerId id, Link& link,
     report_refusal(error, id, ApiKey::PEER_HEARTBEAT, link.client.settings().user);
     error == ErrorCode::NONE ? send(id, link) : send_after(timing_.heartbeat_interval());
   }
-  // The listener may destroy this link.
+  // changed_ runs in a later task, because it may destroy this link.
   if (detector_.losses() != losses_) scope_.post([this] { report_changes(); });
 }
 

@@ -13,8 +13,9 @@
 
 namespace quokka {
 
-// The shell of Detector. Each subject has a connection of its own, with one request in flight.
-// FailoverSubsystem owns it and calls it on the coordination loop.
+// Sends PeerHeartbeat requests, and passes their results to Detector. Each watched broker, called a
+// subject, has a connection of its own with one request in flight. FailoverSubsystem owns this
+// object and calls it on the coordination loop.
 class Heartbeats {
  public:
   // `changed` runs after losses() has changed, never within a call.

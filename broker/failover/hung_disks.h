@@ -15,9 +15,10 @@
 
 namespace quokka {
 
-// Samples the operations on each log directory a few times a second, and publishes what its
-// DiskWatch concludes in DiskActivity and as a report. It takes no lock that is held during disk
-// I/O. Only probes need the pool, so a blocked append is found even if the pool is full.
+// Samples the operations in progress on each log directory, every 250 ms by default. It publishes
+// the conclusion of each DiskWatch in DiskActivity::condition and in report(). It takes no lock
+// that is held during disk I/O. Only probes need the pool, so a blocked append is found even if the
+// pool is full.
 //
 // FailoverSubsystem owns it and calls it on the coordination loop.
 class HungDiskMonitor {
@@ -31,7 +32,7 @@ class HungDiskMonitor {
   };
   struct Report {
     HungDisks disks;
-    // It stays the same while `disks` does, and grows when they change.
+    // The age of the hang. It is constant while `disks` is, and grows whenever `disks` changes.
     Duration age;
   };
   // `has_recovered` is true if a directory has ceased to hang with this sample.

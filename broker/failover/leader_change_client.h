@@ -6,8 +6,9 @@
 
 namespace quokka {
 
-// The requests bypass the controller's queues, where they could wait behind the creation of logs.
-// FailoverSubsystem owns it and calls it on the coordination loop.
+// Asks leaders to let their followers catch up before a planned leader change. The requests bypass
+// the controller's queues, where they could wait behind the creation of logs. FailoverSubsystem
+// owns it and calls it on the coordination loop.
 class LeaderChangeClient {
  public:
   explicit LeaderChangeClient(const NodeContext& context);

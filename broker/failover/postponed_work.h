@@ -1,4 +1,4 @@
-// Performs what the controller's requests had to leave undone because a disk was blocked.
+// Applies the role changes and log deletions that were postponed because a disk was blocked.
 #pragma once
 
 #include "broker/subsystem/node_context.h"
@@ -13,7 +13,8 @@ class PostponedWork {
  public:
   explicit PostponedWork(NodeContext& context) : context_(context), scope_(context.loop()) {}
 
-  // Call it a few times a second. `has_disk_recovered` is true if a directory has ceased to hang.
+  // Call it after each sample of HungDiskMonitor. `has_disk_recovered` is true if a log directory
+  // has ceased to hang.
   void retry(bool has_disk_recovered);
 
  private:

@@ -37,7 +37,7 @@ PartitionView stored_view(PartitionIndex index, const znodes::PartitionState& st
   return view;
 }
 
-// What ZooKeeper has about the partitions of one topic that have other leaders.
+// The znodes of one topic, and of those of its partitions whose state names another leader.
 struct StoredTopic {
   std::string name;
   std::map<PartitionIndex, PartitionView> states;
@@ -45,7 +45,8 @@ struct StoredTopic {
   int64_t created = -1;
 };
 
-// Returns nullopt if it is not certain that the replica belongs to this topic and stays in it.
+// Returns the follower role that `state` gives the replica. Returns nullopt if the topic may have
+// been recreated, or if a reassignment may have removed the replica.
 std::optional<ReplicaTable::RoleChange> follower_role(const Partition& replica,
                                                       const StoredTopic& topic,
                                                       const PartitionView& state,
@@ -147,7 +148,8 @@ void ReplacedLeaders::read(const std::string& path, const TopicPartition& tp) {
     // The partition is read again if this broker still leads it later.
     if (!state) watched_.erase(path);
     if (!state || state->leader == context_.self()) return;
-    // The controller writes states in batches, and so they arrive.
+    // The controller writes states in batches, so a short delay lets one read of a topic's znode
+    // serve many partitions.
     if (found_.empty()) scope_.call_after(Duration::millis(10), [this] { read_topics(); });
     found_[tp.topic].insert_or_assign(tp.partition,
                                       stored_view(tp.partition, *state, stat.version));

@@ -26,7 +26,7 @@ void SilentBrokers::tick() {
   bool has_recovered = false;
   std::erase_if(is_silent_, [&](const auto& each) {
     const BrokerView* broker = view->broker(each.first);
-    if (broker == nullptr) return true;  // Its clients still wait for it.
+    if (broker == nullptr) return true;  // This is no recovery: clients may still wait for it.
     has_recovered = has_recovered || (each.second && !broker->is_suspected);
     return !broker->is_suspected;
   });

@@ -159,7 +159,7 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       broker, request, {kDescribeCluster, kPatience}, gathering,
       [this, broker, answers,
        asked_at = loop_.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
-        // A suspicion explains the silence better.
+        // The finding about the suspicion already explains why the broker does not respond.
         if (!answer && accused()->suspects.contains(broker)) return;
         if (!answer)
           return answers.found->push_back(explain_silence(broker, kPatience, answer.error()));

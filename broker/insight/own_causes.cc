@@ -121,7 +121,7 @@ OwnCauses::OfPartitions OwnCauses::look_at_partitions(const Question& question) 
   std::set<std::string> directories;  // those with a replica of the topic in the question
   for (const PartitionPtr& partition : context_.services().get<ReplicaTable>().all()) {
     if (question.topic && !question.includes(partition->name())) continue;
-    // A look at a log on a disk that hangs could block this thread too.
+    // Logs on a hung disk are skipped, because inspecting them could block this thread too.
     const Suspect* own = accused->suspect_of(self_, partition->name());
     if (own != nullptr && !own->is_unreachable) continue;
     if (question.topic) directories.insert(partition->log()->health()->path());

@@ -77,8 +77,9 @@ class DirectoryFlusher {
 
   Mutex mutex_;  // No other lock is taken under it.
   FlushQueue queue_ GUARDED_BY(mutex_);
-  // Acknowledgements also wait while blocked tasks occupy all threads of `pool_`. It begins
-  // again whenever the queue advances, because a busy queue may never be empty.
+  // Lets HungDiskMonitor see how long logs with flush.messages=1 wait in `queue_`, as they do when
+  // blocked tasks occupy all threads of `pool_`. The operation restarts whenever the queue
+  // advances, because a busy queue may never be empty.
   PendingOperations::Operation queue_wait_ GUARDED_BY(mutex_);
 };
 

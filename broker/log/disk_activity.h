@@ -13,7 +13,8 @@ namespace quokka {
 
 // Measures the age of the oldest operation in progress without reading a clock. An operation counts
 // in the current one of two buckets, and sample() switches buckets whenever the other one is empty.
-// Any thread may begin and end operations, and no method blocks.
+// DiskActivity and HungDiskMonitor own the instances. Any thread may begin and end operations, and
+// no method blocks.
 class PendingOperations {
  public:
   struct End {

@@ -120,7 +120,8 @@ Status LogUpkeep::record_purge(const PartitionLogPtr& log, Offset end) {
     if (log->log->compaction().purged().is_stored(end)) return {};
     log->log->compaction().purged().raise_end(end);
   }
-  // A follower's append waits for this.
+  // The checkpoint counts for the detection of hung disks, because a follower's append waits for
+  // it.
   const auto pending = log->health()->activity().compound.begin();
   if (auto status =
           logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::purged_end);

@@ -51,7 +51,8 @@ class PartitionLog {
     MutexLock lock(health_mutex_);
     return health_;
   }
-  // Any thread. Counts an append, including its wait for the lock, so that a hang is detected.
+  // Any thread. Registers an append with DiskActivity until the result is destroyed. Call it before
+  // taking the partition lock, so that a hang is also detected while the append waits for the lock.
   [[nodiscard]] PendingOperations::Operation begin_append() const EXCLUDES(health_mutex_) {
     MutexLock lock(health_mutex_);
     return health_->activity().simple.begin();

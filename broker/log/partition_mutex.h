@@ -72,8 +72,9 @@ class SCOPED_CAPABILITY StateLock {
   PartitionMutex& mutex_;
 };
 
-// A StateLock that first waits, for a limited time, until the write in progress has ended. If it
-// has, its holder may give the replica a role. Only one thread at a time may use this mode.
+// A StateLock that first waits, for a limited time, until the write in progress has ended. Unless
+// is_write_blocked() is true, its holder may give the replica a role. Only one thread at a time may
+// use this mode, which the serial queue of control requests ensures.
 class SCOPED_CAPABILITY RoleLock {
  public:
   RoleLock(PartitionMutex& mutex, Duration timeout) ACQUIRE(mutex) NO_THREAD_SAFETY_ANALYSIS

@@ -170,7 +170,8 @@ void StorageSubsystem::start() {
 }
 
 // The space level of a replica changes with that of its directory, and when the replica moves to
-// another directory. After a disk has hung, the controller has to repeat the requests that failed.
+// another directory. The controller is also notified when a hung disk has recovered, so that it
+// repeats the requests that failed meanwhile.
 void StorageSubsystem::tick() {
   if (context_.is_stopping()) return;
   const std::vector<DirectoryHealthPtr> directories = directories_.directories();

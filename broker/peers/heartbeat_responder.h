@@ -15,19 +15,20 @@ namespace quokka {
 // A request waits on the loop of its connection. The coordination loop has no part in it, so a
 // controller that is busy with a large event is not taken for dead.
 //
-// FailoverSubsystem owns it. It must outlive the loops' last task.
+// FailoverSubsystem owns it, and the event loops call it. It must outlive their last task.
 class HeartbeatResponder {
  public:
   static constexpr Duration kWaitMax = Duration::seconds(60);
 
-  // `on_busy` runs on the loop of a request in which a broker says that it is busy.
+  // `on_busy` gets the sender of each busy notice (see BusyNotices), on the loop of that request.
   explicit HeartbeatResponder(std::function<void(BrokerId)> on_busy)
       : on_busy_(std::move(on_busy)) {}
 
   void on_busy_notice(BrokerId sender) const { on_busy_(sender); }
   // On the call's loop.
   void respond_after(Duration wait, CallPtr call) EXCLUDES(mutex_);
-  // Any thread. Tells the witnesses at once that the coming silence is no failure.
+  // Any thread. Responds at once with is_stopping, so that the witnesses do not report the shutdown
+  // as a failure.
   void announce_stop() EXCLUDES(mutex_);
 
  private:

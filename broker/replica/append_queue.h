@@ -37,7 +37,8 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   static constexpr Duration kBacklogAge = Duration::seconds(1);
   static constexpr size_t kBacklogBytes = 8 << 20;
 
-  // Disk work that takes longer is checked at this interval for batches that need not wait for it.
+  // While disk work is blocked, the queue checks at this interval for batches that it can report
+  // early: those that are already appended, and those whose partition has another leader now.
   static constexpr Duration kCheckInterval = Duration::millis(250);
 
   explicit AppendQueue(Loop& loop) : loop_(loop) {}

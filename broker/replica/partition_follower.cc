@@ -117,7 +117,8 @@ void PartitionFollower::on_disk_recovered() {
   ReleasedRequests released;
   {
     StateLock lock(*log_->mutex);
-    // A follower has parked nothing but its fetcher, which checks the flush again.
+    // Only the fetcher can be parked on a follower. It is safe to wake, because it checks again
+    // whether the log is flushed.
     const Offset end = log_->log->log_end();
     if (following_) parked_.release_flushed(end, end, released);
   }

@@ -64,7 +64,8 @@ class PartitionFollower {
   // Pool. The partition has no leader. A restart must not make a recreated log look like the
   // original, which an election would trust more.
   void on_offline() EXCLUDES(*log_->mutex);
-  // Pool. A log directory has ceased to hang. Resumes what has waited for the disk of this log.
+  // Pool. A log directory has ceased to hang. Wakes the fetcher, and performs a postponed write or
+  // removal of kRecreatedMark.
   void on_disk_recovered() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.

@@ -9,7 +9,8 @@
 
 namespace quokka {
 
-// FailoverLog owns and sets it. Any thread may call it.
+// Holds an immutable snapshot of the accused brokers. FailoverLog owns it and replaces the
+// snapshot. Any thread may call it.
 class AccusedHolder {
  public:
   // Never returns null.

@@ -65,7 +65,7 @@ void MoveExecutor::on_completed(const EndedMove& ended, const Picture& picture, 
   for (BrokerId id : difference(move.from, move.to)) recently_left_[{move.partition, id}] = expiry;
   const std::optional<LeaderAndIsr>& state = picture.partition(move.partition)->state;
   const BrokerId preferred = move.to.front();
-  // The leader imbalance check elects such a broker later.
+  // A preferred leader that is suspected or on probation is left to a later leader imbalance check.
   if (picture.is_suspected(preferred, move.partition) ||
       picture.suspicions.on_probation.contains(preferred))
     return;

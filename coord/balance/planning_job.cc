@@ -205,8 +205,9 @@ void avoid_suspects(PlanningJob& job, BalancePlan& plan) {
   });
 }
 
-// A broker on probation may become the preferred leader, because MoveExecutor does not elect it.
-// But a reassignment that removes the leader elects the first replica by itself.
+// Keeps moves from electing a broker on probation. Such a broker may become the preferred leader,
+// because MoveExecutor does not elect it. But a reassignment that removes the leader elects the
+// first replica by itself, so another replica is put first then.
 void avoid_probation(PlanningJob& job, BalancePlan& plan) {
   const auto may_lead = [&](BrokerId id) { return !job.suspicions.on_probation.contains(id); };
   std::erase_if(plan.moves, [&](const PlannedMove& move) {

@@ -17,7 +17,7 @@ namespace quokka {
 // disks, and the reports on which the controller does not act.
 struct AccusedBrokers {
   std::map<BrokerId, Suspect> suspects{};
-  bool are_too_many = false;         // so the controller leaves the work of all suspects in place
+  bool are_too_many = false;         // if true, the controller moves the work of no suspect
   std::set<BrokerId> unconfirmed{};  // only one witness has lost contact with each of these
 
   // Returns nullptr unless a suspicion covers the broker's replica of the partition.
@@ -25,7 +25,7 @@ struct AccusedBrokers {
   bool is_unreachable(BrokerId id) const;
 };
 
-// Returns false if the broker is down or suspected, so that a page should not wait for it.
+// Returns false if the broker is down or suspected, so that a request to it would probably fail.
 bool is_worth_asking(const ClusterView& view, BrokerId id);
 
 // "Broker 3 is suspected to have failed: it refuses connections from brokers 1 and 2."

@@ -151,7 +151,8 @@ Effects ControllerCore::on(const RetiredBrokersChanged& event) {
 
 Effects ControllerCore::on(const SuspicionsChanged& event) {
   const bool has_news = picture_.suspicions.suspects != event.suspicions.suspects;
-  // A broker that has recovered may now replace one that is still suspected.
+  // All suspects are examined, not only new ones, because a broker that has recovered may now
+  // replace one that is still suspected.
   std::set<BrokerId> suspects;
   for (const auto& [id, suspect] : event.suspicions.suspects) suspects.insert(id);
   picture_.suspicions = event.suspicions;
@@ -161,7 +162,8 @@ Effects ControllerCore::on(const SuspicionsChanged& event) {
   for (const TopicPartition& tp : picture_.partitions_on(suspects)) {
     if (!suspected_.has_suspect_in_sync(tp) || picture_.is_unreadable(tp)) continue;
     mark(tp);
-    // The responses have the current min.insync.replicas, in case the estimate keeps the suspect.
+    // The replicas report their current min.insync.replicas in the LeaderAndIsr responses. It may
+    // be lower than the controller's estimate, and then allow the suspect to leave the ISR.
     outbox_.tell_replicas(tp);
   }
   return next();

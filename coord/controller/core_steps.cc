@@ -362,7 +362,8 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
-  // Suspects that a Kafka leader adds would otherwise leave and join again without end.
+  // An AlterPartition that adds only suspects causes no shrink. A Kafka leader would add them back
+  // after each shrink, without end.
   const bool can_shrink =
       proposal.cause != Cause::alter_partition ||
       std::ranges::any_of(difference(proposal.state.isr, isr_before),

@@ -27,8 +27,8 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
   // Unlike in Kafka, only the leader may propose an ISR.
   if (request.broker != state.leader || !contains(asked.isr, state.leader))
     return ErrorCode::INVALID_REQUEST;
-  // A suspect that has caught up may join only an ISR that is too small without it. Kafka does not
-  // report its min.insync.replicas, so there it always may.
+  // A suspect that has caught up may join only an ISR that is below min.insync.replicas. A Kafka
+  // leader does not report that config, so it may always add a suspect.
   const auto is_unwanted_suspect = [&](BrokerId id) {
     return picture.is_suspected(id, tp) && !contains(state.isr, id) &&
            asked.min_insync_replicas > 0 && std::ssize(state.isr) >= asked.min_insync_replicas;

@@ -30,10 +30,9 @@ class Maintenance {
   std::optional<std::string> why_avoided(const TopicPartition& tp, BrokerId broker,
                                          BrokerId other) const;
   // Returns the best replica that is online and in the ISR of `state`, if it is better than the
-  // leader. A suspicion counts most, and then free space, because a leader without it rejects
-  // records. Then follow the access to the store and maintenance. Probation counts least, and
-  // neither for the current leader nor in an election that `is_requested`. The partition must
-  // exist.
+  // leader. The criteria are, from the most important: suspicion, free space (a leader without it
+  // rejects records), access to the object store, maintenance and probation. Probation is ignored
+  // for the current leader, and if `is_requested` is true. The partition must exist.
   std::optional<BrokerId> substitute_leader(const TopicPartition& tp, const LeaderAndIsr& state,
                                             bool is_requested = false) const;
   // Gives a proposed state its substitute leader, if there is one, in a new leader epoch.

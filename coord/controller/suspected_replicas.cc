@@ -17,7 +17,8 @@ void SuspectedReplicas::on_log(const std::string& topic, const ReplicaLog& log) 
   if (log.min_insync_replicas > 0) just_reported_[topic] = log.min_insync_replicas;
 }
 
-// Returns nullopt until a replica has reported it.
+// Returns the min.insync.replicas of the partition. Returns nullopt if no replica has reported it
+// and the controller's own broker, which would know the config, is not in the ISR.
 std::optional<int32_t> SuspectedReplicas::minimum(const TopicPartition& tp,
                                                   const LeaderAndIsr& state) const {
   const PartitionPicture& partition = *picture_.partition(tp);

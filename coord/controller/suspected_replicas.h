@@ -2,7 +2,7 @@
 // the partition keeps a leader that is not suspected, and min.insync.replicas members. Maintenance
 // moves the leaderships.
 //
-// ControllerCore owns it.
+// ControllerCore owns it and calls it on the coordination loop.
 #pragma once
 
 #include <cstdint>

@@ -37,8 +37,8 @@ class TopicDeletions {
   // Returns true if remove_replicas must be called again for the partition.
   [[nodiscard]] bool on_stop_replica_answered(BrokerId broker, const TopicPartition& tp,
                                               ErrorCode error);
-  // Called when a disk of these brokers may have recovered. A request in flight may have failed
-  // before that, so it is repeated once if it has.
+  // Called when a disk of these brokers may have recovered. A StopReplica request in flight may
+  // have reached its broker before the recovery, so it is repeated once if it fails.
   void on_log_dirs_changed(const std::set<BrokerId>& brokers);
   // Called when the replica's log directory has failed.
   void on_replica_offline(BrokerId broker, const TopicPartition& tp);

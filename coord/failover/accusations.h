@@ -22,7 +22,7 @@ struct Accusation {
   enum class Outcome {
     suspected,          // the controller moves its work
     too_few_witnesses,  // the ZooKeeper session timeout decides
-    too_many_suspects,  // the same
+    too_many_suspects,  // the session timeout decides here too
   };
   Outcome outcome = Outcome::suspected;
   Suspect suspect;
@@ -34,9 +34,10 @@ struct Accusation {
 };
 using Accusations = std::map<BrokerId, Accusation>;
 
-// `brokers` may be outdated or empty if the controller cannot reach `self`. A report is therefore
-// void only if a later registration of its witness is known, or if its subject is not that of
-// `brokers` or `self`.
+// Returns an accusation for each broker that has a valid report. A report is valid only if its
+// subject is `self`, or a broker with heartbeats in `brokers`, in the same broker epoch. A report
+// is void if its witness has registered again. An unknown witness still counts, because `brokers`
+// may be outdated or empty if the controller cannot reach `self`.
 Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
                   Incarnation self);
 

@@ -16,7 +16,7 @@ void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
       contacts.emplace(subject.id, Contact{subject.epoch, now, first_due});
       continue;
     }
-    // A change of the timing replaces the connections.
+    // A new timing restarts the wait, because Heartbeats then replaces its connections.
     const int64_t silences = known->second.is_stopping ? kStopSilences - 1 : 1;
     if (timing != timing_) known->second.due = now + Duration{timing.silence.us * silences};
     contacts.insert(contacts_.extract(known));
@@ -80,7 +80,8 @@ void Detector::on_check(MonoTime planned, MonoTime now) {
   }
 }
 
-// A refusal shows that the network works, so such a subject does not count.
+// Returns true if so many subjects are late that this witness is probably cut off itself. A subject
+// that refuses connections does not count, because a refusal shows that the network works.
 bool Detector::doubts_itself(MonoTime now) const {
   size_t late = 0;
   for (const auto& [id, contact] : contacts_)

@@ -11,17 +11,19 @@
 
 namespace quokka {
 
-// Two rules keep a witness from blaming others for its own trouble, as in Lifeguard. Time in which
-// the witness itself did not run is not counted as silence. And it reports no silence while too
-// many of its subjects are late at once, because it is then probably cut off itself.
+// Declares a subject, which is a broker that this witness watches, lost after refused connections
+// or a late heartbeat response. Two rules keep a witness from blaming others for its own trouble,
+// as in Lifeguard. Time in which the witness itself did not run is not counted as silence. And it
+// reports no silence while too many subjects are late at once, because it is then probably cut off.
 //
-// Heartbeats owns it, reports the results of its requests, and calls on_check() at next_check().
+// The class Heartbeats owns it and calls it on the coordination loop. It reports the result of each
+// request, and calls on_check() at next_check().
 class Detector {
  public:
   struct Loss {
     Incarnation subject;
     Evidence evidence = Evidence::silence;
-    Duration age;  // when the loss was detected
+    Duration age;  // how long the failure had lasted when it was detected
 
     bool operator==(const Loss&) const = default;
   };
@@ -39,13 +41,16 @@ class Detector {
              MonoTime now);
 
   void on_response(BrokerId id, MonoTime now);
-  // The subject stops on purpose, and gets no more heartbeats. It is lost only if it is still
-  // registered after kStopSilences, as when a disk blocks its stop. It may still be the controller.
+  // The subject has announced its shutdown, and gets no more heartbeats. It is lost only if it is
+  // still registered after kStopSilences times the silence, as when a disk blocks its shutdown. It
+  // must be reported then, because it may still be the controller.
   void on_stopping(BrokerId id, MonoTime now);
-  // A broker says that its responses are late because it is saturated. Its work would saturate the
-  // next broker, so that counts as a sign of life, for kBusySilences after its last response.
+  // The subject has sent a busy notice: its responses are late because it is saturated. A failover
+  // would only saturate the next broker, so the notice counts as a sign of life, for up to
+  // kBusySilences times the silence after the subject's last response.
   void on_busy(BrokerId id, MonoTime now);
-  // Such notices wait in the event loops of this broker, which are behind by `lag`.
+  // The event loops of this broker are behind by `lag`. Busy notices may be queued there, so each
+  // subject gets that much more time.
   void set_own_lag(Duration lag) { own_lag_ = lag; }
   // A heartbeat ended without a response.
   void on_failure(BrokerId id, bool is_refused, MonoTime now);

@@ -12,7 +12,8 @@ namespace quokka {
 
 // A broker does not wait after its first suspicion. It waits ten times the silence after the
 // second, and twice as long after each further one. Every broker keeps this history, so that it
-// survives a change of the controller.
+// survives a change of the controller. FailoverSubsystem owns it and calls it on the coordination
+// loop.
 class Probation {
  public:
   struct Term {

@@ -58,7 +58,8 @@ void ReportBoard::on_watch(WatchEvent, const std::string& path) {
   advance();
 }
 
-// A session without a connection would hold a write, and perform it when it is no longer true.
+// Nothing begins while the session is disconnected, because the session would queue a write and
+// might send it after the report has become obsolete.
 void ReportBoard::advance() {
   if (operations_ > 0 || has_failed_ || !session_.is_connected()) return;
   if (is_outdated_) return read();

@@ -17,7 +17,7 @@ namespace quokka {
 // new controller finds them there, and a suspect learns of them although the others cannot reach
 // it. ZooKeeper is used only when a report begins or ends.
 //
-// FailoverSubsystem owns it and calls it on the session's loop.
+// FailoverSubsystem owns it and calls it on the coordination loop.
 class ReportBoard final : public ZookeeperListener {
  public:
   // `changed` runs after reports() has changed, never within a call. The references must outlive
@@ -49,12 +49,12 @@ class ReportBoard final : public ZookeeperListener {
   const BrokerId self_;
   Task changed_;
   std::map<std::string, FailureReport> wanted_;  // by the name of the znode
-  std::map<std::string, DatedReport> listed_;    // the same
+  std::map<std::string, DatedReport> listed_;    // the reports in ZooKeeper, also by name
   std::map<std::string, DatedReport> next_;      // replaces listed_ when the reads have ended
   size_t operations_ = 0;                        // in flight
   bool is_reading_ = false;
   bool is_outdated_ = true;
-  bool has_failed_ = false;  // nothing begins before the next tick
+  bool has_failed_ = false;  // an operation failed, so the next one waits for tick()
   Scope scope_;              // restarts when the session expires
 };
 

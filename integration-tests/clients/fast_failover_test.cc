@@ -58,7 +58,8 @@ class ClientsFollowFailover : public ClusterFixture<ClientsFollowFailover> {
     return eventually(client_timeout_ms,
                       [&] { return partitions_at(member, records) == kPartitions; });
   }
-  // Returns a group whose coordinator is `broker`, or is not.
+  // Returns a group that `broker` coordinates if `is_coordinator` is true, and otherwise one that
+  // another broker coordinates.
   static std::string group_with(int broker, bool is_coordinator) {
     (void)committed_offsets(bootstrap(), "first", "t", 1);  // creates __consumer_offsets
     for (int n = 0; n < 100; ++n) {

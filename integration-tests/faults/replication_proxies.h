@@ -9,7 +9,8 @@
 
 namespace quokka {
 
-// A Fault owns it, so that it outlives the cluster.
+// Lets a test delay or block the traffic between brokers. A Fault owns it, so that it outlives the
+// cluster, and calls it on the test's thread.
 class ReplicationProxies {
  public:
   // Gives each broker a second listener, which it advertises with the port of its proxy.

@@ -7,7 +7,7 @@
 namespace quokka::simulation {
 namespace {
 
-// No broker has an id from here on.
+// Forged reports use ids from this one on for witnesses that do not exist.
 constexpr int kFirstStranger = 100;
 
 }  // namespace
@@ -43,8 +43,8 @@ void FailoverFaults::accuse_one(int broker) {
   around_.agenda.after(span, [&machine] { machine.hold_heartbeats(false); });
 }
 
-// A broker at once deletes a report that has its name and that it did not make. So real witnesses
-// give suspicions of a few milliseconds, and strangers give lasting ones.
+// A broker at once deletes a forged report that names it as the witness. So real witnesses give
+// suspicions of a few milliseconds, and witnesses that do not exist give lasting ones.
 void FailoverFaults::forge_lost_contact(Incarnation subject, Duration span) {
   Draw& draw = around_.agenda.draw;
   std::vector<int> others;

@@ -94,8 +94,8 @@ TEST_F(SimulatedFailoverTest, AnUnreachableLeaderCostsThreeSeconds) {
   expect_median_outage_below(3000, Role::leader, Failure::unreachable);
 }
 
-// The broker blames the others if their ports seem closed. If its packets are lost, it doubts
-// itself.
+// The isolated broker reports the others if its connections are refused. If its packets are
+// dropped, it concludes that it is cut off itself and reports none.
 void expect_nobody_deposed_by_isolated_broker(int brokers, Network::Block how) {
   QuietCluster cluster(1, brokers);
   cluster.run_for(Duration::seconds(1));

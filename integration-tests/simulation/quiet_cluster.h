@@ -17,7 +17,7 @@
 namespace quokka::simulation {
 
 // Its topic has one partition for each broker, three replicas and min.insync.replicas=2. All
-// invariants of Observer are checked.
+// invariants of Observer are checked. A test owns it, and everything runs on the test's thread.
 class QuietCluster {
  public:
   // Returns when all replicas are in sync.

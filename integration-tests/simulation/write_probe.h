@@ -8,8 +8,9 @@
 
 namespace quokka::simulation {
 
-// It writes one record at a time, gives up on a request quickly, and then asks a healthy broker
-// for the leader. So the timeouts of a client are no part of the result.
+// It writes one record at a time, gives up on a request quickly, and then asks a healthy broker for
+// the leader. So the timeouts of a client are no part of the result. QuietCluster owns it and runs
+// it on the test's thread.
 class WriteProbe final : public Client {
  public:
   // The references must outlive this object.
@@ -26,7 +27,8 @@ class WriteProbe final : public Client {
   void find_leader();
   void write(int leader);
   void on_written(int leader, ErrorCode error, Offset offset);
-  // Each record has a producer of its own, because a request that was given up may be overtaken.
+  // Each record has a producer of its own, because a request that timed out may be appended after a
+  // later one, which the history would take for a reordering.
   RecordId record_id() const { return {writes_, 0}; }
 
   History& history_;

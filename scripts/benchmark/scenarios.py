@@ -87,9 +87,10 @@ def _outage_seconds(cluster: Cluster, topic: Topic, victim: int, how: signal.Sig
 
 
 def _fail_over(cluster: Cluster, topic: Topic) -> Figures:
-    """Freezes one broker and later kills another, because Kafka takes long to create the topic.
+    """Measures the outage after one broker freezes, and then after another one is killed.
 
-    Neither is the controller, which with KRaft is a separate process.
+    Both faults share one topic, because Kafka takes long to create it. Neither broker is the
+    controller, which with KRaft is a separate process.
     """
     cluster.create_topic(topic)
     frozen, killed = sorted({1, 2, 3} - {cluster.controlling_broker()})

@@ -34,7 +34,9 @@ Result<Explanations> ask_why(BlockingClient& patient, const Question& question) 
   const std::string query = query_of(question);
   DescribeClusterRequest request;
   request.question = query;
-  // The controller comes first, because it is replaced within seconds if it hangs.
+  // The controller is asked first, because it is the broker most likely to respond. A frozen broker
+  // stays in the metadata until its ZooKeeper session expires, and a request to it has to time out.
+  // A frozen controller, however, is replaced within seconds.
   std::vector<BrokerId> brokers;
   for (const auto& each : metadata->message.brokers) {
     const bool is_controller = each.node_id == metadata->message.controller_id;
