@@ -2,8 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/handlers/testing/broker_for_test.h"
-#include "protocol/messages/produce.h"
-#include "protocol/records/batch_builder.h"
+#include "broker/handlers/testing/one_batch_request.h"
 
 namespace quokka {
 namespace {
@@ -30,17 +29,8 @@ class ProduceBeforeCreation : public testing::Test {
     fields.producer_id = ProducerId(producer);
     fields.producer_epoch = ProducerEpoch(0);
     fields.base_sequence = sequence;
-    BatchBuilder builder(fields);
-    builder.add(1, bytes_of("key"), bytes_of("value"));
-    const std::vector<uint8_t> records = builder.build();
-    std::vector<ProduceRequest::TopicProduceData::PartitionProduceData> partitions(1);
-    partitions[0].records.bytes = Bytes(records);
-    const std::vector<ProduceRequest::TopicProduceData> topics{{"orders", partitions}};
-    ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = 1000;
-    request.topic_data = topics;
-    CallUnderTest call(cluster_.loop, request, 9);
+    const OneBatchRequest sent("orders", -1, OneBatchRequest::one_record(fields));
+    CallUnderTest call(cluster_.loop, sent.request, 9);
     call.outcome().connection = connection_;
     handle_produce(*broker_->services, call.take());
     cluster_.loop.run_ready();

@@ -3,9 +3,8 @@
 
 #include "broker/disk/testing/holding_loop.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/handlers/testing/one_batch_request.h"
 #include "broker/replica/append_queue.h"
-#include "protocol/messages/produce.h"
-#include "protocol/records/batch_builder.h"
 
 namespace quokka {
 namespace {
@@ -31,17 +30,7 @@ class ProduceToBlockedDisk : public ::testing::Test {
   }
   // Sends a batch, and makes broker 2 the leader while the batch waits.
   CallUnderTest produce_and_fail_over(int16_t acks) {
-    BatchBuilder builder{BatchFields()};
-    builder.add(1, bytes_of("key"), bytes_of("value"));
-    const std::vector<uint8_t> records = builder.build();
-    std::vector<ProduceRequest::TopicProduceData::PartitionProduceData> partitions(1);
-    partitions[0].records.bytes = Bytes(records);
-    const std::vector<ProduceRequest::TopicProduceData> topics{{"orders", partitions}};
-    ProduceRequest request;
-    request.acks = acks;
-    request.timeout_ms = 30'000;
-    request.topic_data = topics;
-    CallUnderTest call(loop_, request, 10);
+    CallUnderTest call(loop_, OneBatchRequest("orders", acks).request, 10);
     handle_produce(*broker_->services, call.take());
     cluster_.loop.advance(Duration::seconds(1));
     EXPECT_FALSE(call.outcome().is_done());

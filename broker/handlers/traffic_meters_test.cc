@@ -3,9 +3,8 @@
 
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/handlers/testing/one_batch_request.h"
 #include "protocol/messages/fetch.h"
-#include "protocol/messages/produce.h"
-#include "protocol/records/batch_builder.h"
 
 namespace quokka::traffic_meters_test {
 namespace {
@@ -24,16 +23,8 @@ class TrafficMetersTest : public testing::Test {
     ASSERT_EQ(broker_->replicas->become({change}), std::vector{ErrorCode::NONE});
   }
   void produce() {
-    BatchBuilder builder({});
-    builder.add(1, bytes_of("key"), bytes_of("value"));
-    const std::vector<uint8_t> batch = builder.build();
-    std::vector<ProduceRequest::TopicProduceData::PartitionProduceData> partitions(1);
-    partitions[0].records.bytes = Bytes(batch);
-    const std::vector<ProduceRequest::TopicProduceData> topics{{orders_.topic, partitions}};
-    ProduceRequest request;
-    request.acks = 1;
-    request.topic_data = topics;
-    ASSERT_TRUE(broker_->ask<ProduceResponse>(handle_produce, request, 9));
+    const OneBatchRequest sent(orders_.topic, 1);
+    ASSERT_TRUE(broker_->ask<ProduceResponse>(handle_produce, sent.request, 9));
   }
   void fetch(int64_t offset, int16_t version) {
     std::vector<FetchRequest::FetchTopic::FetchPartition> partitions(1);

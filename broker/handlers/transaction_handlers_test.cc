@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/handlers/testing/one_batch_request.h"
 #include "protocol/messages/describe_producers.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
@@ -84,16 +85,9 @@ class TransactionHandlersTest : public testing::Test {
     return call.outcome().file_bytes;
   }
   ErrorCode produce(std::optional<std::string_view> transactional_id) {
-    std::vector<uint8_t> records = batch(0, 0);
-    std::vector<ProduceRequest::TopicProduceData::PartitionProduceData> partitions(1);
-    partitions[0].records.bytes = Bytes(records);
-    const std::vector<ProduceRequest::TopicProduceData> topics{{"orders", partitions}};
-    ProduceRequest request;
-    request.transactional_id = transactional_id;
-    request.acks = -1;
-    request.timeout_ms = 1000;
-    request.topic_data = topics;
-    return broker_->ask<ProduceResponse>(handle_produce, request, 9)->response.responses[0].partition_responses[0].error_code;
+    OneBatchRequest sent("orders", -1, batch(0, 0));
+    sent.request.transactional_id = transactional_id;
+    return broker_->ask<ProduceResponse>(handle_produce, sent.request, 9)->response.responses[0].partition_responses[0].error_code;
   }
 
   RunnerCluster cluster_;
