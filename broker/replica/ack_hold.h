@@ -8,9 +8,9 @@
 
 namespace quokka {
 
-// A broker that was frozen or cut off may have been replaced without knowing it. What it then
-// acknowledged with acks=1 would be truncated, such as the requests that piled up in its sockets.
-// So when the heartbeats of its witnesses stop, acks=1 waits for the followers. If the broker still
+// A broker that was frozen or cut off may have been replaced without knowing it. Records that it
+// then acknowledged with acks=1 would be truncated, such as those that piled up in its sockets. So
+// when the heartbeats of its witnesses stop, acks=1 waits for the followers. If the broker still
 // leads, that adds only the latency of replication.
 //
 // The hold is renewed while the broker reaches neither a witness nor ZooKeeper, for at most a
@@ -26,12 +26,14 @@ class AckHold {
     if (until_us_ > now.us + 2 * silence.us) begin(now);
     session_timeout_us_ = session_timeout.us;
   }
+  // A witness's heartbeat has arrived. If it comes after a gap, it begins a hold itself.
   void on_heartbeat(MonoTime now) {
     (void)until(now);
     last_heartbeat_us_ = now.us;
     on_contact(now);
   }
-  // While this is true, the caller checks whether ZooKeeper responds, and then calls on_contact().
+  // Returns true if neither a witness nor ZooKeeper has been heard since the heartbeats stopped.
+  // The caller then checks whether ZooKeeper responds, and calls on_contact() if it does.
   bool is_cut_off(MonoTime now) {
     (void)until(now);
     return cut_off_until_us_ != kNone;
@@ -40,6 +42,7 @@ class AckHold {
     if (now.us < cut_off_until_us_.exchange(kNone) && until_us_ < now.us + silence_us_)
       until_us_ = now.us + silence_us_;
   }
+  // Holds acks=1 for twice the silence.
   void begin(MonoTime now) { until_us_ = now.us + 2 * silence_us_; }
 
   // Returns the end of the latest hold, at which the caller must ask again. The first caller after

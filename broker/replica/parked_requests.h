@@ -46,7 +46,8 @@ class ParkedRequests {
 
   void park_until_committed(Ack ack) { insert(commits_, std::move(ack)); }
   void park_until_flushed(Ack ack) { insert(flushes_, std::move(ack)); }
-  // An acks=1 that waits for replication, but succeeds without it at its `give_up`.
+  // Makes an acks=1 request wait for replication. At its `give_up`, end_holds() or fail_holds()
+  // decides its result.
   void hold(Ack ack) { insert(held_, std::move(ack)); }
   // Consumers wait for the high watermark or the last stable offset, followers for the log end.
   void park_consumer(const FetchWaiterPtr& waiter) { insert(consumers_, waiter); }

@@ -32,6 +32,7 @@ Partition::Partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log,
       topic_id_(topic_id),
       log_(std::move(log)),
       surroundings_(surroundings),
+      held_acks_(parked_, surroundings.ack_hold),
       follower_(name_, log_, following_, parked_, surroundings.directories, surroundings.clock) {}
 
 void Partition::attach() {
@@ -170,7 +171,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
     successor_epoch_ = LeaderEpoch();
-    holds_acks_until_ = {INT64_MIN};
+    held_acks_.end_leader_change();
     controller_epoch_ = role.controller_epoch;
     adding_ = role.adding;
     parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
@@ -388,18 +389,10 @@ void Partition::await_ack(Append& append, Afterwards& after) {
     return;
   }
   if (!is_committed && guard_on("W4")) {
-    const MonoTime now = surroundings_.clock.now();
-    MonoTime held_until = std::max(holds_acks_until_, surroundings_.ack_hold.until(now));
-    // The controller is replacing this leader, and the disk may block the request that says so. Holds of the same second share a timer.
-    if (log.files().health()->hangs()) held_until = MonoTime{now.us - now.us % 1'000'000} + Duration::seconds(30);
-    if (now < held_until) return park_held(take_ack(held_until), after);
+    if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), log.files().health()->hangs()))
+      return held_acks_.hold(take_ack(*until), after.end_holds_at);
   }
   if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));
-}
-
-void Partition::park_held(ParkedRequests::Ack ack, Afterwards& after) {
-  if (std::exchange(holds_end_at_, ack.give_up) != ack.give_up) after.end_holds_at = std::max(after.end_holds_at.value_or(ack.give_up), ack.give_up);
-  parked_.hold(std::move(ack));
 }
 
 bool Partition::hold_acks(MonoTime until, AckCallback replicated) {
@@ -407,10 +400,10 @@ bool Partition::hold_acks(MonoTime until, AckCallback replicated) {
   {
     StateLock lock(*log_->mutex);
     if (!leading_) return false;
-    holds_acks_until_ = until;
+    held_acks_.begin_leader_change(until);
     const Offset end = log_->log->log_end();
     if (leading_->high_watermark() >= end) return false;
-    park_held({end, until, std::move(replicated)}, after);
+    held_acks_.hold({end, until, std::move(replicated)}, after.end_holds_at);
   }
   perform(std::move(after));
   return true;
@@ -421,16 +414,12 @@ void Partition::end_holds() {
   {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
-    const MonoTime now = surroundings_.clock.now();
-    // A leader without a registration or any contact, or whose disk hangs, may have been replaced without hearing of it.
+    const Offset durable_end = is_unsynced(log) ? log.local().recovery_point() : log.log_end();
+    // A leader that has lost its registration may have been replaced without hearing of it.
     if (leading_ && !is_confirmed_)
       parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
-    else if (const MonoTime renewed = surroundings_.ack_hold.until(now); now < renewed)
-      after.end_holds_at = renewed;
-    else if (surroundings_.ack_hold.is_cut_off(now) || log.files().health()->hangs())
-      parked_.fail_holds(now, after.released);
     else
-      parked_.end_holds(now, is_unsynced(log) ? log.local().recovery_point() : log.log_end(), after.released);
+      after.end_holds_at = held_acks_.on_timer(surroundings_.clock.now(), log.files().health()->hangs(), durable_end, after.released);
   }
   perform(std::move(after));
 }

@@ -20,6 +20,7 @@
 #include "broker/producer/refused_batches.h"
 #include "broker/replica/ack_hold.h"
 #include "broker/replica/follower.h"
+#include "broker/replica/held_acks.h"
 #include "broker/replica/isr_meters.h"
 #include "broker/replica/lagging_followers.h"
 #include "broker/replica/leader.h"
@@ -101,7 +102,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // that leader. It does not wait for a blocked write. Returns false if this replica knows that epoch already.
   bool step_down(BrokerId leader, LeaderEpoch epoch) EXCLUDES(*log_->mutex);
   // Prepares a planned leader change: until `until`, acks=1 waits for replication. Returns false if the ISR has all records so far, or if this broker
-  // does not lead. Otherwise `replicated` is called once, on any thread, when that is so or the hold has ended.
+  // does not lead. Otherwise `replicated` is called once, on any thread, when the ISR has those records or the hold has ended.
   bool hold_acks(MonoTime until, AckCallback replicated) EXCLUDES(*log_->mutex);
   // StopReplica, or a failed directory: no more reads or appends; everything parked is answered.
   void stop(ErrorCode for_waiters) EXCLUDES(*log_->mutex);
@@ -299,7 +300,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
   // Parks the callback of an appended batch, unless it can be acknowledged at once.
   void await_ack(Append& append, Afterwards& after) REQUIRES(*log_->mutex);
-  void park_held(ParkedRequests::Ack ack, Afterwards& after) REQUIRES(*log_->mutex);
+  // Runs when a timer of HeldAcks expires.
   void end_holds() EXCLUDES(*log_->mutex);
   bool has_valid_ticket(const Append& marker) const REQUIRES(*log_->mutex);
   void check_purges(const Read& read, ReadAnswer& answer) REQUIRES(*log_->mutex);
@@ -322,8 +323,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   BrokerId leader_id_ GUARDED_BY(*log_->mutex);
   LeaderEpoch leader_epoch_ GUARDED_BY(*log_->mutex);
   LeaderEpoch successor_epoch_ GUARDED_BY(*log_->mutex);  // of leader_id_ after step_down(), and otherwise -1
-  MonoTime holds_acks_until_ GUARDED_BY(*log_->mutex){INT64_MIN};
-  MonoTime holds_end_at_ GUARDED_BY(*log_->mutex){INT64_MIN};  // the time of the timer that was set last
   ControllerEpoch controller_epoch_ GUARDED_BY(*log_->mutex);
   std::optional<Leader> leading_ GUARDED_BY(*log_->mutex);     // at most one of the two
   std::optional<Follower> following_ GUARDED_BY(*log_->mutex);
@@ -340,6 +339,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of the markers that are queued
   uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;
   ParkedRequests parked_ GUARDED_BY(*log_->mutex);
+  HeldAcks held_acks_ GUARDED_BY(*log_->mutex);
   PartitionFollower follower_;
 };
 

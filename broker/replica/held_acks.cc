@@ -1,0 +1,33 @@
+#include "broker/replica/held_acks.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quokka {
+
+std::optional<MonoTime> HeldAcks::hold_until(MonoTime now, bool disk_hangs) {
+  const MonoTime until = std::max(leader_change_until_, broker_hold_.until(now));
+  // The controller is replacing this leader, and the disk may block the request that says so. The
+  // time is rounded, so that the holds of one second share a timer.
+  if (disk_hangs) return MonoTime{now.us - now.us % 1'000'000} + Duration::seconds(30);
+  return now < until ? std::optional(until) : std::nullopt;
+}
+
+void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
+  if (std::exchange(last_timer_, ack.give_up) != ack.give_up)
+    timer = std::max(timer.value_or(ack.give_up), ack.give_up);
+  parked_.hold(std::move(ack));
+}
+
+std::optional<MonoTime> HeldAcks::on_timer(MonoTime now, bool disk_hangs, Offset durable_end,
+                                           ReleasedRequests& released) {
+  if (const MonoTime renewed = broker_hold_.until(now); now < renewed) return renewed;
+  // A leader that is cut off, or whose disk hangs, may have been replaced without hearing of it.
+  if (broker_hold_.is_cut_off(now) || disk_hangs)
+    parked_.fail_holds(now, released);
+  else
+    parked_.end_holds(now, durable_end, released);
+  return std::nullopt;
+}
+
+}  // namespace quokka
