@@ -75,6 +75,8 @@ void FailoverSubsystem::tick() {
   board_.tick();
   apply_reports();
   probe_zookeeper();
+  // The samples of the disks are rare if the silence is long.
+  postponed_work_.retry(false);
 }
 
 // A broker that gets no heartbeats can still learn of a failover from ZooKeeper. So a response from

@@ -13,8 +13,8 @@ class PostponedWork {
  public:
   explicit PostponedWork(NodeContext& context) : context_(context), scope_(context.loop()) {}
 
-  // Call it after each sample of HungDiskMonitor. `has_disk_recovered` is true if a log directory
-  // has ceased to hang.
+  // Call it at each tick, and after each sample of HungDiskMonitor. `has_disk_recovered` is true if
+  // a log directory has ceased to hang.
   void retry(bool has_disk_recovered);
 
  private:
