@@ -42,10 +42,10 @@ class ControlRequests {
   void run(Task work) { ports_.queue.run(std::move(work)); }
   // Of the controller whose word was last accepted. Within `work` only.
   ControllerEpoch newest_epoch() const { return newest_epoch_; }
-  // The pool of the queue. Work that has left it for a while goes on there.
+  // The pool on which the queue runs. Work that has waited for something else continues there.
   Pool& pool() const { return ports_.pool; }
-  // Within `work` that creates or deletes logs in these directories. Runs `then` on the pool once it is known of each slow one whether it hangs. That
-  // takes a few seconds, whereas a call to a disk that hangs would block the queue for good.
+  // Call it from `work` that will create or delete logs in these directories. It runs `then` on the pool once each slow directory has either recovered
+  // or been declared hung. That takes a few seconds, whereas a system call on a hung disk could block the queue forever.
   void after_slow_disks(std::vector<DirectoryHealthPtr> directories, Task then);
 
   // Within `work`. A coordinator was told to resign from a partition while a write to it was blocked.

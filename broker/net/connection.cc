@@ -592,7 +592,7 @@ void Connection::on_all_sent() {
   }
 }
 
-// A request that is on its way is not read, and the client repeats it. That does not hold for acks=0 and for admin requests, so their connections stay.
+// Closing a connection drops the requests in flight, and the client retries them. It does not retry acks=0 and admin requests, so those connections stay.
 bool Connection::takes_redirection() {
   ClientRedirection* const redirection = lane_.server.redirection;
   if (redirection == nullptr || !redirection->is_disconnecting()) return false;

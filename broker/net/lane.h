@@ -34,7 +34,7 @@ struct ServerContext {
   Registry& metrics;
   std::shared_ptr<RequestBudget> budget;
   Refusals* refusals = nullptr;  // of Server::Ports
-  ClientRedirection* redirection = nullptr;  // the same
+  ClientRedirection* redirection = nullptr;  // of Server::Ports
   std::shared_ptr<ConnectionMetrics> connections = std::make_shared<ConnectionMetrics>();
 
   void note_refusal(Refusal refusal) const {

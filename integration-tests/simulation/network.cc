@@ -206,7 +206,7 @@ void Network::mend(const std::string& from, const std::string& to) {
   }
 }
 
-// One event for each packet that was stopped; too many do no harm.
+// Schedules one delivery for each packet that was held. A surplus delivery does nothing.
 void Network::resume(const LinkPtr& link, int from) {
   for (size_t i = link->under_way[from].size(); i > 0; --i) {
     MonoTime& last = link->last_arrival[from];
