@@ -73,7 +73,9 @@ std::optional<Offset> Leader::advance_high_watermark(MonoTime now) {
   if (guard_on("E2") && committed_.has_eligible) return std::nullopt;
   Offset smallest = settings_.durable && guard_on("durable leader") ? std::min(synced_end_, log_end_) : log_end_;
   for (const auto& [id, follower] : followers_) {
-    const bool counts = in_maximal_isr(id) || (is_eligible(id, follower, now) && is_caught_up(follower, now));
+    // A follower that the controller has rejected may be a suspect that has since died, and its broker stays registered for a session timeout.
+    const bool is_joining = follower.last_fetch >= follower.refused_until && is_eligible(id, follower, now) && is_caught_up(follower, now);
+    const bool counts = in_maximal_isr(id) || is_joining;
     if (guard_on("H16 a") && counts) smallest = std::min(smallest, follower.log_end);
   }
   if (smallest <= high_watermark_) return std::nullopt;

@@ -238,6 +238,7 @@ TEST(PartitionTest, H19AReplicaOfADeadBrokerDoesNotHoldTheHighWatermark) {
   broker.partition()->on_isr_written(broker.proposals.all.back(), ProposalOutcome::not_applied, std::nullopt);
   broker.loop.advance(Duration::seconds(2));
   ASSERT_TRUE(broker.fetch_as(kThree, 0).ok());
+  ASSERT_TRUE(broker.fetch_as(kTwo, 0).ok());
   ASSERT_TRUE(broker.produce()->waits) << "2 is live and near";
   broker.table->on_live_brokers({{kOne, {}, {}}, {kThree, {}, {}}});
   EXPECT_EQ(broker.acks, std::vector<ErrorCode>{ErrorCode::NONE});

@@ -155,6 +155,17 @@ TEST(LeaderTest, H16AReplicaThatTheControllerRefusesIsLeftAloneForAWhile) {
   EXPECT_TRUE(other.on_follower_fetch({kTwo, BrokerEpoch(6), Offset(10), Offset(0), true}, MonoTime{3}).propose);
 }
 
+TEST(LeaderTest, ARejectedReplicaThatStopsFetchingDoesNotHoldTheHighWatermark) {
+  Leader leader = make_leader({kSelf}, 1, Offset(10), Offset(10));
+  const auto joining = leader.on_follower_fetch({kTwo, BrokerEpoch(5), Offset(10), Offset(0), true}, MonoTime{1});
+  leader.on_isr_written(*joining.propose, ProposalOutcome::not_applied, {}, MonoTime{2});
+  leader.on_follower_fetch({kTwo, BrokerEpoch(5), Offset(10), Offset(0), true}, MonoTime{3});
+  const MonoTime later{Duration::seconds(2).us};
+  EXPECT_EQ(leader.on_appended(Offset(11), later).high_watermark, Offset(11));
+  leader.on_follower_fetch({kTwo, BrokerEpoch(5), Offset(10), Offset(0), true}, later);
+  EXPECT_FALSE(leader.on_appended(Offset(12), later).high_watermark) << "it is about to join again";
+}
+
 TEST(LeaderTest, H16AReplicaOnADeadBrokerDoesNotJoin) {
   Leader leader = make_leader({kSelf}, 1, Offset(10), Offset(10));
   EXPECT_FALSE(leader.on_follower_fetch({kTwo, BrokerEpoch(), Offset(10), Offset(0), false}, MonoTime{1}).propose);
