@@ -90,7 +90,10 @@ Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& br
   std::vector<Accusation*> suspected;
   for (const auto& [id, about] : by_subject) {
     Accusation& accusation = accusations[id] = accuse(about);
-    if (accusation.outcome == Accusation::Outcome::suspected) suspected.push_back(&accusation);
+    // A broker's report of its own disk blames no other broker, and no session timeout would end
+    // that outage. The limit therefore applies only to lost contact.
+    if (accusation.outcome == Accusation::Outcome::suspected && accusation.suspect.is_unreachable)
+      suspected.push_back(&accusation);
   }
   if (suspected.size() > suspects_max(brokers))
     for (Accusation* each : suspected) each->outcome = Accusation::Outcome::too_many_suspects;

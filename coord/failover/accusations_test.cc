@@ -37,11 +37,17 @@ TEST(AccusationsTest, TwoWitnessesMakeASuspect) {
 }
 
 TEST(AccusationsTest, MoreThanAThirdOfTheBrokersAreNotSuspected) {
-  const std::vector<DatedReport> reports{report(2, 1), report(2, 4), report(3, 3, Evidence::disk)};
+  const std::vector<DatedReport> reports{report(2, 1), report(2, 4), report(3, 1), report(3, 4)};
   EXPECT_EQ(suspects_of(judge(reports, cluster_of(6), broker(1))).size(), 2u);
   const Accusations found = judge(reports, cluster_of(5), broker(1));
   EXPECT_EQ(found.at(BrokerId(2)).outcome, Outcome::too_many_suspects);
   EXPECT_TRUE(suspects_of(found).empty());
+}
+
+TEST(AccusationsTest, HungDisksDoNotCountTowardsThatLimit) {
+  const std::vector<DatedReport> reports{report(1, 1, Evidence::disk), report(2, 1), report(2, 3),
+                                         report(3, 3, Evidence::disk)};
+  EXPECT_EQ(suspects_of(judge(reports, cluster_of(3), broker(1))).size(), 3u);
 }
 
 TEST(AccusationsTest, ReportsOfEarlierRegistrationsAreVoid) {
