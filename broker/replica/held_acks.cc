@@ -4,13 +4,21 @@
 #include <utility>
 
 namespace quokka {
+namespace {
+
+// No timer is set further ahead, so that held requests notice a hold that has been shortened. The
+// time is rounded, so that the holds of one second share a timer.
+MonoTime latest_timer(MonoTime now) {
+  return MonoTime{now.us - now.us % 1'000'000} + Duration::seconds(30);
+}
+
+}  // namespace
 
 std::optional<MonoTime> HeldAcks::hold_until(MonoTime now, bool disk_hangs) {
   const MonoTime until = std::max(leader_change_until_, broker_hold_.until(now));
-  // The controller is replacing this leader, and the disk may block the request that says so. The
-  // time is rounded, so that the holds of one second share a timer.
-  if (disk_hangs) return MonoTime{now.us - now.us % 1'000'000} + Duration::seconds(30);
-  return now < until ? std::optional(until) : std::nullopt;
+  // The controller is replacing this leader, and the disk may block the request that says so.
+  if (disk_hangs) return latest_timer(now);
+  return now < until ? std::optional(std::min(until, latest_timer(now))) : std::nullopt;
 }
 
 void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
@@ -21,7 +29,8 @@ void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
 
 std::optional<MonoTime> HeldAcks::on_timer(MonoTime now, bool disk_hangs, Offset durable_end,
                                            ReleasedRequests& released) {
-  if (const MonoTime renewed = broker_hold_.until(now); now < renewed) return renewed;
+  if (const MonoTime renewed = broker_hold_.until(now); now < renewed)
+    return std::min(renewed, latest_timer(now));
   // A leader that is cut off, or whose disk hangs, may have been replaced without hearing of it.
   if (broker_hold_.is_cut_off(now) || disk_hangs)
     parked_.fail_holds(now, released);

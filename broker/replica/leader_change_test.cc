@@ -59,6 +59,14 @@ TEST_F(LeaderChangeTest, W4EveryAcknowledgedRecordIsReplicatedBeforeTheChange) {
   EXPECT_FALSE(waits());
 }
 
+TEST_F(LeaderChangeTest, W4ThePreparationMayOvertakeTheRequestThatMakesTheBrokerLead) {
+  ASSERT_EQ(become(kTwo, 1, {kOne, kTwo}), ErrorCode::NONE);
+  prepare();
+  EXPECT_EQ(ready_, true);
+  ASSERT_EQ(become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
+  EXPECT_TRUE(waits());
+}
+
 TEST_F(LeaderChangeTest, TheWaitsEndIfTheFollowerStaysBehindAndNoChangeComes) {
   ASSERT_FALSE(waits());
   prepare();
@@ -109,8 +117,13 @@ TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
 TEST_F(LeaderChangeTest, ALowerSilenceShortensAHold) {
   table->ack_hold().set_times(Duration::seconds(3600), Duration::seconds(18), loop.now());
   table->ack_hold().begin(loop.now());
+  ASSERT_TRUE(waits());
+  loop.advance(Duration::seconds(100));
+  EXPECT_TRUE(acks.empty());
   table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18), loop.now());
   EXPECT_EQ(table->ack_hold().until(loop.now()), loop.now() + Duration::seconds(3));
+  loop.advance(Duration::seconds(30));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
 }
 
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheDiskStillHangs) {

@@ -399,8 +399,9 @@ bool Partition::hold_acks(MonoTime until, AckCallback replicated) {
   Afterwards after;
   {
     StateLock lock(*log_->mutex);
-    if (!leading_) return false;
+    // PrepareLeaderChange has its own connection, so it can overtake the LeaderAndIsr request that makes this broker the leader.
     held_acks_.begin_leader_change(until);
+    if (!leading_) return false;
     const Offset end = log_->log->log_end();
     if (leading_->high_watermark() >= end) return false;
     held_acks_.hold({end, until, std::move(replicated)}, after.end_holds_at);
