@@ -12,13 +12,13 @@ constexpr Duration kProbeInterval = Duration::seconds(2);
 
 }  // namespace
 
-Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPort& address) {
+Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPort& address, std::optional<Duration> timeout) {
   ClientSettings settings;
   settings.host = address.host;
   settings.port = address.port;
   settings.client_id = settings_.client_id;
-  settings.connect_timeout = std::min(settings_.connect_timeout, settings_.request_timeout);
-  settings.request_timeout = settings_.request_timeout;
+  settings.request_timeout = timeout.value_or(settings_.request_timeout);
+  settings.connect_timeout = std::min(settings_.connect_timeout, settings.request_timeout);
   Streams& streams = sasl_streams_ ? static_cast<Streams&>(*sasl_streams_) : plain_streams_;
   auto connection = BlockingConnection::open(loop_, streams, std::move(settings));
   if (!connection.ok() || sasl_streams_ || !(*connection)->serves(ApiKey::SASL_HANDSHAKE)) return connection;
@@ -54,14 +54,21 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
   std::vector<HostPort> candidates = settings_.servers;
   for (const auto& [id, address] : addresses_) candidates.push_back(address);
   std::vector<std::pair<HostPort, Error>> failures;
-  for (const HostPort& address : candidates) {
-    auto connection = connect(address);
+  const Duration first_timeout = settings_.first_attempt_timeout;
+  const size_t first_attempts = candidates.size() > 1 && first_timeout < settings_.request_timeout ? candidates.size() : 0;
+  for (size_t i = 0; i < candidates.size(); ++i) {
+    const HostPort address = candidates[i];
+    const MonoTime began = now();
+    auto connection = i < first_attempts ? connect(address, first_timeout) : connect(address);
     if (connection.ok()) return (bootstrap_ = std::move(*connection)).get();
     // The other brokers have the same users and would refuse this login as well, and their certificates are usually of the same authority.
     const ErrorCode code = connection.code();
     if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)
       return connection.error();
-    failures.emplace_back(address, connection.error());
+    if (i < first_attempts && now() - began >= first_timeout)
+      candidates.push_back(address);
+    else
+      failures.emplace_back(address, connection.error());
   }
   return explain_failures(failures);
 }

@@ -28,6 +28,8 @@ struct BlockingClientSettings {
   std::vector<HostPort> servers;
   std::string client_id = "quokka-tools";
   Duration connect_timeout = Duration::seconds(10);
+  // Of several servers, one that takes longer to connect or to respond is tried again after the others.
+  Duration first_attempt_timeout = Duration::seconds(2);
   Duration request_timeout = Duration::seconds(30);  // of one request (request.timeout.ms)
   Duration api_timeout = Duration::seconds(60);      // of what the user asked for, with all its attempts (default.api.timeout.ms)
   Duration retry_backoff = Duration::millis(100);
@@ -146,7 +148,7 @@ class BlockingClient {
   }
 
  private:
-  Result<std::unique_ptr<BlockingConnection>> connect(const HostPort& address);
+  Result<std::unique_ptr<BlockingConnection>> connect(const HostPort& address, std::optional<Duration> timeout = std::nullopt);
   // Returns the error for a round in which no server could be reached.
   Error explain_failures(const std::vector<std::pair<HostPort, Error>>& failures);
   void warn_once(const std::string& text);

@@ -90,6 +90,33 @@ TEST(BlockingClient, AgreesOnVersionsAndFindsBrokers) {
   }
 }
 
+TEST(BlockingClient, AFrozenBootstrapServerDoesNotHoldUpTheOthers) {
+  // The kernel accepts connections for a broker that has not been started.
+  const ScriptedBroker frozen({}, {});
+  SmallCluster cluster;
+  BlockingClientSettings settings = cluster.settings();
+  settings.servers.insert(settings.servers.begin(), HostPort{"127.0.0.1", frozen.port()});
+  settings.first_attempt_timeout = Duration::seconds(1);
+  BlockingClient client(settings, [](const std::string&) {});
+  const MonoTime began = client.now();
+  EXPECT_TRUE(client.metadata(std::nullopt, false).ok());
+  EXPECT_LT(client.now() - began, settings.request_timeout);
+}
+
+TEST(BlockingClient, SlowBootstrapServersGetTheWholeRequestTimeout) {
+  const ScriptedBroker first({}, {}), second({}, {});
+  BlockingClientSettings settings;
+  settings.servers = {{"127.0.0.1", first.port()}, {"127.0.0.1", second.port()}};
+  settings.first_attempt_timeout = Duration::millis(10);
+  settings.request_timeout = Duration::millis(200);
+  BlockingClient client(settings, [](const std::string&) {});
+  const MonoTime began = client.now();
+  const std::string reason = ": no answer within the time allowed";
+  EXPECT_EQ(client.any_broker().error().message,
+            "no broker can be reached: " + settings.servers[0].str() + reason + "; " + settings.servers[1].str() + reason);
+  EXPECT_GE(client.now() - began, Duration::millis(400));
+}
+
 TEST(BlockingClient, SaysWhyItCannotConnect) {
   BlockingClientSettings settings;
   settings.servers = {{"127.0.0.1", 1}};
