@@ -52,8 +52,7 @@ std::optional<Problem> explain_suspect_in_sync(const TopicPartition& name,
     problem.cause += " " + suspicion_text(id, *suspect);
     problem.advice += (problem.advice.empty() ? "" : " ") + suspicion_advice(id, *suspect);
   }
-  if (accused.are_too_many &&
-      std::ranges::any_of(partition.isr, [&](BrokerId id) { return accused.is_unreachable(id); }))
+  if (accused.are_too_many)
     problem.cause += " The controller does not act, because too many brokers are suspected.";
   else if (!is_leader)
     problem.cause += " A suspicion does not shrink an ISR below min.insync.replicas.";

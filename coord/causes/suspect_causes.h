@@ -17,7 +17,7 @@ namespace quokka {
 // disks, and the reports on which the controller does not act.
 struct AccusedBrokers {
   std::map<BrokerId, Suspect> suspects{};
-  bool are_too_many = false;         // if true, the controller acts only on hung disks
+  bool are_too_many = false;         // if true, the controller moves the work of no suspect
   std::set<BrokerId> unconfirmed{};  // only one witness has lost contact with each of these
 
   // Returns nullptr unless a suspicion covers the broker's replica of the partition.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "coord/causes/problem.h"
 #include "coord/failover/witness_ring.h"
@@ -90,12 +91,13 @@ Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& br
   std::vector<Accusation*> suspected;
   for (const auto& [id, about] : by_subject) {
     Accusation& accusation = accusations[id] = accuse(about);
-    // A broker's report of its own disk blames no other broker, and no session timeout would end
-    // that outage. The limit therefore applies only to lost contact.
-    if (accusation.outcome == Accusation::Outcome::suspected && accusation.suspect.is_unreachable)
-      suspected.push_back(&accusation);
+    if (accusation.outcome == Accusation::Outcome::suspected) suspected.push_back(&accusation);
   }
-  if (suspected.size() > suspects_max(brokers))
+  // A broker's report of its own disk blames no other broker, and no session timeout would end that
+  // outage, so it does not count. Above the limit it is suspended too, because the controller would
+  // move its work to brokers that are probably dead.
+  const auto is_unreachable = [](const Accusation* each) { return each->suspect.is_unreachable; };
+  if (std::cmp_greater(std::ranges::count_if(suspected, is_unreachable), suspects_max(brokers)))
     for (Accusation* each : suspected) each->outcome = Accusation::Outcome::too_many_suspects;
   return accusations;
 }

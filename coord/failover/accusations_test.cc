@@ -37,8 +37,9 @@ TEST(AccusationsTest, TwoWitnessesMakeASuspect) {
 }
 
 TEST(AccusationsTest, MoreThanAThirdOfTheBrokersAreNotSuspected) {
-  const std::vector<DatedReport> reports{report(2, 1), report(2, 4), report(3, 1), report(3, 4)};
-  EXPECT_EQ(suspects_of(judge(reports, cluster_of(6), broker(1))).size(), 2u);
+  const std::vector<DatedReport> reports{report(2, 1), report(2, 4), report(3, 1), report(3, 4),
+                                         report(5, 5, Evidence::disk)};
+  EXPECT_EQ(suspects_of(judge(reports, cluster_of(6), broker(1))).size(), 3u);
   const Accusations found = judge(reports, cluster_of(5), broker(1));
   EXPECT_EQ(found.at(BrokerId(2)).outcome, Outcome::too_many_suspects);
   EXPECT_TRUE(suspects_of(found).empty());
