@@ -67,15 +67,20 @@ bool Leader::is_caught_up(const Follower& follower, MonoTime now) const {
   return follower.log_end == log_end_ || now - follower.last_caught_up <= settings_.replica_lag_max;
 }
 
+// A follower that the controller has rejected may be a suspect, whose death changes nothing in ZooKeeper until its session expires. The doubt ends
+// after the lag time, so that a follower whose fetches are slow can still join.
+bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
+  if (follower.refused_until == MonoTime{} || now - follower.refused_until > settings_.replica_lag_max) return false;
+  return follower.last_fetch < follower.refused_until || now - follower.last_fetch > kRefusalPause;
+}
+
 // The smallest end among all whom a later leader may be chosen from, and those about to join, so that a joiner is never behind what is committed.
 std::optional<Offset> Leader::advance_high_watermark(MonoTime now) {
   if (guard_on("H18 a") && !has_enough_replicas()) return std::nullopt;
   if (guard_on("E2") && committed_.has_eligible) return std::nullopt;
   Offset smallest = settings_.durable && guard_on("durable leader") ? std::min(synced_end_, log_end_) : log_end_;
   for (const auto& [id, follower] : followers_) {
-    // A follower that the controller has rejected may be a suspect that has since died, and its broker stays registered for a session timeout.
-    const bool is_joining = follower.last_fetch >= follower.refused_until && is_eligible(id, follower, now) && is_caught_up(follower, now);
-    const bool counts = in_maximal_isr(id) || is_joining;
+    const bool counts = in_maximal_isr(id) || (is_eligible(id, follower, now) && is_caught_up(follower, now) && !may_have_died(follower, now));
     if (guard_on("H16 a") && counts) smallest = std::min(smallest, follower.log_end);
   }
   if (smallest <= high_watermark_) return std::nullopt;

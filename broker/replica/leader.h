@@ -167,6 +167,7 @@ class Leader {
   bool in_maximal_isr(BrokerId id) const;
   void note_absent(MonoTime now);
   bool is_caught_up(const Follower& follower, MonoTime now) const;
+  bool may_have_died(const Follower& follower, MonoTime now) const;
   std::optional<Offset> advance_high_watermark(MonoTime now);
   // Removes full followers, or else ends the eligibility of other replicas.
   std::optional<IsrProposal> adjust_isr();

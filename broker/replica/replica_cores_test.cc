@@ -164,6 +164,7 @@ TEST(LeaderTest, ARejectedReplicaThatStopsFetchingDoesNotHoldTheHighWatermark) {
   EXPECT_EQ(leader.on_appended(Offset(11), later).high_watermark, Offset(11));
   leader.on_follower_fetch({kTwo, BrokerEpoch(5), Offset(10), Offset(0), true}, later);
   EXPECT_FALSE(leader.on_appended(Offset(12), later).high_watermark) << "it is about to join again";
+  EXPECT_EQ(leader.on_appended(Offset(13), later + Duration::seconds(2)).high_watermark, Offset(13));
 }
 
 TEST(LeaderTest, H16AReplicaOnADeadBrokerDoesNotJoin) {
