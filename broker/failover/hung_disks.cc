@@ -65,6 +65,7 @@ bool HungDiskMonitor::sample_directory(Watched& watched) {
     // The controller has moved its work already, and it is never used again.
     watched.watch = {};
     activity.condition = DiskCondition::responsive;
+    activity.is_reported = false;
     return false;
   }
   if (watched.watch.on_sample(
@@ -79,6 +80,7 @@ bool HungDiskMonitor::sample_directory(Watched& watched) {
   }
   const bool hangs = watched.watch.condition() == DiskCondition::hanging;
   const bool hung = watched.health->hangs();
+  activity.is_reported = watched.watch.is_reported() && timing_.is_on();
   activity.condition = watched.watch.condition();
   if (hangs && !hung)
     log_error(

@@ -62,6 +62,18 @@ TEST_F(HungDiskMonitorTest, ABlockedAppendIsReportedForItsDirectoryOnly) {
   EXPECT_FALSE(health(1).hangs());
 }
 
+TEST_F(HungDiskMonitorTest, LeadersSeeThatTheReportOutlastsTheHang) {
+  auto append = activity().simple.begin();
+  pass(6000);
+  append.reset();
+  pass(2000);
+  EXPECT_FALSE(health().hangs());
+  EXPECT_TRUE(activity().is_reported);
+  EXPECT_FALSE(health(1).activity().is_reported);
+  pass(10'000);
+  EXPECT_FALSE(activity().is_reported);
+}
+
 TEST_F(HungDiskMonitorTest, ALowerSilenceAppliesAtOnce) {
   monitor_.set_timing({Duration::seconds(3600)});
   pass(1000);

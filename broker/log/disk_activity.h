@@ -57,6 +57,8 @@ struct DiskActivity {
   PendingOperations compound;
 
   std::atomic<DiskCondition> condition{DiskCondition::responsive};
+  // True while the broker reports the disk as hung, which lasts a while after it responds again.
+  std::atomic<bool> is_reported{false};
   // The number of times that the condition has ceased to be `hanging`.
   std::atomic<uint64_t> recoveries{0};
 };

@@ -14,10 +14,10 @@ MonoTime latest_timer(MonoTime now) {
 
 }  // namespace
 
-std::optional<MonoTime> HeldAcks::hold_until(MonoTime now, bool disk_hangs) {
+std::optional<MonoTime> HeldAcks::hold_until(MonoTime now, bool is_disk_suspected) {
   const MonoTime until = std::max(leader_change_until_, broker_hold_.until(now));
   // The controller is replacing this leader, and the disk may block the request that says so.
-  if (disk_hangs) return latest_timer(now);
+  if (is_disk_suspected) return latest_timer(now);
   return now < until ? std::optional(std::min(until, latest_timer(now))) : std::nullopt;
 }
 
@@ -29,8 +29,10 @@ void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
 
 std::optional<MonoTime> HeldAcks::on_timer(MonoTime now, bool disk_hangs, Offset durable_end,
                                            ReleasedRequests& released) {
-  if (const MonoTime renewed = broker_hold_.until(now); now < renewed)
-    return std::min(renewed, latest_timer(now));
+  if (const MonoTime renewed = broker_hold_.until(now); now < renewed) {
+    const MonoTime next = std::min(renewed, latest_timer(now));
+    return std::exchange(last_timer_, next) != next ? std::optional(next) : std::nullopt;
+  }
   // A leader that is cut off, or whose disk hangs, may have been replaced without hearing of it.
   if (broker_hold_.is_cut_off(now) || disk_hangs)
     parked_.fail_holds(now, released);

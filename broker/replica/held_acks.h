@@ -10,7 +10,7 @@ namespace quokka {
 
 // A leader that may soon be replaced, or may have been already, must not acknowledge records that
 // its successor lacks. There are three such times: a planned change of this partition's leader, a
-// hold of the whole broker (see AckHold), and a hung disk.
+// hold of the whole broker (see AckHold), and a disk that hangs or is still reported as hung.
 //
 // Owned by a Partition and guarded by its lock. The partition sets the timers that it asks for.
 class HeldAcks {
@@ -22,7 +22,7 @@ class HeldAcks {
   void end_leader_change() { leader_change_until_ = kLongAgo; }
 
   // Returns the time until which a request that arrives now must be held, if it must.
-  std::optional<MonoTime> hold_until(MonoTime now, bool disk_hangs);
+  std::optional<MonoTime> hold_until(MonoTime now, bool is_disk_suspected);
   // Holds `ack` until its `give_up`. If no timer is set for that time yet, `timer` is raised to it.
   void hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer);
   // Ends the holds whose time is over. Returns the time of the next timer if they were renewed.

@@ -63,7 +63,8 @@ TEST_F(LeaderChangeTest, W4ThePreparationMayOvertakeTheRequestThatMakesTheBroker
   ASSERT_EQ(become(kTwo, 1, {kOne, kTwo}), ErrorCode::NONE);
   prepare();
   EXPECT_EQ(ready_, true);
-  ASSERT_EQ(become(kOne, 2, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(become(kTwo, 2, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_EQ(become(kOne, 3, {kOne, kTwo}), ErrorCode::NONE);
   EXPECT_TRUE(waits());
 }
 
@@ -135,6 +136,16 @@ TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheDiskStillHangs) {
   EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
   replicate(2);
   EXPECT_EQ(acks, (std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER, ErrorCode::NONE}));
+}
+
+TEST_F(LeaderChangeTest, W4ADiskThatRespondsAgainHoldsUntilItsReportEnds) {
+  std::atomic<bool>& is_reported = partition()->log()->health()->activity().is_reported;
+  is_reported = true;
+  EXPECT_TRUE(waits());
+  replicate(1);
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  is_reported = false;
+  EXPECT_FALSE(waits());
 }
 
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheRegistrationIsLostMeanwhile) {

@@ -161,6 +161,7 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     if (lock.is_write_blocked()) return Error{kWriteIsBlocked, "a write to " + name_.str() + " is blocked"};
     if (guard_on("H38 b") && log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
     changed = !following_ || leader_id_ != role.leader || (guard_on("H6") && leader_epoch_ != role.leader_epoch);
+    if (leading_) held_acks_.end_leader_change();
     leading_.reset();
     deferred_role_.reset();
     log_->log->tiering().mark().set_leading(false);
@@ -171,7 +172,6 @@ Result<bool> Partition::make_follower(const PartitionRole& role) {
     leader_id_ = role.leader;
     leader_epoch_ = role.leader_epoch;
     successor_epoch_ = LeaderEpoch();
-    held_acks_.end_leader_change();
     controller_epoch_ = role.controller_epoch;
     adding_ = role.adding;
     parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
@@ -389,7 +389,10 @@ void Partition::await_ack(Append& append, Afterwards& after) {
     return;
   }
   if (!is_committed && guard_on("W4")) {
-    if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), log.files().health()->hangs()))
+    // The report of a disk outlasts its hang, and can still move the leadership. Below the minimum ISR, no replication would end the wait.
+    const DirectoryHealthPtr& disk = log.files().health();
+    const bool is_disk_suspected = disk->hangs() || (disk->activity().is_reported && leading_->has_enough_replicas());
+    if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), is_disk_suspected))
       return held_acks_.hold(take_ack(*until), after.end_holds_at);
   }
   if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));
