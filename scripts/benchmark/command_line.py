@@ -186,7 +186,13 @@ def run(options: argparse.Namespace) -> None:
             signal.signal(each, lambda *_: None)
         runner.close()
         zookeeper.end(signal.SIGKILL)
-        subprocess.Popen(["nice", "rm", "-rf", str(REMOVED)], start_new_session=True)
+        # The removal can take minutes, and must not keep a pipe behind this program open.
+        subprocess.Popen(
+            ["nice", "rm", "-rf", str(REMOVED)],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        )
         if any(row.rounds for row in runner.results.rows):
             write_results(runner.results, about, directory)
             print((directory / "results.md").read_text())
