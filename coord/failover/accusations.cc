@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "coord/causes/problem.h"
 #include "coord/failover/witness_ring.h"
@@ -69,6 +68,22 @@ Accusation accuse(ReportsOfBroker reports) {
   return accuse_of_hung_disk(*disk);
 }
 
+// A broker's report of its own disk does not count towards the limit, because it blames no other
+// broker and no session timeout would end that outage. But it is suspended while too many brokers
+// are reported, even by one witness, because its work would move to brokers that are probably dead.
+void limit_suspects(Accusations& accusations, size_t limit) {
+  size_t reported = 0, confirmed = 0;
+  for (const auto& [id, each] : accusations) {
+    if (!each.suspect.is_unreachable) continue;
+    ++reported;
+    if (each.outcome == Accusation::Outcome::suspected) ++confirmed;
+  }
+  for (auto& [id, each] : accusations)
+    if (each.outcome == Accusation::Outcome::suspected &&
+        (each.suspect.is_unreachable ? confirmed : reported) > limit)
+      each.outcome = Accusation::Outcome::too_many_suspects;
+}
+
 }  // namespace
 
 Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
@@ -88,17 +103,8 @@ Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& br
   }
 
   Accusations accusations;
-  std::vector<Accusation*> suspected;
-  for (const auto& [id, about] : by_subject) {
-    Accusation& accusation = accusations[id] = accuse(about);
-    if (accusation.outcome == Accusation::Outcome::suspected) suspected.push_back(&accusation);
-  }
-  // A broker's report of its own disk blames no other broker, and no session timeout would end that
-  // outage, so it does not count. Above the limit it is suspended too, because the controller would
-  // move its work to brokers that are probably dead.
-  const auto is_unreachable = [](const Accusation* each) { return each->suspect.is_unreachable; };
-  if (std::cmp_greater(std::ranges::count_if(suspected, is_unreachable), suspects_max(brokers)))
-    for (Accusation* each : suspected) each->outcome = Accusation::Outcome::too_many_suspects;
+  for (const auto& [id, about] : by_subject) accusations[id] = accuse(about);
+  limit_suspects(accusations, suspects_max(brokers));
   return accusations;
 }
 

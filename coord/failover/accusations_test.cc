@@ -51,6 +51,12 @@ TEST(AccusationsTest, HungDisksDoNotCountTowardsThatLimit) {
   EXPECT_EQ(suspects_of(judge(reports, cluster_of(3), broker(1))).size(), 3u);
 }
 
+TEST(AccusationsTest, TheLastBrokerThatRunsKeepsTheWorkOfItsHungDisk) {
+  const Accusations found =
+      judge({report(1, 1, Evidence::disk), report(2, 1), report(3, 1)}, cluster_of(3), broker(1));
+  EXPECT_EQ(found.at(BrokerId(1)).outcome, Outcome::too_many_suspects);
+}
+
 TEST(AccusationsTest, ReportsOfEarlierRegistrationsAreVoid) {
   for (const size_t restarted : {1u, 2u}) {
     BrokerViews brokers = cluster_of(3);
