@@ -6,19 +6,24 @@
 namespace quokka {
 namespace {
 
-// No timer is set further ahead, so that held requests notice a hold that has been shortened. The
-// time is rounded, so that the holds of one second share a timer.
-MonoTime latest_timer(MonoTime now) {
-  return MonoTime{now.us - now.us % 1'000'000} + Duration::seconds(30);
+// A follower that works needs less time than this. If the disk still hangs then, the request fails.
+constexpr Duration kDiskHoldTime = Duration::seconds(3);
+// No timer is set further ahead, so that held requests notice a hold that has been shortened.
+constexpr Duration kHoldTimerMax = Duration::seconds(30);
+
+// The time is rounded down, so that the holds of one second share a timer.
+MonoTime rounded_after(MonoTime now, Duration wait) {
+  return MonoTime{now.us - now.us % 1'000'000} + wait;
 }
 
 }  // namespace
 
 std::optional<MonoTime> HeldAcks::hold_until(MonoTime now, bool is_disk_suspected) {
-  const MonoTime until = std::max(leader_change_until_, broker_hold_.until(now));
+  MonoTime until = std::max(leader_change_until_, broker_hold_.until(now));
   // The controller is replacing this leader, and the disk may block the request that says so.
-  if (is_disk_suspected) return latest_timer(now);
-  return now < until ? std::optional(std::min(until, latest_timer(now))) : std::nullopt;
+  if (is_disk_suspected) until = std::max(until, rounded_after(now, kDiskHoldTime));
+  if (until <= now) return std::nullopt;
+  return std::min(until, rounded_after(now, kHoldTimerMax));
 }
 
 void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
@@ -30,7 +35,7 @@ void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
 std::optional<MonoTime> HeldAcks::on_timer(MonoTime now, bool disk_hangs, Offset durable_end,
                                            ReleasedRequests& released) {
   if (const MonoTime renewed = broker_hold_.until(now); now < renewed) {
-    const MonoTime next = std::min(renewed, latest_timer(now));
+    const MonoTime next = std::min(renewed, rounded_after(now, kHoldTimerMax));
     return std::exchange(last_timer_, next) != next ? std::optional(next) : std::nullopt;
   }
   // A leader that is cut off, or whose disk hangs, may have been replaced without hearing of it.

@@ -130,9 +130,9 @@ TEST_F(LeaderChangeTest, ALowerSilenceShortensAHold) {
 TEST_F(LeaderChangeTest, AHeldRecordFailsIfTheDiskStillHangs) {
   partition()->log()->health()->activity().condition = DiskCondition::hanging;
   ASSERT_TRUE(waits());
-  loop.advance(Duration::seconds(20));
+  loop.advance(Duration::seconds(2));
   ASSERT_TRUE(waits());
-  loop.advance(Duration::seconds(10));
+  loop.advance(Duration::seconds(1));
   EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
   replicate(2);
   EXPECT_EQ(acks, (std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER, ErrorCode::NONE}));
@@ -144,6 +144,9 @@ TEST_F(LeaderChangeTest, W4ADiskThatRespondsAgainHoldsUntilItsReportEnds) {
   EXPECT_TRUE(waits());
   replicate(1);
   EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  EXPECT_TRUE(waits());
+  loop.advance(Duration::seconds(3));
+  EXPECT_EQ(acks, std::vector(2, ErrorCode::NONE)) << "a dead follower delays it only briefly";
   is_reported = false;
   EXPECT_FALSE(waits());
 }

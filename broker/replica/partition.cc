@@ -199,6 +199,7 @@ bool Partition::step_down(BrokerId leader, LeaderEpoch epoch) {
   {
     StateLock lock(*log_->mutex);
     if (epoch <= std::max(leader_epoch_, successor_epoch_)) return false;
+    if (leading_) held_acks_.end_leader_change();
     leading_.reset();
     following_.reset();
     deferred_role_.reset();
