@@ -107,7 +107,8 @@ void TopicMaker::attempt() {
   send<CreateTopicsResponse>(connection(any_broker()), request, 7, [this](Result<Answer<CreateTopicsResponse>> answer) {
     const ErrorCode error = answer ? answer->message.topics[0].error_code : answer.code();
     if (error == ErrorCode::NONE || error == ErrorCode::TOPIC_ALREADY_EXISTS) return std::exchange(done_, nullptr)();
-    loop_.call_after(Duration::millis(500), [this] { attempt(); });
+    // The topic must exist before a decommission leaves too few brokers for it, so the search for the controller is quick.
+    loop_.call_after(Duration::millis(error == ErrorCode::NOT_CONTROLLER ? 10 : 500), [this] { attempt(); });
   });
 }
 
