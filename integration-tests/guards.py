@@ -113,6 +113,7 @@ UNIT = [
     ("H32 c", "coord/controller", "ControllerCore.AfterABounce*_H32"),
     ("H32 c", "coord/controller/runner", "ThreeBrokers.ABounceThat*_H32"),
     ("H32 f", "broker/handlers", "ControlRequestsTest.H32*"),
+    ("H32 h", "coord/controller/runner", "KnownBrokersTest.H32*"),
     ("H32 g", "coord/controller", "ControllerCore.H32AfterAFailure*"),
     ("H33 a", "coord/registration", "BrokerRegistrationTest.AnEarlierSession*"),
     ("H33 b", "coord/registration", "BrokerRegistrationTest.AForeignOwnerThatDies*"),

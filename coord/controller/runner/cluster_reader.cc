@@ -205,6 +205,13 @@ void ClusterReader::topic(std::string name, Function<void(std::optional<TopicAss
                });
 }
 
+void ClusterReader::data(std::string path, Function<void(ZnodeData)> done) {
+  const auto found = std::make_shared<ZnodeData>();
+  get_all(
+      {std::move(path)}, Watch::no, [found](size_t, ZkOutcome, ZnodeData read, const ZnodeStat&) { *found = std::move(read); },
+      [found, done = std::move(done)]() mutable { done(std::move(*found)); });
+}
+
 void ClusterReader::states(std::vector<TopicPartition> partitions, Watch watch, Function<void(States)> done) {
   struct Reading {
     std::vector<TopicPartition> partitions;

@@ -56,6 +56,8 @@ class ClusterReader : public std::enable_shared_from_this<ClusterReader> {
   void preferred_election(Function<void(bool exists, std::vector<TopicPartition>)> done);
   // /admin/reassign_partitions, empty when it is missing or cannot be understood; leaves a watch for its creation and change.
   void reassignments(Function<void(std::map<TopicPartition, Replicas>)> done);
+  // The data of one znode, without a watch. It is nullopt if the znode is missing.
+  void data(std::string path, Function<void(ZnodeData)> done);
   // /cluster/quokka_removed_replicas, without watches (removal_records.cc).
   void removal_records(Function<void(RecordedRemovals)> done);
 

@@ -87,6 +87,12 @@ void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, con
   self->finish_one();
 }
 
+void FencedWrites::set_data(ZookeeperSession& session, int32_t epoch_version, const std::string& path, const std::string& data, Done done) {
+  const std::shared_ptr<FencedWrites> self(new FencedWrites(session, epoch_version, std::move(done)));
+  ++self->under_way_;
+  self->set_or_create(path, data);
+}
+
 void FencedWrites::remove(ZookeeperSession& session, int32_t epoch_version, std::vector<std::string> paths, Done done) {
   std::shared_ptr<FencedWrites> self(new FencedWrites(session, epoch_version, std::move(done)));
   ++self->under_way_;

@@ -27,6 +27,8 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
 
   // `epoch_version`: of the znode /controller_epoch. `done` is called once, never inline.
   static void perform(ZookeeperSession& session, int32_t epoch_version, const Effects& effects, Done done);
+  // Sets the data of a znode, and creates it and its parents if they are missing.
+  static void set_data(ZookeeperSession& session, int32_t epoch_version, const std::string& path, const std::string& data, Done done);
   // Deletes znodes if they are there.
   static void remove(ZookeeperSession& session, int32_t epoch_version, std::vector<std::string> paths, Done done);
 

@@ -17,6 +17,7 @@
 #include "coord/controller/runner/topic_waits.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/state_change/state_change_log.h"
+#include "coord/znodes/known_brokers.h"
 #include "protocol/base/scope.h"
 
 namespace quokka {
@@ -168,6 +169,11 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void log_waiting_deletions();
   void log_brokers(const std::vector<LiveBroker>& brokers) const;
 
+  // ---- The record of known registrations (known_brokers.cc)
+  bool has_recorded_brokers() const;
+  void record_brokers_and_write(const Effects& effects);
+  static void add_unrecorded_restarts(ControllerElected& elected, const ZnodeData& record);
+
   // ---- Requests (shell_requests.cc)
   template <class Answer, class Told>
   void ask(ControllerEvent event, std::optional<Answer> Effects::*where, Function<void(Told)> answered, Told refusal);
@@ -207,6 +213,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::unique_ptr<ControllerCore> core_;  // null until everything is read
   std::optional<ControllerCounts> counts_;  // as counted since the last event ended
   size_t unclean_leader_elections_ = 0;     // of earlier terms
+  znodes::KnownBrokers recorded_brokers_;
   Marks marks_;
   std::deque<Waiting> waiting_;
   std::string inquiries_logged_;

@@ -266,6 +266,7 @@ void ControllerRunner::Shell::end_preparation() {
 }
 
 void ControllerRunner::Shell::write(const Effects& effects) {
+  if (!effects.state_writes.empty() && !has_recorded_brokers()) return record_brokers_and_write(effects);
   log_effects(effects);
   auto written = [removals = effects.topic_removals](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
     if (!self.on_writes_end(how)) return;

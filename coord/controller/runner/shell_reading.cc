@@ -14,6 +14,7 @@ struct ControllerRunner::Shell::Reading {
   ControllerElected elected;
   std::set<std::string> topic_names;
   bool preferred_exists = false;
+  ZnodeData known_brokers;
 };
 
 // The finalized features of a ZooKeeper cluster are none, but brokers and tools read the znode's version and status.
@@ -61,10 +62,14 @@ void ControllerRunner::Shell::read_everything() {
                     }));
   reader_->children(std::string(znodes::kDeleteTopics),
                     in_term([reading](Shell&, std::vector<std::string> names) { reading->elected.deletions.insert(names.begin(), names.end()); }));
-  // These two reads run side by side, because each takes more than one round trip.
-  auto read_on = [reading, pending = std::make_shared<int>(2)](Shell& self) {
+  // These reads run side by side, because two of them take more than one round trip.
+  auto read_on = [reading, pending = std::make_shared<int>(3)](Shell& self) {
     if (--*pending == 0) self.read_topics_and_states(reading);
   };
+  reader_->data(std::string(znodes::kKnownBrokers), in_term([reading, read_on](Shell& self, ZnodeData data) {
+                  reading->known_brokers = std::move(data);
+                  read_on(self);
+                }));
   reader_->removal_records(in_term([reading, read_on](Shell& self, RecordedRemovals removals) {
     reading->elected.removals = std::move(removals);
     read_on(self);
@@ -122,6 +127,7 @@ void ControllerRunner::Shell::read_unconfirmed_states(std::shared_ptr<Reading> r
                     reading->elected.states.merge(found.states);
                     reading->elected.in_sync_since = std::move(found.in_sync_since);
                     self.add_unhandled_restarts(reading->elected);
+                    add_unrecorded_restarts(reading->elected, reading->known_brokers);
                     reading->elected.unreadable = std::move(found.unreadable);
                     self.add_what_metadata_has(reading->elected, reading->topic_names);
                     self.begin_core(reading);
@@ -129,6 +135,7 @@ void ControllerRunner::Shell::read_unconfirmed_states(std::shared_ptr<Reading> r
 }
 
 // The last controller may have written a state after a broker registered again, but before it noticed that. The state then looks newer than the restart.
+// This check needs a view from that controller. Unlike add_unrecorded_restarts(), it also covers a controller of an earlier release.
 void ControllerRunner::Shell::add_unhandled_restarts(ControllerElected& elected) const {
   const ClusterViewPtr view = ports_.view.get();
   // An older view says nothing about the restarts that later controllers have handled.
