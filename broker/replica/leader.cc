@@ -68,7 +68,7 @@ bool Leader::is_caught_up(const Follower& follower, MonoTime now) const {
 }
 
 // A follower that the controller has rejected may be a suspect, whose death changes nothing in ZooKeeper until its session expires. The doubt ends
-// once it has gone on fetching for the lag time, so that a follower whose fetches are slow can still join.
+// with a fetch that comes a lag time after the rejection, so that a follower whose fetches are slow can still join.
 bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
   if (follower.refused_until == MonoTime{} || follower.last_fetch - follower.refused_until > settings_.replica_lag_max) return false;
   return follower.last_fetch < follower.refused_until || now - follower.last_fetch > kRefusalPause;

@@ -251,6 +251,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   counts_.reset();
   brokers_since_.reset();
   moved_ = {};
+  recorded_brokers_ = {};
   prepared_.reset();
   preparation_.restart();
   inquiries_logged_.clear();
