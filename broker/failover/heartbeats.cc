@@ -83,7 +83,7 @@ void Heartbeats::on_result(BrokerId id, Link& link,
     report_refusal(error, id, ApiKey::PEER_HEARTBEAT, link.client.settings().user);
     error == ErrorCode::NONE ? send(id, link) : send_after(timing_.heartbeat_interval());
   }
-  // changed_ runs in a later task, because it may destroy this link.
+  // The change is reported in a later task, because its listener may destroy this connection.
   if (detector_.losses() != losses_) scope_.post([this] { report_changes(); });
 }
 

@@ -32,7 +32,8 @@ class HungDiskMonitor {
   };
   struct Report {
     HungDisks disks;
-    // The age of the hang. It is constant while `disks` is, and grows whenever `disks` changes.
+    // How long the hang had lasted when `disks` last changed. It is part of the znode's name, so
+    // each new list of disks gets a greater age.
     Duration age;
   };
   // `has_recovered` is true if a directory has ceased to hang with this sample.

@@ -254,7 +254,7 @@ void ReplicaFetchers::Fetcher::change_all_when_due(MonoTime now) {
 
 // nullopt: the partition is not fetched now.
 std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartition& name, Followed& followed, MonoTime now) {
-  // The timer may have been set for a partition with a shorter backoff.
+  // The fetcher has one backoff timer for all partitions. It may have expired for another one, so it is set again for this one.
   if (followed.resting_until > now) wake_at(followed.resting_until);
   if (followed.truncating || followed.appending || followed.resting_until > now) return std::nullopt;
   std::optional<FetchFrom> from = followed.partition->follower().fetch_from();

@@ -21,7 +21,8 @@ class HeldAcks {
   void begin_leader_change(MonoTime until) { leader_change_until_ = until; }
   void end_leader_change() { leader_change_until_ = kLongAgo; }
 
-  // Returns the time until which a request that arrives now must be held, if it must.
+  // Returns how long a new acks=1 request may wait for replication, as a deadline. Returns nullopt
+  // if the request need not wait for the followers.
   std::optional<MonoTime> hold_until(MonoTime now, bool is_disk_suspected);
   // Holds `ack` until its `give_up`. If no timer is set for that time yet, `timer` is raised to it.
   void hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer);

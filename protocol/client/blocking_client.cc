@@ -54,6 +54,7 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
   std::vector<HostPort> candidates = settings_.servers;
   for (const auto& [id, address] : addresses_) candidates.push_back(address);
   std::vector<std::pair<HostPort, Error>> failures;
+  // Each server first gets a short timeout. One that exceeds it goes to the end of the list, and then gets the whole request timeout.
   const Duration first_timeout = settings_.first_attempt_timeout;
   const size_t first_attempts = candidates.size() > 1 && first_timeout < settings_.request_timeout ? candidates.size() : 0;
   for (size_t i = 0; i < candidates.size(); ++i) {
