@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "broker/peers/discarded_offsets.h"
 #include "broker/peers/disk_wait.h"
 #include "broker/peers/fetch_retry.h"
 #include "broker/peers/leader_offsets.h"
@@ -131,8 +132,9 @@ class ReplicaFetchers::Fetcher {
     timer_.call_at(when, [this] { wake(); });
   }
 
-  void end_session() {
-    session_id_ = 0;
+  // The next request is a full fetch, which makes the leader close the session `to_close`.
+  void end_session(int32_t to_close = 0) {
+    session_id_ = to_close;
     session_epoch_ = 0;
     forgotten_.clear();
     for (auto& [name, followed] : partitions_) followed.in_session = false;
@@ -171,7 +173,7 @@ class ReplicaFetchers::Fetcher {
   void give_up_cutting(Followed& followed);
   Followed* still_followed(const TopicPartition& name, uint64_t turn);  // null: it is another's turn by now
   void ask_offset(const TopicPartition& name, LeaderEpoch epoch, int64_t timestamp, Function<void(Result<Offset>)> done);
-  const TopicPartition* name_of(const FetchResponse::FetchableTopicResponse& topic, PartitionIndex partition);
+  void on_topic(const FetchResponse::FetchableTopicResponse& topic, AppendsByDisk& appends);
 
   ReplicaFetchers& fetchers_;
   const Key key_;
@@ -191,6 +193,7 @@ class ReplicaFetchers::Fetcher {
   std::unordered_map<TopicId, std::string> topic_names_;
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
+  DiscardedOffsets discarded_;
   DiskWait disk_wait_;
   // The disks that are appending a response, each with the partitions (and their turns) that were left out of later ones.
   std::map<const void*, std::vector<std::pair<TopicPartition, uint64_t>>> blocked_disks_;
@@ -367,6 +370,7 @@ void ReplicaFetchers::Fetcher::fetch() {
     return wake_at(loop_.now() + decision.rest);
   }
   link_retry_.on_served();
+  if (discarded_.are_needed_by(partitions_)) end_session(session_id_);
   FetchRequest request;
   if (!collect_wishes(request)) {
     if (holds_back_) wake_at(loop_.now() + std::min(settings_.backoff, ports_.throttle.retry_interval_max()));
@@ -388,6 +392,7 @@ void ReplicaFetchers::Fetcher::fetch() {
   may_interrupt_ = request.max_wait_ms > kWaitAfterRecordsMax.to_millis();
   send<FetchResponse>(*connection, request, version, scope_.bind([this](Result<Answer<FetchResponse>> answer) { on_fetched(std::move(answer)); }));
   forgotten_.clear();  // told now; a failed request ends the session anyway
+  discarded_.clear();
 }
 
 // The request is a follower's fetch because client quotas apply to most other requests, and would mute the connection. It has no session and no
@@ -403,16 +408,21 @@ void ReplicaFetchers::Fetcher::interrupt_fetch() {
   send<FetchResponse>(*connection, request, kFetchVersionOfNames, [](const Result<Answer<FetchResponse>>&) {});
 }
 
-const TopicPartition* ReplicaFetchers::Fetcher::name_of(const FetchResponse::FetchableTopicResponse& topic, PartitionIndex partition) {
-  TopicPartition name{std::string(topic.topic), partition};
+void ReplicaFetchers::Fetcher::on_topic(const FetchResponse::FetchableTopicResponse& topic, AppendsByDisk& appends) {
+  TopicPartition name{std::string(topic.topic), {}};
   if (name.topic.empty()) {
     const auto known = topic_names_.find(topic.topic_id);
-    if (known == topic_names_.end()) return nullptr;
+    if (known == topic_names_.end()) return;
     name.topic = known->second;
   }
-  const auto found = partitions_.find(name);
-  const bool same = found != partitions_.end() && (topic.topic_id.is_zero() || found->second.partition->topic_id() == topic.topic_id);
-  return same ? &found->first : nullptr;
+  for (const Response& data : topic.partitions) {
+    name.partition = data.partition_index;
+    const auto found = partitions_.find(name);
+    if (found == partitions_.end())
+      discarded_.add(name, data);  // it may be followed again before the next request
+    else if (topic.topic_id.is_zero() || found->second.partition->topic_id() == topic.topic_id)
+      on_partition(found->first, found->second, data, appends);
+  }
 }
 
 void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) {
@@ -445,25 +455,18 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
     session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
   }
   AppendsByDisk appends;
-  for (const auto& topic : response.responses) {
-    for (const Response& data : topic.partitions) {
-      const TopicPartition* name = name_of(topic, data.partition_index);
-      if (name == nullptr) continue;
-      changed_.insert(*name);
-      on_partition(*name, partitions_.at(*name), data, appends);
-    }
-  }
+  for (const auto& topic : response.responses) on_topic(topic, appends);
   for (auto& [disk, of_disk] : appends) append(kept, disk, std::move(of_disk));
   wake();
 }
 
 void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data, AppendsByDisk& appends) {
+  changed_.insert(name);
   if (followed.appending) return;
   const LeaderEpoch sent_under = followed.sent.leader_epoch;
   const auto now_from = followed.partition->follower().fetch_from();
-  if (!now_from) return;
-  const bool is_answer = now_from->leader_epoch == sent_under && now_from->offset == followed.sent.offset;  // to the question asked last
-  if (guard_on("H7 c") && !is_answer) return;
+  const bool is_answer = now_from && now_from->leader_epoch == sent_under && now_from->offset == followed.sent.offset;  // to the question asked last
+  if (!now_from || (guard_on("H7 c") && !is_answer)) return discarded_.add(name, data);
   switch (data.error_code) {
     case ErrorCode::NONE: break;
     case ErrorCode::OFFSET_OUT_OF_RANGE:
@@ -486,6 +489,7 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   followed.was_out_of_range = false;
   const bool was_around_the_end = std::exchange(followed.was_around_the_end, false);
   if (guard_on("H9") && (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset.value >= 0)) {
+    discarded_.add(name, data);
     if (data.purged_end.value > 0)
       return truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.copy_again(epoch); });
     const EpochEnd leader{LeaderEpoch(data.diverging_epoch.epoch), data.diverging_epoch.end_offset};
@@ -551,6 +555,7 @@ void ReplicaFetchers::Fetcher::append(const std::shared_ptr<const Answer<FetchRe
 
 void ReplicaFetchers::Fetcher::on_disk_appended(const void* disk, const std::vector<Append>& appends) {
   for (const Append& each : appends) {
+    if (each.status.code() == ErrorCode::FENCED_LEADER_EPOCH) discarded_.add_despite_records(each.partition->name(), *each.data);
     Followed* followed = still_followed(each.partition->name(), each.turn);
     if (followed == nullptr) continue;
     followed->appending = false;
@@ -563,6 +568,7 @@ void ReplicaFetchers::Fetcher::on_disk_appended(const void* disk, const std::vec
 
 void ReplicaFetchers::Fetcher::on_appended(const TopicPartition& name, Followed& followed, const Response& data, const Status& status) {
   const size_t bytes = data.records.size();
+  if (!status) discarded_.add(name, data);
   if (!status && status.code() != ErrorCode::FENCED_LEADER_EPOCH) {
     log_error_every(Duration::seconds(10), "Error while processing fetched data: records from broker {} for {} cannot be appended: {}", source_, name,
                     status.error().message);

@@ -208,6 +208,41 @@ TEST_F(ReplicaFetchersTest, ASessionNamesPartitionsOnceAndThenWhatChanged) {
   EXPECT_EQ(leader_.unanswered(), 1u) << "one fetch in flight";
 }
 
+TEST_F(ReplicaFetchersTest, ADiscardedHighWatermarkIsFetchedAgainInANewSession) {
+  follow(3, {0, 1});
+  answer({{.index = 0, .records = leader_batches(0, 2, 3)}, {.index = 1}});
+  follow(4, {0});
+  answer({{.index = 0, .high_watermark = 2}});
+  EXPECT_EQ(broker_.high_watermark(), Offset(0)) << "the response is of the old leader epoch";
+  const FetchRequest full = expect();
+  EXPECT_EQ(full.session_epoch, 0);
+  EXPECT_EQ(full.session_id, 77) << "the leader closes the old session";
+  EXPECT_EQ(wished(full), (std::vector<int32_t>{0, 1}));
+
+  answer({{.index = 0, .high_watermark = 2}, {.index = 1}}, 78);
+  EXPECT_EQ(broker_.high_watermark(), Offset(2));
+  EXPECT_EQ(expect().session_id, 78);
+  EXPECT_EQ(expect().session_epoch, 1);
+}
+
+TEST_F(ReplicaFetchersTest, TheSessionIsKeptIfNoReplicaNeedsTheDiscardedOffsets) {
+  follow(3, {0, 1});
+  follow(4, {0});
+  fetchers_->unfollow(broker_.partition(1)->name());
+  broker_.run();
+  answer({{.index = 0}, {.index = 1, .high_watermark = 2}});
+  EXPECT_EQ(expect().session_epoch, 1);
+  EXPECT_EQ(forgotten(expect()), std::vector<int32_t>{1});
+}
+
+TEST_F(ReplicaFetchersTest, TheHighWatermarkOfADivergingResponseIsFetchedAgain) {
+  follow(3);
+  answer({{.records = leader_batches(0, 4, 3), .high_watermark = 1}});
+  answer({{.high_watermark = 2, .diverging = EpochEnd{LeaderEpoch(3), Offset(2)}}});
+  EXPECT_EQ(broker_.log_end(), Offset(2));
+  EXPECT_EQ(expect().session_epoch, 0);
+}
+
 TEST_F(ReplicaFetchersTest, NewPartitionsInterruptAnIdleFetchOnceAndKeepTheSession) {
   know_leader(true, true);
   follow(3, {0});
