@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "coord/balance/stored_state.h"
@@ -18,6 +19,7 @@ class BalancerObserver {
   bool is_busy() const;
   // The number of moves that it has started.
   uint64_t moves() const { return started_; }
+  const std::set<BrokerId>& decommissioned() const { return intentions_.decommissioned; }
   std::string describe() const;
 
  private:

@@ -142,8 +142,8 @@ void Operator::command_balancer(int controller) {
   });
 }
 
-void Operator::decommission(BrokerId broker, int controller) {
-  loop_.post([this, broker, controller] { send_to_balancer({BalanceAction::decommission, true, {broker}}, controller); });
+void Operator::decommission(BrokerId broker, int controller, bool undo) {
+  loop_.post([this, broker, controller, undo] { send_to_balancer({BalanceAction::decommission, true, {broker}, undo}, controller); });
 }
 
 void Operator::send_to_balancer(const BalanceCommand& command, int controller) {

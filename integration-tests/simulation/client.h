@@ -94,7 +94,7 @@ class Operator final : public Client {
   void change_topics();
   // Sends a command that is drawn to the balancer. `controller` is 0 if there is none.
   void command_balancer(int controller);
-  void decommission(BrokerId broker, int controller);
+  void decommission(BrokerId broker, int controller, bool undo = false);
 
  private:
   void send_to_balancer(const BalanceCommand& command, int controller);

@@ -547,6 +547,7 @@ void World::check_end() {
   const auto done = [&] { return all_up() && std::all_of(producers_.begin(), producers_.end(), [](const auto& each) { return each->is_done(); }); };
   if (!run_until(deadline, done)) return history_.violated("liveness: records wait for an acknowledgement long after all faults were healed");
   check_balancer_rests();
+  keep_three_brokers();
   if (!history_.violation()) check_failover_settles();
   if (history_.violation()) return;
   deadline = std::max(deadline, agenda_.now() + Duration::seconds(60));  // the balancer may have waited long
@@ -562,6 +563,23 @@ void World::check_end() {
   group_->settle();
   if (!run_until(deadline + Duration::seconds(90), [this] { return group_->is_done(); }))
     history_.violated("liveness: the group does not get to the end: " + group_->progress());
+}
+
+// Topics that do not exist yet, such as the internal ones, need three brokers that are not decommissioned.
+void World::keep_three_brokers() {
+  const std::set<BrokerId>& decommissioned = observer_.balancer().decommissioned();
+  const auto has_enough = [&] { return shape_.brokers - std::ssize(decommissioned) >= 3; };
+  if (history_.violation() || has_enough()) return;
+  const MonoTime deadline = agenda_.now() + Duration::seconds(60);
+  // This comes first, because moves after the undo could repair a stale replica.
+  const auto unrest = [this] { return observer_.unrest(static_cast<size_t>(shape_.partitions)); };
+  if (!run_until(deadline, [&] { return unrest().empty(); })) return history_.violated("liveness: " + unrest());
+  while (!history_.violation() && !has_enough()) {
+    if (agenda_.now() >= deadline) return history_.violated("liveness: a decommission cannot be undone: " + observer_.balancer().describe());
+    operator_->decommission(*decommissioned.begin(), observer_.controller(), true);
+    run_until(agenda_.now() + Duration::seconds(1));
+  }
+  if (!history_.violation()) check_balancer_rests();
 }
 
 // The quiet time exceeds every delay after which the mode `auto` acts.

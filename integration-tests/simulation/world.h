@@ -116,6 +116,7 @@ class World {
   // Runs events until `when`, or until something is violated. With a condition it ends when that holds; false if it never did.
   bool run_until(MonoTime when, const std::function<bool()>& condition = nullptr);
   void begin_decommission();
+  void keep_three_brokers();
   void disturb_later();
   void disturb();
   // False if the fault finds nothing to act upon.
