@@ -20,6 +20,12 @@ constexpr Duration kJoinTimeout = Duration::seconds(20);  // of the request: it 
 // --- GroupHistory
 
 void GroupHistory::on_assigned(int32_t generation, const std::string& member, const std::vector<int>& partitions) {
+  const auto has_other_owner = [&](int partition) { return owners_[generation].contains(partition) && owners_[generation][partition] != member; };
+  const bool goes_back = owners_.upper_bound(generation) != owners_.end() || std::ranges::any_of(partitions, has_other_owner);
+  if (goes_back && restarts_allowed_ > 0 && commits_ == 0) {
+    --restarts_allowed_;
+    owners_.clear();
+  }
   for (const int partition : partitions) {
     const auto [owner, is_first] = owners_[generation].emplace(partition, member);
     if (!is_first && owner->second != member)

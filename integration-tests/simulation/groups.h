@@ -24,6 +24,8 @@ class GroupHistory {
 
   // In one generation each partition has one owner. `member`: its id, or the instance id of a static one, who goes on with what it had before it died.
   void on_assigned(int32_t generation, const std::string& member, const std::vector<int>& partitions);
+  // As in Kafka, the deletion of any topic also deletes an empty group without offsets, whose generations then start again.
+  void on_topics_changed() { ++restarts_allowed_; }
   // Offsets that were acknowledged do not go back, for whoever asks later.
   // A response can be delayed until the partition has a new owner, so a commit is compared with what was acknowledged when it was sent.
   void on_committed(int partition, Offset offset, Offset committed_when_sent);
@@ -38,6 +40,7 @@ class GroupHistory {
   std::map<int32_t, std::map<int, std::string>> owners_;  // by generation and partition
   std::map<int, Offset> committed_;
   uint64_t commits_ = 0;
+  uint64_t restarts_allowed_ = 0;
 };
 
 class GroupMember final : public CoordinatedClient {
@@ -86,7 +89,7 @@ class Group {
   bool is_done() const;
   std::string progress() const;
   const std::vector<std::unique_ptr<GroupMember>>& members() const { return members_; }
-  const GroupHistory& history() const { return group_; }
+  GroupHistory& history() { return group_; }
 
  private:
   const ClusterShape& shape_;

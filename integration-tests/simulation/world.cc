@@ -409,6 +409,7 @@ void World::operate(Fault fault) {
   if (fault == Fault::reassign) return operator_->reassign();
   if (fault == Fault::elect_preferred) return operator_->elect_preferred();
   if (fault == Fault::command_balancer) return operator_->command_balancer(observer_.controller());
+  if (group_) group_->history().on_topics_changed();
   operator_->change_topics();
 }
 
