@@ -60,7 +60,11 @@ void Observer::on_topic_written(const std::string& json) {
   if (!topic) return history_.violated(topic.error().message);
   topic_ = *topic;
   for (auto& [name, replicas] : replicas_) {
-    std::erase_if(replicas, [this, &name = name](const auto& entry) { return !is_assigned(name, entry.first); });
+    std::erase_if(replicas, [this, &name = name](const auto& entry) {
+      if (is_assigned(name, entry.first)) return false;
+      if (const auto state = states_.find(name); state != states_.end()) removed_in_[{name, entry.first}] = state->second.leader_epoch;
+      return true;
+    });
   }
 }
 
@@ -129,6 +133,8 @@ void Observer::look_at_replica(BrokerMachine& broker, const PartitionPtr& partit
   const Partition::State state = partition->state();
   const LeaderEpoch epoch = partition->leader_epoch();
   if (epoch.value < 0) return;  // it has no role yet
+  // The broker was removed and assigned again, and the StopReplica request that deletes this log is still on its way.
+  if (const auto removed = removed_in_.find({name, broker.id()}); removed != removed_in_.end() && epoch <= removed->second) return;
   if (replica.life != broker.life()) {
     // What a killed process had written is there again, unless it was discarding it to skip to the leader's local records.
     const bool may_skip = partition->config()->remote_storage_enable && !in_isr(name, broker.id());

@@ -93,6 +93,7 @@ class Observer {
   FailoverObserver failover_{agenda_, zookeeper_, brokers_, history_};
   std::map<TopicPartition, znodes::PartitionState> states_, all_states_;
   std::map<TopicPartition, std::map<int, Replica>> replicas_;
+  std::map<std::pair<TopicPartition, int>, LeaderEpoch> removed_in_;  // the leader epoch in which a broker last lost the replica
   std::map<std::pair<TopicPartition, LeaderEpoch>, int> leaders_;
   std::map<int32_t, int64_t> controller_sessions_;
   std::set<TopicPartition> changed_;
