@@ -310,6 +310,7 @@ UNIT = [
     ("E4", "coord/controller", "EligibleReplicasTest.E4*"),
     ("E5", "broker/replica", "LaggingFollowersTest.E5*"),
     ("E6", "broker/replica", "LaggingFollowersTest.E6*"),
+    ("E7", "coord/controller", "RetainedReplicaTest.E7*"),
     # Full disks
     ("S1", "broker/replica", "FullDiskTest.S1*"),
     ("S2", "broker/replica", "FullDiskTest.S2*"),

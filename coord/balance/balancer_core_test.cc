@@ -138,6 +138,51 @@ TEST(BalancerCore, MovesToABrokerThatStaysOfflineAreCancelled) {
   EXPECT_EQ(h.report().state, BalanceState::idle);
 }
 
+TEST(BalancerCore, ACancelledMoveKeepsTheSecondCopyAndDoesNotBlockTheRepair) {
+  Harness h(6);
+  h.cluster.with_eligibility.emplace(1);
+  h.fail_over();
+  h.create_topic("t", 1, 3, 3);
+  h.wait(11);
+  ASSERT_TRUE(h.command(decommission(3)).ok());
+  const TopicPartition tp{"t", PartitionIndex(0)};
+  const BrokerId added = h.reassignments().at(tp).adding.at(0);
+  h.kill_broker(2);
+  h.kill_broker(3);
+  h.catch_up(tp);
+  h.kill_broker(added.value);
+  h.wait(400);
+  EXPECT_THAT(retained_of(h.reassignments().at(tp)), ElementsAre(added));
+  ASSERT_TRUE(h.command(decommission(2)).ok());
+  h.run(5);
+  EXPECT_EQ(h.replicas_on(added.value), 0u);
+  EXPECT_EQ(h.cluster.states.at(tp).isr.size(), 3u);
+}
+
+TEST(BalancerCore, WorkThatWaitsForARetainedReplicaIsReportedAsBlocked) {
+  for (const BalanceCommand& command : {decommission(4), factor("t", 2)}) {
+    Harness h(5);
+    h.create_topic("t", 1, 3, 3);
+    const TopicPartition tp{"t", PartitionIndex(0)};
+    h.cluster.handle(ReassignmentsRequested{{{tp, Harness::ids({1, 2, 4})}}});
+    h.kill_broker(2);
+    h.kill_broker(3);
+    h.catch_up(tp);
+    h.cluster.handle(ReassignmentsRequested{{{tp, std::nullopt}}});
+    h.wait(400);
+    ASSERT_TRUE(h.command(command).ok());
+    h.wait(5);
+    EXPECT_EQ(h.report().state, BalanceState::blocked);
+    h.start_broker(2);
+    h.start_broker(3);
+    h.wait(20);
+    EXPECT_NE(h.report().state, BalanceState::idle) << "they have not caught up yet";
+    h.run(400);
+    EXPECT_EQ(h.replicas_on(4), 0u);
+    EXPECT_EQ(h.report().state, BalanceState::idle);
+  }
+}
+
 TEST(BalancerCore, B14AMoveThatCopiesButDoesNotGainIsStalled) {
   Growing h;
   ASSERT_TRUE(h.command({}).ok());

@@ -56,8 +56,8 @@ struct ReplicaLoad {
 // Why the planner must leave a partition alone.
 enum class PartitionHold : uint8_t {
   none,
-  // The balancer's own reassignment is in progress. The planner may change its target, but only to
-  // replace a replica that must leave.
+  // The balancer's own reassignment is in progress, or a cancelled one retains a replica. The
+  // planner may change its target, but only to replace a replica that must leave.
   own_move,
   manual_move,  // somebody else's reassignment is in progress
   cancelled,    // an operator has recently cancelled the balancer's reassignment

@@ -42,7 +42,9 @@ bool MoveExecutor::follow(const Picture& picture, const BrokerHistory& brokers,
   for (const auto& [key, move] : running_.all()) {
     const StoredMove& stored = move.stored;
     const Replicas targets =
-        stored.is_between_dirs() ? stored.to : picture.partition(key.first)->assignment.adding;
+        stored.is_between_dirs()
+            ? stored.to
+            : intersection(picture.partition(key.first)->assignment.adding, stored.to);
     const auto is_gone = [&](BrokerId id) { return brokers.offline_for(id, now) >= wait_max; };
     if (!move.is_cancelled && !held_.contains(key.first) && std::ranges::any_of(targets, is_gone))
       cancel(stored, picture, actions);
@@ -172,7 +174,10 @@ void MoveExecutor::annotate(ClusterLoad& load) const {
   }
   for (const auto& [tp, expiry] : held_) {
     PartitionLoad* partition = find_partition(load, tp);
-    if (partition != nullptr && partition->hold == PartitionHold::none)
+    if (partition == nullptr) continue;
+    const bool only_retains =
+        partition->hold == PartitionHold::own_move && running_.reassignment(tp) == nullptr;
+    if (partition->hold == PartitionHold::none || only_retains)
       partition->hold = PartitionHold::cancelled;
   }
   for (const auto& [replica, expiry] : recently_left_)

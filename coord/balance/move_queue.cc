@@ -88,7 +88,8 @@ bool is_current(const PlannedMove& move, const Picture& picture, const RunningMo
   const PartitionPicture* partition = picture.partition(tp);
   if (partition == nullptr || !partition->state || picture.is_deleting(tp.topic)) return false;
   const Assignment& assignment = partition->assignment;
-  if (is_reassigned(assignment) && running.reassignment(tp) == nullptr) return false;
+  if (is_reassigned(assignment) && !is_cancelled(assignment) && running.reassignment(tp) == nullptr)
+    return false;
   if (target_of(assignment) != move.from || partition->state->leader.value < 0) return false;
   if (!std::ranges::all_of(move.to, [&](BrokerId id) { return picture.is_online(id, tp); }))
     return false;

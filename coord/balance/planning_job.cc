@@ -20,6 +20,8 @@ PartitionLoad load_of_partition(const Picture& picture, const TopicPartition& tp
   load.index = tp.partition;
   if (partition.state) load.leader = partition.state->leader;
   if (is_reassigned(assignment)) load.hold = PartitionHold::manual_move;
+  // A retained replica must not keep the balancer from restoring the other replicas.
+  if (is_cancelled(assignment)) load.hold = PartitionHold::own_move;
   if (picture.is_deleting(tp.topic)) load.hold = PartitionHold::deleting;
   load.replicas.reserve(assignment.replicas.size());
   for (BrokerId id : assignment.replicas) {

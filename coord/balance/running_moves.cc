@@ -21,8 +21,8 @@ std::optional<How> end_of_dir_move(const RunningMove& move, const PartitionPictu
 
 std::optional<How> end_of_reassignment(RunningMove& move, const Assignment& assignment) {
   const bool is_inherited = std::exchange(move.is_inherited, false);
-  if (!is_reassigned(assignment)) {
-    if (assignment.replicas == move.stored.to) return How::completed;
+  if (!is_reassigned(assignment) || is_cancelled(assignment)) {
+    if (target_of(assignment) == move.stored.to) return How::completed;
     return is_inherited || move.is_cancelled ? How::withdrawn : How::taken;
   }
   const Replicas target = target_of(assignment);
@@ -79,7 +79,7 @@ void measure_reassignment(RunningMove& move, const PartitionPicture& partition, 
       partition.state ? sizes.current({tp, partition.state->leader}) : nullptr;
   if (leader == nullptr) return;
   int64_t bytes = 0, copied = 0;
-  for (BrokerId id : partition.assignment.adding) {
+  for (BrokerId id : difference(partition.assignment.adding, retained_of(partition.assignment))) {
     const SurveyedReplica* replica = sizes.current({tp, id});
     const bool is_in_sync = contains(partition.state->isr, id);
     if (replica == nullptr && !is_in_sync) return;

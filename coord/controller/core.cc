@@ -204,6 +204,8 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
     eligible_.on_log(tp.topic, answer.log);
+    if (!retained_of(picture_.partition(tp)->assignment).empty())
+      reassignments_.resume_if_complete(tp);
     if (inquiries_.on_log(event.broker, tp, answer.log)) mark(tp);
     if (suspected_.has_suspect_in_sync(tp)) {
       suspected_.on_log(tp.topic, answer.log);

@@ -189,7 +189,7 @@ class ControllerCore {
   SuspectedReplicas suspected_{picture_, eligible_, config_.id};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
-  OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_};
+  OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_, eligible_};
   Maintenance maintenance_{picture_, full_disks_};
   RequestedElections elections_{picture_, inquiries_, maintenance_};
   MonoTime next_imbalance_check_;

@@ -204,6 +204,90 @@ TEST_F(EligibleReplicasTest, AReassignmentEndsTheEligibilityOfRemovedReplicas) {
   EXPECT_TRUE(states.at(tp_).eligibility.empty());
 }
 
+// Broker 4 is being added, and has the only copy of the last records besides the leader's.
+class RetainedReplicaTest : public EligibleReplicasTest {
+ protected:
+  RetainedReplicaTest() {
+    reassign(Replicas{BrokerId(1), BrokerId(2), BrokerId(4)});
+    fail({2, 3});
+    propose({BrokerId(1), BrokerId(4)});
+    report_min_isr();
+  }
+  void report_min_isr() {
+    const BrokerId id(1);
+    handle(
+        LeaderAndIsrAnswered{id, registered.at(id), {{tp_, {ErrorCode::NONE, set_log(1, 100)}}}});
+  }
+  void reassign(std::optional<Replicas> target) {
+    handle(ReassignmentsRequested{{{tp_, std::move(target)}}});
+  }
+  std::string assignment() const {
+    const Assignment& stored = topics.at("t").partitions.at(tp_.partition);
+    return quokka::str(stored.replicas) + " +" + quokka::str(stored.adding) + " -" +
+           quokka::str(stored.removing);
+  }
+};
+
+TEST_F(RetainedReplicaTest, E7ACancellationKeepsTheReplicaUntilAnotherIsInSync) {
+  reassign(std::nullopt);
+  EXPECT_EQ(assignment(), "1,2,3,4 +4 -4");
+  EXPECT_EQ(quokka::str(states.at(tp_).isr), "1,4");
+  elect(ControllerEpoch(2));
+  EXPECT_EQ(assignment(), "1,2,3,4 +4 -4");
+  start(2, 100);
+  propose({BrokerId(1), BrokerId(4), BrokerId(2)});
+  EXPECT_EQ(assignment(), "1,2,3,4 +4 -4")
+      << "the new controller does not know min.insync.replicas";
+  report_min_isr();
+  EXPECT_EQ(assignment(), "1,2,3 + -") << "broker 3 need not return";
+  EXPECT_EQ(quokka::str(states.at(tp_).isr), "1,2");
+}
+
+TEST_F(RetainedReplicaTest, E7AnOfflineReplicaStaysEligibleAndLeadsWhenTheLeaderLosesItsDisk) {
+  fail({4});
+  reassign(std::nullopt);
+  EXPECT_EQ(elr(), "4");
+  fail({1});
+  start(2, 50);
+  start(1, 0, LogIntegrity::recreated);
+  start(4, 100);
+  time_out();
+  EXPECT_EQ(leader(), 4);
+  EXPECT_EQ(unclean_elections(), 0u);
+}
+
+TEST_F(RetainedReplicaTest, ANewTargetKeepsTheReplicaUntilItIsInSync) {
+  fail({4});
+  start(5, 0);
+  reassign(Replicas{BrokerId(1), BrokerId(2), BrokerId(5)});
+  EXPECT_EQ(assignment(), "1,2,5,3,4 +5,4 -3,4");
+  propose({BrokerId(1), BrokerId(5)});
+  EXPECT_EQ(assignment(), "1,2,5,3 +5 -3");
+}
+
+TEST_F(RetainedReplicaTest, TheReplicaStaysWhenItsEligibilityIsNoLongerProven) {
+  fail({4});
+  reassign(std::nullopt);
+  elect(ControllerEpoch(3));
+  EXPECT_EQ(elr(), "");
+  EXPECT_EQ(assignment(), "1,2,3,4 +4 -4");
+}
+
+TEST_F(RetainedReplicaTest, APartitionCanMoveOffARetainedLeader) {
+  reassign(std::nullopt);
+  fail({1});
+  start(5, 0);
+  reassign(Replicas{BrokerId(5)});
+  propose({BrokerId(4), BrokerId(5)});
+  EXPECT_EQ(assignment(), "5 + -");
+}
+
+TEST_F(RetainedReplicaTest, ATargetThatIsInSyncRemovesTheReplica) {
+  reassign(std::nullopt);
+  reassign(Replicas{BrokerId(1)});
+  EXPECT_EQ(assignment(), "1 + -");
+}
+
 TEST_F(EligibleReplicasTest, AnAutomaticUncleanElectionTakesTheMostCompleteLog) {
   unclean_topics.insert("t");
   min_isr_ = 1;

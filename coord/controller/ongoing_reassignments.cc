@@ -1,5 +1,7 @@
 #include "coord/controller/ongoing_reassignments.h"
 
+#include "protocol/base/guard.h"
+
 namespace quokka {
 namespace {
 
@@ -82,8 +84,11 @@ Result<Assignment> OngoingReassignments::check(const TopicPartition& tp,
               ", of which broker " + std::to_string(id.value) + " is not."};
   if (partition == nullptr || picture_.is_deleting(tp.topic))
     return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist."};
-  if (partition->state &&
-      !without_abandoned(*partition->state, to.replicas, picture_.online(tp, *partition)))
+  if (!partition->state) return to;
+  // A retained replica may be the only one in sync, and then stays until the target has its
+  // records.
+  if (!retained_of(current).empty()) to = with_needed_replicas(tp, to);
+  if (!without_abandoned(*partition->state, to.replicas, picture_.online(tp, *partition)))
     return would_lose_records(to);
   return to;
 }
@@ -119,8 +124,23 @@ void OngoingReassignments::resume_if_complete(const TopicPartition& tp) {
   if (!partition->state || !is_reassigned(partition->assignment) ||
       picture_.is_deleting(tp.topic) || moves_.contains(tp))
     return;
-  if (is_complete(partition->assignment, *partition->state, picture_.online(tp, *partition)))
-    begin(tp, partition->assignment);
+  const Assignment& assignment = partition->assignment;
+  if (is_complete(assignment, *partition->state, picture_.online(tp, *partition)) ||
+      with_needed_replicas(tp, assignment).replicas.size() < assignment.replicas.size())
+    begin(tp, assignment);
+}
+
+// Records were committed with the help of an adding replica that had joined the ISR. Without it,
+// fewer than min.insync.replicas copies could be left, and the loss of one disk could lose them.
+Assignment OngoingReassignments::with_needed_replicas(const TopicPartition& tp,
+                                                      const Assignment& to) const {
+  const PartitionPicture& partition = *picture_.partition(tp);
+  int32_t minimum = eligible_.estimated_minimum(tp.topic, partition.assignment);
+  // The estimate may be too low until a replica has reported the config.
+  if (!eligible_.has_report(tp.topic))
+    minimum = static_cast<int32_t>(origin_of(partition.assignment).size());
+  if (!guard_on("E7")) minimum = 0;
+  return with_retained(to, partition.assignment, *partition.state, minimum);
 }
 
 void OngoingReassignments::forget_topic(const std::string& topic) {
@@ -178,6 +198,7 @@ bool OngoingReassignments::propose(const TopicPartition& tp, Move& move, Writes&
   }
   const Replicas online = picture_.online(tp, *partition);
   if (move.step == Step::leave) {
+    if (partition->state) move.to = with_needed_replicas(tp, move.to);
     const Replicas abandoned = difference(partition->assignment.replicas, move.to.replicas);
     if (partition->state && !abandoned.empty()) {
       auto left = without_abandoned(*partition->state, move.to.replicas, online);
@@ -228,7 +249,8 @@ void OngoingReassignments::on_state_written(const TopicPartition& tp) {
   if (!move.completes) {
     // An adding replica that is in the ISR already has a log, so it is not flagged as new. If its
     // log directory has failed, the log must not be recreated.
-    outbox_.tell_replicas(tp, difference(move.to.adding, partition->state->isr));
+    const Replicas adding = difference(move.to.adding, retained_of(move.to));
+    outbox_.tell_replicas(tp, difference(adding, partition->state->isr));
     moves_.erase(tp);
     return;
   }

@@ -1,9 +1,9 @@
 // Drives the partition reassignments in progress; reassignment.h has the rules. A reassignment goes
 // through these steps, and each step is stored in ZooKeeper before it takes effect:
 //
-// - leave: The replicas of an abandoned earlier target leave the ISR and are removed. The state is
-//   written even if none of them was in the ISR, which proves that this broker is still the
-//   controller.
+// - leave: The replicas of an abandoned earlier target leave the ISR and are removed, unless they
+//   must be retained. The state is written even if none of them was in the ISR, which proves that
+//   this broker is still the controller.
 // - record: The target, the adding replicas and the removing replicas are written to the topic's
 //   znode. A new controller resumes from here.
 // - advance: If a target replica is not in sync, the leader epoch is bumped and LeaderAndIsr is
@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "coord/controller/effects.h"
+#include "coord/controller/eligible_replicas.h"
 #include "coord/controller/events.h"
 #include "coord/controller/log_inquiries.h"
 #include "coord/controller/outbox.h"
@@ -38,8 +39,12 @@ class OngoingReassignments {
  public:
   // All arguments must outlive this object.
   OngoingReassignments(Picture& picture, Outbox& outbox, RemovedReplicas& removed,
-                       const LogInquiries& inquiries)
-      : picture_(picture), outbox_(outbox), removed_(removed), inquiries_(inquiries) {}
+                       const LogInquiries& inquiries, const EligibleReplicas& eligible)
+      : picture_(picture),
+        outbox_(outbox),
+        removed_(removed),
+        inquiries_(inquiries),
+        eligible_(eligible) {}
 
   // ---- Starting and resuming
 
@@ -54,7 +59,8 @@ class OngoingReassignments {
   void resume_after_start(const std::set<BrokerId>& started);
   // Called when a log inquiry has ended and the partition has a leader again.
   void resume_after_inquiry(const TopicPartition& tp);
-  // Called when the partition's state has changed, because its target may now be in sync.
+  // Called when the partition's state has changed, because its target may now be in sync, or a
+  // retained replica may be no longer needed.
   void resume_if_complete(const TopicPartition& tp);
   // Called when the topic is being deleted or is gone.
   void forget_topic(const std::string& topic);
@@ -96,6 +102,8 @@ class OngoingReassignments {
   void begin(const TopicPartition& tp, Assignment to) { moves_[tp] = Move{std::move(to)}; }
   Result<Assignment> check(const TopicPartition& tp, const std::optional<Replicas>& target,
                            bool must_be_live) const;
+  // The partition must have a state.
+  Assignment with_needed_replicas(const TopicPartition& tp, const Assignment& to) const;
   // Returns false if the reassignment has ended or is idle.
   bool propose(const TopicPartition& tp, Move& move, Writes& writes);
   void finish(const TopicPartition& tp);
@@ -106,6 +114,7 @@ class OngoingReassignments {
   Outbox& outbox_;
   RemovedReplicas& removed_;
   const LogInquiries& inquiries_;
+  const EligibleReplicas& eligible_;
   // The entries of /admin/reassign_partitions that are in progress.
   std::map<TopicPartition, Replicas> requested_;
 

@@ -23,6 +23,23 @@ Assignment reassigned(const Assignment& current, const Replicas& target) {
   return next;
 }
 
+Replicas retained_of(const Assignment& assignment) { return intersection(assignment.adding, assignment.removing); }
+
+bool is_cancelled(const Assignment& assignment) { return is_reassigned(assignment) && std::ranges::is_permutation(assignment.adding, assignment.removing); }
+
+Assignment with_retained(const Assignment& to, const Assignment& current, const LeaderAndIsr& state, int32_t minimum) {
+  const Replicas retained = retained_of(to);
+  Assignment next{difference(to.replicas, retained), difference(to.adding, retained), difference(to.removing, retained)};
+  const auto has_all_records = [&](BrokerId id) { return contains(state.isr, id) || contains(state.eligibility.eligible, id); };
+  if (std::ranges::count_if(next.replicas, has_all_records) >= minimum) return next;
+  for (const BrokerId id : difference(current.replicas, next.replicas)) {
+    // A replica can lose the proof that it has all records without losing any of them.
+    if (!has_all_records(id) && !contains(retained_of(current), id) && !contains(state.eligibility.last_known, id)) continue;
+    for (Replicas* list : {&next.replicas, &next.adding, &next.removing}) list->push_back(id);
+  }
+  return next;
+}
+
 Status check_target(const Replicas& target) {
   if (target.empty()) return Error{ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Empty replica list specified in partition reassignment."};
   for (BrokerId id : target) {

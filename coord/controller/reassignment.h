@@ -19,6 +19,14 @@ Replicas target_of(const Assignment& assignment);
 // `current`, which may itself be on its way, sent to `target`.
 Assignment reassigned(const Assignment& current, const Replicas& target);
 
+// A retained replica belongs to an abandoned target, but stays until `minimum` other replicas have all committed records. It is both adding and
+// removing, so it is part of neither the origin nor the target, for a Kafka controller too.
+Replicas retained_of(const Assignment& assignment);
+// Returns true if the reassignment was cancelled, and only its retained replicas are left to remove.
+bool is_cancelled(const Assignment& assignment);
+// Returns `to` with exactly those replicas of `current` retained that are needed in this state.
+Assignment with_retained(const Assignment& to, const Assignment& current, const LeaderAndIsr& state, int32_t minimum);
+
 // INVALID_REPLICA_ASSIGNMENT: no replicas, one twice, a negative id.
 Status check_target(const Replicas& target);
 

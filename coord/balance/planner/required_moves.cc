@@ -25,9 +25,12 @@ class RequiredMoves {
       uint32_t partition;
     };
     std::vector<Job> jobs;
-    for (uint32_t p = 0; p < layout_.partition_count(); ++p)
+    for (uint32_t p = 0; p < layout_.partition_count(); ++p) {
       if (const std::optional<MoveReason> reason = reason_to_move(p))
         jobs.push_back({*reason, layout_.partition(p).topic, -layout_.partition(p).bytes, p});
+      else if (layout_.partition(p).hold == PartitionHold::own_move)
+        report_retained(p);
+    }
     // Urgent moves get the free space first. Small partitions fill the gaps that large ones leave.
     std::sort(jobs.begin(), jobs.end(), [](const Job& a, const Job& b) {
       return std::tie(a.reason, a.topic, a.negated_bytes, a.partition) <
@@ -66,6 +69,24 @@ class RequiredMoves {
     for (const Slot& slot : layout_.target(p))
       first = std::min(first, reason_to_leave(p, slot).value_or(first));
     return first == MoveReason::balance ? std::nullopt : std::optional(first);
+  }
+
+  // A retained replica (reassignment.h) keeps its reassignment open until the others are in sync.
+  void report_retained(uint32_t p) {
+    const ClusterLoad& load = layout_.load();
+    const std::span<const Slot> target = layout_.target(p);
+    const auto offline = std::ranges::find_if(target, &Slot::is_offline);
+    const bool has_offline = offline != target.end();
+    const Obstacle obstacle = has_offline ? Obstacle::replica_offline : Obstacle::manual_move;
+    const Slot subject = has_offline ? *offline : Slot();
+    const int32_t factor = topic_of(p).wanted_replication_factor;
+    for (const ReplicaLoad& replica : load.partitions[p].replicas) {
+      if (!replica.is_adding || !replica.is_removing) continue;
+      if (load.brokers[broker_index(load, replica.broker)].is_decommissioned)
+        obstacles_.report(p, MoveReason::decommission, obstacle, subject);
+      else if (factor > 0 && factor != std::ssize(target))
+        obstacles_.report(p, MoveReason::replication_factor, obstacle, subject);
+    }
   }
 
   std::optional<Obstacle> obstacle_to_any_move(uint32_t p) const {
