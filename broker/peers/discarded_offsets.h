@@ -27,9 +27,9 @@ class DiscardedOffsets {
     offsets_.insert_or_assign(name, Offsets{data.high_watermark, data.log_start_offset});
   }
 
-  // Returns true if a replica that is still fetched lacks discarded offsets. `followed` maps names
-  // to entries with the members `partition` and `truncating`. The next request removes the other
-  // replicas from the session, also those whose lock a truncation may hold.
+  // Returns true if a partition that the fetcher still follows is behind a discarded offset.
+  // `followed` is the fetcher's map of partitions. One that is being truncated is skipped, because
+  // its lock may be held during disk I/O, and the next request removes it from the session anyway.
   template <class Map>
   bool are_needed_by(const Map& followed) const {
     return std::ranges::any_of(offsets_, [&](const auto& each) {

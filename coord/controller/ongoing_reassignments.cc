@@ -136,7 +136,8 @@ Assignment OngoingReassignments::with_needed_replicas(const TopicPartition& tp,
                                                       const Assignment& to) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   int32_t minimum = eligible_.estimated_minimum(tp.topic, partition.assignment);
-  // The estimate may be too low until a replica has reported the config.
+  // The controller may not know the topic's min.insync.replicas until a replica has reported it in
+  // a LeaderAndIsr response, so it assumes the replication factor until then.
   if (!eligible_.has_report(tp.topic))
     minimum = static_cast<int32_t>(origin_of(partition.assignment).size());
   if (!guard_on("E7")) minimum = 0;

@@ -19,12 +19,13 @@ Replicas target_of(const Assignment& assignment);
 // `current`, which may itself be on its way, sent to `target`.
 Assignment reassigned(const Assignment& current, const Replicas& target);
 
-// A retained replica belongs to an abandoned target, but stays until `minimum` other replicas have all committed records. It is both adding and
-// removing, so it is part of neither the origin nor the target, for a Kafka controller too.
+// Returns the retained replicas: those that a cancelled or replaced reassignment had added, and that stay until min.insync.replicas others have all
+// committed records. Each is listed as both adding and removing, so it is part of neither the origin nor the target, for a Kafka controller too.
 Replicas retained_of(const Assignment& assignment);
 // Returns true if the reassignment was cancelled, and only its retained replicas are left to remove.
 bool is_cancelled(const Assignment& assignment);
-// Returns `to` with exactly those replicas of `current` retained that are needed in this state.
+// Returns `to` without retained replicas if `minimum` of its other replicas are in the ISR or the ELR. Otherwise it retains the replicas of `current`
+// that `to` drops and that may have all committed records.
 Assignment with_retained(const Assignment& to, const Assignment& current, const LeaderAndIsr& state, int32_t minimum);
 
 // INVALID_REPLICA_ASSIGNMENT: no replicas, one twice, a negative id.

@@ -572,7 +572,7 @@ void World::keep_three_brokers() {
   const auto has_enough = [&] { return shape_.brokers - std::ssize(decommissioned) >= 3; };
   if (history_.violation() || has_enough()) return;
   const MonoTime deadline = agenda_.now() + Duration::seconds(60);
-  // This comes first, because moves after the undo could repair a stale replica.
+  // The replicas must converge before a decommission is undone, because the moves that follow could hide a stale replica.
   const auto unrest = [this] { return observer_.unrest(static_cast<size_t>(shape_.partitions)); };
   if (!run_until(deadline, [&] { return unrest().empty(); })) return history_.violated("liveness: " + unrest());
   while (!history_.violation() && !has_enough()) {
