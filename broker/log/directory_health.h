@@ -36,6 +36,11 @@ class DirectoryHealth {
   // LogUpkeep::finish_truncation has failed for a log of this directory, and is to be tried again.
   void want_truncations_synced() { wants_truncations_synced_ = true; }
   bool take_wants_truncations_synced() { return wants_truncations_synced_.exchange(false); }
+  // The high watermark of a log in this directory has changed. All loops call this, so it avoids needless writes to a shared cache line.
+  void on_high_watermark_change() {
+    if (!has_high_watermark_change_) has_high_watermark_change_ = true;
+  }
+  bool take_high_watermark_change() { return has_high_watermark_change_.exchange(false); }
   // Returns true if the error is a lack of descriptors or of space, which may pass, and arranges for relief.
   bool note_shortage(const Error& error) {
     if (error.code == kOutOfDescriptors) want_descriptors();
@@ -54,6 +59,7 @@ class DirectoryHealth {
   std::atomic<bool> offline_{false};
   std::atomic<bool> wants_descriptors_{false};
   std::atomic<bool> wants_truncations_synced_{false};
+  std::atomic<bool> has_high_watermark_change_{false};
   mutable Mutex mutex_;  // a leaf: nothing else is taken or waited for inside
   std::string reason_ GUARDED_BY(mutex_);
 };

@@ -23,9 +23,12 @@ void DirectoryUpkeep::flush_all() {
   std::vector<PartitionLogPtr> due;
   const auto logs = logs_.all();
   for (const PartitionLogPtr& log : *logs) {
-    if (!logs_.is_in(*log, directory_)) continue;
+    if (!*log->may_need_flush || log->health() != directory_.health()) continue;
     MutexLock lock(*log->mutex);
-    if (!log->log->flusher().fully_flushed()) due.push_back(log);
+    if (log->log->flusher().fully_flushed())
+      *log->may_need_flush = false;
+    else
+      due.push_back(log);
   }
   if (!std::exchange(has_flushed_, false) && due.empty()) return;
   flusher_.flush_in_background(due, [this] {
@@ -40,7 +43,7 @@ void DirectoryUpkeep::flush_due() {
   const MonoTime now = scheduler_.now();
   const auto logs = logs_.all();
   for (const PartitionLogPtr& log : *logs) {
-    if (!logs_.is_in(*log, directory_)) continue;
+    if (!*log->may_need_flush || log->health() != directory_.health()) continue;
     MutexLock lock(*log->mutex);
     const LogFlusher& flusher = log->log->flusher();
     const bool has_elapsed = (now - log->last_flush).to_millis() >= log->log->config()->flush_ms;
@@ -82,6 +85,18 @@ void DirectoryUpkeep::tend_space() {
 
 void DirectoryUpkeep::write_checkpoint(Checkpoint which) {
   if (directory_.offline() || !logs_.write_checkpoint(directory_, which)) on_failure_();
+}
+
+// Collecting the offsets of 100,000 logs every few seconds would keep an idle broker busy.
+void DirectoryUpkeep::checkpoint_high_watermarks() {
+  const auto logs = logs_.all();
+  const bool has_changed = directory_.health()->take_high_watermark_change() ||
+                           checkpointed_logs_.lock() != logs || !logs_.futures().empty();
+  if (directory_.offline()) return on_failure_();
+  if (!has_changed) return;
+  checkpointed_logs_.reset();
+  if (!logs_.write_checkpoint(directory_, Checkpoint::high_watermark)) return on_failure_();
+  checkpointed_logs_ = logs;
 }
 
 void DirectoryUpkeep::apply_retention(WallTime now) {

@@ -3,6 +3,8 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
+#include <vector>
 
 #include "broker/log/bounded_pool.h"
 #include "broker/log/directory_flusher.h"
@@ -42,6 +44,8 @@ class DirectoryUpkeep {
   // without their usual delays.
   void tend_space();
   void write_checkpoint(Checkpoint which);
+  // Does nothing if the checkpoint is current. Calls must not overlap.
+  void checkpoint_high_watermarks();
   void apply_retention(WallTime now);
   void expire_producers();
 
@@ -64,6 +68,8 @@ class DirectoryUpkeep {
   BoundedPool pool_;
   DirectoryFlusher flusher_;
   bool has_flushed_ = false;  // flush_due() has flushed logs since the last flush_all().
+  // The result of LogTable::all() at the last successful checkpoint_high_watermarks().
+  std::weak_ptr<const std::vector<PartitionLogPtr>> checkpointed_logs_;
   std::atomic<bool> wants_descriptors_{false};
 };
 

@@ -206,8 +206,7 @@ Status Log::skip_to(Offset offset, WallTime now) {
 void Log::take_over(Log& original) {
   config_ = original.config_;
   tier_mark_.take_over(original.tier_mark_);
-  epochs_ = original.epochs_;
-  epochs_.restore_checkpoint();
+  epochs_.take_over(original.epochs_);
   // A copy does not know producers whose batches are gone, nor what verifications are under way.
   producers_ = std::exchange(original.producers_, ProducerStates());
   producer_recovery_.set_loaded_at(original.producer_recovery_.loaded_at());

@@ -108,8 +108,12 @@ class Log {
   void fence() { files_.fence(); }
   // Refuses appends that are still queued when the broker stops. Unlike fence(), it allows the last flush.
   void end_appends() { has_ended_appends_ = true; }
-  // The partition lock, whose readers the log admits while it waits for the disk.
-  void set_mutex(std::shared_ptr<PartitionMutex> mutex) { files_.set_mutex(std::move(mutex)); }
+  // `mutex` is the partition lock, whose readers the log admits while it waits for the disk. For
+  // `flush_signal`, see UnsyncedChanges::set_signal.
+  void attach(std::shared_ptr<PartitionMutex> mutex, std::shared_ptr<std::atomic<bool>> flush_signal) {
+    files_.set_mutex(std::move(mutex));
+    local_.changes().set_signal(std::move(flush_signal));
+  }
 
   // --- Append
   // `batch` was validated outside the lock (validate_append). Its offsets and its leader epoch are set in place, and its bytes are written unchanged.
@@ -161,7 +165,7 @@ class Log {
   LogConfigPtr config_;
   LogFiles files_;
   LocalLog local_{files_, config_};
-  LogEpochs epochs_;
+  LogEpochs epochs_{local_.changes()};
   ProducerStates producers_;
   LogOffsets offsets_{files_, local_, epochs_, producers_};
   LogTopic topic_{files_, local_.changes()};

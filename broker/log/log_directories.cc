@@ -140,9 +140,10 @@ void LogDirectories::load(std::function<LogConfigPtr(const std::string& topic)> 
 void LogDirectories::start(Function<void(const Failed&)> on_offline) {
   upkeep_.set_on_offline(std::move(on_offline));
   const Duration second = Duration::seconds(1);
-  scheduler_.run_every(scheduler_.pool(), second, second, [this] { upkeep_.report_failures(); });
-  scheduler_.run_every(scheduler_.pool(), second, second,
-                       [this] { upkeep_.give_back_descriptors(); });
+  scheduler_.run_every(scheduler_.pool(), second, second, [this] {
+    upkeep_.report_failures();
+    upkeep_.give_back_descriptors();
+  });
   for (LogDirectory& directory : directories_) start_timers(directory);
   moves_.resume();
 }
@@ -164,15 +165,19 @@ void LogDirectories::start_timers(LogDirectory& directory) {
   // One timer serves both intervals, because the background flushes must not overlap.
   const Duration interval = settings_.flush_interval;
   const int64_t checks = (interval.us - 1) / settings_.flush_check_interval.us + 1;
-  every(Duration{(interval.us + checks - 1) / checks},
-        [this, &upkeep, interval, due = scheduler_.now() + interval]() mutable {
-          if (scheduler_.now() < due) return upkeep.flush_due();
-          due = scheduler_.now() + interval;
-          upkeep.flush_all();
-        });
+  const Duration step{(interval.us + checks - 1) / checks};
+  auto flush = [this, &upkeep, interval, checks, due = scheduler_.now() + interval]() mutable {
+    if (checks > 1 && scheduler_.now() < due) return upkeep.flush_due();
+    due = scheduler_.now() + interval;
+    upkeep.flush_all();
+  };
+  // A check that came early would find that a log's flush.ms has not quite elapsed.
+  scheduler_.run_every(
+      upkeep.pool(), step, step, flush,
+      checks > 1 ? LogScheduler::Schedule::exact : LogScheduler::Schedule::on_grid);
   if (settings_.recovery_point_interval.us > 0)
     checkpoint_every(settings_.recovery_point_interval, Checkpoint::recovery_point);
-  checkpoint_every(settings_.high_watermark_interval, Checkpoint::high_watermark);
+  every(settings_.high_watermark_interval, [&upkeep] { upkeep.checkpoint_high_watermarks(); });
   checkpoint_every(settings_.log_start_interval, Checkpoint::log_start);
   scheduler_.run_every(upkeep.pool(), settings_.initial_delay, settings_.retention_interval,
                        [this, &upkeep] { upkeep.apply_retention(scheduler_.wall_now()); });

@@ -658,6 +658,26 @@ TEST(LogDirectories, DataReachesTheDeviceAboutOnceASecond) {
   EXPECT_EQ(again.directories.logs().find({"t", PartitionIndex(0)})->log->high_watermark(), Offset(1));
 }
 
+TEST(LogDirectories, ALogThatHasBeenIdleIsFlushedAndCheckpointedAgainAfterEachKindOfChange) {
+  MemoryDisk disk;
+  Life life(disk, {"/a"});
+  life.start();
+  const auto log = life.create("t");
+  life.advance(Duration::seconds(12));
+  ASSERT_FALSE(*log->may_need_flush);
+  log->log->assign_epoch(LeaderEpoch(4));
+  life.advance(Duration::seconds(3));
+  EXPECT_EQ(life.file("/a/t-0/leader-epoch-checkpoint"), "0\n1\n4 0\n");
+  ASSERT_FALSE(*log->may_need_flush);
+  ASSERT_TRUE(life.append(log, 4).ok());
+  life.advance(Duration::seconds(6));
+  EXPECT_EQ(log->log->local().recovery_point(), Offset(1));
+  EXPECT_EQ(life.file("/a/replication-offset-checkpoint"), "0\n1\nt 0 1\n");
+  life.create("u");
+  life.advance(Duration::seconds(6));
+  EXPECT_EQ(life.file("/a/replication-offset-checkpoint"), "0\n2\nt 0 1\nu 0 0\n");
+}
+
 // Epochs and recovery point of a truncated log are durable before new batches take the place of old ones.
 TEST(LogDirectories, ATruncationIsDurableBeforeTheNextAppend) {
   MemoryDisk disk;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/epochs/leader_epochs.h"
+#include "broker/log/unsynced_changes.h"
 #include "protocol/base/ids.h"
 #include "protocol/records/record_batch.h"
 
@@ -15,6 +16,8 @@ namespace quokka {
 
 class LogEpochs {
  public:
+  explicit LogEpochs(UnsyncedChanges& changes) : changes_(changes) {}
+
   const LeaderEpochs& all() const { return epochs_; }
   // The newest epoch in the file that the log was opened with. A leader was elected in it, while the epoch of a batch may have a flipped bit.
   LeaderEpoch stored_epoch() const { return stored_epoch_; }
@@ -23,7 +26,8 @@ class LogEpochs {
   void set_stored_epoch(LeaderEpoch epoch) { stored_epoch_ = epoch; }
   void load(LeaderEpochs epochs, bool is_stored) {
     epochs_ = std::move(epochs);
-    changed_ = !is_stored;
+    changed_ = false;
+    note(!is_stored);
   }
 
   // --- See Log::assign_epoch and Log::follow_epoch.
@@ -38,7 +42,15 @@ class LogEpochs {
   void truncate_from_start(Offset start) { note(epochs_.truncate_from_start(start)); }
   void clear() {
     epochs_.clear();
-    changed_ = true;
+    note(true);
+  }
+
+  // See Log::take_over.
+  void take_over(const LogEpochs& original) {
+    epochs_ = original.epochs_;
+    stored_epoch_ = original.stored_epoch_;
+    leader_epoch_ = original.leader_epoch_;
+    note(true);
   }
 
   // The file is behind.
@@ -49,8 +61,12 @@ class LogEpochs {
 
  private:
   void begin(const BatchView& batch, LeaderEpoch behind);
-  void note(bool changed) { changed_ = changed_ || changed; }
+  void note(bool changed) {
+    changed_ = changed_ || changed;
+    if (changed) changes_.signal();
+  }
 
+  UnsyncedChanges& changes_;
   LeaderEpochs epochs_;
   LeaderEpoch stored_epoch_;
   LeaderEpoch leader_epoch_{INT32_MAX};  // of the present leader; batches of a higher epoch are not noted

@@ -1,6 +1,7 @@
 #include "broker/log/log_offsets.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/base/guard.h"
 
@@ -13,8 +14,8 @@ Offset LogOffsets::last_stable_offset() const {
 }
 
 void LogOffsets::set_high_watermark(Offset high_watermark) {
-  high_watermark_ =
-      std::clamp(high_watermark, log_start_, std::max(log_start_, local_.end_offset()));
+  store_high_watermark(
+      std::clamp(high_watermark, log_start_, std::max(log_start_, local_.end_offset())));
   producers_.on_high_watermark(high_watermark_);
 }
 
@@ -41,17 +42,21 @@ void LogOffsets::on_deleted_below(Offset first_kept) {
 
 void LogOffsets::on_truncated(Offset end) {
   log_start_ = std::min(log_start_, end);
-  high_watermark_ = std::min(high_watermark_, end);
+  store_high_watermark(std::min(high_watermark_, end));
 }
 
 void LogOffsets::on_restarted_at(Offset offset) {
   log_start_ = offset;
-  if (guard_on("H20 a")) high_watermark_ = offset;
+  if (guard_on("H20 a")) store_high_watermark(offset);
 }
 
 void LogOffsets::take_over(const LogOffsets& original) {
   log_start_ = original.log_start_;
-  high_watermark_ = original.high_watermark_;
+  store_high_watermark(original.high_watermark_);
+}
+
+void LogOffsets::store_high_watermark(Offset offset) {
+  if (std::exchange(high_watermark_, offset) != offset) files_.health()->on_high_watermark_change();
 }
 
 }  // namespace quokka

@@ -39,6 +39,8 @@ class LogOffsets {
   void take_over(const LogOffsets& original);
 
  private:
+  void store_high_watermark(Offset offset);
+
   const LogFiles& files_;
   const LocalLog& local_;
   LogEpochs& epochs_;

@@ -1,5 +1,7 @@
 #include "broker/log/log_scheduler.h"
 
+#include "protocol/base/timer_grid.h"
+
 namespace quokka {
 
 void LogScheduler::run_after(Duration delay, Task work) {
@@ -9,12 +11,15 @@ void LogScheduler::run_after(Duration delay, Task work) {
   });
 }
 
-void LogScheduler::run_every(Pool& pool, Duration initial_delay, Duration interval, Task work) {
-  scope_.call_after(initial_delay, [this, &pool, interval, work = std::move(work)]() mutable {
-    pool.run([this, &pool, interval, work = std::move(work)]() mutable {
+void LogScheduler::run_every(Pool& pool, Duration initial_delay, Duration interval, Task work,
+                             Schedule schedule) {
+  const MonoTime first =
+      schedule == Schedule::exact ? now() + initial_delay : on_grid(now(), initial_delay);
+  scope_.call_at(first, [this, &pool, interval, schedule, work = std::move(work)]() mutable {
+    pool.run([this, &pool, interval, schedule, work = std::move(work)]() mutable {
       work();
-      post([this, &pool, interval, work = std::move(work)]() mutable {
-        if (interval.us > 0) run_every(pool, interval, interval, std::move(work));
+      post([this, &pool, interval, schedule, work = std::move(work)]() mutable {
+        if (interval.us > 0) run_every(pool, interval, interval, std::move(work), schedule);
       });
     });
   });

@@ -27,8 +27,10 @@ class LogScheduler {
   // --- Loop.
   // Runs the work on `pool`, first after `initial_delay` and then `interval` after the end of
   // each run, so that runs do not pile up on a slow disk. Without an interval it runs once, as in
-  // Kafka.
-  void run_every(Pool& pool, Duration initial_delay, Duration interval, Task work);
+  // Kafka. On the grid, a run may begin up to kTimerGrid early.
+  enum class Schedule { on_grid, exact };
+  void run_every(Pool& pool, Duration initial_delay, Duration interval, Task work,
+                 Schedule schedule = Schedule::on_grid);
   void stop() { scope_.close(); }
 
  private:

@@ -55,6 +55,16 @@ bool run_flushes(Disk& disk, const LogDirectory& directory,
   return all_good;
 }
 
+// A log that was truncated to nothing may still have indexes, which closing it must replace.
+bool lacks_only_empty_indexes(const Log& log) {
+  if (log.log_end() != Offset(0) || log.local().changes().closed() || log.files().fenced() ||
+      log.config()->preallocate)
+    return false;
+  const Result<bool> has_index =
+      log.files().disk().exists(log.local().active().segment()->path(".index"));
+  return has_index && !*has_index;
+}
+
 // Assigns new logs to the online directories that do not hang, preferably those that are not full
 // and then those that are not slow, or to the `wanted` one only.
 class Placement {
@@ -135,6 +145,15 @@ std::shared_ptr<const std::vector<PartitionLogPtr>> LogTable::all() const {
     listed_ = std::make_shared<const std::vector<PartitionLogPtr>>(std::move(logs));
   }
   return listed_;
+}
+
+std::vector<PartitionIndex> LogTable::partitions_of(const std::string& topic) const {
+  std::vector<PartitionIndex> found;
+  MutexLock lock(mutex_);
+  for (auto at = logs_.lower_bound({topic, PartitionIndex(0)});
+       at != logs_.end() && at->first.topic == topic; ++at)
+    found.push_back(at->first.partition);
+  return found;
 }
 
 std::vector<PartitionLogPtr> LogTable::all_in(const LogDirectory& directory) const {
@@ -562,8 +581,16 @@ bool LogTable::close_all_in(LogDirectory& directory) {
         log.flusher().end_flush(std::move(flush), status);
         return status;
       });
+  // Kafka logs an error for each missing index, and creates it. That is better than the half minute
+  // which the empty indexes of 100,000 unused logs would add to the shutdown.
+  constexpr size_t kLogsWithEmptyIndexesMax = 10'000;
+  const bool skips_unused = logs.size() > kLogsWithEmptyIndexesMax;
   closed = run_flushes(
-               disk_, directory, logs, [](Log& log) { return log.flusher().begin_close(); },
+               disk_, directory, logs,
+               [skips_unused](Log& log) -> Result<std::optional<Flush>> {
+                 if (skips_unused && lacks_only_empty_indexes(log)) return std::optional<Flush>();
+                 return log.flusher().begin_close();
+               },
                [](Log& log, const Flush&, const Status& status) {
                  return log.flusher().end_close(status);
                }) &&

@@ -77,10 +77,8 @@ class LogTable {
   // Returns all logs in the order of their partitions. The list does not change when logs are
   // created or deleted later.
   std::shared_ptr<const std::vector<PartitionLogPtr>> all() const EXCLUDES(mutex_);
+  std::vector<PartitionIndex> partitions_of(const std::string& topic) const EXCLUDES(mutex_);
   std::vector<PartitionLogPtr> all_in(const LogDirectory& directory) const EXCLUDES(mutex_);
-  bool is_in(const PartitionLog& log, const LogDirectory& directory) const {
-    return directories_.size() == 1 || log.health() == directory.health();
-  }
   FailedDirectory describe_failure(const LogDirectory& directory) const EXCLUDES(mutex_);
   LogDirectory& directory_of(const DirectoryHealthPtr& health) const;
   std::vector<OfflineLog> offline_logs() const EXCLUDES(mutex_);
@@ -155,6 +153,9 @@ class LogTable {
   void add_offline(OfflineLog log) EXCLUDES(mutex_);
 
  private:
+  bool is_in(const PartitionLog& log, const LogDirectory& directory) const {
+    return directories_.size() == 1 || log.health() == directory.health();
+  }
   // Returns the removal queue of the log directory. Removals run one at a time, so that a hung disk
   // blocks only one pool thread with them.
   Serial& removals_in(const LogDirectory& directory) EXCLUDES(mutex_);

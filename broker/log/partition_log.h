@@ -23,10 +23,13 @@ class PartitionLog {
       : partition(opened->files().partition()),
         log(std::move(opened)),
         health_(log->files().health()) {
-    log->set_mutex(mutex);
+    log->attach(mutex, may_need_flush);
   }
 
   const std::shared_ptr<PartitionMutex> mutex = std::make_shared<PartitionMutex>();
+  // The periodic flushes skip the log without taking its lock while this is false. They clear it
+  // under the lock, when the log is fully flushed.
+  const std::shared_ptr<std::atomic<bool>> may_need_flush = std::make_shared<std::atomic<bool>>();
   const TopicPartition partition;
   // The replica maintains it and reports it to the controller. Only a clean shutdown preserves
   // `intact` (Checkpoint::intact_end).
@@ -60,8 +63,10 @@ class PartitionLog {
   // Returns the previous log.
   std::shared_ptr<Log> replace_log(std::shared_ptr<Log> by) REQUIRES(*mutex) {
     MutexLock lock(health_mutex_);
+    health_->on_high_watermark_change();
     health_ = by->files().health();
-    by->set_mutex(mutex);
+    health_->on_high_watermark_change();
+    by->attach(mutex, may_need_flush);
     return std::exchange(log, std::move(by));
   }
 

@@ -5,6 +5,8 @@
 // raise the recovery point.
 #pragma once
 
+#include <atomic>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -17,7 +19,18 @@ namespace quokka {
 class UnsyncedChanges {
  public:
   Offset recovery_point() const { return recovery_point_; }
-  void set_recovery_point(Offset offset) { recovery_point_ = offset; }
+  void set_recovery_point(Offset offset) {
+    if (offset < recovery_point_) signal();
+    recovery_point_ = offset;
+  }
+  // Every change that needs a flush sets this flag, which may be read without the lock.
+  void set_signal(std::shared_ptr<std::atomic<bool>> flag) {
+    signal_ = std::move(flag);
+    signal();
+  }
+  void signal() {
+    if (signal_) signal_->store(true, std::memory_order_relaxed);
+  }
   bool flushing() const { return flushing_; }
   // No flush is running, and none is needed.
   bool none(Offset log_end) const;
@@ -26,21 +39,39 @@ class UnsyncedChanges {
 
   // --- Changes
   // A sealed segment whose batches are not synced and whose indexes are not written.
-  void add_sealed(SegmentPtr segment) { sealed_.push_back(std::move(segment)); }
+  void add_sealed(SegmentPtr segment) {
+    sealed_.push_back(std::move(segment));
+    signal();
+  }
   bool has_sealed() const { return !sealed_.empty(); }
   // A snapshot of the producers that is not written.
-  void add_snapshot(PendingFile snapshot) { snapshots_.push_back(std::move(snapshot)); }
+  void add_snapshot(PendingFile snapshot) {
+    snapshots_.push_back(std::move(snapshot));
+    signal();
+  }
   const std::vector<PendingFile>& snapshots() const { return snapshots_; }
   // Files were created, renamed or removed.
-  void on_names_changed() { names_changed_ = true; }
+  void on_names_changed() {
+    names_changed_ = true;
+    signal();
+  }
   // partition.metadata has to be written again.
-  void on_topic_changed() { topic_changed_ = true; }
+  void on_topic_changed() {
+    topic_changed_ = true;
+    signal();
+  }
   bool topic_changed() const { return topic_changed_; }
   // The file of TierMark has to be written again.
-  void on_tier_mark_changed() { tier_mark_changed_ = true; }
+  void on_tier_mark_changed() {
+    tier_mark_changed_ = true;
+    signal();
+  }
   bool tier_mark_changed() const { return tier_mark_changed_; }
   // The active segment has changed, so closing the log has to write its indexes and a producer snapshot.
-  void on_active_changed() { closed_ = false; }
+  void on_active_changed() {
+    closed_ = false;
+    signal();
+  }
   void on_closed() { closed_ = true; }
   bool closed() const { return closed_; }
 
@@ -62,6 +93,7 @@ class UnsyncedChanges {
   void restore(Flush flush, bool with_snapshots);
 
  private:
+  std::shared_ptr<std::atomic<bool>> signal_;
   Offset recovery_point_{0};
   std::vector<SegmentPtr> sealed_;
   std::vector<PendingFile> snapshots_;
